@@ -11,6 +11,9 @@ function(moldau_target_name folder out)
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
+# Most of a file's time goes into templates that its neighbours need, too: presets but `dev` compile so many as one.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 10)
+set(TEST_OPTIONS $<$<CONFIG:Release>:-O1>)  # optimising a test further takes longer than running it
 include(cmake/precompiled.cmake)
 
 function(moldau_layer folder uses)
@@ -54,6 +57,7 @@ function(moldau_layer folder uses)
     add_executable(${name}_test ${tests})
     target_link_libraries(${name}_test PRIVATE ${target} ${TEST_USES_${name}} GTest::gtest_main)
     moldau_precompiled(${name}_test moldau_precompiled_gtest)
+    target_compile_options(${name}_test PRIVATE ${TEST_OPTIONS})
     # Relative to the project, where tests are started: what is compiled is the same in every checkout, and cached.
     target_compile_definitions(${name}_test PRIVATE MOLDAU_TESTDATA="src/${folder}/testdata")
     add_test(NAME ${folder} COMMAND ${name}_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

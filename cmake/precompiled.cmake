@@ -6,7 +6,7 @@ set(precompiled <absl/container/btree_map.h> <absl/container/flat_hash_map.h> <a
 
 # Two, since programs and libraries are compiled with different flags.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  file(WRITE ${CMAKE_BINARY_DIR}/generated/precompiled.cc "int main() {}\n")
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/precompiled.cc CONTENT "int main() {}\n")
   add_library(moldau_precompiled STATIC EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/precompiled.cc)
   target_precompile_headers(moldau_precompiled PRIVATE ${precompiled})
   add_executable(moldau_precompiled_gtest EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/precompiled.cc)
@@ -16,6 +16,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     target_compile_options(${target} PRIVATE -fpch-preprocess)  # ccache needs it
   endforeach()
   target_link_libraries(moldau_precompiled_gtest PRIVATE GTest::gtest)
+  target_compile_options(moldau_precompiled_gtest PRIVATE ${TEST_OPTIONS})
 endif()
 
 function(moldau_precompiled target from)

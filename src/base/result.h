@@ -21,6 +21,12 @@ using Status = Result<void>;
 inline std::unexpected<Error> fail(ErrorCode code, std::string message = {}) {
   return std::unexpected<Error>(Error{code, std::move(message)});
 }
+inline std::unexpected<Error> invalid_config(std::string why) {
+  return fail(ErrorCode::kInvalidConfig, std::move(why));
+}
+inline std::unexpected<Error> invalid_request(std::string why) {
+  return fail(ErrorCode::kInvalidRequest, std::move(why));
+}
 
 }  // namespace moldau
 

@@ -47,7 +47,7 @@ void add_resource_options(CLI::App& app, ResourceOptions& options) {
 
 // ---- describe
 
-struct DescribeOptions : ResourceOptions {
+struct DescribeConfigOptions : ResourceOptions {
   bool all = false;
 };
 
@@ -60,7 +60,7 @@ bool is_set(const ConfigResource& resource, config::Source source) {
   }
 }
 
-Status describe(Session& session, const DescribeOptions& options) {
+Status describe(Session& session, const DescribeConfigOptions& options) {
   const std::vector<ConfigResource> resources = resources_of(options);
   TRY_ASSIGN(const auto configs, describe_configs(session.cluster, resources));
   Table table{"configs", {"name", "key", "value", "source", "read_only", "sensitive"}, {}};
@@ -83,14 +83,14 @@ Status describe(Session& session, const DescribeOptions& options) {
 
 enum class Operation : int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
 
-struct AlterOptions : ResourceOptions {
+struct AlterConfigOptions : ResourceOptions {
   std::vector<std::string> set, remove, append, subtract;
   bool dry_run = false;
 };
 
 using AlterRequest = protocol::IncrementalAlterConfigsRequest;
 
-Result<std::vector<AlterRequest::AlterableConfig>> changes(const AlterOptions& options) {
+Result<std::vector<AlterRequest::AlterableConfig>> changes(const AlterConfigOptions& options) {
   std::vector<AlterRequest::AlterableConfig> out;
   const auto add = [&out](Operation operation, const char* option,
                           const std::vector<std::string>& texts) -> Status {
@@ -120,7 +120,7 @@ void take(Session& session, const protocol::IncrementalAlterConfigsResponse& res
   }
 }
 
-Status alter(Session& session, const AlterOptions& options) {
+Status alter(Session& session, const AlterConfigOptions& options) {
   TRY(session.cluster.learn_brokers());
   TRY_ASSIGN(const auto configs, changes(options));
   const std::vector<ConfigResource> resources = resources_of(options);
@@ -152,13 +152,13 @@ Status alter(Session& session, const AlterOptions& options) {
 }  // namespace
 
 void add_config_actions(CommandLine& line) {
-  auto shown = std::make_shared<DescribeOptions>();
+  auto shown = std::make_shared<DescribeConfigOptions>();
   CLI::App& describe_app =
       line.add("describe", "what is configured", [shown](Session& s) { return describe(s, *shown); });
   add_resource_options(describe_app, *shown);
   describe_app.add_flag("-a,--all", shown->all, "defaults and inherited values too");
 
-  auto changed = std::make_shared<AlterOptions>();
+  auto changed = std::make_shared<AlterConfigOptions>();
   CLI::App& app =
       line.add("alter", "change keys, in one step", [changed](Session& s) { return alter(s, *changed); });
   add_resource_options(app, *changed);

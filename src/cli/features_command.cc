@@ -26,7 +26,7 @@ std::string level_text(std::string_view feature, int16_t level) {
   return version ? std::string(version->name) : std::to_string(level);
 }
 
-Status describe(Session& session) {
+Status describe_features(Session& session) {
   TRY_ASSIGN(const io::Endpoint at, session.cluster.reachable());
   TRY_ASSIGN(const BrokerVersions* versions, session.cluster.versions_of(at));
   const auto& answer = versions->message;
@@ -150,7 +150,7 @@ void add_disable(CommandLine& line) {
 }  // namespace
 
 void add_feature_actions(CommandLine& line) {
-  line.add("describe", "levels, and those that the cluster's nodes can be set to", describe);
+  line.add("describe", "levels, and those that the cluster's nodes can be set to", describe_features);
   add_change(line, "upgrade", "raise features; all of them, or none", false);
   add_change(line, "downgrade", "lower features; all of them, or none", true);
   add_disable(line);

@@ -7,12 +7,12 @@
 namespace moldau::cli {
 namespace {
 
-struct Outcome {
+struct ProtocolOutcome {
   int code;
   std::string out, err;
 };
 
-Outcome run(std::vector<std::string> args, const std::string& input = "") {
+ProtocolOutcome run(std::vector<std::string> args, const std::string& input = "") {
   std::istringstream in(input);
   std::ostringstream out, err;
   const int code = run_protocol_command(args, in, out, err);

@@ -117,7 +117,7 @@ Status start(Session& session, const PlanOptions& options) {
 
 // ---- list, cancel
 
-Status list(Session& session) {
+Status list_reassignments(Session& session) {
   TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
   Table table{"reassignments", {"topic", "partition", "replicas", "adding", "removing"}, {}};
   for (const Reassignment& r : running)
@@ -187,7 +187,7 @@ void add_reassign_actions(CommandLine& line) {
   add_plan_options(line.add("start", "move replicas; what runs for a partition is replaced",
                             [started](Session& s) { return start(s, *started); }),
                    *started);
-  line.add("list", "reassignments that run", list);
+  line.add("list", "reassignments that run", list_reassignments);
   auto file = std::make_shared<std::string>();
   auto watched = std::make_shared<std::shared_ptr<WatchOptions>>();
   CLI::App& shown = line.add("progress", "how far they are, and how long it takes",

@@ -8,7 +8,7 @@
 namespace moldau::cli {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string json_string(std::string_view text) {
   std::string out;
   protocol::append_json_string(out, text);
   return out;
@@ -64,7 +64,7 @@ std::string json(const Table& table) {
   for (const auto& row : table.rows) {
     out += out.size() > 1 ? "," : "";
     for (size_t c = 0; c < row.size(); ++c)
-      out += (c ? "," : "{") + quoted(table.columns[c]) + ":" + row[c].json;
+      out += (c ? "," : "{") + json_string(table.columns[c]) + ":" + row[c].json;
     out += "}";
   }
   return out + "]";
@@ -73,7 +73,7 @@ std::string json(const Table& table) {
 std::string json(const Description& description) {
   std::string out = "{";
   const auto member = [&out](const std::string& name, const std::string& value) {
-    out += (out.size() > 1 ? "," : "") + quoted(name) + ":" + value;
+    out += (out.size() > 1 ? "," : "") + json_string(name) + ":" + value;
   };
   for (const auto& field : description.fields) member(field.name, field.value.json);
   for (const Table& table : description.tables) member(table.name, json(table));
@@ -105,7 +105,7 @@ std::string list(const std::vector<T>& values, std::string_view open, std::strin
 }  // namespace
 
 Cell::Cell() : text("-"), json("null") {}
-Cell::Cell(std::string_view value) : text(value), json(quoted(value)) {}
+Cell::Cell(std::string_view value) : text(value), json(json_string(value)) {}
 Cell::Cell(int64_t value) : text(std::to_string(value)), json(text), to_the_right(true) {}
 Cell::Cell(bool value) : text(value ? "yes" : "no"), json(value ? "true" : "false") {}
 Cell::Cell(const std::vector<int32_t>& values) {
@@ -115,7 +115,7 @@ Cell::Cell(const std::vector<int32_t>& values) {
 }
 Cell::Cell(const std::vector<std::string>& values) {
   text = values.empty() ? "-" : list(values, "", "", [](const std::string& v) { return v; });
-  json = list(values, "[", "]", [](const std::string& v) { return quoted(v); });
+  json = list(values, "[", "]", [](const std::string& v) { return json_string(v); });
 }
 
 void print(std::ostream& out, Format format, const Table& table) {

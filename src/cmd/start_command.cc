@@ -18,7 +18,7 @@
 namespace moldau::cmd {
 namespace {
 
-int refuse(const std::string& sentence) {
+int cannot_start(const std::string& sentence) {
   fmt::print(stderr, "cannot start: {}\n", sentence);
   return 1;
 }
@@ -96,7 +96,7 @@ void choose_planted_bug() {}
 int run_start(const StartCommand& command) {
   choose_planted_bug();
   auto options = read_node_options({command.file, command.overrides, command.environment});
-  if (!options) return refuse(options.error().message);
+  if (!options) return cannot_start(options.error().message);
   options->version = kVersion;
 
   int exit_code = 0;
@@ -112,7 +112,7 @@ int run_start(const StartCommand& command) {
   events.on_running = [&] { print_ready(*node); };
   events.on_stopped = [&] { runtime->stop(); };
   events.on_failed = [&](const Error& error) {
-    exit_code = refuse(error.message);
+    exit_code = cannot_start(error.message);
     std::fflush(stderr);
     // What is acknowledged is on disk; nothing that still runs may touch a directory that has failed.
     std::_Exit(exit_code);

@@ -29,14 +29,6 @@ constexpr std::pair<std::string_view, std::string_view> kOnlyClass[] = {
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"},
     {"metric.reporters", "org.apache.kafka.common.metrics.JmxReporter"}};
 
-bool contains(std::span<const std::string_view> names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
-
-std::unexpected<Error> refuse(std::string why) {
-  return fail(ErrorCode::kInvalidRequest, std::move(why));
-}
-
 class Validation {
  public:
   Validation(const BrokerChange& change, const BrokerValues& now) : change_(change), now_(now) {}
@@ -49,7 +41,7 @@ class Validation {
              [](std::string_view name, const Key*) { return contains(kOfListenersOnly, name); }));
     for (const auto& [name, value] : change_.values)
       if (const Key* key = find_broker_key(name))
-        if (Status valid = validate(*key, value); !valid) return refuse(valid.error().message);
+        if (Status valid = validate(*key, value); !valid) return invalid_request(valid.error().message);
     if (!change_.of_one_broker)
       TRY(none("Cannot update these configs at default cluster level, broker id must be specified",
                [](std::string_view name, const Key* key) {
@@ -69,7 +61,7 @@ class Validation {
     for (const auto& [name, value] : change_.values)
       if (test(std::string_view(name), find_broker_key(name))) names.push_back(name);
     if (names.empty()) return {};
-    return refuse(fmt::format("{}: [{}]", complaint, fmt::join(names, ", ")));
+    return invalid_request(fmt::format("{}: [{}]", complaint, fmt::join(names, ", ")));
   }
 
   std::optional<int64_t> number_now(std::string_view name) const {
@@ -88,21 +80,21 @@ class Validation {
   Status one(const Key& key, std::string_view value) const {
     if (contains(kThreads, key.name)) TRY(threads(key, value));
     if (contains(kPositive, key.name) && parse_integer(value).value_or(0) <= 0)
-      return refuse(fmt::format("Invalid {} {}: it must be greater than 0", key.name, value));
+      return invalid_request(fmt::format("Invalid {} {}: it must be greater than 0", key.name, value));
     if (key.name == "log.roll.ms" && parse_integer(value).value_or(0) < 1)
-      return refuse("log.roll.ms must be greater than or equal to 1");
+      return invalid_request("log.roll.ms must be greater than or equal to 1");
     if (key.name == "log.roll.jitter.ms" && parse_integer(value).value_or(0) < 0)
-      return refuse("log.roll.jitter.ms must be greater than or equal to 0");
+      return invalid_request("log.roll.jitter.ms must be greater than or equal to 0");
     if (key.name.ends_with(".assignment.interval.ms")) TRY(interval(key, value));
     if (key.name == "max.connections.per.ip.overrides") TRY(connection_overrides(value));
     if (key.name == "cordoned.log.dirs") TRY(directories(value));
     for (const auto& [name, only] : kOnlyClass)
       if (key.name == name && !trim(value).empty() && trim(value) != only)
-        return refuse(fmt::format("{}={}: classes of others can't be loaded; only {} can be named here", name,
-                                  value, only));
+        return invalid_request(fmt::format(
+            "{}={}: classes of others can't be loaded; only {} can be named here", name, value, only));
     if (key.effect == Effect::kAtStart)
-      return refuse(fmt::format("{} can't be changed while the node runs; change its file and start it anew",
-                                key.name));
+      return invalid_request(fmt::format(
+          "{} can't be changed while the node runs; change its file and start it anew", key.name));
     return {};
   }
 
@@ -110,12 +102,13 @@ class Validation {
     const int64_t after = parse_integer(value).value_or(0), before = number_now(key.name).value_or(0);
     const std::string what =
         fmt::format("Dynamic thread count update validation failed for {}={}", key.name, after);
-    if (after < 1) return refuse(what + ", value should be at least 1");
+    if (after < 1) return invalid_request(what + ", value should be at least 1");
     if (after > before * 2)
-      return refuse(
+      return invalid_request(
           fmt::format("{}, value should not be greater than double the current value {}", what, before));
     if (after < before / 2)
-      return refuse(fmt::format("{}, value should be at least half the current value {}", what, before));
+      return invalid_request(
+          fmt::format("{}, value should be at least half the current value {}", what, before));
     return {};
   }
 
@@ -126,9 +119,9 @@ class Validation {
                       most = kind + "max." + std::string(kSuffix);
     const int64_t number = parse_integer(value).value_or(0);
     if (number > number_now(most).value_or(number))
-      return refuse(fmt::format("{} must be less than or equal to {}", key.name, most));
+      return invalid_request(fmt::format("{} must be less than or equal to {}", key.name, most));
     if (number < number_now(least).value_or(number))
-      return refuse(fmt::format("{} must be greater than or equal to {}", key.name, least));
+      return invalid_request(fmt::format("{} must be greater than or equal to {}", key.name, least));
     return {};
   }
 
@@ -136,7 +129,7 @@ class Validation {
     for (std::string_view entry : split_list(value)) {
       const size_t colon = entry.rfind(':');
       if (colon == entry.npos || !parse_integer(entry.substr(colon + 1)))
-        return refuse(fmt::format(
+        return invalid_request(fmt::format(
             "max.connections.per.ip.overrides={}: each entry is of the form address:number", value));
     }
     return {};
@@ -149,7 +142,7 @@ class Validation {
     const auto known = split_list(*dirs);
     for (std::string_view entry : split_list(value))
       if (!contains(known, entry))
-        return refuse(
+        return invalid_request(
             fmt::format("All entries in cordoned.log.dirs must be present in log.dirs or log.dir. Missing "
                         "entries : {}",
                         entry));
@@ -160,7 +153,7 @@ class Validation {
     const int64_t bytes = number_after("log.cleaner.dedupe.buffer.size").value_or(0);
     const int64_t count = std::max<int64_t>(1, number_after("log.cleaner.threads").value_or(1));
     if (bytes / count > (1 << 20)) return {};
-    return refuse("log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.");
+    return invalid_request("log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.");
   }
 
   const BrokerChange& change_;

@@ -1,6 +1,7 @@
 // The keys of every kind of configuration, as Apache Kafka 4.4 has them: type, default, valid values, how
 // they may change. Generated from schema/config/*.config; this is the only place that knows a key's default.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -79,6 +80,10 @@ std::span<const Key> user_client_quota_keys();
 std::span<const Key> ip_quota_keys();
 
 const Key* find(std::span<const Key> keys, std::string_view name);  // nullptr: no such key
+
+inline bool contains(std::span<const std::string_view> names, std::string_view name) {
+  return std::ranges::find(names, name) != names.end();
+}
 
 // The key that a mistyped name most likely meant, or empty.
 std::string_view nearest(std::span<const Key> keys, std::string_view name);

@@ -20,10 +20,6 @@ constexpr std::string_view kRetention[] = {"log.retention.ms", "log.retention.mi
                                            "log.retention.hours"};
 constexpr std::string_view kFlush[] = {"log.flush.interval.ms", "log.flush.scheduler.interval.ms"};
 
-bool contains(Names names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 // The key and what else sets the same quantity, the first first; empty: it has no family. The scheduler's
 // interval serves as the flush interval's fallback, but is a key of its own.
 Names family(std::string_view name) {

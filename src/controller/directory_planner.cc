@@ -8,8 +8,8 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::AssignReplicasToDirsRequest;
-using Response = protocol::AssignReplicasToDirsResponse;
+using protocol::AssignReplicasToDirsRequest;
+using protocol::AssignReplicasToDirsResponse;
 
 // A replica whose directory is gone, in a partition that nobody leads and that may elect it: what it has now is a new log. With
 // the directory that it had it can't be elected, so it stays until another replica leads; one that is alone has nothing to
@@ -35,20 +35,21 @@ ErrorCode assign(PartitionChanges& changes, const BrokerRegistration& broker, co
 
 }  // namespace
 
-Result<Plan<Response>> plan_assign_replicas_to_dirs(const ControllerView& view, const Request& request) {
+Result<Plan<AssignReplicasToDirsResponse>> plan_assign_replicas_to_dirs(
+    const ControllerView& view, const AssignReplicasToDirsRequest& request) {
   if (!view.image.metadata_version().directory_assignment)
     return fail(ErrorCode::kUnsupportedVersion, "Directory assignment is not supported yet.");
   const BrokerId id(request.broker_id);
   TRY(check_broker_epoch(view.image, id, BrokerEpoch(request.broker_epoch)));
   const BrokerRegistration& broker = *view.image.broker(id);
-  Plan<Response> plan;
+  Plan<AssignReplicasToDirsResponse> plan;
   plan.atomic = false;
   PartitionChanges changes(view, plan.records, plan.refused);
   ClusterIndex::Partitions offline;
-  for (const Request::DirectoryData& directory : request.directories) {
+  for (const AssignReplicasToDirsRequest::DirectoryData& directory : request.directories) {
     auto& for_directory = plan.response.directories.emplace_back();
     for_directory.id = directory.id;
-    for (const Request::TopicData& wishes : directory.topics) {
+    for (const AssignReplicasToDirsRequest::TopicData& wishes : directory.topics) {
       auto& for_topic = for_directory.topics.emplace_back();
       for_topic.topic_id = wishes.topic_id;
       const TopicImage* topic = view.image.topic(wishes.topic_id);

@@ -6,8 +6,8 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::ElectLeadersRequest;
-using Response = protocol::ElectLeadersResponse;
+using protocol::ElectLeadersRequest;
+using protocol::ElectLeadersResponse;
 using Outcome = PartitionChanges::Outcome;
 
 enum class Kind : int8_t { kPreferred = 0, kUnclean = 1 };
@@ -33,7 +33,7 @@ Status elect_one(PartitionChanges& changes, Kind kind, const TopicImage& topic, 
 
 class Elections {
  public:
-  Elections(const ControllerView& view, const Request& request)
+  Elections(const ControllerView& view, const ElectLeadersRequest& request)
       : view_(view),
         request_(request),
         kind_(static_cast<Kind>(request.election_type)),
@@ -41,7 +41,7 @@ class Elections {
     plan_.atomic = false;
   }
 
-  Result<Plan<Response>> plan() {
+  Result<Plan<ElectLeadersResponse>> plan() {
     if (request_.topic_partitions)
       for (const auto& topic : *request_.topic_partitions) named(topic.topic, topic.partitions);
     else
@@ -84,15 +84,16 @@ class Elections {
   }
 
   const ControllerView& view_;
-  const Request& request_;
+  const ElectLeadersRequest& request_;
   const Kind kind_;
-  Plan<Response> plan_;
+  Plan<ElectLeadersResponse> plan_;
   PartitionChanges changes_;
 };
 
 }  // namespace
 
-Result<Plan<Response>> plan_elect_leaders(const ControllerView& view, const Request& request) {
+Result<Plan<ElectLeadersResponse>> plan_elect_leaders(const ControllerView& view,
+                                                      const ElectLeadersRequest& request) {
   if (request.election_type != 0 && request.election_type != 1)
     return fail(ErrorCode::kInvalidRequest, "Unknown election type " + std::to_string(request.election_type));
   return Elections(view, request).plan();

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "base/testdata/environment.h"
 #include "controller/testdata/cluster_invariants.h"
 #include "controller/testdata/controller_requests.h"
 #include "controller/testdata/rare_events.h"
@@ -157,15 +158,10 @@ class History {
   FakeCluster cluster_;
 };
 
-uint64_t number_in(const char* name, uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
-}
-
 TEST(History, S65_S106_S108_S109_S110_invariants_hold_whatever_happens) {
   test::RareEvents events;
-  const uint64_t first = number_in("MOLDAU_SEED", 1);
-  const uint64_t count = number_in("MOLDAU_SEEDS", std::getenv("MOLDAU_SEED") ? 1 : 1000);
+  const uint64_t first = test::number_in("MOLDAU_SEED", 1);
+  const uint64_t count = test::number_in("MOLDAU_SEEDS", std::getenv("MOLDAU_SEED") ? 1 : 1000);
   for (uint64_t seed = first; seed < first + count; ++seed) {
     const std::vector<std::string> faults = History(seed, events).run();
     for (const std::string& fault : faults) ADD_FAILURE() << "MOLDAU_SEED=" << seed << ": " << fault;

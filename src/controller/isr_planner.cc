@@ -9,15 +9,15 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::AlterPartitionRequest;
-using Response = protocol::AlterPartitionResponse;
+using protocol::AlterPartitionRequest;
+using protocol::AlterPartitionResponse;
 
 struct Member {
   BrokerId id;
   BrokerEpoch epoch;  // -1: of any incarnation
 };
 
-std::vector<Member> members_of(const Request::PartitionData& wish, int16_t version) {
+std::vector<Member> members_of(const AlterPartitionRequest::PartitionData& wish, int16_t version) {
   std::vector<Member> members;
   if (version < 3)
     for (int32_t id : wish.new_isr) members.push_back({BrokerId(id), BrokerEpoch(-1)});
@@ -52,7 +52,7 @@ bool is_eligible(const ControllerView& view, const Member& member) {
 
 // The epochs, and who asks.
 ErrorCode check_standing(const PartitionRegistration& p, BrokerId sender,
-                         const Request::PartitionData& wish) {
+                         const AlterPartitionRequest::PartitionData& wish) {
   if (wish.leader_epoch > p.leader_epoch.value) return ErrorCode::kNotController;
   if (wish.partition_epoch > p.partition_epoch.value) return ErrorCode::kNotController;
   if (wish.leader_epoch < p.leader_epoch.value) return ErrorCode::kFencedLeaderEpoch;
@@ -76,17 +76,17 @@ ErrorCode check_isr(const ControllerView& view, const PartitionRegistration& p,
 
 class Alterations {
  public:
-  Alterations(const ControllerView& view, const Request& request, int16_t version)
+  Alterations(const ControllerView& view, const AlterPartitionRequest& request, int16_t version)
       : view_(view), request_(request), version_(version), changes_(view, plan_.records, plan_.refused) {
     plan_.atomic = false;
   }
 
-  Plan<Response> plan() {
-    for (const Request::TopicData& wishes : request_.topics) {
+  Plan<AlterPartitionResponse> plan() {
+    for (const AlterPartitionRequest::TopicData& wishes : request_.topics) {
       auto& answers = plan_.response.topics.emplace_back();
       answers.topic_id = wishes.topic_id;
       const TopicImage* topic = view_.image.topic(wishes.topic_id);
-      for (const Request::PartitionData& wish : wishes.partitions) {
+      for (const AlterPartitionRequest::PartitionData& wish : wishes.partitions) {
         auto& answer = answers.partitions.emplace_back();
         answer.partition_index = wish.partition_index;
         const ErrorCode error = topic ? alter(*topic, wish, answer) : ErrorCode::kUnknownTopicId;
@@ -97,8 +97,8 @@ class Alterations {
   }
 
  private:
-  ErrorCode alter(const TopicImage& topic, const Request::PartitionData& wish,
-                  Response::PartitionData& answer) {
+  ErrorCode alter(const TopicImage& topic, const AlterPartitionRequest::PartitionData& wish,
+                  AlterPartitionResponse::PartitionData& answer) {
     const PartitionId index(wish.partition_index);
     const BrokerId sender(request_.broker_id);
     const PartitionRegistration* p = changes_.find(topic, index);
@@ -124,16 +124,17 @@ class Alterations {
   }
 
   const ControllerView& view_;
-  const Request& request_;
+  const AlterPartitionRequest& request_;
   const int16_t version_;
-  Plan<Response> plan_;
+  Plan<AlterPartitionResponse> plan_;
   PartitionChanges changes_;
 };
 
 }  // namespace
 
-Result<Plan<Response>> plan_alter_partition(const ControllerView& view, const Request& request,
-                                            int16_t version) {
+Result<Plan<AlterPartitionResponse>> plan_alter_partition(const ControllerView& view,
+                                                          const AlterPartitionRequest& request,
+                                                          int16_t version) {
   if (!is_planted(PlantedBug::kAcceptStaleBrokerEpoch))
     TRY(check_broker_epoch(view.image, BrokerId(request.broker_id), BrokerEpoch(request.broker_epoch)));
   return Alterations(view, request, version).plan();

@@ -91,7 +91,7 @@ class Player : public test::Scenario {
   }
 };
 
-class History {
+class RecordedHistory {
  public:
   // False: what follows says nothing.
   bool step(const std::string& command, const Lines& kafka) {
@@ -229,7 +229,7 @@ TEST(KafkaHistories, S17_records_and_codes_are_those_of_Kafka) {
   const char* given = std::getenv("MOLDAU_HISTORIES");
   std::ifstream in(given ? given : MOLDAU_TESTDATA "/kafka/histories.txt");
   ASSERT_TRUE(in.good());
-  std::unique_ptr<History> history = std::make_unique<History>();
+  std::unique_ptr<RecordedHistory> history = std::make_unique<RecordedHistory>();
   std::string command;
   Lines kafka;
   int failures = 0, histories = 1, ended_early = 0, partly = 0;
@@ -251,15 +251,15 @@ TEST(KafkaHistories, S17_records_and_codes_are_those_of_Kafka) {
     command = line;
     if (!line.empty()) continue;
     partly += history && history->any_set_aside();
-    history = std::make_unique<History>(), ++histories;
+    history = std::make_unique<RecordedHistory>(), ++histories;
   }
   finish();
-  std::cout << History::steps << " steps of " << histories << " histories, " << ended_early
+  std::cout << RecordedHistory::steps << " steps of " << histories << " histories, " << ended_early
             << " ended early, in " << partly << " a partition was set aside\n";
   for (std::string_view reason : kReasons)
-    std::cout << "  " << History::reasons[reason] << " times: " << reason << "\n";
+    std::cout << "  " << RecordedHistory::reasons[reason] << " times: " << reason << "\n";
   EXPECT_GE(histories, 30);
-  EXPECT_EQ(ended_early, History::reasons[kLeads] + History::reasons[kFails]);
+  EXPECT_EQ(ended_early, RecordedHistory::reasons[kLeads] + RecordedHistory::reasons[kFails]);
   if (!given) {
     EXPECT_EQ(ended_early, 0);
   }

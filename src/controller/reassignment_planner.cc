@@ -8,8 +8,8 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::AlterPartitionReassignmentsRequest;
-using Response = protocol::AlterPartitionReassignmentsResponse;
+using protocol::AlterPartitionReassignmentsRequest;
+using protocol::AlterPartitionReassignmentsResponse;
 using ListRequest = protocol::ListPartitionReassignmentsRequest;
 using ListResponse = protocol::ListPartitionReassignmentsResponse;
 
@@ -34,17 +34,17 @@ size_t replication_factor(const PartitionRegistration& p) {
 
 class Reassignments {
  public:
-  Reassignments(const ControllerView& view, const Request& request)
+  Reassignments(const ControllerView& view, const AlterPartitionReassignmentsRequest& request)
       : view_(view), request_(request), changes_(view, plan_.records, plan_.refused) {}
 
-  Result<Plan<Response>> plan() {
+  Result<Plan<AlterPartitionReassignmentsResponse>> plan() {
     plan_.response.allow_replication_factor_change = request_.allow_replication_factor_change;
     if (!request_.topics.empty())
       plan_.response.error_message = std::nullopt;  // Kafka's is empty then, not null
-    for (const Request::ReassignableTopic& topic : request_.topics) {
+    for (const AlterPartitionReassignmentsRequest::ReassignableTopic& topic : request_.topics) {
       auto& answers = plan_.response.responses.emplace_back();
       answers.name = topic.name;
-      for (const Request::ReassignablePartition& partition : topic.partitions) {
+      for (const AlterPartitionReassignmentsRequest::ReassignablePartition& partition : topic.partitions) {
         auto& answer = answers.partitions.emplace_back();
         answer.partition_index = partition.partition_index;
         answer.error_message = std::nullopt;
@@ -59,7 +59,7 @@ class Reassignments {
   }
 
  private:
-  Status alter(std::string_view name, const Request::ReassignablePartition& wish) {
+  Status alter(std::string_view name, const AlterPartitionReassignmentsRequest::ReassignablePartition& wish) {
     const TopicImage* topic = view_.image.topic(name);
     if (!topic)
       return fail(ErrorCode::kUnknownTopicOrPartition,
@@ -125,8 +125,8 @@ class Reassignments {
   }
 
   const ControllerView& view_;
-  const Request& request_;
-  Plan<Response> plan_;
+  const AlterPartitionReassignmentsRequest& request_;
+  Plan<AlterPartitionReassignmentsResponse> plan_;
   PartitionChanges changes_;
 };
 
@@ -150,7 +150,8 @@ void list_topic(const TopicImage& topic, const std::vector<int32_t>* indexes, Pl
 
 }  // namespace
 
-Result<Plan<Response>> plan_reassignments(const ControllerView& view, const Request& request) {
+Result<Plan<AlterPartitionReassignmentsResponse>> plan_reassignments(
+    const ControllerView& view, const AlterPartitionReassignmentsRequest& request) {
   return Reassignments(view, request).plan();
 }
 

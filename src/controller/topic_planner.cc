@@ -14,22 +14,22 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::CreateTopicsRequest;
-using Response = protocol::CreateTopicsResponse;
-using CreatableTopicResult = Response::CreatableTopicResult;
+using protocol::CreateTopicsRequest;
+using protocol::CreateTopicsResponse;
+using CreatableTopicResult = CreateTopicsResponse::CreatableTopicResult;
 
 constexpr int64_t kMaxPartitionsPerRequest = 10'000;
 
 class Creation {
  public:
-  Creation(const ControllerView& view, const Request& request, const TopicAccess& access,
+  Creation(const ControllerView& view, const CreateTopicsRequest& request, const TopicAccess& access,
            RandomStream& random)
       : view_(view), request_(request), access_(access), random_(random) {}
 
-  Result<Plan<Response>> plan() {
+  Result<Plan<CreateTopicsResponse>> plan() {
     sort_out();
     TRY(check_total());
-    for (const Request::CreatableTopic& topic : request_.topics) {
+    for (const CreateTopicsRequest::CreatableTopic& topic : request_.topics) {
       if (is_out(topic)) continue;
       if (auto created = create(topic); !created) {
         if (created.error().code == ErrorCode::kPolicyViolation)
@@ -48,7 +48,7 @@ class Creation {
   // Names that come more than once, that are the cluster's own, or that the caller may not create.
   void sort_out() {
     std::set<std::string_view> names;
-    for (const Request::CreatableTopic& topic : request_.topics)
+    for (const CreateTopicsRequest::CreatableTopic& topic : request_.topics)
       if (!names.insert(topic.name).second) duplicates_.insert(topic.name);
     for (std::string_view name : names) {
       if (duplicates_.contains(name)) continue;
@@ -60,14 +60,14 @@ class Creation {
     }
   }
 
-  bool is_out(const Request::CreatableTopic& topic) const {
+  bool is_out(const CreateTopicsRequest::CreatableTopic& topic) const {
     return duplicates_.contains(topic.name) || refused_.contains(topic.name);
   }
 
   // Before anything is placed: a count is a small number in a request, and a lot of work here.
   Status check_total() const {
     int64_t total = 0;
-    for (const Request::CreatableTopic& topic : request_.topics) {
+    for (const CreateTopicsRequest::CreatableTopic& topic : request_.topics) {
       if (is_out(topic)) continue;
       if (!topic.assignments.empty())
         total += static_cast<int64_t>(topic.assignments.size());
@@ -92,7 +92,7 @@ class Creation {
     return {};
   }
 
-  Result<TopicConfigs> check_configs(const Request::CreatableTopic& topic) const {
+  Result<TopicConfigs> check_configs(const CreateTopicsRequest::CreatableTopic& topic) const {
     TopicConfigs configs;
     std::string nulls;
     for (const auto& config : topic.configs) {
@@ -107,7 +107,7 @@ class Creation {
     return configs;
   }
 
-  Status create(const Request::CreatableTopic& topic) {
+  Status create(const CreateTopicsRequest::CreatableTopic& topic) {
     TRY(check_name(topic.name));
     TRY_ASSIGN(const TopicConfigs configs, check_configs(topic));
     TRY_ASSIGN(const std::vector<PartitionRegistration> partitions,
@@ -172,18 +172,19 @@ class Creation {
   }
 
   const ControllerView& view_;
-  const Request& request_;
+  const CreateTopicsRequest& request_;
   const TopicAccess& access_;
   RandomStream& random_;
   std::set<std::string_view> duplicates_;
   std::map<std::string_view, Error> refused_;
-  Plan<Response> plan_;
+  Plan<CreateTopicsResponse> plan_;
 };
 
 }  // namespace
 
-Result<Plan<Response>> plan_create_topics(const ControllerView& view, const Request& request,
-                                          const TopicAccess& access, RandomStream& random) {
+Result<Plan<CreateTopicsResponse>> plan_create_topics(const ControllerView& view,
+                                                      const CreateTopicsRequest& request,
+                                                      const TopicAccess& access, RandomStream& random) {
   return Creation(view, request, access, random).plan();
 }
 

@@ -7,7 +7,7 @@
 namespace moldau {
 namespace {
 
-constexpr int16_t kFirstThatKnowsGroupIdNotFound = 9;
+constexpr int16_t kFirstCommitWithGroupIdNotFound = 9;
 constexpr int64_t kDefaultRetention = -1;
 constexpr int kGroupsPerExpiry = 500;
 
@@ -45,8 +45,8 @@ ErrorCode GroupShard::check_commit(const protocol::OffsetCommitRequest& request,
   if (!group) {
     // A consumer without membership, or an administrator: a group is made for the offsets.
     if (generation < 0) return ErrorCode::kNone;
-    return client.version >= kFirstThatKnowsGroupIdNotFound ? ErrorCode::kGroupIdNotFound
-                                                            : ErrorCode::kIllegalGeneration;
+    return client.version >= kFirstCommitWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
+                                                             : ErrorCode::kIllegalGeneration;
   }
   if (generation < 0 && group->is(GroupState::kEmpty)) return ErrorCode::kNone;
   if (generation >= 0 || !request.member_id.empty() || request.group_instance_id) {

@@ -14,12 +14,7 @@ using sim::SimFileSystem;
 using test::KeyedLog;
 using test::KeyedModel;
 
-std::unique_ptr<SimFileSystem> fresh_disk(uint64_t seed) {
-  auto disk = std::make_unique<SimFileSystem>(seed);
-  EXPECT_TRUE(disk->create_directories(test::kRoot));
-  EXPECT_TRUE(disk->sync_dir("/"));
-  return disk;
-}
+using test::fresh_disk;
 
 class CleaningModel : public ::testing::TestWithParam<int> {};
 

@@ -15,12 +15,7 @@ using test::Node;
 
 constexpr int kSteps = 60;
 
-std::unique_ptr<SimFileSystem> fresh_disk(uint64_t seed) {
-  auto disk = std::make_unique<SimFileSystem>(seed);
-  EXPECT_TRUE(disk->create_directories(test::kRoot));
-  EXPECT_TRUE(disk->sync_dir("/"));
-  return disk;
-}
+using test::fresh_disk;
 
 // Starts on the disk as the crash left it and checks; then goes on, stops cleanly and checks once more.
 void recover_and_check(std::unique_ptr<SimFileSystem> disk, Model model, bool killed, uint64_t seed) {

@@ -10,7 +10,7 @@
 namespace moldau {
 namespace {
 
-constexpr int64_t kWindow = 1 << 20;
+constexpr int64_t kScanWindow = 1 << 20;
 constexpr int64_t kHeaderWindow = 64 << 10;  // bodies are skipped
 constexpr int64_t kLargestControlBatch = 4096;
 constexpr size_t kLegacyCrcOffset = 12;
@@ -109,7 +109,7 @@ Verdict judge(const BatchFrame& frame, const ScanRules& rules, const Neighbours&
 
 io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t to, const ScanRules& rules,
                                    const std::function<void(const ScannedBatch&)>& visit) {
-  Window window(file, to, rules.check_sums ? kWindow : kHeaderWindow);
+  Window window(file, to, rules.check_sums ? kScanWindow : kHeaderWindow);
   ScanEnd end{.valid_bytes = from, .problem = {}, .next = rules.next, .epoch = rules.epoch_before};
   Neighbours neighbours{rules.next, rules.epoch_before, false, false};
   std::optional<ScannedBatch> held;  // visited only once the next one doesn't contradict it
@@ -164,7 +164,7 @@ io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t t
     if (frame->leader_epoch.value >= 0) neighbours.epoch = frame->leader_epoch;
     position += frame->size;
     held = batch;
-    if (rules.progress && (position - reported >= kWindow || position >= to)) {
+    if (rules.progress && (position - reported >= kScanWindow || position >= to)) {
       if (!rules.progress(position - reported))
         return std::unexpected(
             io::IoError{io::IoError::Kind::kClosed, file.path() + ": recovery was stopped"});

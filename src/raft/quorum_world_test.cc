@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "base/testdata/environment.h"
 #include "raft/quorum_world.h"
 
 namespace moldau {
@@ -11,15 +12,10 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-uint64_t number(const char* name, uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
-}
-
 // MOLDAU_SEED is the first, MOLDAU_SEEDS how many.
 template <class Run>
 void for_seeds(uint64_t count, Run run) {
-  const uint64_t first = number("MOLDAU_SEED", 1), n = number("MOLDAU_SEEDS", count);
+  const uint64_t first = test::number_in("MOLDAU_SEED", 1), n = test::number_in("MOLDAU_SEEDS", count);
   for (uint64_t seed = first; seed < first + n && !testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE("MOLDAU_SEED=" + std::to_string(seed) + " MOLDAU_SEEDS=1");
     run(seed);

@@ -16,7 +16,7 @@
 namespace moldau {
 namespace {
 
-constexpr std::array<uint8_t, 8> kMagic = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
+constexpr std::array<uint8_t, 8> kXerialMagic = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
 constexpr size_t kHeaderSize = 16;
 constexpr int32_t kVersion = 1;
 constexpr size_t kBlockSize = 32 << 10;
@@ -60,7 +60,8 @@ class SnappyDecoder final : public Decoder {
 
  private:
   bool starts_with_header() const {
-    return rest_.size() >= kHeaderSize && std::memcmp(rest_.data(), kMagic.data(), kMagic.size()) == 0;
+    return rest_.size() >= kHeaderSize &&
+           std::memcmp(rest_.data(), kXerialMagic.data(), kXerialMagic.size()) == 0;
   }
   void skip_header() {
     failed_ = load_be<int32_t>(rest_.data() + 8) < kVersion;
@@ -71,7 +72,7 @@ class SnappyDecoder final : public Decoder {
   Result<Bytes> next_block() {
     if (!framed_) return std::exchange(rest_, {});
     if (rest_.size() < 4) return rest_ = {};
-    if (rest_[0] == kMagic[0]) {  // as a size it would be negative
+    if (rest_[0] == kXerialMagic[0]) {  // as a size it would be negative
       if (!starts_with_header()) return damaged("snappy: a block has a negative size");
       skip_header();
       if (failed_) return damaged("snappy: a header of a version that isn't read");
@@ -116,7 +117,7 @@ class SnappyEncoder final : public Encoder {
     out_ = &out;
     pending_.clear();
     uint8_t header[kHeaderSize];
-    std::memcpy(header, kMagic.data(), kMagic.size());
+    std::memcpy(header, kXerialMagic.data(), kXerialMagic.size());
     store_be<int32_t>(header + 8, kVersion);
     store_be<int32_t>(header + 12, kVersion);
     out.append(chars(header), sizeof header);

@@ -11,7 +11,7 @@
 namespace moldau {
 namespace {
 
-constexpr size_t kKeptBytes = 9 << 20;
+constexpr size_t kKeptContextBytes = 9 << 20;
 
 class ZstdDecoder final : public Decoder {
  public:
@@ -40,7 +40,7 @@ class ZstdDecoder final : public Decoder {
   }
 
   void close() override {
-    if (ZSTD_sizeof_DCtx(context_) <= kKeptBytes) return;
+    if (ZSTD_sizeof_DCtx(context_) <= kKeptContextBytes) return;
     ZSTD_freeDCtx(context_);
     context_ = nullptr;
   }
@@ -71,7 +71,7 @@ class ZstdEncoder final : public Encoder {
     ZSTD_inBuffer in{nullptr, 0, 0};
     while (run(in, ZSTD_e_end) != 0) {
     }
-    if (ZSTD_sizeof_CCtx(context_) <= kKeptBytes) return;
+    if (ZSTD_sizeof_CCtx(context_) <= kKeptContextBytes) return;
     ZSTD_freeCCtx(context_);
     context_ = nullptr;
   }

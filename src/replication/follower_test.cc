@@ -11,7 +11,7 @@ using What = RestartPoint::What;
 
 const LeaderEpoch e2{2}, e3{3}, e4{4};
 constexpr Duration kBackoff = std::chrono::seconds(1);
-const Instant kNow{std::chrono::hours(1)};
+const Instant kAnsweredAt{std::chrono::hours(1)};
 
 LogPosition at(int64_t end, LeaderEpoch epoch = e2) {
   return {Offset(end), epoch, Offset(0)};
@@ -23,30 +23,30 @@ Follower::Answer answer(LeaderEpoch epoch, int64_t offset, ErrorCode error = Err
 
 TEST(Follower, FetchesOnFromWhereItHasAppended) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e3, 10), kNow, kBackoff), Step::kAppend);
-  EXPECT_FALSE(it.ready(kNow));
-  it.on_log(e3, at(15, e3), ErrorCode::kNone, kNow, kBackoff);
-  EXPECT_TRUE(it.ready(kNow));
+  EXPECT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+  EXPECT_FALSE(it.ready(kAnsweredAt));
+  it.on_log(e3, at(15, e3), ErrorCode::kNone, kAnsweredAt, kBackoff);
+  EXPECT_TRUE(it.ready(kAnsweredAt));
   EXPECT_EQ(it.position(), at(15, e3));
 }
 
 TEST(Follower, AnswersToOtherQuestionsChangeNothing) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e2, 10), kNow, kBackoff), Step::kNone);
-  EXPECT_EQ(it.on_answer(answer(e3, 9, ErrorCode::kOffsetOutOfRange), kNow, kBackoff), Step::kNone);
-  EXPECT_TRUE(it.ready(kNow));
-  ASSERT_EQ(it.on_answer(answer(e3, 10), kNow, kBackoff), Step::kAppend);
-  EXPECT_EQ(it.on_answer(answer(e3, 10), kNow, kBackoff), Step::kNone);  // busy
+  EXPECT_EQ(it.on_answer(answer(e2, 10), kAnsweredAt, kBackoff), Step::kNone);
+  EXPECT_EQ(it.on_answer(answer(e3, 9, ErrorCode::kOffsetOutOfRange), kAnsweredAt, kBackoff), Step::kNone);
+  EXPECT_TRUE(it.ready(kAnsweredAt));
+  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+  EXPECT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kNone);  // busy
   it.start(e4, at(12));
-  it.on_log(e3, at(15), ErrorCode::kNone, kNow, kBackoff);  // of the former epoch
+  it.on_log(e3, at(15), ErrorCode::kNone, kAnsweredAt, kBackoff);  // of the former epoch
   EXPECT_EQ(it.position(), at(12));
-  EXPECT_TRUE(it.ready(kNow));
+  EXPECT_TRUE(it.ready(kAnsweredAt));
 }
 
 TEST(Follower, TruncatesWhereTheLogsDiverge) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kNow, kBackoff), Step::kTruncate);
-  it.on_log(e3, at(6, e2), ErrorCode::kNone, kNow, kBackoff);
+  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff), Step::kTruncate);
+  it.on_log(e3, at(6, e2), ErrorCode::kNone, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.position().end, Offset(6));
 }
 
@@ -56,53 +56,55 @@ TEST(Follower, ErrorsAreTriedAgainAfterAWhile) {
         ErrorCode::kInconsistentTopicId, ErrorCode::kUnknownTopicOrPartition, ErrorCode::kKafkaStorageError,
         ErrorCode::kUnknownServerError}) {
     Follower it(e3, at(10));
-    EXPECT_EQ(it.on_answer(answer(e3, 10, error), kNow, kBackoff), Step::kNone);
-    EXPECT_FALSE(it.ready(kNow));
-    EXPECT_TRUE(it.ready(kNow + kBackoff)) << error_name(error);
+    EXPECT_EQ(it.on_answer(answer(e3, 10, error), kAnsweredAt, kBackoff), Step::kNone);
+    EXPECT_FALSE(it.ready(kAnsweredAt));
+    EXPECT_TRUE(it.ready(kAnsweredAt + kBackoff)) << error_name(error);
   }
   Follower it(e3, at(10));
-  it.on_lost(kNow, kBackoff);
-  EXPECT_EQ(it.not_before(), kNow + kBackoff);
+  it.on_lost(kAnsweredAt, kBackoff);
+  EXPECT_EQ(it.not_before(), kAnsweredAt + kBackoff);
 }
 
 TEST(Follower, ALeaderThatDoesNotKnowYetIsAskedAgainSoonAndLessAndLessOften) {
   using std::chrono::milliseconds;
   Follower it(e3, at(10));
   const auto pause = [&](ErrorCode error) {
-    it.on_answer(answer(e3, 10, error), kNow, kBackoff);
-    return it.not_before() - kNow;
+    it.on_answer(answer(e3, 10, error), kAnsweredAt, kBackoff);
+    return it.not_before() - kAnsweredAt;
   };
   for (const int ms : {20, 40, 80}) EXPECT_EQ(pause(ErrorCode::kNotLeaderOrFollower), milliseconds(ms));
   for (int i = 0; i < 100; ++i) EXPECT_LE(pause(ErrorCode::kUnknownLeaderEpoch), kBackoff);
   EXPECT_EQ(pause(ErrorCode::kUnknownTopicId), kBackoff);
   Follower other(e3, at(10));
-  other.on_answer(answer(e3, 10, ErrorCode::kKafkaStorageError), kNow, kBackoff);
-  EXPECT_EQ(other.not_before() - kNow, kBackoff) << "it knows";
+  other.on_answer(answer(e3, 10, ErrorCode::kKafkaStorageError), kAnsweredAt, kBackoff);
+  EXPECT_EQ(other.not_before() - kAnsweredAt, kBackoff) << "it knows";
 }
 
 TEST(Follower, FencedItWaitsForTheMetadata) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kFencedLeaderEpoch), kNow, kBackoff), Step::kNone);
+  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kFencedLeaderEpoch), kAnsweredAt, kBackoff), Step::kNone);
   EXPECT_EQ(it.state(), State::kStopped);
-  EXPECT_FALSE(it.ready(kNow + 100 * kBackoff));
+  EXPECT_FALSE(it.ready(kAnsweredAt + 100 * kBackoff));
   it.start(e4, at(10));
-  EXPECT_TRUE(it.ready(kNow));
+  EXPECT_TRUE(it.ready(kAnsweredAt));
 }
 
 TEST(Follower, OutOfRangeItAsksWhereTheLeadersLogLies) {
   Follower it(e3, at(10));
-  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kOffsetOutOfRange), kNow, kBackoff), Step::kAskRange);
-  EXPECT_EQ(it.on_leader_range(e2, ErrorCode::kNone, kNow, kBackoff), Step::kNone);
-  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNone, kNow, kBackoff), Step::kRestart);
-  it.on_log(e3, at(40), ErrorCode::kNone, kNow, kBackoff);
+  EXPECT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kOffsetOutOfRange), kAnsweredAt, kBackoff),
+            Step::kAskRange);
+  EXPECT_EQ(it.on_leader_range(e2, ErrorCode::kNone, kAnsweredAt, kBackoff), Step::kNone);
+  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNone, kAnsweredAt, kBackoff), Step::kRestart);
+  it.on_log(e3, at(40), ErrorCode::kNone, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.position().end, Offset(40));
 
-  ASSERT_EQ(it.on_answer(answer(e3, 40, ErrorCode::kOffsetOutOfRange), kNow, kBackoff), Step::kAskRange);
-  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNotLeaderOrFollower, kNow, kBackoff), Step::kNone);
-  EXPECT_TRUE(it.ready(kNow + kBackoff));
-  ASSERT_EQ(it.on_answer(answer(e3, 40, ErrorCode::kOffsetOutOfRange), kNow + kBackoff, kBackoff),
+  ASSERT_EQ(it.on_answer(answer(e3, 40, ErrorCode::kOffsetOutOfRange), kAnsweredAt, kBackoff),
             Step::kAskRange);
-  it.on_leader_range(e3, ErrorCode::kFencedLeaderEpoch, kNow, kBackoff);
+  EXPECT_EQ(it.on_leader_range(e3, ErrorCode::kNotLeaderOrFollower, kAnsweredAt, kBackoff), Step::kNone);
+  EXPECT_TRUE(it.ready(kAnsweredAt + kBackoff));
+  ASSERT_EQ(it.on_answer(answer(e3, 40, ErrorCode::kOffsetOutOfRange), kAnsweredAt + kBackoff, kBackoff),
+            Step::kAskRange);
+  it.on_leader_range(e3, ErrorCode::kFencedLeaderEpoch, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.state(), State::kStopped);
 }
 
@@ -110,21 +112,21 @@ TEST(Follower, WhatCouldNotBeAppendedIsFetchedAgain) {
   for (ErrorCode error :
        {ErrorCode::kCorruptMessage, ErrorCode::kInvalidRecord, ErrorCode::kKafkaStorageError}) {
     Follower it(e3, at(10));
-    ASSERT_EQ(it.on_answer(answer(e3, 10), kNow, kBackoff), Step::kAppend);
-    it.on_log(e3, at(0), error, kNow, kBackoff);
-    EXPECT_FALSE(it.ready(kNow));
-    EXPECT_TRUE(it.ready(kNow + kBackoff)) << error_name(error);
+    ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+    it.on_log(e3, at(0), error, kAnsweredAt, kBackoff);
+    EXPECT_FALSE(it.ready(kAnsweredAt));
+    EXPECT_TRUE(it.ready(kAnsweredAt + kBackoff)) << error_name(error);
     EXPECT_EQ(it.position(), at(10));
   }
   Follower it(e3, at(10));
-  ASSERT_EQ(it.on_answer(answer(e3, 10), kNow, kBackoff), Step::kAppend);
-  it.on_log(e3, at(0), ErrorCode::kNotLeaderOrFollower, kNow, kBackoff);
+  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
+  it.on_log(e3, at(0), ErrorCode::kNotLeaderOrFollower, kAnsweredAt, kBackoff);
   EXPECT_EQ(it.state(), State::kStopped);
 }
 
 TEST(Follower, StartedInTheSameEpochItGoesOn) {
   Follower it(e3, at(10));
-  ASSERT_EQ(it.on_answer(answer(e3, 10), kNow, kBackoff), Step::kAppend);
+  ASSERT_EQ(it.on_answer(answer(e3, 10), kAnsweredAt, kBackoff), Step::kAppend);
   it.start(e3, at(10));
   EXPECT_EQ(it.state(), State::kBusy);
 }

@@ -21,31 +21,27 @@ std::vector<std::string> all_directories(const NodeOptions& options) {
   return out;
 }
 
-std::unexpected<Error> refuse(std::string why) {
-  return fail(ErrorCode::kInvalidConfig, std::move(why));
-}
-
 Status check_first_voters(const NodeOptions& options, const FormatRequest& request) {
   const bool configured = request.first_voters == FirstVoters::kConfigured;
   if (!options.voters.empty() && !configured)
-    return refuse(
+    return invalid_config(
         "You cannot specify --standalone, --initial-controllers or --no-initial-controllers with "
         "controller.quorum.voters set: it names the voters of a static quorum. Set "
         "controller.quorum.bootstrap.servers instead");
   if (options.voters.empty() && configured && options.is_controller)
-    return refuse(
+    return invalid_config(
         "Because controller.quorum.voters is not set on this controller, you must specify one of the "
         "following: --standalone, --initial-controllers, or --no-initial-controllers.");
   if (request.first_voters == FirstVoters::kSelf && !options.is_controller)
-    return refuse("You can only use --standalone on a controller.");
+    return invalid_config("You can only use --standalone on a controller.");
   const auto kraft = request.features.find(kKraftFeature);
   if (kraft == request.features.end()) return {};
   if (configured && kraft->second != kStaticKraftVersion)
-    return refuse("Cannot set kraft.version to " + std::to_string(kraft->second) +
-                  " unless controller.quorum.voters is empty and one of the flags --standalone, "
-                  "--initial-controllers, or --no-initial-controllers is used");
+    return invalid_config("Cannot set kraft.version to " + std::to_string(kraft->second) +
+                          " unless controller.quorum.voters is empty and one of the flags --standalone, "
+                          "--initial-controllers, or --no-initial-controllers is used");
   if (!configured && kraft->second == kStaticKraftVersion)
-    return refuse(
+    return invalid_config(
         "Cannot set kraft.version to 0 if controller.quorum.voters is empty and one of the flags "
         "--standalone, --initial-controllers, or --no-initial-controllers is used. Leave --feature "
         "kraft.version out");
@@ -70,22 +66,23 @@ Result<Found> check_directories(io::FileSystem& files, const NodeOptions& option
     if (const std::string lock = directory + "/" + std::string(kLockFile);
         files.exists(lock).value_or(false)) {
       if (const auto held = files.lock(lock); !held && held.error().kind == io::IoError::Kind::kBusy)
-        return refuse(directory + " is in use: " + held.error().message +
-                      ". Stop that node, then format, then start it");
+        return invalid_config(directory + " is in use: " + held.error().message +
+                              ". Stop that node, then format, then start it");
     }
     TRY_ASSIGN(const auto properties, load_meta_properties(files, directory, options.node_id));
     if (!properties) continue;
     if (properties->cluster_id.empty() && !without_id)
       continue;  // of a node that hasn't found its cluster yet
     if (!cluster_id.empty() && !properties->cluster_id.empty() && properties->cluster_id != cluster_id)
-      return refuse(directory + " belongs to cluster " + properties->cluster_id + ", not to " + cluster_id +
-                    ": name an empty directory, or format this node for the cluster that it belongs to: "
-                    "moldau storage format --ignore-formatted --cluster-id " +
-                    properties->cluster_id + " --config FILE");
+      return invalid_config(
+          directory + " belongs to cluster " + properties->cluster_id + ", not to " + cluster_id +
+          ": name an empty directory, or format this node for the cluster that it belongs to: "
+          "moldau storage format --ignore-formatted --cluster-id " +
+          properties->cluster_id + " --config FILE");
     if (!request.ignore_formatted)
-      return refuse("Log directory " + directory +
-                    " is already formatted. Use --ignore-formatted to ignore this "
-                    "directory and format the others.");
+      return invalid_config("Log directory " + directory +
+                            " is already formatted. Use --ignore-formatted to ignore this "
+                            "directory and format the others.");
     if (cluster_id.empty()) cluster_id = properties->cluster_id;
   }
   return Found{cluster_id, without_id};
@@ -97,7 +94,7 @@ Status check_level_without_id(const FormatRequest& request) {
   const MetadataVersion* version =
       level == request.features.end() ? nullptr : find_metadata_version(level->second);
   if (!version || version->cluster_id) return {};
-  return refuse(
+  return invalid_config(
       "metadata.version " + std::string(version->name) +
       " has no record for the cluster's id: give --cluster-id, which moldau storage random-uuid makes; or "
       "--release-version moldau-1.0-IV0, at which the first controller makes one and only Moldau's nodes "
@@ -115,33 +112,34 @@ VoterNode own_voter(const NodeOptions& options, Uuid directory) {
 
 Result<int64_t> number_in(std::string_view text, std::string_view what) {
   if (const auto number = config::parse_integer(text)) return *number;
-  return refuse("Failed to parse " + std::string(what) + " in dynamic voter string.");
+  return invalid_config("Failed to parse " + std::string(what) + " in dynamic voter string.");
 }
 
 Result<VoterNode> parse_initial_controller(std::string_view text) {
   const size_t at = text.find('@');
-  if (at == std::string_view::npos) return refuse("No @ found in dynamic voter string.");
-  if (at == 0) return refuse("Invalid @ at beginning of dynamic voter string.");
+  if (at == std::string_view::npos) return invalid_config("No @ found in dynamic voter string.");
+  if (at == 0) return invalid_config("Invalid @ at beginning of dynamic voter string.");
   TRY_ASSIGN(const int64_t id, number_in(text.substr(0, at), "node id"));
   if (id < 0 || id > std::numeric_limits<int32_t>::max())
-    return refuse("Invalid node id " + std::to_string(id) + " in dynamic voter string.");
+    return invalid_config("Invalid node id " + std::to_string(id) + " in dynamic voter string.");
   std::string_view rest = text.substr(at + 1);
-  if (rest.empty()) return refuse("No hostname found after node id.");
+  if (rest.empty()) return invalid_config("No hostname found after node id.");
   const size_t host_end = rest.starts_with('[') ? rest.find(']') : rest.find(':');
-  if (host_end == std::string_view::npos) return refuse("No colon following hostname could be found.");
+  if (host_end == std::string_view::npos)
+    return invalid_config("No colon following hostname could be found.");
   const bool bracketed = rest.starts_with('[');
   const std::string host(bracketed ? rest.substr(1, host_end - 1) : rest.substr(0, host_end));
   rest = rest.substr(host_end + (bracketed ? 1 : 0));
-  if (!rest.starts_with(':')) return refuse("Port section must start with a colon.");
+  if (!rest.starts_with(':')) return invalid_config("Port section must start with a colon.");
   rest = rest.substr(1);
   const size_t colon = rest.find(':');
-  if (colon == std::string_view::npos) return refuse("No colon following port could be found.");
+  if (colon == std::string_view::npos) return invalid_config("No colon following port could be found.");
   TRY_ASSIGN(const int64_t port, number_in(rest.substr(0, colon), "port"));
   if (port < 0 || port > 65535)
-    return refuse("Invalid port " + std::to_string(port) + " in dynamic voter string.");
+    return invalid_config("Invalid port " + std::to_string(port) + " in dynamic voter string.");
   const auto directory = Uuid::parse(std::string(rest.substr(colon + 1)));
   if (!directory || *directory == Uuid())
-    return refuse("Failed to parse directory ID in dynamic voter string.");
+    return invalid_config("Failed to parse directory ID in dynamic voter string.");
   return VoterNode{{BrokerId(static_cast<int32_t>(id)), *directory},
                    {{{}, host, static_cast<uint16_t>(port)}},
                    kStaticKraftVersion,
@@ -161,10 +159,11 @@ Result<std::vector<VoterNode>> parse_initial_controllers(std::string_view text) 
     TRY_ASSIGN(VoterNode voter, parse_initial_controller(one));
     for (const VoterNode& other : out)
       if (other.key.id == voter.key.id)
-        return refuse("Node id " + std::to_string(voter.key.id.value) + " was specified more than once.");
+        return invalid_config("Node id " + std::to_string(voter.key.id.value) +
+                              " was specified more than once.");
     out.push_back(std::move(voter));
   }
-  if (out.empty()) return refuse("No voters given.");
+  if (out.empty()) return invalid_config("No voters given.");
   return out;
 }
 
@@ -173,15 +172,16 @@ Result<std::string> choose_metadata_version(FormatRequest& request) {
   if (request.release.empty()) {
     const int16_t level = request.features.try_emplace(name, kLatestKafkaMetadataVersion).first->second;
     if (const MetadataVersion* version = find_metadata_version(level)) return std::string(version->name);
-    return refuse("--feature metadata.version=" + std::to_string(level) + ": this release knows " +
-                  known_metadata_versions());
+    return invalid_config("--feature metadata.version=" + std::to_string(level) + ": this release knows " +
+                          known_metadata_versions());
   }
   if (request.features.contains(name))
-    return refuse("give --release-version or --feature metadata.version, not both");
+    return invalid_config("give --release-version or --feature metadata.version, not both");
   const MetadataVersion* version = find_metadata_version(std::string_view(request.release));
   if (!version)
-    return refuse("--release-version " + request.release + ": this release knows " +
-                  known_metadata_version_names() + ", at which only Moldau's nodes can be in the cluster");
+    return invalid_config("--release-version " + request.release + ": this release knows " +
+                          known_metadata_version_names() +
+                          ", at which only Moldau's nodes can be in the cluster");
   request.features[name] = version->level;
   return std::string(version->name);
 }

@@ -14,10 +14,6 @@
 namespace moldau::server {
 namespace {
 
-std::unexpected<Error> refuse(std::string sentence) {
-  return fail(ErrorCode::kInvalidConfig, std::move(sentence));
-}
-
 // std::ranges::contains comes with C++23 libraries newer than Debian 12's.
 template <class Range, class Value, class Projection = std::identity>
 bool contains(const Range& range, const Value& value, Projection projection = {}) {
@@ -58,7 +54,7 @@ Status check_effect(NodeOptions& options, const config::Key& key, const std::str
     return {};
   const std::string shown = key.type == config::Type::kPassword ? "[hidden]" : value;
   if (key.effect == config::Effect::kRefuse)
-    return refuse(fmt::format("{}={}: {}", key.name, shown, key.reason));
+    return invalid_config(fmt::format("{}={}: {}", key.name, shown, key.reason));
   options.warnings.push_back(fmt::format("{}={} has no effect: {}", key.name, shown, key.reason));
   return {};
 }
@@ -66,8 +62,8 @@ Status check_effect(NodeOptions& options, const config::Key& key, const std::str
 Status check_selector(std::string_view name, const std::string& value) {
   constexpr std::string_view kByRack = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
   if (name != "replica.selector.class" || value.empty() || value == kByRack) return {};
-  return refuse(fmt::format("{}={}: classes of others can't be loaded; {} can be named here, or nothing.",
-                            name, value, kByRack));
+  return invalid_config(fmt::format(
+      "{}={}: classes of others can't be loaded; {} can be named here, or nothing.", name, value, kByRack));
 }
 
 Status check_values(NodeOptions& options) {
@@ -86,18 +82,18 @@ Status check_values(NodeOptions& options) {
 
 Status read_identity(NodeOptions& options) {
   if (!options.is_set("process.roles")) {
-    return refuse(
+    return invalid_config(
         "process.roles is missing. Set it to broker, controller, or broker,controller for both in one "
         "process.");
   }
   if (!options.is_set("node.id"))
-    return refuse("node.id is missing. Give each node of the cluster a number of its own, from 0.");
+    return invalid_config("node.id is missing. Give each node of the cluster a number of its own, from 0.");
   const int64_t id = options.integer("node.id");
   if (options.is_set("broker.id") && options.integer("broker.id") != id)
-    return refuse(
+    return invalid_config(
         fmt::format("node.id={} and broker.id={} differ. Leave broker.id out: it is the old name of node.id.",
                     id, options.text("broker.id")));
-  if (id < 0) return refuse(fmt::format("node.id={}: must be 0 or greater", id));
+  if (id < 0) return invalid_config(fmt::format("node.id={}: must be 0 or greater", id));
   options.node_id = BrokerId(static_cast<int32_t>(id));
   for (const std::string& role : strings(options.text("process.roles"))) {
     (role == "broker" ? options.is_broker : options.is_controller) = true;
@@ -113,7 +109,7 @@ Status read_voters(NodeOptions& options) {
     if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
     const BrokerId id(static_cast<int32_t>(*config::parse_integer(entry.substr(0, at))));
     if (contains(options.voters, id, &Voter::id))
-      return refuse(
+      return invalid_config(
           fmt::format("controller.quorum.voters={} has node {} twice. Each voter has an id of its own.",
                       options.text("controller.quorum.voters"), id.value));
     options.voters.push_back(
@@ -125,19 +121,19 @@ Status read_voters(NodeOptions& options) {
   }
   const bool is_voter = contains(options.voters, options.node_id, &Voter::id);
   if (options.voters.empty() && options.bootstrap_controllers.empty()) {
-    return refuse(
+    return invalid_config(
         "controller.quorum.voters and controller.quorum.bootstrap.servers are empty. Name the controllers, "
         "as in "
         "controller.quorum.voters=1@localhost:9093.");
   }
   if (options.is_controller && !is_voter && !options.voters.empty()) {
-    return refuse(fmt::format(
+    return invalid_config(fmt::format(
         "node.id={} is not in controller.quorum.voters={}, but process.roles has controller. Add it "
         "there, or take the role away.",
         options.node_id.value, options.text("controller.quorum.voters")));
   }
   if (!options.is_controller && is_voter) {
-    return refuse(
+    return invalid_config(
         fmt::format("node.id={} is in controller.quorum.voters={}, but process.roles lacks controller.",
                     options.node_id.value, options.text("controller.quorum.voters")));
   }
@@ -149,19 +145,19 @@ Status check_controller_listeners(NodeOptions& options, const ProtocolMap& map, 
   const std::string names = options.text("controller.listener.names"), listeners = options.text("listeners");
   for (const std::string& name : options.controller_listener_names) {
     if (!map.contains(name))
-      return refuse(
+      return invalid_config(
           fmt::format("controller.listener.names has {}, but listener.security.protocol.map doesn't. Add "
                       "{}:PLAINTEXT there.",
                       name, name));
     if (options.is_controller && !contains(options.listeners, name, &Listener::name))
-      return refuse(fmt::format(
+      return invalid_config(fmt::format(
           "controller.listener.names={} has {}, which listeners={} lacks. A controller needs each.", names,
           name, listeners));
   }
   if (options.is_controller) return {};
   if (any)
-    return refuse(fmt::format("listeners={} has a controller listener, but process.roles lacks controller.",
-                              listeners));
+    return invalid_config(fmt::format(
+        "listeners={} has a controller listener, but process.roles lacks controller.", listeners));
   if (options.controller_listener_names.size() > 1)
     options.warnings.push_back(
         fmt::format("controller.listener.names={} has several entries; a broker uses the first", names));
@@ -175,13 +171,13 @@ bool is_wildcard(const std::string& host) {
 Status check_advertised(const NodeOptions& options) {
   for (const Listener& l : options.advertised) {
     if (is_wildcard(l.address.host)) {
-      return refuse(fmt::format(
+      return invalid_config(fmt::format(
           "advertised.listeners can't be {}: clients can't connect to it. Set advertised.listeners to "
           "an address that they can reach.",
           l.address.text()));
     }
     if (!contains(options.listeners, l.name, &Listener::name)) {
-      return refuse(fmt::format("advertised.listeners has {}, which listeners lacks.", l.name));
+      return invalid_config(fmt::format("advertised.listeners has {}, which listeners lacks.", l.name));
     }
   }
   return {};
@@ -198,19 +194,20 @@ Status read_listeners(NodeOptions& options) {
       map.try_emplace(name, SecurityProtocol::kPlaintext);
   }
   if (options.controller_listener_names.empty()) {
-    return refuse(
+    return invalid_config(
         "controller.listener.names is missing. Name the listener on which controllers speak, as in "
         "CONTROLLER.");
   }
   TRY_ASSIGN(options.listeners, parse_listeners("listeners", options.text("listeners"), map, false));
   if (options.listeners.empty())
-    return refuse("listeners is empty. Name an address to listen on, as in PLAINTEXT://localhost:9092.");
+    return invalid_config(
+        "listeners is empty. Name an address to listen on, as in PLAINTEXT://localhost:9092.");
   const auto is_controllers = [&](const Listener& l) {
     return contains(options.controller_listener_names, l.name);
   };
   TRY(check_controller_listeners(options, map, std::ranges::any_of(options.listeners, is_controllers)));
   if (!options.is_broker && !std::ranges::all_of(options.listeners, is_controllers)) {
-    return refuse(fmt::format(
+    return invalid_config(fmt::format(
         "listeners={} names a listener that isn't in controller.listener.names={}, but process.roles "
         "lacks broker. Take it away, or add the role.",
         options.text("listeners"), options.text("controller.listener.names")));
@@ -232,7 +229,7 @@ Status read_listeners(NodeOptions& options) {
     if (is_wildcard(added.address.host)) added.address.host.clear();
   }
   if (options.is_broker && options.advertised.empty()) {
-    return refuse("advertised.listeners names no listener for clients; a broker needs one.");
+    return invalid_config("advertised.listeners names no listener for clients; a broker needs one.");
   }
   return {};
 }
@@ -243,8 +240,8 @@ Status read_inter_broker_listener(NodeOptions& options) {
                                            ? upper(options.text("inter.broker.listener.name"))
                                            : options.text("security.inter.broker.protocol");
   if (!contains(options.advertised, options.inter_broker_listener_name, &Listener::name)) {
-    return refuse(fmt::format("inter.broker.listener.name={} is not among the advertised listeners.",
-                              options.inter_broker_listener_name));
+    return invalid_config(fmt::format("inter.broker.listener.name={} is not among the advertised listeners.",
+                                      options.inter_broker_listener_name));
   }
   return {};
 }
@@ -261,7 +258,7 @@ Status read_admin_listener(NodeOptions& options) {
 Status refuse_what_is_missing(const NodeOptions& options) {
   for (const Listener& l : options.listeners) {
     if (l.protocol != SecurityProtocol::kPlaintext) {
-      return refuse(fmt::format(
+      return invalid_config(fmt::format(
           "the listener {} asks for {}, which is not supported yet. It is not started in plain text "
           "instead; give it PLAINTEXT in listener.security.protocol.map if that is what you want.",
           l.name, protocol_name(l.protocol)));
@@ -274,7 +271,7 @@ Status refuse_what_is_missing(const NodeOptions& options) {
 Status check_offsets_codec(const NodeOptions& options) {
   const int64_t codec = options.integer("offsets.topic.compression.codec");
   if (codec >= 0 && codec <= 4) return {};
-  return refuse(
+  return invalid_config(
       fmt::format("offsets.topic.compression.codec={} names no codec. It is 0 (none), 1 (gzip), 2 (snappy), "
                   "3 (lz4) or 4 (zstd).",
                   codec));
@@ -340,7 +337,7 @@ Result<NodeOptions> parse_node_options(config::Properties given) {
   TRY(read_inter_broker_listener(options));
   TRY(read_admin_listener(options));
   options.log_dirs = strings(options.is_set("log.dirs") ? options.text("log.dirs") : options.text("log.dir"));
-  if (options.log_dirs.empty()) return refuse("log.dirs is empty. Name a directory for the data.");
+  if (options.log_dirs.empty()) return invalid_config("log.dirs is empty. Name a directory for the data.");
   options.metadata_log_dir =
       options.is_set("metadata.log.dir") ? options.text("metadata.log.dir") : options.log_dirs.front();
   TRY(check_offsets_codec(options));

@@ -10,10 +10,6 @@
 namespace moldau::server {
 namespace {
 
-std::unexpected<Error> refuse(std::string why) {
-  return fail(ErrorCode::kInvalidConfig, std::move(why));
-}
-
 // "metadata.version=33 (4.4-IV2)", "kraft.version=0"
 std::string level_text(std::string_view name, int16_t level) {
   const MetadataVersion* version = name == kMetadataVersionFeature ? find_metadata_version(level) : nullptr;
@@ -34,7 +30,8 @@ Result<FeatureLevels> levels_of(const MetadataVersion& version) {
 Result<std::vector<std::string>> version_mapping(const std::string& release) {
   const MetadataVersion* version = find_metadata_version(std::string_view(release));
   if (!version)
-    return refuse("--release-version " + release + ": this release knows " + known_metadata_version_names());
+    return invalid_config("--release-version " + release + ": this release knows " +
+                          known_metadata_version_names());
   TRY_ASSIGN(const FeatureLevels levels, levels_of(*version));
   std::vector<std::string> out;
   for (const SupportedFeature& f : supported_features()) {
@@ -51,8 +48,9 @@ Result<std::vector<std::string>> feature_dependencies(std::span<const std::strin
     const std::string name = text.substr(0, equals);
     const auto level =
         equals == std::string::npos ? std::nullopt : config::parse_integer(text.substr(equals + 1));
-    if (!level) return refuse("--feature " + text + ": a feature's level is given as NAME=LEVEL");
-    if (!is_supported(name, *level)) return refuse("--feature " + text + ": this release doesn't support it");
+    if (!level) return invalid_config("--feature " + text + ": a feature's level is given as NAME=LEVEL");
+    if (!is_supported(name, *level))
+      return invalid_config("--feature " + text + ": this release doesn't support it");
     const auto l = static_cast<int16_t>(*level);
     if (const auto needed = feature_dependency(name, l)) {
       out.push_back(level_text(name, l) + " requires:");

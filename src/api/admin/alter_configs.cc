@@ -17,10 +17,6 @@ namespace {
 using config::DynamicValues;
 using config::Operation;
 
-std::unexpected<Error> invalid(std::string why) {
-  return fail(ErrorCode::kInvalidRequest, std::move(why));
-}
-
 // The two requests differ in what a resource's entry says.
 template <class Request>
 struct Kind;
@@ -40,7 +36,7 @@ struct Kind<protocol::IncrementalAlterConfigsRequest> {
     if (now) now->for_each([&](const std::string& k, const std::string& v) { values[k] = v; });
     for (const auto& entry : resource.configs) {
       if (!config::is_operation(entry.config_operation))
-        return invalid(fmt::format("Unknown operations type {}", entry.config_operation));
+        return invalid_request(fmt::format("Unknown operations type {}", entry.config_operation));
       TRY_ASSIGN(const auto value,
                  config::altered(config::find_broker_key(entry.name), entry.name,
                                  now ? now->find(entry.name) : nullptr,
@@ -76,7 +72,7 @@ struct Kind<protocol::AlterConfigsRequest> {
   }
   template <class Resource>
   static Status loggers(Services&, const Resource& resource, bool) {
-    return invalid(fmt::format("Unknown resource type {}", resource.resource_type));
+    return invalid_request(fmt::format("Unknown resource type {}", resource.resource_type));
   }
 };
 
@@ -92,7 +88,7 @@ class Preparation {
   template <class Resource>
   Result<bool> prepare(const Resource& resource) {
     if (times_[{resource.resource_type, resource.resource_name}] > 1)
-      return invalid("Each resource must appear at most once.");
+      return invalid_request("Each resource must appear at most once.");
     TRY(check_entries(resource));
     switch (static_cast<ConfigType>(resource.resource_type)) {
       case ConfigType::kTopic:
@@ -106,7 +102,7 @@ class Preparation {
         TRY(Kind<Request>::loggers(services_, resource, request_.validate_only));
         return false;
     }
-    return invalid(fmt::format("Unknown resource type {}", resource.resource_type));
+    return invalid_request(fmt::format("Unknown resource type {}", resource.resource_type));
   }
 
  private:
@@ -115,12 +111,12 @@ class Preparation {
     std::set<std::string_view> names;
     std::string nulls;
     for (const auto& entry : resource.configs) {
-      if (!names.insert(entry.name).second) return invalid("Error due to duplicate config keys");
+      if (!names.insert(entry.name).second) return invalid_request("Error due to duplicate config keys");
       if (!entry.value && !Kind<Request>::may_be_null(entry))
         nulls += (nulls.empty() ? "" : ", ") + std::string(entry.name);
     }
     if (nulls.empty()) return {};
-    return invalid("Null value not supported for : " + nulls);
+    return invalid_request("Null value not supported for : " + nulls);
   }
 
   template <class Resource>
@@ -129,9 +125,9 @@ class Preparation {
     const int32_t self = services_.node.id.value;
     if (!name.empty()) {
       const auto id = config::trim(name) == name ? config::parse_integer(name) : std::nullopt;
-      if (!id) return invalid(fmt::format("Node id must be an integer, but it is: {}", name));
+      if (!id) return invalid_request(fmt::format("Node id must be an integer, but it is: {}", name));
       if (*id != self)
-        return invalid(fmt::format("Unexpected broker id, expected {}, but received {}", self, name));
+        return invalid_request(fmt::format("Unexpected broker id, expected {}, but received {}", self, name));
     }
     TRY_ASSIGN(const DynamicValues values,
                Kind<Request>::broker_values(resource, image_.configs(ConfigType::kBroker, name)));

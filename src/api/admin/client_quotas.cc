@@ -35,32 +35,28 @@ struct Filter {
   }
 };
 
-std::unexpected<Error> invalid(std::string why) {
-  return fail(ErrorCode::kInvalidRequest, std::move(why));
-}
-
 Status add(Filter& filter, const DescribeClientQuotasRequest::ComponentData& component) {
   const std::string type(component.entity_type);
-  if (type.empty()) return invalid("Invalid empty entity type.");
+  if (type.empty()) return invalid_request("Invalid empty entity type.");
   if (filter.has(type))
-    return invalid("Entity type " + type + " cannot appear more than once in the filter.");
+    return invalid_request("Entity type " + type + " cannot appear more than once in the filter.");
   if (type != kQuotaUser && type != kQuotaClientId && type != kQuotaIp)
     return fail(ErrorCode::kUnsupportedVersion, "Unsupported entity type " + type);
   switch (static_cast<Match>(component.match_type)) {
     case Match::kExact:
-      if (!component.match) return invalid("A name has to be given for an exact match.");
+      if (!component.match) return invalid_request("A name has to be given for an exact match.");
       filter.exact[type] = std::string(*component.match);
       return {};
     case Match::kDefault:
-      if (component.match) return invalid("The default is asked for, but a name is given too.");
+      if (component.match) return invalid_request("The default is asked for, but a name is given too.");
       filter.exact[type] = std::nullopt;
       return {};
     case Match::kSpecified:
-      if (component.match) return invalid("All names are asked for, but one is given too.");
+      if (component.match) return invalid_request("All names are asked for, but one is given too.");
       filter.specified.insert(type);
       return {};
   }
-  return invalid("Unknown match type " + std::to_string(component.match_type));
+  return invalid_request("Unknown match type " + std::to_string(component.match_type));
 }
 
 Result<Filter> read_filter(const DescribeClientQuotasRequest& request) {
@@ -68,7 +64,7 @@ Result<Filter> read_filter(const DescribeClientQuotasRequest& request) {
   filter.strict = request.strict;
   for (const auto& component : request.components) TRY(add(filter, component));
   if (filter.has(kQuotaIp) && (filter.has(kQuotaUser) || filter.has(kQuotaClientId)))
-    return invalid("IP filter component should not be used with user or clientId filter component.");
+    return invalid_request("IP filter component should not be used with user or clientId filter component.");
   return filter;
 }
 

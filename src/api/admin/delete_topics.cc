@@ -8,11 +8,11 @@ namespace {
 using protocol::DeleteTopicsRequest;
 using protocol::DeleteTopicsResponse;
 
-struct Topic {
+struct TopicToDelete {
   std::optional<std::string> name;
   Uuid id;
 };
-using Topics = std::vector<Topic>;
+using Topics = std::vector<TopicToDelete>;
 
 Topics topics_of(const DeleteTopicsRequest& request) {
   Topics topics;
@@ -26,7 +26,7 @@ Topics topics_of(const DeleteTopicsRequest& request) {
 // An error of the whole request; Kafka gives no message with it.
 void refuse(Call& call, const Topics& topics, ErrorCode error) {
   DeleteTopicsResponse response;
-  for (const Topic& topic : topics) {
+  for (const TopicToDelete& topic : topics) {
     auto& answer = response.responses.emplace_back();
     answer.name.reset();
     if (topic.name) answer.name = *topic.name;

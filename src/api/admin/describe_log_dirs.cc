@@ -12,7 +12,7 @@
 namespace moldau::api {
 namespace {
 
-using Partition = std::pair<std::string, int32_t>;
+using LogDirPartition = std::pair<std::string, int32_t>;
 
 bool is_cordoned(const BrokerRegistration* broker, const Uuid& directory) {
   return broker && broker->cordoned_log_dirs &&
@@ -21,7 +21,7 @@ bool is_cordoned(const BrokerRegistration* broker, const Uuid& directory) {
 
 // `wanted` is null where all are.
 void put(protocol::DescribeLogDirsResponse& response, const ports::LogDir& dir,
-         const std::set<Partition>* wanted) {
+         const std::set<LogDirPartition>* wanted) {
   auto& result = response.results.emplace_back();
   result.log_dir = dir.path;
   result.error_code = static_cast<int16_t>(dir.error);
@@ -43,7 +43,7 @@ void put(protocol::DescribeLogDirsResponse& response, const ports::LogDir& dir,
 void handle_describe_log_dirs(Services& services, Call call) {
   const auto request = call.decode<protocol::DescribeLogDirsRequest>();
   if (!request) return;
-  std::optional<std::set<Partition>> wanted;
+  std::optional<std::set<LogDirPartition>> wanted;
   if (request->topics) {
     wanted.emplace();
     for (const auto& topic : *request->topics)
@@ -66,9 +66,9 @@ void handle_describe_log_dirs(Services& services, Call call) {
 namespace {
 
 // The replicas' wishes: for each partition the directory that comes last.
-using Moves = std::map<Partition, std::string>;
+using Moves = std::map<LogDirPartition, std::string>;
 
-ErrorCode outcome_of(const Services& services, const io::Lane& lane, const Partition& which,
+ErrorCode outcome_of(const Services& services, const io::Lane& lane, const LogDirPartition& which,
                      const std::string& path, const std::vector<ports::LogDir>& dirs) {
   // The copy's directory would be named TOPIC-INDEX.UUID-future: file names end at 255.
   if (which.first.size() + 1 + std::to_string(which.second).size() + 40 > 255)

@@ -14,8 +14,8 @@ namespace {
 
 using protocol::DescribeTopicPartitionsRequest;
 using protocol::DescribeTopicPartitionsResponse;
-using Partition = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition;
-using Topic = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
+using DescribedPartition = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition;
+using DescribedTopic = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
 
 // Where the answer begins: the cursor's place, or the very first.
 struct Start {
@@ -35,9 +35,9 @@ bool is_valid(const DescribeTopicPartitionsRequest& request) {
                            &DescribeTopicPartitionsRequest::TopicRequest::name) != request.topics.end();
 }
 
-Partition describe(const ClusterImage& image, PartitionId index, const PartitionRegistration& registered,
-                   std::string_view listener) {
-  Partition partition;
+DescribedPartition describe(const ClusterImage& image, PartitionId index,
+                            const PartitionRegistration& registered, std::string_view listener) {
+  DescribedPartition partition;
   partition.partition_index = index.value;
   partition.leader_id = visible_leader(image, registered, listener).value;
   partition.leader_epoch = registered.leader_epoch.value;
@@ -59,7 +59,7 @@ class Page {
   bool take(std::string_view name, int32_t from) {
     if (room_ == 0) return end_at(name, 0);
     const TopicImage* known = image_.topic(name);
-    Topic& topic = response_.topics.emplace_back();
+    DescribedTopic& topic = response_.topics.emplace_back();
     topic.name = name;
     topic.is_internal = is_internal_topic(name);
     topic.topic_authorized_operations = kTopicOperations;
@@ -101,7 +101,7 @@ class Page {
 void refuse(Call& call, const DescribeTopicPartitionsRequest& request) {
   DescribeTopicPartitionsResponse response;
   for (const auto& asked : request.topics) {
-    Topic& topic = response.topics.emplace_back();
+    DescribedTopic& topic = response.topics.emplace_back();
     topic.name = asked.name;
     topic.error_code = static_cast<int16_t>(ErrorCode::kInvalidRequest);
   }

@@ -15,8 +15,8 @@ namespace {
 
 using protocol::MetadataRequest;
 using protocol::MetadataResponse;
-using Partition = MetadataResponse::MetadataResponsePartition;
-using Topic = MetadataResponse::MetadataResponseTopic;
+using MetadataPartition = MetadataResponse::MetadataResponsePartition;
+using MetadataTopic = MetadataResponse::MetadataResponseTopic;
 
 // The topics that a request asks for, each once, in its order.
 struct Wanted {
@@ -85,7 +85,7 @@ std::vector<int32_t> available(const ClusterImage& image, const ReplicaList& rep
 }
 
 ErrorCode error_of(const ClusterImage& image, const PartitionRegistration& registered,
-                   const Partition& partition, int16_t version) {
+                   const MetadataPartition& partition, int16_t version) {
   if (partition.leader_id < 0) {
     const bool listener_missing = image.broker(registered.leader) && version >= 6;
     return listener_missing ? ErrorCode::kListenerNotFound : ErrorCode::kLeaderNotAvailable;
@@ -95,9 +95,9 @@ ErrorCode error_of(const ClusterImage& image, const PartitionRegistration& regis
   return complete ? ErrorCode::kNone : ErrorCode::kReplicaNotAvailable;
 }
 
-Partition describe(const ClusterImage& image, PartitionId index, const PartitionRegistration& registered,
-                   const Manner& manner) {
-  Partition partition;
+MetadataPartition describe(const ClusterImage& image, PartitionId index,
+                           const PartitionRegistration& registered, const Manner& manner) {
+  MetadataPartition partition;
   partition.partition_index = index.value;
   partition.leader_id = visible_leader(image, registered, manner.listener).value;
   partition.leader_epoch = registered.leader_epoch.value;
@@ -115,7 +115,7 @@ Partition describe(const ClusterImage& image, PartitionId index, const Partition
 
 void add_topic(MetadataResponse& response, const ClusterImage& image, const TopicImage& known,
                const Manner& manner) {
-  Topic& topic = response.topics.emplace_back();
+  MetadataTopic& topic = response.topics.emplace_back();
   topic.name = known.name;
   topic.topic_id = known.id;
   topic.is_internal = is_internal_topic(known.name);
@@ -127,7 +127,7 @@ void add_topic(MetadataResponse& response, const ClusterImage& image, const Topi
 }
 
 void add_missing(MetadataResponse& response, std::string_view name, const Manner& manner) {
-  Topic& topic = response.topics.emplace_back();
+  MetadataTopic& topic = response.topics.emplace_back();
   topic.name = name;
   topic.is_internal = is_internal_topic(name);
   if (manner.topic_operations) topic.topic_authorized_operations = kTopicOperations;
@@ -145,7 +145,7 @@ void add_topics(MetadataResponse& response, const ClusterImage& image, const Wan
   }
   for (const Uuid& id : wanted.ids) {
     if (image.topic(id)) continue;
-    Topic& topic = response.topics.emplace_back();
+    MetadataTopic& topic = response.topics.emplace_back();
     topic.error_code = static_cast<int16_t>(ErrorCode::kUnknownTopicId);
     topic.name.reset();
     topic.topic_id = id;
@@ -197,7 +197,7 @@ void refuse(Call& call, const MetadataRequest& request) {
   response.error_code =
       static_cast<int16_t>(call.version() < 12 ? ErrorCode::kInvalidRequest : ErrorCode::kUnknownServerError);
   for (const auto& asked : *request.topics) {
-    Topic& topic = response.topics.emplace_back();
+    MetadataTopic& topic = response.topics.emplace_back();
     topic.error_code = response.error_code;
     topic.name = asked.name.value_or(std::string_view{});
     topic.topic_id = asked.topic_id;

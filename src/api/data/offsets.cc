@@ -99,7 +99,7 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const ListOffset
 }
 
 // KIP-207 came with version 5; clients of before know another error that makes them ask again.
-ErrorCode told_error(ErrorCode error, int16_t version) {
+ErrorCode told_offset_error(ErrorCode error, int16_t version) {
   return error == ErrorCode::kOffsetNotAvailable && version < 5 ? ErrorCode::kLeaderNotAvailable : error;
 }
 
@@ -125,7 +125,7 @@ void handle_list_offsets(Services& services, Call call) {
         for (size_t i = 0; i < answers.size(); ++i) {
           const auto [topic, partition] = pending->places[i];
           auto& answer = pending->response.topics[topic].partitions[partition];
-          answer.error_code = static_cast<int16_t>(told_error(answers[i].error, call.version()));
+          answer.error_code = static_cast<int16_t>(told_offset_error(answers[i].error, call.version()));
           answer.timestamp = answers[i].timestamp;
           answer.offset = answers[i].offset.value;
           answer.leader_epoch = answers[i].epoch.value;

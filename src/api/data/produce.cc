@@ -19,7 +19,7 @@ using protocol::ProduceRequest;
 using protocol::ProduceResponse;
 
 // What is needed to answer once the frame is gone: the topics and partitions of the request, in its order.
-struct Pending {
+struct PendingProduce {
   struct Topic {
     std::string name;
     Uuid id;
@@ -35,7 +35,7 @@ void refuse(ProduceResponse::PartitionProduceResponse& partition, ErrorCode erro
   partition.base_offset = -1;
 }
 
-void fill(Pending& pending, ProduceResponse::PartitionProduceResponse& partition,
+void fill(PendingProduce& pending, ProduceResponse::PartitionProduceResponse& partition,
           ports::AppendOutcome outcome, int16_t version) {
   if (outcome.leader && version >= 10)
     partition.current_leader = {outcome.leader->id.value, outcome.leader->epoch.value};
@@ -49,10 +49,10 @@ void fill(Pending& pending, ProduceResponse::PartitionProduceResponse& partition
   }
 }
 
-ProduceResponse put_together(Pending& pending) {
+ProduceResponse put_together(PendingProduce& pending) {
   ProduceResponse response;
   response.responses.reserve(pending.topics.size());
-  for (Pending::Topic& topic : pending.topics) {
+  for (PendingProduce::Topic& topic : pending.topics) {
     if (topic.partitions.empty()) continue;
     response.responses.push_back({topic.name, topic.id, std::move(topic.partitions)});
   }
@@ -107,7 +107,7 @@ void take_repeated_once(std::vector<ProduceRequest::TopicProduceData>& topics) {
 
 // Sorts the request's partitions into those to append and those that are answered at once.
 ports::AppendRequest plan(const ClusterImage& image, const Call& call, const ProduceRequest& request,
-                          Pending& pending) {
+                          PendingProduce& pending) {
   ports::AppendRequest append;
   append.acks = request.acks;
   append.timeout_ms = request.timeout_ms;
@@ -116,7 +116,8 @@ ports::AppendRequest plan(const ClusterImage& image, const Call& call, const Pro
   pending.topics.reserve(request.topic_data.size());
   for (const auto& topic : request.topic_data) {
     const TopicImage* known = find_topic(image, topic, by_id);
-    auto& answered = pending.topics.emplace_back(Pending::Topic{std::string(topic.name), topic.topic_id, {}});
+    auto& answered =
+        pending.topics.emplace_back(PendingProduce::Topic{std::string(topic.name), topic.topic_id, {}});
     answered.partitions.resize(topic.partition_data.size());
     for (uint32_t i = 0; i < topic.partition_data.size(); ++i) {
       const auto& data = topic.partition_data[i];
@@ -153,7 +154,7 @@ bool lacks_transactional_id(const ProduceRequest& request) {
 
 // Acks 0 can't be told of an error; closing the connection makes the client look again for the leader, as in
 // Kafka.
-void answer_nothing(Call& call, const Pending& pending) {
+void answer_nothing(Call& call, const PendingProduce& pending) {
   for (const auto& topic : pending.topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code == 0) continue;
@@ -165,7 +166,7 @@ void answer_nothing(Call& call, const Pending& pending) {
   call.reply_nothing();
 }
 
-void finish(Services& services, Call& call, Pending& pending, int16_t acks) {
+void finish(Services& services, Call& call, PendingProduce& pending, int16_t acks) {
   if (acks == 0) return answer_nothing(call, pending);
   ProduceResponse response = put_together(pending);
   if (call.version() >= 10) add_current_leaders(services.image(call.lane()), call.peer().listener, response);
@@ -178,7 +179,7 @@ void handle_produce(Services& services, Call call) {
   auto request = call.decode<ProduceRequest>();
   if (!request) return;
   take_repeated_once(request->topic_data);
-  auto pending = std::make_unique<Pending>();
+  auto pending = std::make_unique<PendingProduce>();
   ports::AppendRequest append = plan(services.image(call.lane()), call, *request, *pending);
   if (lacks_transactional_id(*request)) {
     append.parts.clear();

@@ -9,12 +9,12 @@ namespace {
 
 using protocol::OffsetCommitRequest;
 using protocol::OffsetCommitResponse;
-using Topic = OffsetCommitRequest::OffsetCommitRequestTopic;
+using OffsetCommitTopic = OffsetCommitRequest::OffsetCommitRequestTopic;
 
-constexpr int16_t kFirstWithTopicIds = 10;
+constexpr int16_t kFirstCommitWithTopicIds = 10;
 
 OffsetCommitResponse::OffsetCommitResponseTopic& answered(OffsetCommitResponse& response,
-                                                          const Topic& topic) {
+                                                          const OffsetCommitTopic& topic) {
   const auto at = std::ranges::find_if(
       response.topics, [&](const auto& t) { return t.name == topic.name && t.topic_id == topic.topic_id; });
   if (at != response.topics.end()) return *at;
@@ -24,17 +24,17 @@ OffsetCommitResponse::OffsetCommitResponseTopic& answered(OffsetCommitResponse& 
   return fresh;
 }
 
-void add(OffsetCommitResponse& response, const Topic& topic, int32_t partition, ErrorCode error) {
+void add(OffsetCommitResponse& response, const OffsetCommitTopic& topic, int32_t partition, ErrorCode error) {
   answered(response, topic).partitions.push_back({partition, static_cast<int16_t>(error)});
 }
 
 // Takes out of the request what isn't there, and fills in names and ids of the rest.
 OffsetCommitResponse split(const ClusterImage& image, int16_t version,
                            ports::Kept<OffsetCommitRequest>& kept) {
-  const bool by_id = version >= kFirstWithTopicIds;
+  const bool by_id = version >= kFirstCommitWithTopicIds;
   OffsetCommitResponse response;
-  std::vector<Topic> known;
-  for (Topic& topic : kept.message.topics) {
+  std::vector<OffsetCommitTopic> known;
+  for (OffsetCommitTopic& topic : kept.message.topics) {
     const TopicImage* found = by_id ? image.topic(topic.topic_id) : image.topic(topic.name);
     const ErrorCode missing =
         by_id && !found ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition;
@@ -86,8 +86,8 @@ void handle_offset_commit(Services& services, Call call) {
   // The answer has to name every partition, whatever happens; names live in the frame and in what the coordinator keeps.
   OffsetCommitResponse refused = response;
   Arena names;
-  for (const Topic& topic : kept.message.topics) {
-    Topic named = topic;
+  for (const OffsetCommitTopic& topic : kept.message.topics) {
+    OffsetCommitTopic named = topic;
     named.name = names.keep(std::string(topic.name));
     if (response.topics.empty()) {  // one row for each of the request's
       auto& row = refused.topics.emplace_back();

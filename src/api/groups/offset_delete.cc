@@ -10,19 +10,19 @@ namespace {
 
 using protocol::OffsetDeleteRequest;
 using protocol::OffsetDeleteResponse;
-using Topic = OffsetDeleteRequest::OffsetDeleteRequestTopic;
+using OffsetDeleteTopic = OffsetDeleteRequest::OffsetDeleteRequestTopic;
 
 // Takes out of the request what isn't there.
 OffsetDeleteResponse split(const ClusterImage& image, OffsetDeleteRequest& request) {
   OffsetDeleteResponse response;
-  std::vector<Topic> known;
+  std::vector<OffsetDeleteTopic> known;
   std::map<std::string_view, size_t> rows;  // of topics with something missing; as in Kafka one a topic
   const auto missing = [&](std::string_view name) -> auto& {
     const auto [row, first] = rows.try_emplace(name, response.topics.size());
     if (first) response.topics.emplace_back().name = name;
     return response.topics[row->second].partitions;
   };
-  for (Topic& topic : request.topics) {
+  for (OffsetDeleteTopic& topic : request.topics) {
     const TopicImage* found = image.topic(topic.name);
     std::vector<OffsetDeleteRequest::OffsetDeleteRequestPartition> there;
     if (!found) missing(topic.name);  // also when it names no partition

@@ -26,20 +26,17 @@ void append_bytes(std::string& out, std::string_view name, const std::optional<B
   }
 }
 
-std::unexpected<Error> refuse(std::string sentence) {
-  return fail(ErrorCode::kInvalidRequest, std::move(sentence));
-}
-
 // Text under `name`, or bytes under name_base64; null or neither: nothing.
 Result<std::optional<std::string>> read_bytes(const JsonValue& object, const std::string& name) {
   if (const JsonValue* text = object.find(name); text && text->kind != Kind::kNull) {
-    if (text->kind != Kind::kString) return refuse(fmt::format("{} must be a string or null", name));
+    if (text->kind != Kind::kString) return invalid_request(fmt::format("{} must be a string or null", name));
     return std::optional(text->text);
   }
   const JsonValue* coded = object.find(name + "_base64");
   if (!coded || coded->kind == Kind::kNull) return std::optional<std::string>{};
   auto bytes = protocol::parse_base64(coded->text);
-  if (coded->kind != Kind::kString || !bytes) return refuse(fmt::format("{}_base64 must be base64", name));
+  if (coded->kind != Kind::kString || !bytes)
+    return invalid_request(fmt::format("{}_base64 must be base64", name));
   return std::optional(std::move(*bytes));
 }
 
@@ -51,7 +48,7 @@ Result<std::optional<T>> read_number(const JsonValue& object, std::string_view n
   const char* end = json->text.data() + json->text.size();
   const auto number = std::from_chars(json->text.data(), end, value);
   if (json->kind != Kind::kNumber || number.ec != std::errc() || number.ptr != end)
-    return refuse(fmt::format("{} must be an integer", name));
+    return invalid_request(fmt::format("{} must be an integer", name));
   return std::optional(value);
 }
 
@@ -100,12 +97,12 @@ std::string record_json(std::string_view topic, int32_t partition, const RecordV
 Result<RecordToSend> parse_record(std::string_view json) {
   TRY_ASSIGN(const JsonValue object, protocol::parse_json(json));
   if (object.kind != Kind::kObject)
-    return refuse("a record must be an object, as in {\"key\":\"k\",\"value\":\"v\"}");
+    return invalid_request("a record must be an object, as in {\"key\":\"k\",\"value\":\"v\"}");
   constexpr std::string_view kKnown[] = {"topic", "partition", "offset",       "timestamp", "key",
                                          "value", "headers",   "value_base64", "key_base64"};
   for (const auto& member : object.members)
     if (std::ranges::find(kKnown, member.name) == std::end(kKnown))
-      return refuse(fmt::format("{} is no member of a record", member.name));
+      return invalid_request(fmt::format("{} is no member of a record", member.name));
   RecordToSend out;
   TRY_ASSIGN(out.key, read_bytes(object, "key"));
   TRY_ASSIGN(out.value, read_bytes(object, "value"));
@@ -113,11 +110,12 @@ Result<RecordToSend> parse_record(std::string_view json) {
   TRY_ASSIGN(out.partition, read_number<int32_t>(object, "partition"));
   const JsonValue* headers = object.find("headers");
   if (!headers) return out;
-  if (headers->kind != Kind::kArray) return refuse("headers must be an array of {\"key\":…,\"value\":…}");
+  if (headers->kind != Kind::kArray)
+    return invalid_request("headers must be an array of {\"key\":…,\"value\":…}");
   for (const JsonValue& header : headers->elements) {
     const JsonValue* key = header.find("key");
     if (header.kind != Kind::kObject || !key || key->kind != Kind::kString)
-      return refuse("a header must be {\"key\":\"k\",\"value\":\"v\"}");
+      return invalid_request("a header must be {\"key\":\"k\",\"value\":\"v\"}");
     TRY_ASSIGN(auto value, read_bytes(header, "value"));
     out.headers.emplace_back(key->text, std::move(value));
   }

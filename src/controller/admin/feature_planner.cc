@@ -11,8 +11,8 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::UpdateFeaturesRequest;
-using Response = protocol::UpdateFeaturesResponse;
+using protocol::UpdateFeaturesRequest;
+using protocol::UpdateFeaturesResponse;
 
 constexpr std::string_view kRefused =
     "The update failed for all features since the following feature had an error: ";
@@ -137,7 +137,8 @@ Status check_dependency(std::string_view name, int16_t level, const Levels& then
                  std::to_string(needed->level));
 }
 
-Status check_update(const ControllerView& view, const Request::FeatureUpdateKey& update, const Levels& then) {
+Status check_update(const ControllerView& view, const UpdateFeaturesRequest::FeatureUpdateKey& update,
+                    const Levels& then) {
   const std::string_view name = update.feature;
   const int16_t level = update.max_version_level;
   const auto type = static_cast<UpgradeType>(update.upgrade_type);
@@ -158,7 +159,7 @@ Status check_update(const ControllerView& view, const Request::FeatureUpdateKey&
 }
 
 // Kafka says what it was about, except of a downgrade that would lose something.
-std::string sentence(const Request::FeatureUpdateKey& update, const std::string& why) {
+std::string sentence(const UpdateFeaturesRequest::FeatureUpdateKey& update, const std::string& why) {
   const bool complete = why.starts_with("Unsupported metadata.version downgrade");
   return complete ? why
                   : "Invalid update version " + std::to_string(update.max_version_level) + " for feature " +
@@ -167,23 +168,25 @@ std::string sentence(const Request::FeatureUpdateKey& update, const std::string&
 
 }  // namespace
 
-std::optional<int16_t> wanted_kraft_version(const ControllerView& view, const Request& request) {
+std::optional<int16_t> wanted_kraft_version(const ControllerView& view,
+                                            const UpdateFeaturesRequest& request) {
   for (const auto& update : request.feature_updates)
     if (update.feature == kKraftFeature && update.max_version_level > view.kraft_version)
       return update.max_version_level;
   return std::nullopt;
 }
 
-Plan<Response> refused_update(const Error& error) {
-  Plan<Response> plan;
+Plan<UpdateFeaturesResponse> refused_update(const Error& error) {
+  Plan<UpdateFeaturesResponse> plan;
   plan.response.error_code = static_cast<int16_t>(error.code);
   plan.response.error_message = plan.arena.keep(std::string(kRefused) + error.message);
   return plan;
 }
 
-Result<Plan<Response>> plan_update_features(const ControllerView& view, const Request& request,
-                                            int16_t version) {
-  Plan<Response> plan;
+Result<Plan<UpdateFeaturesResponse>> plan_update_features(const ControllerView& view,
+                                                          const UpdateFeaturesRequest& request,
+                                                          int16_t version) {
+  Plan<UpdateFeaturesResponse> plan;
   plan.response.error_message = std::nullopt;
   Levels then;
   view.image.features().for_each([&](const std::string& name, int16_t level) { then[name] = level; });

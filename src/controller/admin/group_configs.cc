@@ -8,10 +8,6 @@
 namespace moldau {
 namespace {
 
-std::unexpected<Error> refuse(std::string why) {
-  return fail(ErrorCode::kInvalidConfig, std::move(why));
-}
-
 // ---- groups
 
 std::optional<int64_t> broker_number(const std::string& name, const ControllerOptions& options) {
@@ -32,11 +28,12 @@ Status check_bounds(const std::string& name, int64_t value, const ControllerOpti
   const auto least = broker_number(kind + ".min" + rest, options);
   const auto most = broker_number(kind + ".max" + rest, options);
   if (least && most && (value < *least || value > *most))
-    return refuse(name + " must be in the range " + std::to_string(*least) + " to " + std::to_string(*most) +
-                  " inclusive.");
+    return invalid_config(name + " must be in the range " + std::to_string(*least) + " to " +
+                          std::to_string(*most) + " inclusive.");
   if (least && value < *least)
-    return refuse(name + " must be greater than or equal to " + std::to_string(*least));
-  if (most && value > *most) return refuse(name + " must be less than or equal to " + std::to_string(*most));
+    return invalid_config(name + " must be greater than or equal to " + std::to_string(*least));
+  if (most && value > *most)
+    return invalid_config(name + " must be less than or equal to " + std::to_string(*most));
   return {};
 }
 
@@ -52,7 +49,7 @@ Status check_heartbeats(const TopicConfigs& configs, const ControllerOptions& op
     if (!configs.contains(session) && !configs.contains(heartbeat)) continue;
     const auto s = number_in_force(configs, session, options),
                h = number_in_force(configs, heartbeat, options);
-    if (s && h && *s <= *h) return refuse(session + " must be greater than " + heartbeat);
+    if (s && h && *s <= *h) return invalid_config(session + " must be greater than " + heartbeat);
   }
   return {};
 }
@@ -64,10 +61,10 @@ Status check_group_value(const config::Key& key, const std::string& value, const
   const auto list = config::split_list(value);
   if (key.name == "streams.rack.aware.assignment.tags" &&
       std::set(list.begin(), list.end()).size() != list.size())
-    return refuse("streams.rack.aware.assignment.tags must not contain duplicate tag keys.");
+    return invalid_config("streams.rack.aware.assignment.tags must not contain duplicate tag keys.");
   if (key.name == "streams.assignor.name" && config::trim(value) != "sticky")
-    return refuse("streams.assignor.name '" + value +
-                  "' is not a registered task assignor. Registered assignors are: [sticky].");
+    return invalid_config("streams.assignor.name '" + value +
+                          "' is not a registered task assignor. Registered assignors are: [sticky].");
   return {};
 }
 
@@ -120,7 +117,7 @@ Status check_match(std::string_view value) {
     if (!one ||
         std::ranges::find(kSelectors, config::trim(pattern.substr(0, equals))) == std::end(kSelectors) ||
         !is_expression(config::trim(pattern.substr(equals + 1))))
-      return refuse("Illegal client matching pattern: " + std::string(pattern));
+      return invalid_config("Illegal client matching pattern: " + std::string(pattern));
   }
   return {};
 }
@@ -130,7 +127,7 @@ Status check_match(std::string_view value) {
 Status validate_group_configs(const TopicConfigs& configs, const ControllerOptions& options) {
   for (const auto& [name, value] : configs) {
     const config::Key* key = config::find(config::group_keys(), name);
-    if (!key) return refuse("Unknown group config name: " + name);
+    if (!key) return invalid_config("Unknown group config name: " + name);
     TRY(check_group_value(*key, value, options));
   }
   return check_heartbeats(configs, options);

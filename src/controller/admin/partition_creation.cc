@@ -7,10 +7,10 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::CreatePartitionsRequest;
-using Response = protocol::CreatePartitionsResponse;
+using protocol::CreatePartitionsRequest;
+using protocol::CreatePartitionsResponse;
 
-void answer(Plan<Response>& plan, std::string_view name, const Status& created) {
+void answer(Plan<CreatePartitionsResponse>& plan, std::string_view name, const Status& created) {
   auto& result = plan.response.results.emplace_back();
   result.name = name;
   if (created) return;
@@ -18,7 +18,8 @@ void answer(Plan<Response>& plan, std::string_view name, const Status& created) 
   result.error_message = plan.arena.keep(created.error().message);
 }
 
-Result<int32_t> count_of_new(const TopicImage& topic, const Request::CreatePartitionsTopic& wish) {
+Result<int32_t> count_of_new(const TopicImage& topic,
+                             const CreatePartitionsRequest::CreatePartitionsTopic& wish) {
   const auto now = static_cast<int32_t>(topic.partitions.size());
   if (wish.count == now)
     return fail(ErrorCode::kInvalidPartitions, "Topic already has " + std::to_string(now) + " partition(s).");
@@ -29,7 +30,7 @@ Result<int32_t> count_of_new(const TopicImage& topic, const Request::CreateParti
   return wish.count - now;
 }
 
-Status create(const ControllerView& view, const Request::CreatePartitionsTopic& wish,
+Status create(const ControllerView& view, const CreatePartitionsRequest::CreatePartitionsTopic& wish,
               const TopicAccess& access, RandomStream& random, RecordBuffer& records) {
   if (!TopicAccess::allows(access.alter, wish.name))
     return fail(ErrorCode::kTopicAuthorizationFailed, "Topic authorization failed.");
@@ -50,9 +51,11 @@ Status create(const ControllerView& view, const Request::CreatePartitionsTopic& 
 
 }  // namespace
 
-Result<Plan<Response>> plan_create_partitions(const ControllerView& view, const Request& request,
-                                              const TopicAccess& access, RandomStream& random) {
-  Plan<Response> plan;
+Result<Plan<CreatePartitionsResponse>> plan_create_partitions(const ControllerView& view,
+                                                              const CreatePartitionsRequest& request,
+                                                              const TopicAccess& access,
+                                                              RandomStream& random) {
+  Plan<CreatePartitionsResponse> plan;
   std::map<std::string_view, int> times;
   for (const auto& topic : request.topics) ++times[topic.name];
   for (const auto& topic : request.topics) {

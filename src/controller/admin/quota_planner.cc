@@ -12,13 +12,9 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::AlterClientQuotasRequest;
-using Response = protocol::AlterClientQuotasResponse;
+using protocol::AlterClientQuotasRequest;
+using protocol::AlterClientQuotasResponse;
 using Keys = std::span<const config::Key>;
-
-std::unexpected<Error> refuse(std::string why) {
-  return fail(ErrorCode::kInvalidRequest, std::move(why));
-}
 
 // A host's name would have to be resolved, which planners don't: what could be one is taken.
 bool may_be_address(std::string_view text) {
@@ -26,7 +22,7 @@ bool may_be_address(std::string_view text) {
       text, [](unsigned char c) { return std::isalnum(c) || c == '.' || c == ':' || c == '-'; });
 }
 
-QuotaEntity entity_of(const Request::EntryData& entry) {
+QuotaEntity entity_of(const AlterClientQuotasRequest::EntryData& entry) {
   QuotaEntity entity;
   for (const auto& e : entry.entity)
     entity[std::string(e.entity_type)] =
@@ -36,38 +32,39 @@ QuotaEntity entity_of(const Request::EntryData& entry) {
 
 // The keys that such an entity may have.
 Result<Keys> keys_of(const QuotaEntity& entity) {
-  if (entity.empty()) return refuse("Invalid empty client quota entity");
+  if (entity.empty()) return invalid_request("Invalid empty client quota entity");
   for (const auto& [type, name] : entity) {
     if (type != kQuotaUser && type != kQuotaClientId && type != kQuotaIp)
-      return refuse("Unhandled client quota entity type: " + type);
-    if (name && name->empty()) return refuse("Empty " + type + " not supported");
+      return invalid_request("Unhandled client quota entity type: " + type);
+    if (name && name->empty()) return invalid_request("Empty " + type + " not supported");
   }
   const auto ip = entity.find(kQuotaIp);
   if (ip == entity.end()) return config::user_client_quota_keys();
   if (entity.size() > 1)
-    return refuse("Invalid quota entity combination, IP entity should not be combined with User or ClientId");
+    return invalid_request(
+        "Invalid quota entity combination, IP entity should not be combined with User or ClientId");
   if (ip->second && !may_be_address(*ip->second))
-    return refuse(*ip->second + " is not a valid IP or resolvable host.");
+    return invalid_request(*ip->second + " is not a valid IP or resolvable host.");
   return config::ip_quota_keys();
 }
 
 Status check_value(Keys keys, std::string_view name, double value) {
   const config::Key* key = config::find(keys, name);
-  if (!key) return refuse("Invalid configuration key " + std::string(name));
+  if (!key) return invalid_request("Invalid configuration key " + std::string(name));
   const std::string text(name);
-  if (!(value > 0)) return refuse("Quota " + text + " must be greater than 0");
+  if (!(value > 0)) return invalid_request("Quota " + text + " must be greater than 0");
   if (key->type == config::Type::kDouble) return {};
   const double most = key->type == config::Type::kInt ? static_cast<double>(INT32_MAX) : std::ldexp(1.0, 63);
-  if (value > most) return refuse("Proposed value for " + text + " is too large");
-  if (std::fmod(value, 1.0) > 1e-6) return refuse(text + " cannot be a fractional value.");
+  if (value > most) return invalid_request("Proposed value for " + text + " is too large");
+  if (std::fmod(value, 1.0) > 1e-6) return invalid_request(text + " cannot be a fractional value.");
   return {};
 }
 
-Status alter(const ClusterImage& image, const QuotaEntity& entity, const Request::EntryData& entry,
-             RecordBuffer& records) {
+Status alter(const ClusterImage& image, const QuotaEntity& entity,
+             const AlterClientQuotasRequest::EntryData& entry, RecordBuffer& records) {
   std::set<std::string_view> named;
   for (const auto& op : entry.ops)
-    if (!named.insert(op.key).second) return refuse("Duplicate quota key " + std::string(op.key));
+    if (!named.insert(op.key).second) return invalid_request("Duplicate quota key " + std::string(op.key));
   TRY_ASSIGN(const Keys keys, keys_of(entity));
   const QuotaValues* now = image.client_quotas().find(entity);
   RecordBuffer changes;
@@ -87,7 +84,7 @@ Status alter(const ClusterImage& image, const QuotaEntity& entity, const Request
   return {};
 }
 
-void answer(Plan<Response>& plan, const QuotaEntity& entity, const Status& done) {
+void answer(Plan<AlterClientQuotasResponse>& plan, const QuotaEntity& entity, const Status& done) {
   auto& entry = plan.response.entries.emplace_back();
   entry.error_message = std::nullopt;
   for (const auto& [type, name] : entity) {
@@ -103,15 +100,16 @@ void answer(Plan<Response>& plan, const QuotaEntity& entity, const Status& done)
 
 }  // namespace
 
-Result<Plan<Response>> plan_client_quotas(const ControllerView& view, const Request& request) {
-  Plan<Response> plan;
+Result<Plan<AlterClientQuotasResponse>> plan_client_quotas(const ControllerView& view,
+                                                           const AlterClientQuotasRequest& request) {
+  Plan<AlterClientQuotasResponse> plan;
   std::map<QuotaEntity, size_t> places;                 // in `results`
   std::vector<std::pair<QuotaEntity, Status>> results;  // one an entity, in the order of the request
   for (const auto& entry : request.entries) {
     const QuotaEntity entity = entity_of(entry);
     const auto [place, first] = places.try_emplace(entity, results.size());
     if (!first) {  // what the first one asks is done all the same, as by Kafka
-      results[place->second].second = refuse("Ignoring duplicate entity");
+      results[place->second].second = invalid_request("Ignoring duplicate entity");
       continue;
     }
     Status done = alter(view.image, entity, entry, plan.records);

@@ -8,15 +8,15 @@
 namespace moldau {
 namespace {
 
-using Request = protocol::DeleteTopicsRequest;
-using Response = protocol::DeleteTopicsResponse;
+using protocol::DeleteTopicsRequest;
+using protocol::DeleteTopicsResponse;
 
 class Deletion {
  public:
-  Deletion(const ControllerView& view, const Request& request, const TopicAccess& access)
+  Deletion(const ControllerView& view, const DeleteTopicsRequest& request, const TopicAccess& access)
       : view_(view), request_(request), access_(access) {}
 
-  Result<Plan<Response>> plan() {
+  Result<Plan<DeleteTopicsResponse>> plan() {
     sort_out();
     for (const Uuid& id : ids_) take_id(id);
     for (std::string_view name : names_) take_name(name);
@@ -37,7 +37,7 @@ class Deletion {
       if (!names_.insert(n).second) repeated_names.insert(n);
     };
     for (std::string_view n : request_.topic_names) name(n);
-    for (const Request::DeleteTopicState& topic : request_.topics) {
+    for (const DeleteTopicsRequest::DeleteTopicState& topic : request_.topics) {
       const bool has_id = !topic.topic_id.is_zero();
       if (topic.name && has_id)
         answer(topic.name, topic.topic_id, ErrorCode::kInvalidRequest,
@@ -99,18 +99,19 @@ class Deletion {
   }
 
   const ControllerView& view_;
-  const Request& request_;
+  const DeleteTopicsRequest& request_;
   const TopicAccess& access_;
   std::set<std::string_view> names_;
   std::set<Uuid> ids_;
   std::map<Uuid, std::string_view> chosen_;
-  Plan<Response> plan_;
+  Plan<DeleteTopicsResponse> plan_;
 };
 
 }  // namespace
 
-Result<Plan<Response>> plan_delete_topics(const ControllerView& view, const Request& request, int16_t version,
-                                          const TopicAccess& access) {
+Result<Plan<DeleteTopicsResponse>> plan_delete_topics(const ControllerView& view,
+                                                      const DeleteTopicsRequest& request, int16_t version,
+                                                      const TopicAccess& access) {
   if (!view.options.delete_topic_enable) {
     if (version < 3) return fail(ErrorCode::kInvalidRequest, "Topic deletion is disabled.");
     return fail(ErrorCode::kTopicDeletionDisabled, "Topic deletion is disabled.");

@@ -19,7 +19,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kComponent = "controller";
 constexpr Duration kHearAgain = std::chrono::milliseconds(50);
 constexpr Duration kRetireWithin = std::chrono::seconds(1);
 
@@ -56,7 +55,7 @@ void Controller::on_leader_change(const LeaderAndEpoch& leader) {
     const std::shared_ptr<ControllerTerm> ended = std::move(term_);
     term_.reset();
     ended->end();
-    runtime_.logger().info(kComponent, "is no longer active");
+    runtime_.logger().info("controller", "is no longer active");
   }
   if (leader.leader == options_.node_id)
     begin_term(leader.epoch, lane_.clock().now() + raft_.options().times.fetch_timeout);
@@ -89,11 +88,11 @@ void Controller::begin_term(LeaderEpoch epoch, Instant hear_until) {
   if (Status active = term->activate(bootstrap_, new_id); !active)
     return refuse_to_lead(epoch, active.error());
   term_ = std::move(term);
-  runtime_.logger().info(kComponent, "is active in epoch " + std::to_string(epoch.value));
+  runtime_.logger().info("controller", "is active in epoch " + std::to_string(epoch.value));
 }
 
 void Controller::refuse_to_lead(LeaderEpoch epoch, const Error& why) {
-  runtime_.logger().error(kComponent, "can't become active: " + why.message);
+  runtime_.logger().error("controller", "can't become active: " + why.message);
   raft_.resign(epoch, why.message);
   const bool is_too_old = why.code == ErrorCode::kUnsupportedVersion &&
                           raft_.quorum().voters().size() == 1;  // nobody else may be newer
@@ -291,9 +290,9 @@ void Controller::register_broker(ports::Caller caller,
         auto plan = plan_broker_registration(term.view(), message, term.next_offset(), term.now());
         // The answer has only the code. A former incarnation's session ends by itself.
         if (!plan && plan.error().code != ErrorCode::kDuplicateBrokerRegistration)
-          runtime_.logger().warn(kComponent, "refuses to register broker " +
-                                                 std::to_string(message.broker_id) + ": " +
-                                                 plan.error().message);
+          runtime_.logger().warn("controller", "refuses to register broker " +
+                                                   std::to_string(message.broker_id) + ": " +
+                                                   plan.error().message);
         const BrokerRegistration* former = term.view().image.broker(BrokerId(message.broker_id));
         if (plan && former && former->incarnation != message.incarnation_id)
           term.sessions().forget(former->id);

@@ -5,9 +5,7 @@
 #include "metadata/features.h"
 
 namespace moldau {
-namespace {
-constexpr std::string_view kComponent = "controller";
-}
+namespace {}
 
 ControllerRegistrar::ControllerRegistrar(io::Runtime& runtime, ports::ControllerPort& controller,
                                          const ControllerOptions& options)
@@ -54,7 +52,8 @@ void ControllerRegistrar::answered(const Status& outcome) {
   in_flight_ = false;
   registered_ = outcome.has_value();
   if (registered_) return;
-  runtime_.logger().warn(kComponent, "not registered with the active controller: " + outcome.error().message);
+  runtime_.logger().warn("controller",
+                         "not registered with the active controller: " + outcome.error().message);
   timer_ = lane_.after(retry_, [this] {
     timer_.cancel();
     register_if_due();

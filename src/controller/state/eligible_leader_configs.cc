@@ -1,10 +1,10 @@
 #include "controller/state/eligible_leader_configs.h"
 
+#include "controller/state/topic_configs.h"
 #include "protocol/metadata/config_record.h"
 
 namespace moldau {
 namespace {
-constexpr std::string_view kMinIsr = "min.insync.replicas";
 constexpr std::string_view kMinIsrByDefault = "1";
 }  // namespace
 

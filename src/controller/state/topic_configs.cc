@@ -5,10 +5,6 @@
 namespace moldau {
 namespace {
 
-std::unexpected<Error> refuse(std::string why) {
-  return fail(ErrorCode::kInvalidConfig, std::move(why));
-}
-
 const std::string* find_in(const TopicConfigs& configs, std::string_view name) {
   const auto it = configs.find(name);
   return it == configs.end() ? nullptr : &it->second;
@@ -20,8 +16,6 @@ std::optional<int64_t> number_in_force(const TopicConfigs& configs, std::string_
   const auto value = config::topic_setting(key, find_in(configs, name), {options.broker_configs}).value;
   return value ? config::parse_integer(*value) : std::nullopt;
 }
-
-constexpr std::string_view kMinIsr = "min.insync.replicas";
 
 int32_t min_isr_of(const std::string* own, const ClusterImage& image, const ControllerOptions& options) {
   static const config::Key& key = *config::find(config::topic_keys(), kMinIsr);
@@ -39,17 +33,17 @@ config::BrokerValues broker_values(const ClusterImage& image, const ControllerOp
 Status validate_topic_configs(const TopicConfigs& configs, const ControllerOptions& options) {
   for (const auto& [name, value] : configs) {
     const config::Key* key = config::find(config::topic_keys(), name);
-    if (!key) return refuse("Unknown topic config name: " + name);
+    if (!key) return invalid_config("Unknown topic config name: " + name);
     TRY(config::validate(*key, value));
   }
   const auto least = number_in_force(configs, "min.compaction.lag.ms", options);
   const auto most = number_in_force(configs, "max.compaction.lag.ms", options);
   if (least && most && *least > *most)
-    return refuse("conflict topic config setting min.compaction.lag.ms (" + std::to_string(*least) +
-                  ") > max.compaction.lag.ms (" + std::to_string(*most) + ")");
+    return invalid_config("conflict topic config setting min.compaction.lag.ms (" + std::to_string(*least) +
+                          ") > max.compaction.lag.ms (" + std::to_string(*most) + ")");
   const std::string* remote = find_in(configs, "remote.storage.enable");
   if (remote && config::parse_boolean(*remote).value_or(false))
-    return refuse(
+    return invalid_config(
         "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log "
         "storage.");
   return {};

@@ -11,6 +11,8 @@
 
 namespace moldau {
 
+inline constexpr std::string_view kMinIsr = "min.insync.replicas";
+
 using TopicConfigs = std::map<std::string, std::string, std::less<>>;
 
 // INVALID_CONFIG with Kafka's sentence. `configs` are all that the topic has.

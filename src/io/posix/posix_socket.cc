@@ -13,7 +13,7 @@
 namespace moldau::io {
 namespace {
 
-constexpr size_t kMostParts = 64;                     // of one sendmsg
+constexpr size_t kMostPartsSent = 64;                 // of one sendmsg
 constexpr int64_t kMostFileBytes = int64_t{1} << 20;  // of one sendfile: other sockets wait meanwhile
 
 }  // namespace
@@ -45,13 +45,13 @@ std::unexpected<IoError> PosixSocket::failed(int error) const {
 
 IoResult<size_t> PosixSocket::read_some(std::span<const MutableBytes> into) {
   ASSERT(lane_.inside(), "a socket is used on its lane");
-  iovec vectors[kMostParts];
+  iovec vectors[kMostPartsSent];
   size_t count = 0, room = 0;
   for (const MutableBytes part : into) {
     if (part.empty()) continue;
     vectors[count++] = {part.data(), part.size()};
     room += part.size();
-    if (count == kMostParts) break;
+    if (count == kMostPartsSent) break;
   }
   if (room == 0 || std::exchange(drained_, false)) return 0;
   msghdr message{};
@@ -69,13 +69,13 @@ IoResult<size_t> PosixSocket::read_some(std::span<const MutableBytes> into) {
 
 IoResult<size_t> PosixSocket::write_some(std::span<const Bytes> parts, bool more_follows) {
   ASSERT(lane_.inside(), "a socket is used on its lane");
-  iovec vectors[kMostParts];
+  iovec vectors[kMostPartsSent];
   size_t count = 0, total = 0;
   for (const Bytes part : parts) {
     if (part.empty()) continue;
     vectors[count++] = {const_cast<uint8_t*>(part.data()), part.size()};
     total += part.size();
-    if (count == kMostParts) break;
+    if (count == kMostPartsSent) break;
   }
   if (total == 0) return 0;
   msghdr message{};

@@ -5,7 +5,7 @@
 namespace moldau {
 namespace {
 
-constexpr WallMs kNow = 1'000'000;
+constexpr WallMs kChosenAt = 1'000'000;
 constexpr int64_t kForever = INT64_MAX;
 
 struct Case {
@@ -24,10 +24,10 @@ struct Case {
 
 TEST(DirtySection, OfALog) {
   // Four segments of 100 offsets; the last is active.
-  const std::vector<SegmentFacts> segments = {{Offset(0), 10, kNow - 3000, kNow - 3500},
-                                              {Offset(100), 20, kNow - 2000, kNow - 2500},
-                                              {Offset(200), 40, kNow - 1000, kNow - 1500},
-                                              {Offset(300), 80, kNow, kNow - 500}};
+  const std::vector<SegmentFacts> segments = {{Offset(0), 10, kChosenAt - 3000, kChosenAt - 3500},
+                                              {Offset(100), 20, kChosenAt - 2000, kChosenAt - 2500},
+                                              {Offset(200), 40, kChosenAt - 1000, kChosenAt - 1500},
+                                              {Offset(300), 80, kChosenAt, kChosenAt - 500}};
   const Case cases[] = {
       {.what = "never cleaned", .first_dirty = 0, .end = 300, .clean_bytes = 0, .cleanable_bytes = 70},
       {.what = "cleaned before",
@@ -110,8 +110,9 @@ TEST(DirtySection, OfALog) {
   };
   for (const Case& c : cases) {
     SCOPED_TRACE(c.what);
-    const DirtySection s = dirty_section(
-        {segments, Offset(c.log_start), Offset(400), Offset(c.last_stable), c.cleaned_to}, c.rules, kNow);
+    const DirtySection s =
+        dirty_section({segments, Offset(c.log_start), Offset(400), Offset(c.last_stable), c.cleaned_to},
+                      c.rules, kChosenAt);
     EXPECT_EQ(s.first_dirty, Offset(c.first_dirty));
     EXPECT_EQ(s.end, Offset(c.end));
     EXPECT_EQ(s.clean_bytes, c.clean_bytes);

@@ -52,4 +52,11 @@ class OneLog {
   FileCache cache_{6};
 };
 
+inline std::unique_ptr<sim::SimFileSystem> fresh_disk(uint64_t seed) {
+  auto disk = std::make_unique<sim::SimFileSystem>(seed);
+  EXPECT_TRUE(disk->create_directories(kRoot));
+  EXPECT_TRUE(disk->sync_dir("/"));
+  return disk;
+}
+
 }  // namespace moldau::test

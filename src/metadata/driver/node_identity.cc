@@ -25,10 +25,6 @@ std::unexpected<Error> storage_error(io::IoError error) {
   return std::unexpected(std::move(error).to_error());
 }
 
-std::unexpected<Error> refuse(std::string why) {
-  return fail(ErrorCode::kInvalidConfig, std::move(why));
-}
-
 std::string properties_path(const std::string& directory) {
   return directory + "/" + std::string(kMetaPropertiesFile);
 }
@@ -66,11 +62,12 @@ std::unexpected<Error> refuse_damaged(const std::string& file, const std::string
   std::string lines = is_waiting ? "version=2" : "version=1\\ncluster.id=" + (has_cluster ? cluster : "ID");
   lines += "\\nnode.id=" + (is_number(node) ? node : std::to_string(node_id.value)) + "\\n";
   if (directory && !directory->is_reserved()) lines += "directory.id=" + directory->text() + "\\n";
-  return refuse(file + " is damaged, " + how + ": write it anew" +
-                (is_waiting || has_cluster ? ""
-                                           : ", with the ID that moldau storage info --config FILE shows on "
-                                             "another node of the cluster") +
-                ": printf '" + lines + "' > " + file);
+  return invalid_config(file + " is damaged, " + how + ": write it anew" +
+                        (is_waiting || has_cluster
+                             ? ""
+                             : ", with the ID that moldau storage info --config FILE shows on "
+                               "another node of the cluster") +
+                        ": printf '" + lines + "' > " + file);
 }
 
 // Formatting leaves none of these: the log, its snapshots, a vote.
@@ -92,11 +89,12 @@ Status check_new(io::FileSystem& files, const std::string& path, BrokerId node_i
       if (!inside) return storage_error(std::move(inside).error());
       if (std::ranges::none_of(*inside, &is_of_a_running_quorum)) continue;
     }
-    return refuse(path + " holds " + entry.name +
-                  " but no meta.properties: name an empty directory, or, if what it holds is this node's, "
-                  "write the file "
-                  "anew: printf 'version=2\\nnode.id=" +
-                  std::to_string(node_id.value) + "\\n' > " + properties_path(path));
+    return invalid_config(
+        path + " holds " + entry.name +
+        " but no meta.properties: name an empty directory, or, if what it holds is this node's, "
+        "write the file "
+        "anew: printf 'version=2\\nnode.id=" +
+        std::to_string(node_id.value) + "\\n' > " + properties_path(path));
   }
   return {};
 }
@@ -134,9 +132,9 @@ Result<Directory> look_at(io::FileSystem& files, const std::string& path, Broker
 Status check_node_id(const Directory& directory, BrokerId node_id) {
   const int32_t stored = *directory.properties->node_id;
   if (stored == node_id.value) return {};
-  return refuse("the stored node id " + std::to_string(stored) + " in " + properties_path(directory.path) +
-                " differs from node.id=" + std::to_string(node_id.value) +
-                ". Set node.id to it, or name other directories");
+  return invalid_config("the stored node id " + std::to_string(stored) + " in " +
+                        properties_path(directory.path) + " differs from node.id=" +
+                        std::to_string(node_id.value) + ". Set node.id to it, or name other directories");
 }
 
 // One cluster, and every directory itself only once.
@@ -149,12 +147,14 @@ Result<std::string> common_cluster_id(const std::vector<Directory>& directories,
     TRY(check_node_id(directory, options.node_id));
     const MetaProperties& p = *directory.properties;
     if (!cluster_id.empty() && !p.cluster_id.empty() && p.cluster_id != cluster_id)
-      return refuse(directory.path + " belongs to cluster " + p.cluster_id + ", " + where + " to cluster " +
-                    cluster_id + ": leave the wrong one out of log.dirs, or empty it");
+      return invalid_config(directory.path + " belongs to cluster " + p.cluster_id + ", " + where +
+                            " to cluster " + cluster_id +
+                            ": leave the wrong one out of log.dirs, or empty it");
     if (!p.cluster_id.empty()) cluster_id = p.cluster_id, where = directory.path;
     if (p.directory_id && !ids.insert(*p.directory_id).second)
-      return refuse("two directories have directory.id " + p.directory_id->text() + ", one of them is " +
-                    directory.path + ": one is a copy of the other. Name only one");
+      return invalid_config("two directories have directory.id " + p.directory_id->text() +
+                            ", one of them is " + directory.path +
+                            ": one is a copy of the other. Name only one");
   }
   return cluster_id;
 }
@@ -222,8 +222,8 @@ Result<std::optional<MetaProperties>> load_meta_properties(io::FileSystem& files
   const auto properties = parse_meta_properties(*text);
   const std::string version = legible(*text, "version");
   const auto other_version = [&](std::string_view way_out) {
-    return refuse(file + " has version " + (version.empty() ? "0" : version) +
-                  ", this release knows 1 and 2: " + std::string(way_out));
+    return invalid_config(file + " has version " + (version.empty() ? "0" : version) +
+                          ", this release knows 1 and 2: " + std::string(way_out));
   };
   if (!properties && is_number(version) && version != "1" && version != "2")
     return other_version("start the release that wrote it");
@@ -249,7 +249,7 @@ Result<NodeIdentity> establish_identity(io::FileSystem& files, io::Random& rando
   NodeIdentity identity;
   TRY_ASSIGN(identity.cluster_id, common_cluster_id(directories, options));
   if (!identity.cluster_id.empty() && options.is_voter && !directories.front().properties)
-    return refuse(
+    return invalid_config(
         "the metadata log directory " + options.metadata_log_dir + " is empty, but " +
         directories.back().path + " belongs to cluster " + identity.cluster_id +
         ": its metadata is lost. Restore it; or, if the other voters have it all, make the directory anew: "
@@ -293,13 +293,13 @@ Status store_cluster_id(io::FileSystem& files, const IdentityOptions& options, c
     const auto known = identity.directory_ids.find(path);
     if (known == identity.directory_ids.end()) continue;
     TRY_ASSIGN(auto properties, load_meta_properties(files, path, options.node_id));
-    if (!properties) return refuse(properties_path(path) + " is gone: start the node again");
+    if (!properties) return invalid_config(properties_path(path) + " is gone: start the node again");
     Directory directory{path, std::move(properties)};
     TRY(check_node_id(directory, options.node_id));
     if (directory.properties->cluster_id == cluster_id && directory.properties->version == 1) continue;
     if (!directory.properties->cluster_id.empty() && directory.properties->cluster_id != cluster_id)
-      return refuse(path + " belongs to cluster " + directory.properties->cluster_id +
-                    ", the metadata log is of cluster " + cluster_id);
+      return invalid_config(path + " belongs to cluster " + directory.properties->cluster_id +
+                            ", the metadata log is of cluster " + cluster_id);
     directory.properties->cluster_id = cluster_id;
     directory.properties->version = version_of(cluster_id);
     TRY(write_properties(files, directory));

@@ -6,8 +6,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kComponent = "metadata";
-
 Status write_snapshot(const ClusterImage& image, SnapshotWriter& writer) {
   Status status;
   write_image(image, [&](const RecordBuffer& records) {
@@ -74,7 +72,7 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
   std::shared_ptr<SnapshotWriter> writer = raft_.begin_snapshot(end, image->last_timestamp());
   if (!writer) return;
   making_ = true;
-  runtime_.logger().info(kComponent, "makes snapshot " + snapshot_name(writer->id()) + ": " + why);
+  runtime_.logger().info("metadata", "makes snapshot " + snapshot_name(writer->id()) + ": " + why);
   auto outcome = std::make_shared<Status>();
   runtime_.pool().run(
       lane_, [image, writer, outcome] { *outcome = write_snapshot(*image, *writer); },
@@ -84,7 +82,7 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
         if (*outcome)
           raft_.complete_snapshot(writer->info());
         else
-          runtime_.logger().error(kComponent, "couldn't make snapshot " + snapshot_name(writer->id()) + ": " +
+          runtime_.logger().error("metadata", "couldn't make snapshot " + snapshot_name(writer->id()) + ": " +
                                                   outcome->error().message);
       });
 }

@@ -7,9 +7,6 @@
 #include "raft/driver/raft_driver.h"
 
 namespace moldau {
-namespace {
-constexpr std::string_view kComponent = "raft";
-}  // namespace
 
 std::unique_ptr<SnapshotWriter> RaftDriver::begin_snapshot(const OffsetAndEpoch& id, WallMs last_timestamp) {
   const bool newer = snapshots_.empty() || snapshots_.back().id < id;

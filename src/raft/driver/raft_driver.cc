@@ -9,7 +9,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kComponent = "raft";
 constexpr Duration kFlushAgainAfter = std::chrono::seconds(1);
 
 LogOptions log_options(const RaftOptions& options) {

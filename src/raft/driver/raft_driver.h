@@ -162,6 +162,8 @@ class RaftDriver {
   void complete_snapshot(const SnapshotInfo& snapshot);
 
  private:
+  static constexpr std::string_view kComponent = "raft";  // of its lines in the log
+
   struct Appended {  // by this leader, not yet heard by the listeners
     Offset base;
     Buffer batch;

@@ -14,7 +14,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kComponent = "raft";
 constexpr Duration kMostWait = std::chrono::milliseconds(500);  // at the leader, as Kafka's
 // A full disk may be cleaned up; a node that learns nothing new is of no use, and holds up who counts on it.
 constexpr Duration kLongestWithoutRoom = std::chrono::seconds(10);

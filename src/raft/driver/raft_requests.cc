@@ -8,8 +8,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kComponent = "raft";
-
 // The one partition of a response whose whole is no error; null otherwise.
 template <class Response>
 auto* only_partition(const Response& response) {

@@ -5,7 +5,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kComponent = "raft";
 constexpr size_t kMostStrangers = 100;                   // that are remembered, so that each is told of once
 constexpr Duration kAskAgain = std::chrono::seconds(5);  // which cluster a node is of
 constexpr int8_t kOfControllers = 2;                     // DescribeCluster's endpoint type, from version 1 on

@@ -18,7 +18,6 @@
 namespace moldau {
 namespace {
 
-constexpr std::string_view kComponent = "raft";
 constexpr std::string_view kKraftVersion = "kraft.version";
 constexpr WallMs kCaughtUpWithin = 3'600'000;  // a replica that is to be a voter has asked, as in Kafka
 

@@ -9,9 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-Duration ms(uint64_t count) {
-  return std::chrono::milliseconds(count);
-}
+using ms = std::chrono::milliseconds;
 
 }  // namespace
 

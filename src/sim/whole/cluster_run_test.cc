@@ -6,13 +6,10 @@
 #include <cstdlib>
 #include <set>
 
+#include "base/testdata/environment.h"
+
 namespace moldau::sim {
 namespace {
-
-uint64_t number(const char* name, uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
-}
 
 constexpr uint64_t kSeeds = 2'000;
 
@@ -69,7 +66,7 @@ TEST(ClusterRunTest, equal_seeds_give_equal_traces) {
 }
 
 TEST(ClusterRunTest, nothing_is_lost_or_wrong_a_healthy_core_gets_on_and_every_rare_event_is_met) {
-  const uint64_t first = number("MOLDAU_SEED", 1), count = number("MOLDAU_SEEDS", kSeeds);
+  const uint64_t first = test::number_in("MOLDAU_SEED", 1), count = test::number_in("MOLDAU_SEEDS", kSeeds);
   std::map<std::string, int64_t, std::less<>> met;
   int failed = 0;
   for (uint64_t seed = first; seed < first + count && failed < 5; ++seed) {

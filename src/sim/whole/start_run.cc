@@ -43,9 +43,7 @@ constexpr std::pair<const char*, const char*> kTold[] = {
     {"not heard:", "a voter said whom it misses"},
 };
 
-Duration ms(uint64_t count) {
-  return std::chrono::milliseconds(count);
-}
+using ms = std::chrono::milliseconds;
 
 struct Dice final : io::Random {
   explicit Dice(uint64_t seed) : prng(seed, "format") {}

@@ -5,20 +5,16 @@
 
 #include <cstdlib>
 
+#include "base/testdata/environment.h"
 #include "sim/whole/start_plan.h"
 
 namespace moldau::sim {
 namespace {
 
-uint64_t number(const char* name, uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text ? std::strtoull(text, nullptr, 10) : otherwise;
-}
-
-constexpr uint64_t kSeeds = 150;
+constexpr uint64_t kStartSeeds = 150;
 
 // What these seeds must reach.
-constexpr const char* kMustBeMet[] = {
+constexpr const char* kMustBeMetAtStarts[] = {
     "mixture: nothing formatted",
     "mixture: one cluster",
     "mixture: one cluster, dynamic",
@@ -46,7 +42,8 @@ constexpr const char* kMustBeMet[] = {
 
 TEST(StartRun, S24_S35_S42_S49_in_every_mixture_there_is_one_cluster_or_a_reason) {
   std::map<std::string, int64_t, std::less<>> rare;
-  const uint64_t from = number("MOLDAU_SEED", 1), seeds = number("MOLDAU_SEEDS", kSeeds);
+  const uint64_t from = test::number_in("MOLDAU_SEED", 1),
+                 seeds = test::number_in("MOLDAU_SEEDS", kStartSeeds);
   for (uint64_t seed = from; seed < from + seeds; ++seed) {
     const ClusterRunResult result = run_start({.seed = seed});
     for (const Violation& v : result.violations)
@@ -55,8 +52,8 @@ TEST(StartRun, S24_S35_S42_S49_in_every_mixture_there_is_one_cluster_or_a_reason
     if (HasFailure()) return;
     for (const auto& [name, count] : result.rare) rare[name] += count;
   }
-  if (seeds < kSeeds) return;
-  for (const char* name : kMustBeMet) EXPECT_GT(rare[name], 0) << "never met: " << name;
+  if (seeds < kStartSeeds) return;
+  for (const char* name : kMustBeMetAtStarts) EXPECT_GT(rare[name], 0) << "never met: " << name;
 }
 
 TEST(StartRun, a_seed_replays_to_the_same_trace) {
