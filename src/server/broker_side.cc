@@ -92,6 +92,7 @@ void BrokerSide::build_partitions() {
     host.on_no_room = [this](const TopicPartition& id, const Error& error) {
       home_.post([this, id, error] { assignment_->on_no_room(id, error); });
     };
+    host.on_room = [this](const TopicPartition& id) { home_.post([this, id] { assignment_->on_room(id); }); };
   }
   groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, parts_.follower.images(),
                                                options_.node_id, coordinator_options(options_));

@@ -346,10 +346,12 @@ void rest(std::unique_ptr<Fetch> fetch, FetchSession::Rest rest) {
   const auto port = std::move(rest.port);
   const Instant began = fetch->lane.clock().now();
   const auto max_wait = std::chrono::milliseconds(std::max(fetch->request.max_wait_ms, 0));
-  port->wait(max_wait, [fetch = std::move(fetch), rest = std::move(rest), began](auto still) mutable {
+  port->wait(max_wait, [fetch = std::move(fetch), rest = std::move(rest), began,
+                        max_wait](auto still) mutable {
     if (!still) {
+      if (*fetch->call.peer().gone) return answer(*fetch);  // its offsets may be out of date
       const Duration waited = fetch->lane.clock().now() - began;
-      fetch->request.max_wait_ms -= static_cast<int32_t>(waited / std::chrono::milliseconds(1));
+      fetch->request.max_wait_ms = static_cast<int32_t>((max_wait - waited) / std::chrono::milliseconds(1));
       return fetch_all(std::move(fetch));
     }
     auto& counters = fetch->services.fetch_counters[static_cast<size_t>(fetch->lane.index())];

@@ -248,24 +248,26 @@ void Assignment::on_broken(const TopicPartition& id, const Error& error) {
 
 void Assignment::on_no_room(const TopicPartition& id, const Error& error) {
   if (const auto hosted = hosted_.find(id); hosted != hosted_.end())
-    fail_if_full_for_long(hosted->second.place.root, error);
+    fail_if_full_for_long(hosted->second.place.root, id, error);
 }
 
-void Assignment::fail_if_full_for_long(size_t root, const Error& error) {
-  Full& full = full_[root];
+void Assignment::on_room(const TopicPartition& id) {
+  if (const auto hosted = hosted_.find(id); hosted != hosted_.end()) full_[hosted->second.place.root].reset();
+}
+
+void Assignment::fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error) {
+  std::optional<Full>& full = full_[root];
   const Instant now = p_.lane.clock().now();
-  if (now - full.last > kFullAgain) full.since = now;
-  full.last = now;
-  if (now - full.since >= kLongestFull && others_are_active()) fail_root(root, error);
+  if (!full || now - full->last > kFullAgain) full = Full{.since = now};
+  full->last = now;
+  if (now - full->since >= kLongestFull && another_can_lead(id)) fail_root(root, error);
 }
 
-bool Assignment::others_are_active() const {
-  bool any = false;
-  if (image_)
-    image_->brokers().for_each([&](BrokerId id, const BrokerRegistration&) {
-      any = any || (id != p_.self && image_->is_active(id));
-    });
-  return any;
+bool Assignment::another_can_lead(const TopicPartition& id) const {
+  const PartitionRegistration* partition = image_ ? image_->partition(id) : nullptr;
+  return partition && std::ranges::any_of(partition->isr.raw(), [&](int32_t member) {
+           return member != p_.self.value && image_->is_active(BrokerId(member));
+         });
 }
 
 void Assignment::fail_root(size_t root, const Error& error) {

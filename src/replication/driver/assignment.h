@@ -86,9 +86,10 @@ class Assignment {
   size_t offline() const { return offline_.size() + lost_.size(); }
   // A partition's log can't be written any more: takes its directory offline.
   void on_broken(const TopicPartition& id, const Error& error);
-  // It couldn't append for want of room. A full disk may be cleaned up; if that takes long and other brokers could take over, the
+  // It couldn't append for want of room. A full disk may be cleaned up; if that takes long and another broker is in its ISR, the
   // directory goes offline.
   void on_no_room(const TopicPartition& id, const Error& error);
+  void on_room(const TopicPartition& id);  // it has appended again
   // From now on partitions that nobody leads, or in whose ISR this broker isn't, aren't fetched any more.
   void begin_shutdown() { shutting_down_ = true; }
 
@@ -139,8 +140,8 @@ class Assignment {
   void set_strays_aside();
   void set_stray_aside(size_t root, const std::string& name, const char* why);
   void fail_root(size_t root, const Error& error);
-  void fail_if_full_for_long(size_t root, const Error& error);
-  bool others_are_active() const;
+  void fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error);
+  bool another_can_lead(const TopicPartition& id) const;
   void lose(const TopicPartition& id);
 
   void add_new(const std::shared_ptr<Step>& step);
@@ -187,9 +188,9 @@ class Assignment {
   std::set<TopicPartition> offline_;         // ours, but can't be created for now
   std::set<TopicPartition> lost_;            // ours, in a directory that has failed
   std::map<std::pair<std::string, PartitionId>, std::pair<size_t, FoundLog>>
-      found_;                   // at the start, not loaded yet
-  std::vector<Beside> beside_;  // by root
-  std::vector<Full> full_;      // likewise
+      found_;                              // at the start, not loaded yet
+  std::vector<Beside> beside_;             // by root
+  std::vector<std::optional<Full>> full_;  // likewise
   DelayedRemovals removals_{p_.lane};
   bool first_ = true;
   bool stepping_ = false;

@@ -149,7 +149,7 @@ void Assignment::not_created(size_t root, const TopicPartition& id, const Error&
   }
   p_.logger.error("log", fmt::format("the partition is offline, until there is room: {}", error.message));
   set_offline(id, true);
-  fail_if_full_for_long(root, error);
+  fail_if_full_for_long(root, id, error);
 }
 
 // Its directory has failed before anything was written: another one will do, unless the metadata log names this one.

@@ -39,8 +39,8 @@ TEST(PartitionDriver, after_a_failed_sync_nobody_who_waits_for_one_is_acknowledg
 TEST(PartitionDriver, a_directory_that_stays_full_is_given_up_where_others_can_take_over) {
   for (const bool others : {false, true}) {
     BrokerBench b(5);
-    if (others) b.add_broker(BrokerId(2));
-    b.add_topic("t");
+    b.add_broker(BrokerId(2));
+    b.add_topic("t", 1, test::kSelf, others ? BrokerId(2) : kNoBroker);
     b.apply();
     ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
     b.disk().set_capacity(b.disk().used_bytes());
@@ -55,8 +55,24 @@ TEST(PartitionDriver, a_directory_that_stays_full_is_given_up_where_others_can_t
     EXPECT_EQ(b.failures.size(), others ? 1u : 0u);
     if (others) continue;
     b.disk().set_capacity(int64_t{1} << 40);
-    EXPECT_EQ(b.produce("t"), ErrorCode::kNone) << "who is alone waits for room";
+    EXPECT_EQ(b.produce("t"), ErrorCode::kNone) << "the only replica waits for room";
   }
+}
+
+TEST(PartitionDriver, a_directory_that_is_full_now_and_then_is_kept) {
+  BrokerBench b(5);
+  b.add_broker(BrokerId(2));
+  b.add_topic("t", 1, test::kSelf, BrokerId(2));
+  b.apply();
+  for (int i = 0; i < 3; ++i) {
+    b.disk().set_capacity(b.disk().used_bytes());
+    while (b.produce("t") == ErrorCode::kNone) {
+    }
+    b.disk().set_capacity(int64_t{1} << 40);
+    EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
+    b.world().run_for(11s);
+  }
+  EXPECT_TRUE(b.failures.empty());
 }
 
 // As after a flush that failed, was tried again, and succeeded before the records came again.

@@ -182,6 +182,7 @@ ports::AppendOutcome Partition::append_valid(MutableBytes batches, ValidBatch& v
     tell_log_start(outcome);
     return outcome;
   }
+  append_succeeded();
   end = appended->last_offset + int64_t{1};
   outcome.base_offset = appended->first_offset;
   outcome.log_start = appended->log_start;
@@ -210,6 +211,7 @@ Result<Offset> Partition::append_own(MutableBytes batch) {
     append_failed(appended.error());
     return std::unexpected(appended.error());
   }
+  append_succeeded();
   if (appended->rolled) flush({});
   flush_within(options_.log.flush_ms);
   hidden_bytes_ += appended->bytes;

@@ -265,7 +265,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void work_done();
   bool resting() const { return retired_ || cutting_; }  // no new works begin
   void broke(const Error& error) const;
-  void append_failed(const Error& error) const;
+  void append_failed(const Error& error);
+  void append_succeeded();
   void retain_once(bool again, io::Task done);
   void remove_segments(std::unique_ptr<SegmentRemoval> removal, bool again, io::Task done);
   void retain_rolled(io::Task done);
@@ -299,6 +300,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::shared_ptr<CleaningRun> cleaning_;
   bool uncleanable_ = false;  // damage was met; until the log is opened anew
   bool retired_ = false;
+  bool had_no_room_ = false;  // at its last append
   io::Task when_retired_;
 };
 

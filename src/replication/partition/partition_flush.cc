@@ -79,10 +79,15 @@ void Partition::retire(io::Task ready) {
   when_retired_ = std::move(ready);
 }
 
-void Partition::append_failed(const Error& error) const {
+void Partition::append_failed(const Error& error) {
   if (log_->fenced()) return broke(error);
-  if (error.code == ErrorCode::kKafkaStorageError && host_->on_no_room)
-    host_->on_no_room(identity_.id, error);
+  if (error.code != ErrorCode::kKafkaStorageError) return;
+  had_no_room_ = true;
+  if (host_->on_no_room) host_->on_no_room(identity_.id, error);
+}
+
+void Partition::append_succeeded() {
+  if (std::exchange(had_no_room_, false) && host_->on_room) host_->on_room(identity_.id);
 }
 
 void Partition::broke(const Error& error) const {

@@ -68,6 +68,7 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
                                     error_name(appended.error().code), appended.error().message));
     return done({.error = appended.error().code});
   }
+  append_succeeded();
   if (appended->rolled) flush({});
   if (appended->bytes > 0) flush_within(options_.log.flush_ms);
   follow_high_watermark(fetched.high_watermark);

@@ -31,6 +31,7 @@ struct PartitionHost {
   std::function<void(const TopicPartition&, const Error&)> on_broken{};
   // There was no room for what it should have appended; called on the lane, each time.
   std::function<void(const TopicPartition&, const Error&)> on_no_room{};
+  std::function<void(const TopicPartition&)> on_room{};  // with its first append after that
   uint64_t news =
       0;  // grows with all that a fetch tells of the lane's partitions, and with all that changes who counts
   metrics::ProduceTraffic traffic{};  // of all its partitions, those that are gone too

@@ -1,4 +1,5 @@
 // RestingFetch: the watches of a fetch that waited in vain, kept for the next one (ports::FetchRest).
+// Owner: the lane that fetched. One wait at a time; once anything has happened, every wait ends with null.
 #pragma once
 #include <memory>
 #include <vector>

@@ -45,10 +45,14 @@ class BrokerNode : public sim::Process {
     for (io::Lane* each : runtime_.lanes())
       lanes.push_back(std::make_unique<PartitionLane>(*each, runtime_.pool(), runtime_.logger(), kSelf, 64));
     partitions_ = std::make_unique<Partitions>(std::move(lanes));
-    for (size_t i = 0; i < partitions_->lanes(); ++i)
+    for (size_t i = 0; i < partitions_->lanes(); ++i) {
       partitions_->lane(i).host()->on_no_room = [this](const TopicPartition& id, const Error& error) {
         lane().post([this, id, error] { assignment_->on_no_room(id, error); });
       };
+      partitions_->lane(i).host()->on_room = [this](const TopicPartition& id) {
+        lane().post([this, id] { assignment_->on_room(id); });
+      };
+    }
     assignment_ = std::make_unique<Assignment>(
         Assignment::Parts{lane(), runtime_.logger(), runtime_.random(), *directories_, *partitions_, kSelf,
                           [&options](const ClusterImage&, std::string_view) { return options; },
@@ -82,7 +86,7 @@ class BrokerBench {
 
   // ---- the metadata
 
-  void add_topic(const std::string& name, int partitions = 1, BrokerId leader = kSelf) {
+  void add_topic(const std::string& name, int partitions = 1, BrokerId leader = kSelf, BrokerId follower = kNoBroker) {
     const Uuid id{7, static_cast<uint64_t>(next_)};
     RecordBuffer records;
     records.add(protocol::TopicRecord{.name = name, .topic_id = id}, 0);
@@ -92,6 +96,7 @@ class BrokerBench {
       record.topic_id = id;
       record.replicas = {kSelf.value};
       if (leader != kSelf) record.replicas.push_back(leader.value);
+      if (follower != kNoBroker) record.replicas.push_back(follower.value);
       record.isr = record.replicas;
       record.leader = leader.value;
       record.leader_epoch = record.partition_epoch = 0;
@@ -177,6 +182,7 @@ class BrokerBench {
     request.frame = Buffer::copy_of(as_bytes(batch.build()));
     request.parts.push_back({id(topic), 0, request.frame.size()});
     request.produce_version = 9;
+    request.acks = 1;
     auto answer = std::make_shared<std::optional<ErrorCode>>();
     node_->post([this, answer, request = std::move(request)]() mutable {
       process().partitions().append(
