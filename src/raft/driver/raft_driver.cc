@@ -303,6 +303,7 @@ Status RaftDriver::write_batch(Buffer batch) {
 }
 
 void RaftDriver::on_log_end() {
+  without_room_since_.reset();
   end_ = end_of(*log_, snapshots_);
   quorum_.on_log_end(end_);
 }

@@ -128,7 +128,6 @@ bool RaftDriver::append_fetched(Bytes records, LeaderEpoch epoch) {
     not_appended(appended.error());
     return quorum_.on_fetch_lost(lane_.clock().now()), false;
   }
-  without_room_since_.reset();
   on_log_end();
   note_voters(*batches);
   flush_soon();
@@ -181,7 +180,8 @@ void RaftDriver::truncate(const OffsetAndEpoch& diverging) {
       following_ && quorum_.role() == Quorum::Role::kFollower && quorum_.epoch() == following_->epoch;
   following_.reset();
   if (ended()) return;
-  if (!still) return enter([] {});  // which asks whoever leads now
+  // Flushes and deliveries have waited for the cut; the input's end asks whoever leads now.
+  if (!still) return enter([this] { flush(), deliver(); });
   Offset to = diverging.offset;
   if (const auto own = log_->end_offset_for_epoch(diverging.epoch)) to = std::min(to, own->end_offset);
   if (to < committed_)
