@@ -88,6 +88,9 @@ void SimNetwork::send(const std::shared_ptr<SimConnection>& connection, int side
                       std::string bytes) {
   SimPipe& pipe = connection->pipes[side];
   Instant due = scheduler_.now() + delay(connection->sides[side].host, connection->sides[1 - side].host);
+  for (const auto& [until, chosen] : stalls_)
+    if (until > due && chosen(connection->sides[side].host, connection->sides[1 - side].local, bytes))
+      due = until;
   if (!pipe.in_flight.empty()) due = std::max(due, pipe.in_flight.back().due);
   pipe.used += static_cast<int64_t>(bytes.size());
   pipe.in_flight.push_back({kind, due, std::move(bytes)});

@@ -8,6 +8,7 @@
 //   they send to
 //       it and it is up again, or never
 #pragma once
+#include <functional>
 #include <map>
 #include <set>
 #include <vector>
@@ -46,6 +47,10 @@ class SimNetwork {
   }
   void clog(int from, int to, Duration how_long);  // cut, and heals by itself
   void set_latency(int from, int to, Duration typical) { links_[{from, to}].latency = typical; }
+  // What is written from now on and `chosen` arrives no earlier than `until`, as does what follows it in its connection; other
+  // connections of the same link go on.
+  using Chosen = std::function<bool(int from, const io::Endpoint& to, std::string_view written)>;
+  void stall(Instant until, Chosen chosen) { stalls_.emplace_back(until, std::move(chosen)); }
   // Resets every connection between the two, losing a suffix of what is under way. Returns how many.
   int drop_connections(int a, int b);
   int connections(int a, int b) const;
@@ -116,6 +121,7 @@ class SimNetwork {
   std::vector<Host> hosts_;
   std::map<std::pair<int, int>, Link> links_;
   std::map<uint64_t, Connection> connections_;  // by id: that is the order in which they are visited
+  std::vector<std::pair<Instant, Chosen>> stalls_;
   uint64_t next_id_ = 1;
 };
 

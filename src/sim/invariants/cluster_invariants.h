@@ -26,6 +26,7 @@ class ClusterInvariants {
 
   // Nobody who has lost power may lack anything any more: it is back in all its ISRs.
   bool all_recovered() const;
+  bool is_recovering(int id) const { return recovering_.contains(BrokerId(id)); }
 
   const ClusterImage* image() const { return images_.newest(); }
   const QuorumLedger& quorum() const { return quorum_; }

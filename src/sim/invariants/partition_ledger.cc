@@ -278,6 +278,8 @@ void PartitionLedger::check_maximal_isr(BrokerId broker, const Partition& partit
 void PartitionLedger::registered(const PartitionRegistration& registration) {
   if (registration_ == registration) return;
   if (registration_) {
+    if (registration_->replicas.contains(BrokerId(-1)) && !registration.replicas.contains(BrokerId(-1)))
+      rare_.met("a vacancy was filled");
     if (registration.isr.size() < registration_->isr.size()) rare_.met("an ISR shrank");
     if (registration.isr.size() > registration_->isr.size()) rare_.met("an ISR grew");
     if (registration.isr.size() == 1 && registration.replicas.size() > 1) rare_.met("a last replica in sync");

@@ -54,7 +54,7 @@ void ClusterFaults::strike() {
   // One that lost power counts as in sync until the controller knows better: until then nobody else may fall out.
   if (c_.plan().peril == DiskPeril::kOneAtATime && !c_.invariants().all_recovered())
     return drop_connections(node);
-  switch (dice_.below(20)) {
+  switch (dice_.below(21)) {
     case 0:
     case 1:
     case 2: return kill(node);
@@ -74,6 +74,7 @@ void ClusterFaults::strike() {
     case 16: return swizzle();
     case 17: return drop_connections(node);
     case 18: return slow_down(node);
+    case 19: return outlive_isr_change(node);
     default: return jump_clock(node);
   }
 }
@@ -274,6 +275,32 @@ void ClusterFaults::drop_connections(Node& node) {
   c_.rare().met("fault: dropped connections");
   c_.ill(node, 1ms);
   c_.world().network().drop_connections(node.machine->host(), other_host(node));
+}
+
+// KIP-903: while a leader's wish to take a broker into its ISR is on its way, that broker comes back as another one, which may
+// have less, and doesn't get to fetch.
+void ClusterFaults::outlive_isr_change(Node& node) {
+  if (!node.is_broker || !node.running() || !may_die()) return;
+  constexpr Duration kUnderWay = 7s, kSecondEnd = 3300ms;  // a session lasts 2 s
+  const Instant until = c_.world().now() + kUnderWay;
+  const Crash how = may_lose_power() ? Crash::kPowerLoss : Crash::kProcessKill;
+  for (Node& each : c_.nodes()) c_.ill(each, kUnderWay + 1s);
+  c_.world().network().stall(until, [](int, const io::Endpoint& to, std::string_view written) {
+    constexpr std::string_view kAlterPartition{"\0\x38", 2};  // the API's key, behind the frame's size
+    return to.port == 9093 && written.size() >= 6 && written.substr(4, 2) == kAlterPartition;
+  });
+  c_.crash(node, how);
+  c_.start(node);
+  c_.world().after(kSecondEnd, [this, &node, how, until] {
+    if (!on_ || !node.running() || (!c_.invariants().is_recovering(node.id) && !may_die())) return;
+    c_.rare().met("fault: a change of an ISR outlives its broker");
+    c_.crash(node, how);
+    c_.world().network().stall(
+        until + 100ms, [host = node.machine->host()](int from, const io::Endpoint& to, std::string_view) {
+          return from == host && to.port == 9092;
+        });
+    c_.start(node);
+  });
 }
 
 void ClusterFaults::slow_down(Node& node) {

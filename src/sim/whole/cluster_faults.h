@@ -33,6 +33,7 @@ class ClusterFaults {
   void clog(Node& node);
   void swizzle();
   void drop_connections(Node& node);
+  void outlive_isr_change(Node& node);
   void slow_down(Node& node);
   void jump_clock(Node& node);
   void start_later(Node& node);

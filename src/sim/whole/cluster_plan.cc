@@ -32,6 +32,7 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
   plan.disk_full = prng.chance(10);
   plan.faulty = std::chrono::seconds(4 + prng.below(8));
   plan.between_faults = std::chrono::milliseconds(100 + prng.below(1500));
+  plan.under_replicated = prng.chance(50);
   return plan;
 }
 

@@ -22,6 +22,7 @@ struct ClusterPlan {
   int lanes = 1;
   DiskPeril peril = DiskPeril::kNone;
   bool eligible_leaders = false;  // the feature of KIP-966
+  bool under_replicated = false;  // creation with too few brokers, KIP-409
   int topics = 1;
   int partitions = 1;  // each
   int min_isr = 2;

@@ -48,6 +48,7 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   properties["log.message.timestamp.after.max.ms"] = std::to_string(INT64_MAX);  // clocks differ by hours
   properties["min.insync.replicas"] = std::to_string(plan.min_isr);
   properties["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(plan.snapshot_every_bytes);
+  if (plan.under_replicated) properties["enable.under.replicated.topic.creation"] = "true";
   if (plan.snapshot_every_bytes < 100'000) {
     properties["internal.metadata.log.segment.bytes"] = "4096";
     properties["metadata.max.retention.bytes"] = "8000";
