@@ -24,11 +24,21 @@ std::string row(std::initializer_list<std::string_view> cells) {
 }
 
 template <class Table>
+std::string diagram(const Table& table) {
+  std::set<std::string> arrows;
+  for (const auto& t : table)
+    arrows.insert(std::string(name_of(t.from)) + " --> " + std::string(name_of(t.to)));
+  std::string text = "\n```mermaid\nstateDiagram-v2\n";
+  for (const std::string& arrow : arrows) text += "  " + arrow + "\n";
+  return text + "```\n";
+}
+
+template <class Table>
 std::string transitions(const Table& table) {
   std::string text =
       row({"from", "to", "when", "records", "instead of"}) + row({"---", "---", "---", "---", "---"});
   for (const auto& t : table) text += row({name_of(t.from), name_of(t.to), t.when, t.records, t.replaces});
-  return text;
+  return text + diagram(table);
 }
 
 std::string table(const std::string& name) {
@@ -94,6 +104,18 @@ TEST(Documentation, the_page_about_the_controller_has_the_codes_tables) {
     std::ofstream(kPath) << filled(page);
   else
     EXPECT_EQ(page, filled(page)) << "run with MOLDAU_REWRITE=1";
+}
+
+TEST(Documentation, the_functions_and_stories_that_the_steps_name_are_there) {
+  const std::string page = test::contents_of(kPath);
+  const std::regex step(R"(\| `([\w/]+\.cc)` (\w+)\(\) \| (\w+\.txt) \|)");
+  int steps = 0;
+  for (auto i = std::sregex_iterator(page.begin(), page.end(), step); i != std::sregex_iterator();
+       ++i, ++steps) {
+    EXPECT_TRUE(test::contents_of(MOLDAU_TESTDATA "/../" + i->str(1)).contains(i->str(2) + "(")) << i->str();
+    EXPECT_TRUE(std::filesystem::exists(MOLDAU_TESTDATA "/" + i->str(3))) << i->str();
+  }
+  EXPECT_GT(steps, 20);
 }
 
 }  // namespace

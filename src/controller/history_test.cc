@@ -10,6 +10,7 @@
 #include "controller/testdata/cluster_invariants.h"
 #include "controller/testdata/controller_requests.h"
 #include "controller/testdata/rare_events.h"
+#include "controller/under_replicated.h"
 
 namespace moldau {
 namespace {
@@ -79,7 +80,7 @@ class History {
   }
   void act() {
     const std::string topic = any_topic();
-    switch (chance_.below(18)) {
+    switch (chance_.below(19)) {
       case 0: test::create(cluster_, topic, {any_replicas()}); break;
       case 1:
       case 2:
@@ -112,7 +113,14 @@ class History {
         test::assign_directory(cluster_, any_broker(), topic, any_partition(), chance_.below(2));
         break;
       case 17: lose_directory(cluster_.broker(any_broker())); break;
+      case 18: switch_under_replicated_creation(); break;
     }
+  }
+  void switch_under_replicated_creation() {
+    const bool was = creates_under_replicated(cluster_.image(), cluster_.options);
+    test::set_config(cluster_, "", "enable.under.replicated.topic.creation", was ? "false" : "true");
+    if (!cluster_.crashed() && creates_under_replicated(cluster_.image(), cluster_.options) == was)
+      cluster_.faults.push_back("under-replicated creation isn't switched");
   }
   // Never the last one: a broker without any ends.
   void lose_directory(test::FakeBroker& b) {

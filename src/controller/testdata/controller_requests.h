@@ -54,10 +54,11 @@ inline void grow(FakeCluster& c, std::string_view topic, int32_t count) {
   request.topics.push_back({.name = topic, .count = count, .assignments = std::nullopt});
   if (auto plan = plan_create_partitions(c.view(), request, {}, c.random)) c.apply(*plan);
 }
+// Without a topic: for the whole cluster.
 inline void set_config(FakeCluster& c, std::string_view topic, std::string_view key, const std::string& value) {
   protocol::IncrementalAlterConfigsRequest request;
   request.resources.push_back(
-      {.resource_type = 2, .resource_name = topic, .configs = {{.name = key, .value = value}}});
+      {.resource_type = topic.empty() ? int8_t{4} : int8_t{2}, .resource_name = topic, .configs = {{.name = key, .value = value}}});
   if (auto plan = plan_incremental_alter_configs(c.view(), request)) c.apply(*plan);
 }
 // The broker says that it has the replica in its n-th directory.
