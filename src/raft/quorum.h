@@ -182,9 +182,10 @@ class Quorum {
 
   Instant deadline_ = Instant::max();  // of the election, of the leader's silence, of a pause: by the role
   Ballot ballot_;
-  int refused_ = 0;           // elections in a row, for the pause after it
-  bool pausing_ = false;      // Candidate: refused
-  bool has_fetched_ = false;  // Follower: the leader has answered
+  int refused_ = 0;                           // elections in a row, for the pause after it
+  bool pausing_ = false;                      // Candidate: refused
+  LeaderEpoch ended_epoch_ = kNoLeaderEpoch;  // the last whose leader has told that it resigns
+  bool has_fetched_ = false;                  // Follower: the leader has answered
   std::optional<LeaderProgress> progress_;
 
   bool fetching_ = false;

@@ -87,6 +87,7 @@ EpochResponse Quorum::on_end_epoch(const EpochLeader& leader, const std::vector<
     return response;
   // The first successor stands at once, each later one after twice the pause.
   has_fetched_ = false;
+  ended_epoch_ = epoch_;
   const auto at =
       std::ranges::find_if(successors, [&](const ReplicaKey& key) { return key.id == start_.self.id; });
   const auto behind = static_cast<int>(successors.end() - at);
@@ -165,13 +166,16 @@ bool Quorum::on_fetch_answer(ErrorCode error, const EpochLeader& leader,
   const bool of_leader =
       error == ErrorCode::kNone && asked_in == epoch_ && role_ == Role::kFollower && leader == this->leader();
   if (of_leader) {
-    has_fetched_ = true;
-    deadline_ = now + start_.times.fetch_timeout;
+    if (ended_epoch_ !=
+        epoch_) {  // else EndQuorumEpoch has overtaken it, and the election mustn't be put off
+      has_fetched_ = true;
+      deadline_ = now + start_.times.fetch_timeout;
+    }
     fetch_not_before_ = now;
     return true;
   }
   const EpochLeader before = this->leader();
-  fetch_not_before_ = now + start_.times.retry_backoff;
+  on_fetch_lost(now);
   hear(leader, endpoints, now);
   if (this->leader() != before) fetch_not_before_ = now;
   return false;
@@ -180,6 +184,8 @@ bool Quorum::on_fetch_answer(ErrorCode error, const EpochLeader& leader,
 void Quorum::on_fetch_lost(Instant now) {
   fetching_ = false;
   fetch_not_before_ = now + start_.times.retry_backoff;
+  // Nobody tells an observer of a new leader, and its broker's session runs meanwhile: after a second failure it asks the others.
+  if (role_ == Role::kFollower && !may_stand() && !std::exchange(has_fetched_, false)) deadline_ = now;
 }
 
 void Quorum::on_leader_high_watermark(LeaderEpoch epoch, Offset high_watermark) {
