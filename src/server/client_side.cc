@@ -150,7 +150,7 @@ void ClientSide::close(io::Task done) {
   auto finished = std::make_shared<io::Task>(std::move(done));
   io::Lane& home = *runtime_.lanes().front();
   for (io::Lane* at : runtime_.lanes()) {
-    at->run([this, at, left, finished, &home] {
+    const auto close_all = [this, at, left, finished, &home] {
       Lane& lane = *lanes_[static_cast<size_t>(at->index())];
       lane.closed = true;
       lane.waiting.clear();
@@ -159,7 +159,9 @@ void ClientSide::close(io::Task done) {
       home.run([left, finished] {
         if (--*left == 0) (*finished)();
       });
-    });
+    };
+    // Behind the answers that are on their way to the lane, and then behind the writes that those have asked for.
+    at->post([at, close_all] { at->post(close_all); });
   }
 }
 

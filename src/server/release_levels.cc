@@ -34,9 +34,12 @@ Result<std::vector<std::string>> version_mapping(const std::string& release) {
                           known_metadata_version_names());
   TRY_ASSIGN(const FeatureLevels levels, levels_of(*version));
   std::vector<std::string> out;
+  const bool has_dynamic_quorums =
+      version >= find_metadata_version(std::string_view("3.9-IV0"));  // rows are in order
   for (const SupportedFeature& f : supported_features()) {
     const int16_t* level = levels.find(std::string(f.name));
-    out.push_back(level_text(f.name, level ? *level : int16_t{0}));
+    out.push_back(
+        level_text(f.name, level ? *level : int16_t{f.name == kKraftFeature && has_dynamic_quorums}));
   }
   return out;
 }

@@ -143,6 +143,22 @@ TEST_P(SeveralNodes, OutliveTheActiveController) {
   expect_known(first, "after");
 }
 
+// An answer that is lost makes the broker ask the next controller, which finds the topic there.
+TEST_P(SeveralNodes, S3_a_controller_that_is_stopped_answers_what_it_has_done) {
+  controllers(3, false);
+  broker(10);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  const int first = leader(10);
+  ASSERT_GE(first, 1);
+  const Instant began = world_.now();
+  world_.after(50ms, [&] { node(first).post([&] { process(first).stop(); }); });
+  for (int n = 0; n < 1000 && !process(first).has_stopped(); ++n)
+    ASSERT_EQ(create(10, "t" + std::to_string(n)), ErrorCode::kNone);
+  EXPECT_TRUE(process(first).has_stopped());
+  EXPECT_EQ(create(10, "after"), ErrorCode::kNone);
+  EXPECT_LT(world_.now() - began, 1s) << "the broker doesn't wait for the fetch timeout";
+}
+
 TEST_P(SeveralNodes, BrokersApartFromTheirControllers) {
   controllers(3, false);
   broker(10), broker(11);
