@@ -68,7 +68,7 @@ def summary(figure, runs):
         row["ratio"] = medians["moldau"] / medians["kafka"]
         row["met"] = row["ratio"] <= figure.share_of_kafka
     if figure.at_most and "moldau" in medians:
-        row["met"] = medians["moldau"] <= figure.at_most
+        row["met"] = row.get("met", True) and medians["moldau"] <= figure.at_most
     if {"moldau", "floor"} <= medians.keys() and medians["floor"]:
         row["floor_ratio"] = medians["moldau"] / medians["floor"]
     return row

@@ -207,10 +207,10 @@ def _recompression(codec):
 FIGURES = [
     Figure("first", "empty directory to the first acknowledged produce", "ms", _first_produce, at_most=100),
     Figure("memory", "resident memory, idle", "MB", _idle_memory, at_most=20),
-    Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)), share_of_kafka=1 / 3),
+    Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)), share_of_kafka=1 / 4),
     Figure("small", "produce, 8 × 16 in flight, one record of 100 bytes: CPU", "s/million", _cpu_per(Load(SMALL, millions)),
-           share_of_kafka=1 / 10),
-    Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _cpu_per(Load(FETCH, gigabytes, preload=LARGE)), share_of_kafka=0.75),
+           share_of_kafka=1 / 12),
+    Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _cpu_per(Load(FETCH, gigabytes, preload=LARGE)), share_of_kafka=0.65),
     Figure("open", "open loop, 2,000 requests/s of 1 KiB, acks=-1: p99.9", "ms", _open_p999, share_of_kafka=0.6),
     Figure("open-cpu", "the same: CPU", "s/million", _open_cpu, share_of_kafka=1 / 3),
     *(_recompression(codec) for codec in ("gzip", "snappy", "lz4", "zstd")),

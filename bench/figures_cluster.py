@@ -1,5 +1,6 @@
 """Figures of three nodes on one machine, each broker and controller. All partitions that are loaded are led by the first."""
 import itertools
+import shutil
 import statistics
 import threading
 import time
@@ -18,6 +19,7 @@ MANY = 9000
 LED = 1000
 PRODUCE = ["--mode", "produce", "--conns", 4, "--depth", 8, "--batch-records", 16, "--record-bytes", 1024, "--acks", -1]
 OPEN = ["--mode", "produce", "--conns", 6, "--depth", 1000, "--batch-records", 1, "--record-bytes", 1024, "--acks", -1, "--rate", 500]
+OPEN_SECS = 60  # 30,000 samples a run; --secs 300 gives each run 150,000
 AWAY_GB = 2
 
 
@@ -126,7 +128,7 @@ def _open(setting):
     def value(result, cpu):
         notes.append(f"Open loop of three nodes: {result['samples']:,} samples, CPU {cpu / millions(result):.0f} s/million.")
         return result["p999_ms"]
-    return _alternating(setting, OPEN, max(setting.options.secs, 60), value)
+    return _alternating(setting, OPEN, max(setting.options.secs, OPEN_SECS), value)
 
 
 # ---- a topic of 9,000 partitions
@@ -135,11 +137,11 @@ _many = {}
 
 
 def _many_partitions(setting):
-    """One creation for four figures."""
+    """One creation a run for three figures."""
     if _many:
         return _many
-    for name in setting.brokers():
-        subject = ClusterSubject(name, setting.folder / name).start()
+    for run, name in itertools.product(range(setting.options.runs), setting.brokers()):
+        subject = ClusterSubject(name, setting.folder / f"{name}-{run}").start()
         try:
             if name == "kafka":  # its compiler has seen creations before
                 for n in range(3):
@@ -158,14 +160,14 @@ def _many_partitions(setting):
             before, at = subject.cpu_seconds(), time.monotonic()
             time.sleep(20)
             idle_cpu = (subject.cpu_seconds() - before) / (time.monotonic() - at) / NODES * 100
-            _many[name] = {"created": [took], "memory": [memory], "idle": [idle_cpu]}
+            _many.setdefault(name, []).append({"created": took, "memory": memory, "idle": idle_cpu})
         finally:
             subject.stop()
     return _many
 
 
 def _of_many(what):
-    return lambda setting: {name: values[what] for name, values in _many_partitions(setting).items()}
+    return lambda setting: {name: [run[what] for run in runs] for name, runs in _many_partitions(setting).items()}
 
 
 # ---- a follower that was away
@@ -177,21 +179,19 @@ def _caught_up(setting):
     """The third node is away while 2 GB are written: the CPU of all nodes, and the time, until it is in all ISRs again."""
     if _away:
         return _away
-    for name in setting.brokers():
-        runs = []
-        for n in range(setting.options.runs):
-            subject = ClusterSubject(name, setting.folder / f"{name}-{n}").start()
-            try:
-                topic = subject.fresh_topic()
-                subject.brokers[2].stop()
-                loadgen(subject.port, topic, [*PRODUCE, "--requests", AWAY_GB * 10**9 // (16 * 1024)], 600)
-                before, at = subject.cpu_seconds(), time.monotonic()
-                subject.brokers[2].start()
-                subject.until_served(topic, PARTITIONS)
-                runs.append(((subject.cpu_seconds() - before) / AWAY_GB, time.monotonic() - at))
-            finally:
-                subject.stop()
-        _away[name] = runs
+    for run, name in itertools.product(range(setting.options.runs), setting.brokers()):
+        subject = ClusterSubject(name, setting.folder / f"{name}-{run}").start()
+        try:
+            topic = subject.fresh_topic()
+            subject.brokers[2].stop()
+            loadgen(subject.port, topic, [*PRODUCE, "--requests", AWAY_GB * 10**9 // (16 * 1024)], 600)
+            before, at = subject.cpu_seconds(), time.monotonic()
+            subject.brokers[2].start()
+            subject.until_served(topic, PARTITIONS)
+            _away.setdefault(name, []).append(((subject.cpu_seconds() - before) / AWAY_GB, time.monotonic() - at))
+        finally:
+            subject.stop()
+            shutil.rmtree(subject.folder)
     return _away
 
 
@@ -338,7 +338,7 @@ def _of_kills(what):
 
 FIGURES = [
     Figure("cluster-produce", "three nodes: produce, RF 3, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU of all", "s/GB", _produce, share_of_kafka=1 / 3),
-    Figure("cluster-open", "three nodes: open loop, 500 requests/s of 1 KiB, RF 3, acks=-1, six partitions: p99.9", "ms", _open, share_of_kafka=1 / 3),
+    Figure("cluster-open", "three nodes: open loop, 500 requests/s of 1 KiB, RF 3, acks=-1, six partitions: p99.9", "ms", _open, at_most=5, share_of_kafka=1 / 3),
     Figure("cluster-topic", "three nodes: a topic of 9,000 partitions, RF 3, until all brokers serve it", "s", _of_many("created"), share_of_kafka=1 / 3),
     Figure("cluster-memory", "the same: resident memory a replica above the idle node", "KB", _of_many("memory"), at_most=12),
     Figure("cluster-idle", "the same, idle: CPU of a node", "% of a core", _of_many("idle"), at_most=2),

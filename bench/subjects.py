@@ -10,7 +10,9 @@ from harness.broker import KafkaBroker, MoldauBroker  # noqa: E402
 from harness.client import call  # noqa: E402
 from harness.processes import Process, free_port  # noqa: E402
 from harness.waiting import wait_until  # noqa: E402
+from kafka import kafka  # noqa: E402
 
+kafka.as_shipped = True
 PROGRAMS = ROOT / "build" / "release" / "bench"
 PARTITIONS = 4
 # Deleted topics' files go at once: the next run must not write beside their removal.
