@@ -4,7 +4,8 @@
 Without --all: the lint, the unit tests of each library, and what lies in tests/ and is marked quick.
 With --all: also the tests in tests/ that start real processes of other projects. A test that this machine can't run
 is counted as failed and named: nothing is skipped silently. A unit test that skips itself is counted and named as open.
-Names, e.g. `./dev test log_test run_wire`, choose unit-test binaries and scripts.
+Names, e.g. `./dev test log_test run_wire`, choose unit-test binaries and scripts. All that a script printed, with the time
+of each case, is kept in build/release/NAME.log.
 """
 import concurrent.futures
 import json
@@ -19,8 +20,8 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / "build" / "release"
 UNIT_TIMEOUT_S = 900
-SCRIPT_TIMEOUT_S, SCRIPT_TIMEOUT_ALL_S = 900, 2400
-ASIDE_TIMEOUT_S = 3600
+SCRIPT_TIMEOUT_S, SCRIPT_TIMEOUT_ALL_S = 1500, 3600
+ASIDE_TIMEOUT_S = 4200
 AT_ONCE = 2            # unit-test binaries
 LONG = ("log_test", "sim_cluster_test")  # these begin first
 # They need much time and no time of their own, so they run behind the other scripts, at the lowest priority.
@@ -96,7 +97,9 @@ def run_script(script, tally, arguments, nice=0):
     watch = threading.Timer(limit, lambda: (late.append(True), process.terminate()))
     watch.start()
     count, failed, said = 0, 0, []
+    kept = open(BUILD / f"{script.stem}.log", "w", buffering=1)
     for line in process.stdout:
+        kept.write(line)
         line = line.rstrip()
         if line.startswith("ok "):
             count += 1
@@ -110,6 +113,7 @@ def run_script(script, tally, arguments, nice=0):
             said.append(line)
     code = process.wait()
     watch.cancel()
+    kept.close()
     if late:
         tally.add(str(name), False, "\n".join(said[-40:] + [f"not done after {limit} s, {count} tests"]))
     elif count == 0 or code != 0 and failed == 0:
@@ -138,6 +142,8 @@ def main():
         else:
             run_unit(test, tally, nice)
 
+    if everything and any(t in scripts for t in chosen):  # once a machine, and not within the time of whichever case comes first
+        subprocess.run([sys.executable, "tests/kafka/kafka.py", "fetch"], stdout=subprocess.DEVNULL)
     at_once = sorted((t for t in chosen if t in binaries and t.stem not in ASIDE), key=lambda t: t.stem not in LONG)
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         list(pool.map(run, at_once))

@@ -6,6 +6,7 @@ import signal
 import rdkafka
 from cases_kafka_tools import tool
 from cases_requirements import create, folders, whole
+from cases_vacancies import reassign_tool, reassigning, throttled
 from harness.broker import CLUSTER_ID
 from harness.cases import case
 from harness.cluster import Cluster
@@ -50,6 +51,26 @@ def kafka_replica_verification_finds_replicas_equal(context):
     running.wait(30)
     assert "do not match" not in running.output() and "doesn't match" not in running.output(), running.output()[-2000:]
     assert all(folders(cluster.brokers[n], name) for n in (1, 2, 4))
+
+
+@case(full=True, within=300)
+def kafka_reassign_partitions_throttles_adds_and_cancels(context):
+    cluster, name = Cluster(context, ["moldau"] * 2).start(), context.topic()
+    leader = cluster.brokers[1]
+    create(cluster, name, [1], partitions=2)
+    for partition in range(2):
+        rdkafka.produce_all(cluster, name, [{"value": "x" * 100_000}] * 400, partition=partition)
+    first, second = ([{"topic": name, "partition": p, "replicas": [2]}] for p in range(2))
+
+    def moving():
+        return sorted(p["partition_index"] for topic in reassigning(leader) for p in topic["partitions"])
+    reassign_tool(cluster, context, first, "--execute", "--throttle", 10_000)
+    assert "--additional" in reassign_tool(cluster, context, second, "--execute", check=False) and moving() == [0]
+    reassign_tool(cluster, context, second, "--execute", "--additional", "--throttle", 10_000)
+    assert moving() == [0, 1]
+    assert "Successfully cancelled" in reassign_tool(cluster, context, first, "--cancel")  # which lifts the throttle, too
+    cluster.wait_for(name, lambda p: p["replica_nodes"] == [p["partition_index"] + 1], "the first as it was, the second moved")
+    assert not throttled(leader, name) and len(rdkafka.read(cluster, name, 400, partition=1)) == 400
 
 
 def events(process):

@@ -238,3 +238,31 @@ def what_was_acknowledged_outlives_a_stop_of_all_and_one_empty_disk(context):
         cluster.in_sync(name, 3)
         for partition in range(3):
             assert len(rdkafka.read(cluster, name, 100, partition=partition)) == 100
+
+
+@case()
+def a_consumer_reads_from_the_follower_of_its_rack(context):
+    """KIP-392; also what comes while it waits there."""
+    cluster = Cluster(context, ["moldau"] * 2, properties={"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"})
+    for number, broker in cluster.brokers.items():
+        broker.properties["broker.rack"] = f"rack-{number}"
+    cluster.start()
+    name = context.topic()
+    create(cluster, name, [1, 2])
+    rdkafka.produce_all(cluster, name, [{"value": "first"}])
+
+    def fetched(number, rack):
+        answer = call(cluster.brokers[number].port, "Fetch", 12, {"replica_id": -1, "session_epoch": -1, "rack_id": rack, "topics": [
+            {"topic": name, "partitions": [{"partition": 0, "fetch_offset": 0, "partition_max_bytes": 1000}]}]})["responses"][0]["partitions"][0]
+        return answer["error_code"], answer["preferred_read_replica"], bool(answer["records"])
+    wait_until(lambda: fetched(1, "rack-2") == (0, 2, False), 30, "the leader to name the follower")
+    wait_until(lambda: fetched(2, "rack-2") == (0, -1, True), 30, "the follower to serve")
+    assert fetched(1, "rack-1") == fetched(1, "elsewhere") == (0, -1, True)
+    consumer = rdkafka.consumer(cluster, client_rack="rack-2")
+    try:
+        consumer.assign([rdkafka.library().TopicPartition(name, 0, 0)])
+        assert consumer.poll(30).value() == b"first"
+        rdkafka.produce_all(cluster, name, [{"value": "second"}])
+        assert consumer.poll(30).value() == b"second"
+    finally:
+        rdkafka.close(consumer)

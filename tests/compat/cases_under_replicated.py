@@ -219,11 +219,15 @@ def filled(cluster, topics):
 
 
 def rolling_restarts(context, nodes, rounds, controller=None):
-    """Topics are created through all of it, under a load with acks=all, and nobody notices."""
+    """Topics are created through all of it, under a load with acks=all, and nobody notices. Of more than three brokers the
+    others are dead all the time."""
     cluster = Cluster(context, ["moldau"] * nodes, controller=controller, properties={OPTION: "true", "min.insync.replicas": "2"})
     if cluster.controller:
         cluster.controller.properties.update({OPTION: "true", "min.insync.replicas": "2"})
     cluster.start()
+    for number in range(REPLICAS + 1, nodes + 1):
+        cluster.brokers.pop(number).kill9()
+    wait_until(lambda: len(call(cluster.brokers[1].port, "Metadata", 12, {"topics": []})["brokers"]) == REPLICAS, 60, "the dead to be fenced")
     name = context.topic()
     rdkafka.create(cluster, name, 4, replicas=REPLICAS)
     cluster.in_sync(name, REPLICAS)
@@ -245,7 +249,7 @@ def rolling_restarts(context, nodes, rounds, controller=None):
         load.end()
     assert not creations.failures, creations.failures
     assert not load.refused, f"{len(load.refused)} were refused: {set(load.refused)}"
-    assert bool(with_places) == (nodes == REPLICAS), f"{with_places} were created under-replicated"  # of four, three are left
+    assert with_places, "none was created under-replicated"
     filled(cluster, topics)
     verify(cluster, load, once=True)
     print(f"  {len(topics)} topics and {creations.grown} times more partitions in {rounds} restarts of {nodes}, "
@@ -255,12 +259,12 @@ def rolling_restarts(context, nodes, rounds, controller=None):
 
 @case(full=True, within=600)
 def s3_s7_creations_through_rolling_restarts_of_three(context):
-    rolling_restarts(context, 3, 2)
+    rolling_restarts(context, 3, 5)
 
 
 @case(full=True, within=600)
-def s4_creations_through_rolling_restarts_of_four(context):
-    rolling_restarts(context, 4, 1, controller="moldau")
+def s4_creations_through_rolling_restarts_of_four_with_one_down(context):
+    rolling_restarts(context, 4, 5, controller="moldau")
 
 
 @case(within=300)

@@ -1,11 +1,14 @@
 """Nodes whose directories nobody has formatted (KIP-1262): real processes with empty directories and a configuration file make one
 cluster, find its id in the metadata log, and write it into their directories."""
+import itertools
 import pathlib
 import re
 import shutil
 import signal
 
 import rdkafka
+from cases_kafka_tools import tool
+from cases_requirements import create
 from harness import ROOT
 from harness.batches import read_batches
 from harness.broker import CLUSTER_ID, MOLDAU, READY
@@ -16,6 +19,7 @@ from harness.kill_at_call import KillAtCall
 from harness.metadata_log import CONTROL_BATCH, MetadataLog, records_of
 from harness.processes import run
 from harness.waiting import wait_until
+from kafka.kafka import ABSENT
 
 OWN_LEVEL = 1000
 KILLED = -signal.SIGKILL
@@ -287,6 +291,29 @@ def wiped(nodes):
         shutil.rmtree(node.data, ignore_errors=True)
 
 
+@case(full=True, within=600)
+def s41_s42_wiped_voters_lose_no_metadata_in_any_order_of_restarts(context):
+    """One of three, and two. The last one starts when the others have had their chance: they have a leader, or say that they wait."""
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False).start()
+    ids, topics = ids_of(cluster), []
+    for lost, order in itertools.product(((1,), (1, 2)), itertools.permutations(cluster.brokers)):
+        topics.append(f"topic-{len(topics)}")
+        create(cluster, topics[-1], [3])
+        for node in cluster.brokers.values():
+            node.kill9()
+        wiped(cluster.brokers[n] for n in lost)
+        first, second, last = (cluster.brokers[n] for n in order)
+        first.launch()
+        wait_until(first.process.output, 30, "its first line")
+        second.launch()
+        wait_until(lambda: READY in first.process.output() or " waits " in first.process.output(), 60, first.log_tail)
+        last.launch()
+        for node in cluster.brokers.values():
+            node.start_waiting()
+            assert all(cluster.partitions(topic, node) for topic in topics), f"{lost} were wiped, started as {order}"
+        assert ids_of(cluster) == ids
+
+
 def dies_and_comes_back(node, killer, at, others=()):
     """The id that all have in the end. False: this time the start had fewer calls."""
     node.environment = killer.environment(node.data, at)
@@ -442,3 +469,11 @@ def a_directory_that_kafka_3_9_formatted_starts_as_it_is(context):
     assert told_ids(node) == {before["cluster.id"]} and meta_properties(node.data) == before
     levels = [r.fields for r in records(node.controller_port) if r.name == "FeatureLevel"]
     assert levels == [{"name": "metadata.version", "feature_level": 21}], levels
+
+
+@case(full=True)
+def storage_tells_of_levels_as_kafkas_tool_does(context):
+    for asked in (("version-mapping", "--release-version", "3.9-IV0"),
+                  ("feature-dependencies", "--feature", "eligible.leader.replicas.version=1", "--feature", "kraft.version=1")):
+        ours, kafkas = run([MOLDAU, "storage", *asked], check=True).stdout, tool("storage", *asked)
+        assert sorted(ours.splitlines()) == sorted(line for line in kafkas.splitlines() if not line.startswith(ABSENT)), (ours, kafkas)

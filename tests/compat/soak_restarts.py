@@ -20,7 +20,9 @@ from cases_durability import SteadyLoad, verify  # noqa: E402
 from cases_under_replicated import OPTION, REPLICAS, Creations, filled, vacancies  # noqa: E402
 from harness import cases  # noqa: E402
 from harness.cluster import Cluster  # noqa: E402
+from kafka import kafka  # noqa: E402
 
+kafka.as_shipped = True
 PARTITIONS = 4
 AWAY = 1000                       # records while a node is away, and as many when it is back: two seconds each
 

@@ -160,7 +160,9 @@ class Controller:
             with Connection(self.port, 10) as connection:
                 log = MetadataLog(connection)
                 log.follow()
-                return "metadata.version" in log.image.features
+                # Apache Kafka's serves its log a little before it has read it itself.
+                described = connection.call("DescribeCluster", 1, {"endpoint_type": 2})
+                return "metadata.version" in log.image.features and described["error_code"] == 0
         except (OSError, Closed, AssertionError, IndexError):
             return False
 

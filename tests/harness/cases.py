@@ -153,7 +153,7 @@ def main(description, options=None, context_type=Context):
     context, failed = context_type(options, folder), 0
     for name, function, _, within in chosen:
         context.begin(name)
-        started = time.monotonic()
+        started, cpu = time.monotonic(), sum(os.times()[:4])
         reason = _run(function, context, within)
         tails, died = context.end()
         if died and reason is None:
@@ -165,7 +165,7 @@ def main(description, options=None, context_type=Context):
         else:
             shutil.rmtree(context.folder, ignore_errors=True)
             print(f"ok {name}", flush=True)
-        print(f"  {time.monotonic() - started:.1f} s", flush=True)
+        print(f"  {time.monotonic() - started:.1f} s, {sum(os.times()[:4]) - cpu:.1f} s of CPU", flush=True)
     try:
         context.close()
     except Exception as e:

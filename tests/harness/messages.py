@@ -30,6 +30,11 @@ class Apis:
         return cls._by_name[name]
 
     @classmethod
+    def all(cls):
+        cls.get("Produce")
+        return cls._by_name.values()
+
+    @classmethod
     def message(cls, name):
         cls.get("Produce")
         return cls._messages[name]

@@ -60,6 +60,8 @@ logger.lifecycle.level = INFO
 logger.lifecycle_scala.name = kafka.server.BrokerLifecycleManager
 logger.lifecycle_scala.level = INFO
 """
+as_shipped = False  # for who measures Kafka; tests want JVMs that start quickly and live for seconds
+_listing = None     # the folder into which JVMs list their classes, while the archive is made
 
 
 def cache():
@@ -84,16 +86,45 @@ def fetch():
     return jars
 
 
+def class_archive():
+    """Options with which a JVM maps the classes that a node and the tools load, instead of parsing them: half of a tool's time. A JVM
+    that can't use the archive does without."""
+    global _listing
+    if as_shipped:
+        return []
+    if _listing:
+        return [f"-XX:DumpLoadedClassList={_listing}/%p.classes"]
+    archive = cache() / "classes.jsa"
+    if not archive.exists():
+        from harness.broker import KafkaBroker
+        with tempfile.TemporaryDirectory(dir=cache()) as temporary:
+            folder = _listing = pathlib.Path(temporary)
+            try:
+                node = KafkaBroker(folder).start()
+                run(tool_command("topics", ["--bootstrap-server", node.bootstrap, "--create", "--topic", "t"]), check=True)
+                node.stop()
+            finally:
+                _listing = None
+            lines = (line.partition(" id:")[0] for path in folder.glob("*.classes") for line in path.read_text().splitlines())
+            (folder / "all").write_text("".join(f"{line}\n" for line in dict.fromkeys(lines)))
+            made = folder / archive.name
+            run([JAVA, "-Xshare:dump", f"-XX:SharedClassListFile={folder / 'all'}", f"-XX:SharedArchiveFile={made}", "-cp", f"{fetch()}/*"])
+            made.touch()
+            made.rename(archive)
+    return [f"-XX:SharedArchiveFile={archive}", "-Xlog:disable"]
+
+
 def java(main, arguments=(), jvm=TOOL_JVM, classpath=()):
     """The command line that runs a class with Kafka's jars."""
     jars = fetch()
     paths = ":".join([f"{jars}/*", *map(str, classpath)])
-    return [JAVA, *jvm, f"-Dlog4j2.configurationFile={cache() / 'log4j2.properties'}", f"-Dkafka.logs.dir={tempfile.gettempdir()}",
-            "-cp", paths, main, *map(str, arguments)]
+    return [JAVA, *jvm, *class_archive(), f"-Dlog4j2.configurationFile={cache() / 'log4j2.properties'}",
+            f"-Dkafka.logs.dir={tempfile.gettempdir()}", "-cp", paths, main, *map(str, arguments)]
 
 
 def node_command(properties, heap="1G"):
-    return java("kafka.Kafka", [properties], [f"-Xms{heap}", f"-Xmx{heap}", *BROKER_JVM])
+    compiler = [] if as_shipped else ["-XX:TieredStopAtLevel=1"]
+    return java("kafka.Kafka", [properties], [f"-Xms{heap}", f"-Xmx{heap}", *BROKER_JVM, *compiler])
 
 
 def tool_command(name, arguments):
@@ -115,11 +146,14 @@ def main(arguments):
     match arguments:
         case ["fetch"]:
             print(fetch())
+            class_archive()
         case ["tools"]:
             print("\n".join(sorted(TOOLS)))
         case ["tool", name, *rest] if name in TOOLS:
             return subprocess.run(tool_command(name, rest)).returncode
         case ["start", folder, *port]:
+            global as_shipped
+            as_shipped = True
             broker = KafkaBroker(folder, port=int(port[0]) if port else free_port())
             broker.start()
             print(f"Apache Kafka {VERSION} on {broker.bootstrap}, process {broker.process.pid}, data in {broker.data}", flush=True)
@@ -134,4 +168,5 @@ def main(arguments):
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    from kafka import kafka  # the one that the harness uses
+    sys.exit(kafka.main(sys.argv[1:]))

@@ -6,6 +6,7 @@ are meant, and why.
 import dataclasses
 import json
 import re
+import time
 import typing
 
 from harness.client import Connection
@@ -15,6 +16,7 @@ from recording import Normaliser, Scenario, differences
 import sweep
 
 ANSWER_WITHIN_S = 10
+LAG_S = 3
 NO_ANSWER = "none in time"
 PROPERTIES = {"group.initial.rebalance.delay.ms": "0", "auto.create.topics.enable": "false",  # they cost time, and blur
               "max.incremental.fetch.session.cache.slots": "100000"}
@@ -114,24 +116,33 @@ class Pair:
     def compare(self, row, version, label, bodies):
         self.one(row, row.api, version, f"{row.label or 'a right one'}: {label}", bodies)
         for api, then_version, body in row.then:
-            self.one(row, api, then_version, f"after {row.api} v{version}, {row.label or 'a right one'}: {label}", [body(side, self.name) for side in self.sides])
+            self.one(row, api, then_version, f"after {row.api} v{version}, {row.label or 'a right one'}: {label}",
+                     [body(side, self.name) for side in self.sides], patient=True)
 
-    def one(self, row, api, version, label, bodies):
+    def one(self, row, api, version, label, bodies, patient=False):
+        """`patient`: it only looks, and Apache Kafka is asked again while it differs: its broker hears of a change after its client."""
         if (api, label) in self.unanswered:
             return
         self.compared += 1
         want, have = (side.answer(api, version, body) for side, body in zip(self.sides, bodies))
         if want == NO_ANSWER:
             self.unanswered.add((api, label))
-        want, have = (comparable(api, answer, row.unequal) for answer in (want, have))
-        for line in differences(want, have):
-            entry = next((e for e in self.allowances.get(row.api, ()) if re.search(e[0], f"{label}: {line}")), None)
-            if entry:
+        until = time.monotonic() + LAG_S
+        while (lines := self.not_meant(row, api, label, want, have)) and patient and time.monotonic() < until:
+            want = self.kafka.answer(api, version, bodies[0])
+        for line in lines:
+            if f"{api}, {label}: {line}" not in self.found:
+                print(f"  v{version} {api}, {label}: {line}", flush=True)
+            self.found.setdefault(f"{api}, {label}: {line}", []).append(version)
+
+    def not_meant(self, row, api, label, *answers):
+        lines = []
+        for line in differences(*(comparable(api, answer, row.unequal) for answer in answers)):
+            if entry := next((e for e in self.allowances.get(row.api, ()) if re.search(e[0], f"{label}: {line}")), None):
                 self.used.add(entry)
             else:
-                if f"{api}, {label}: {line}" not in self.found:
-                    print(f"  v{version} {api}, {label}: {line}", flush=True)
-                self.found.setdefault(f"{api}, {label}: {line}", []).append(version)
+                lines.append(line)
+        return lines
 
     def lines(self):
         """The differences that are not meant, each with the versions that have it; and what is allowed without need."""
