@@ -1,5 +1,6 @@
 #include "controller/directory_planner.h"
 
+#include <algorithm>
 #include <limits>
 
 #include "controller/broker_planner.h"
@@ -11,23 +12,32 @@ namespace {
 using protocol::AssignReplicasToDirsRequest;
 using protocol::AssignReplicasToDirsResponse;
 
-// A replica whose directory is gone, in a partition that nobody leads and that may elect it: what it has now is a new log. With
-// the directory that it had it can't be elected, so it stays until another replica leads; one that is alone has nothing to
-// lose to (Kafka elects either).
-bool would_lead_with_a_new_log(const PartitionRegistration& p, const BrokerRegistration& broker,
-                               BrokerId id) {
-  if (p.has_leader() || p.replicas.size() == 1 || broker.has_online_dir(p.directory_of(id))) return false;
-  return p.isr.contains(id) || p.elr.contains(id) || p.last_known_elr.contains(id);
+// A replica whose directory is gone, in a partition that nobody leads: what it has now is a new log. With the directory that it had
+// no election takes it, so that stays until another replica leads; unless no other can have kept its log (Kafka elects either).
+bool would_lead_with_a_new_log(const ClusterImage& image, const PartitionRegistration& p, BrokerId id) {
+  const auto kept_its_log = [&](int32_t replica) {
+    const BrokerRegistration* broker = image.broker(BrokerId(replica));
+    return broker && broker->has_online_dir(p.directory_of(broker->id));
+  };
+  return !p.has_leader() && !kept_its_log(id.value) && std::ranges::any_of(p.replicas.raw(), kept_its_log);
 }
 
-ErrorCode assign(PartitionChanges& changes, const BrokerRegistration& broker, const TopicImage& topic,
+ErrorCode assign(PartitionChanges& changes, const ClusterImage& image, const TopicImage& topic,
                  PartitionId index, const PartitionTarget::Directory& directory) {
   const PartitionRegistration* partition = changes.find(topic, index);
   if (!partition) return ErrorCode::kUnknownTopicOrPartition;
   if (!partition->replicas.contains(directory.broker)) return ErrorCode::kNotLeaderOrFollower;
-  if (would_lead_with_a_new_log(*partition, broker, directory.broker)) return ErrorCode::kNone;
+  if (would_lead_with_a_new_log(image, *partition, directory.broker)) return ErrorCode::kNone;
   PartitionTarget target = changes.target(topic, index, *partition);
   target.directory = directory;
+  if (directory.id == kLostDirectory)
+    target.unclean_shutdown = directory.broker;  // it isn't eligible any more
+  // Its broker may have been unfenced before it told of the directory: no other election would follow.
+  if (const BrokerRegistration* broker = image.broker(directory.broker);
+      broker->is_active() && broker->has_online_dir(directory.id))
+    target.acceptable = [others = std::move(target.acceptable), broker](BrokerId id) {
+      return id == broker->id || others(id);
+    };
   if (changes.apply(topic, target) == PartitionChanges::Outcome::kRefused)
     return ErrorCode::kUnknownServerError;
   return ErrorCode::kNone;
@@ -54,9 +64,9 @@ Result<Plan<AssignReplicasToDirsResponse>> plan_assign_replicas_to_dirs(
       for_topic.topic_id = wishes.topic_id;
       const TopicImage* topic = view.image.topic(wishes.topic_id);
       for (const auto& [index] : wishes.partitions) {
-        const ErrorCode error = topic
-                                    ? assign(changes, broker, *topic, PartitionId(index), {id, directory.id})
-                                    : ErrorCode::kUnknownTopicId;
+        const ErrorCode error =
+            topic ? assign(changes, view.image, *topic, PartitionId(index), {id, directory.id})
+                  : ErrorCode::kUnknownTopicId;
         if (error == ErrorCode::kNone && !broker.has_online_dir(directory.id))
           offline.insert({wishes.topic_id, PartitionId(index)});
         for_topic.partitions.push_back({index, static_cast<int16_t>(error)});

@@ -36,7 +36,13 @@ Elected elect(Election election, const Candidates& c) {
   if (const BrokerId clean = clean_leader(election, c); clean != kNoBroker) return {clean, false};
   if (const BrokerId last = last_known_leader(c); last != kNoBroker) return {last, true};
   if (election != Election::kUnclean) return {};
-  const BrokerId any = first_of(c.replicas, [&](BrokerId id) { return id.value >= 0 && c.acceptable(id); });
+  const auto acceptable = [&](BrokerId id) { return id.value >= 0 && c.acceptable(id); };
+  // Where all who had everything have come back with less, one that is only being added may never have fetched. Kafka takes it.
+  const bool all_lost = c.partition.isr.empty() && c.partition.elr.empty();
+  BrokerId any = first_of(c.replicas, [&](BrokerId id) {
+    return acceptable(id) && !(all_lost && c.partition.adding_replicas.contains(id));
+  });
+  if (any == kNoBroker) any = first_of(c.replicas, acceptable);
   return any == kNoBroker ? Elected{} : Elected{any, true};
 }
 
