@@ -215,13 +215,22 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   replication_->apply(*change.image, *change.delta);
   assignment_->apply(change.image, change.delta, [this, change, done = std::move(done)]() mutable {
     report_directories(*change.image, *change.delta);
-    groups_->apply(std::move(change), [this, done = std::move(done)]() mutable { applied(std::move(done)); });
+    groups_->apply(change, [this, image = change.image, done = std::move(done)]() mutable {
+      done();
+      if (!std::exchange(ready_, true)) get_ready(*image);
+    });
   });
 }
 
-void BrokerSide::applied(io::Task done) {
-  done();
-  if (!std::exchange(ready_, true)) lifecycle_->set_ready();  // the logs are loaded now
+// The logs are loaded now. A replica that has lost records would be elected with the unfencing, and the others cut theirs.
+void BrokerSide::get_ready(const ClusterImage& image) {
+  std::map<TopicPartition, Uuid> lost;
+  for (const TopicPartition& id : assignment_->incomplete()) {
+    const auto root = assignment_->root_of(id);
+    if (root && image.metadata_version().directory_assignment && image.partition(id)->replicas.size() > 1)
+      lost[id] = directory_id(*root);
+  }
+  reports_->report_lost(std::move(lost), [this] { lifecycle_->set_ready(); });
 }
 
 void BrokerSide::start_upkeep() {

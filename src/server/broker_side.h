@@ -74,7 +74,7 @@ class BrokerSide final : public ImageSubscriber {
   Uuid directory_id(size_t root) const;
   void on_state(BrokerState state);
   void schedule_checkpoint();
-  void applied(io::Task done);
+  void get_ready(const ClusterImage& image);
 
   Parts parts_;
   Events events_;

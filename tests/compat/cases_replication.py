@@ -1,6 +1,7 @@
 """Brokers that replicate from each other: leaders are killed and moved under load, and nothing acknowledged is lost."""
 
 import json
+import os
 import re
 import shutil
 
@@ -266,3 +267,28 @@ def a_consumer_reads_from_the_follower_of_its_rack(context):
         assert consumer.poll(30).value() == b"second"
     finally:
         rdkafka.close(consumer)
+
+
+@case()
+def a_replica_whose_log_is_gone_or_cut_short_is_not_elected(context):
+    """It was the last to stop, cleanly, and is the first to come back, on the disk that it had."""
+    cluster = Cluster(context, ["moldau"] * 2).start()
+    last, other = cluster.brokers.values()
+    gone, short, intact = names = [context.topic(name) for name in ("gone", "short", "intact")]
+    for name in names:
+        create(cluster, name, [1, 2], configs={"min.insync.replicas": "2"})
+        rdkafka.produce_all(cluster, name, [{"value": str(n)} for n in range(100)], acks="all")
+    other.stop()
+    last.stop()
+    shutil.rmtree(last.data / f"{gone}-0")
+    os.truncate(next((last.data / f"{short}-0").glob("*.log")), 100)
+    last.start()
+    cluster.wait_for(intact, lambda p: p["leader_id"] == 1, "that it leads what it has kept")
+    assert [cluster.partitions(name)[0]["leader_id"] for name in (gone, short)] == [-1, -1]
+    assert last.process.output().count("had committed records up to offset 100") == 2
+    other.start()
+    for name in names:
+        cluster.wait_for(name, lambda p: len(p["isr_nodes"]) == 2 and not p["offline_replicas"], "both in sync")
+    other.stop()
+    for name in names:
+        assert len(rdkafka.read(last, name, 100)) == 100

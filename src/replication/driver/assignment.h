@@ -84,6 +84,8 @@ class Assignment {
   std::optional<size_t> root_of(const TopicPartition& id) const;
   // Replicas of this broker that it can't serve: their directory has failed, or had no room for them.
   size_t offline() const { return offline_.size() + lost_.size(); }
+  // Replicas whose logs, at the start, were gone or ended before what the checkpoints know as committed.
+  const std::set<TopicPartition>& incomplete() const { return incomplete_; }
   // A partition's log can't be written any more: takes its directory offline.
   void on_broken(const TopicPartition& id, const Error& error);
   // It couldn't append for want of room. A full disk may be cleaned up; if that takes long and another broker is in its ISR, the
@@ -141,6 +143,7 @@ class Assignment {
   void set_stray_aside(size_t root, const std::string& name, const char* why);
   void fail_root(size_t root, const Error& error);
   void fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error);
+  void check_complete(const TopicPartition& id, const Hosted& hosted, std::optional<Offset> log_end);
   bool another_can_lead(const TopicPartition& id) const;
   void lose(const TopicPartition& id);
 
@@ -188,7 +191,8 @@ class Assignment {
   std::set<TopicPartition> offline_;         // ours, but can't be created for now
   std::set<TopicPartition> lost_;            // ours, in a directory that has failed
   std::map<std::pair<std::string, PartitionId>, std::pair<size_t, FoundLog>>
-      found_;                              // at the start, not loaded yet
+      found_;  // at the start, not loaded yet
+  std::set<TopicPartition> incomplete_;
   std::vector<Beside> beside_;             // by root
   std::vector<std::optional<Full>> full_;  // likewise
   DelayedRemovals removals_{p_.lane};

@@ -49,6 +49,7 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
   how.now_ms = p_.lane.clock().wall_ms();
   how.jitter_seed = p_.random.next();
   Hosted hosted{.place = {}, .topic = topic.name, .lane = p_.partitions.lane_of(id)};
+  bool replaces = false;  // the log of a former topic, which the checkpoints tell of
   if (const auto found = found_.find(std::pair(topic.name, partition)); found != found_.end()) {
     const auto& [root, log] = found->second;
     if (log.topic_id == topic.id) {
@@ -58,6 +59,7 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
     set_stray_aside(root, log.name,
                     log.topic_id ? "belongs to a topic that isn't in the metadata any more"
                                  : "has no partition.metadata that says which topic it belongs to");
+    replaces = log.topic_id.has_value();
     found_.erase(found);
   }
   if (first_ && p_.directories.missing() > 0) return lose(id);
@@ -68,11 +70,31 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
                           .value_or(p_.directories.emptiest_root(planned));
   if (p_.directories.failed(root)) return lose(id);
   hosted.place = {root, partition_directory_name(topic.name, partition)};
+  if (first_ && !replaces) check_complete(id, hosted, std::nullopt);
   Creation creation{id, std::move(hosted), std::move(how)};
   if (first_ || registration.leader == p_.self)
     step->creations[root].push_back(std::move(creation));
   else
     beside_[root].queue.emplace(id, std::move(creation));
+}
+
+// `log_end`: none if there is no log. What wasn't flushed may go with the power, and the controller knows that of an unclean stop.
+void Assignment::check_complete(const TopicPartition& id, const Hosted& hosted,
+                                std::optional<Offset> log_end) {
+  const auto known = [&](CheckpointKind kind) {
+    const OffsetCheckpoint& offsets = checkpoints_.of(hosted.place.root, kind);
+    const auto at = offsets.find(std::pair(hosted.topic, id.partition));
+    return at == offsets.end() ? Offset(0) : at->second;
+  };
+  Offset had = known(CheckpointKind::kHighWatermark);
+  if (log_end) had = std::min(had, known(CheckpointKind::kRecoveryPoint));
+  if (log_end.value_or(Offset(0)) >= had) return;
+  incomplete_.insert(id);
+  p_.logger.warn("log",
+                 fmt::format("{} had committed records up to offset {}, and its log {}: only another replica "
+                             "can bring them back",
+                             p_.directories.root(hosted.place.root).path_of(hosted.place.name), had.value,
+                             log_end ? fmt::format("ends at {}", log_end->value) : "is gone"));
 }
 
 void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted hosted,
@@ -93,6 +115,7 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
           const OffsetCheckpoint& known = checkpoints_.of(hosted.place.root, CheckpointKind::kHighWatermark);
           const auto at = known.find(key);
           const Offset high_watermark = at == known.end() ? (*log)->log_start() : at->second;
+          check_complete(id, hosted, (*log)->log_end());
           found_.erase(key);
           return host(step, id, std::move(hosted), std::move(*log), high_watermark);
         }

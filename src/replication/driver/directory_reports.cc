@@ -1,6 +1,7 @@
 #include "replication/driver/directory_reports.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace moldau {
 namespace {
@@ -17,8 +18,15 @@ DirectoryReports::DirectoryReports(io::Runtime& runtime, ports::ControllerPort& 
 
 // At the end of this turn of the lane: what comes together goes in one request.
 void DirectoryReports::report(const TopicPartition& id, const Uuid& directory) {
-  waiting_[id] = directory;
+  waiting_[id] = lost_.contains(id) ? kLostDirectory : directory;
   if (!in_flight_ && !timer_) timer_ = lane_.after(Duration(0), [this] { send(); });
+}
+
+void DirectoryReports::report_lost(std::map<TopicPartition, Uuid> replicas, io::Task known) {
+  if (replicas.empty()) return known();
+  lost_ = std::move(replicas);
+  lost_known_ = std::move(known);
+  for (const auto& [id, directory] : lost_) report(id, directory);
 }
 
 void DirectoryReports::send() {
@@ -66,14 +74,17 @@ void DirectoryReports::answered(const Result<ports::Kept<protocol::AssignReplica
                             error == ErrorCode::kNotLeaderOrFollower;
           const auto said = waiting_.find({topic.topic_id, PartitionId(partition.partition_index)});
           if (said == waiting_.end() || said->second != directory.id) continue;  // said anew meanwhile
-          if (over)
-            waiting_.erase(said);
-          else
+          if (!over)
             failed = true;
+          else if (const auto lost = lost_.extract(said->first))
+            said->second = lost.mapped();
+          else
+            waiting_.erase(said);
         }
       }
     }
   }
+  if (lost_.empty() && lost_known_) std::exchange(lost_known_, nullptr)();
   if (failed)
     runtime_.logger().warn(kComponent, "the controller doesn't know yet where " +
                                            std::to_string(waiting_.size()) + " replicas lie" +

@@ -26,7 +26,12 @@ class DirectoryReports {
   // The replica lies there. What was said of it before and not yet sent is forgotten.
   void report(const TopicPartition& id, const Uuid& directory);
   // It is gone, or lies where the metadata log says.
-  void forget(const TopicPartition& id) { waiting_.erase(id); }
+  void forget(const TopicPartition& id) {
+    if (!lost_.contains(id)) waiting_.erase(id);
+  }
+  // These replicas lack records that they had: each is told as lying in the LOST directory, so that nobody elects it, and then as
+  // lying in its own. `known` runs once the controller has the first of the two. Once.
+  void report_lost(std::map<TopicPartition, Uuid> replicas, io::Task known);
   size_t waiting() const { return waiting_.size(); }
 
  private:
@@ -39,6 +44,8 @@ class DirectoryReports {
   BrokerId self_;
   std::function<BrokerEpoch()> epoch_;
   std::map<TopicPartition, Uuid> waiting_;
+  std::map<TopicPartition, Uuid> lost_;  // of those that wait: where they really lie
+  io::Task lost_known_;
   bool in_flight_ = false;
   Duration retry_ = kFirstRetry;
   io::Timer timer_;
