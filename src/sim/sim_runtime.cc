@@ -155,18 +155,21 @@ void SimRuntime::note(int lane, std::string_view kind, std::string_view label, i
 // that are under way finish in any order.
 void SimRuntime::run(io::Lane& back, io::Task work, io::Task done) {
   if (!alive_) return;
-  parts_.scheduler.after(drawn(parts_.schedule, parts_.speed.blocking), incarnation_,
-                         [this, &back, work = std::move(work), done = std::move(done)]() mutable {
-                           note(-1, "work");
-                           work();
-                           work = nullptr;
-                           if (!alive_) return;
-                           parts_.scheduler.after(drawn(parts_.schedule, parts_.speed.task), incarnation_,
-                                                  [this, &back, done = std::move(done)]() mutable {
-                                                    note(back.index(), "done");
-                                                    back.post(std::move(done));
-                                                  });
-                         });
+  Instant due = parts_.scheduler.now() + drawn(parts_.schedule, parts_.speed.blocking);
+  if (parts_.speed.hanging_percent > 0 && parts_.schedule.chance(parts_.speed.hanging_percent))
+    due = std::max(due, parts_.speed.hanging_until);
+  parts_.scheduler.at(due, incarnation_,
+                      [this, &back, work = std::move(work), done = std::move(done)]() mutable {
+                        note(-1, "work");
+                        work();
+                        work = nullptr;
+                        if (!alive_) return;
+                        parts_.scheduler.after(drawn(parts_.schedule, parts_.speed.task), incarnation_,
+                                               [this, &back, done = std::move(done)]() mutable {
+                                                 note(back.index(), "done");
+                                                 back.post(std::move(done));
+                                               });
+                      });
 }
 
 void SimRuntime::write(io::Level level, std::string_view component, std::string_view line) {

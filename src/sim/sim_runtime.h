@@ -34,6 +34,8 @@ struct NodeClock {
 struct NodeSpeed {
   Duration task = std::chrono::microseconds(5);
   Duration blocking = std::chrono::microseconds(400);  // work in the pool
+  int hanging_percent = 0;                             // of the works that begin now: they take until
+  Instant hanging_until{};
 };
 
 class SimLane final : public io::Lane {
