@@ -12,6 +12,7 @@
 //   busy      damaged records, a full disk                    fetching, after the back-off
 //   busy      the log follows somebody else by now            stopped
 //   any       start (a new leader epoch)                      fetching
+//   any       start, with a log that isn't durable yet        busy: flush, then tell on_log
 //
 // Invariants
 //   F1  what was fetched from another place or in another leader epoch than the present ones changes nothing
@@ -38,6 +39,7 @@ struct LogPosition {
   Offset end;
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the last record; -1: the log knows no epoch
   Offset start{0};
+  bool durable = true;  // as far as flush.messages demands it
   bool operator==(const LogPosition&) const = default;
 };
 
@@ -46,7 +48,8 @@ class Follower {
   enum class State : uint8_t { kFetching, kBusy, kAsking, kStopped };
   enum class Step : uint8_t { kNone, kAppend, kTruncate, kAskRange, kRestart };
 
-  Follower(LeaderEpoch epoch, LogPosition position) : epoch_(epoch), position_(position) {}
+  Follower(LeaderEpoch epoch, LogPosition position)
+      : epoch_(epoch), position_(position), state_(position.durable ? State::kFetching : State::kBusy) {}
 
   State state() const { return state_; }
   LeaderEpoch epoch() const { return epoch_; }
@@ -81,7 +84,7 @@ class Follower {
 
   LeaderEpoch epoch_;
   LogPosition position_;
-  State state_ = State::kFetching;
+  State state_;
   Instant not_before_ = Instant::min();
   int unknown_ = 0;  // answers one after the other that the leader doesn't know of this epoch
 };

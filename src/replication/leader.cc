@@ -8,14 +8,15 @@
 namespace moldau {
 
 Leader::Leader(BrokerId self, const BrokerView& brokers, Rules rules, Term term, Offset high_watermark,
-               Offset log_end, Instant now)
+               Offset log_end, Instant now, bool durable)
     : self_(self),
       brokers_(brokers),
       rules_(rules),
       term_(std::move(term)),
       epoch_start_(log_end),
       log_end_(log_end),
-      high_watermark_(std::min(high_watermark, log_end)) {
+      high_watermark_(std::min(high_watermark, log_end)),
+      durable_(durable) {
   set_replicas();
   for (FollowerState& follower : followers_)
     if (in_isr(follower.id)) follower.last_caught_up = now;
@@ -85,6 +86,11 @@ bool Leader::on_append(Offset log_end, Instant now) {
   return raise_high_watermark(now);
 }
 
+bool Leader::on_durable(Instant now) {
+  durable_ = true;
+  return raise_high_watermark(now);
+}
+
 // Whether the high watermark waits for it: a member of the maximal ISR, or one that keeps up and may join. Without the latter
 // a lone leader would run away from a follower that is about to catch up.
 bool Leader::counts(const FollowerState& follower, Instant now) const {
@@ -95,7 +101,7 @@ bool Leader::counts(const FollowerState& follower, Instant now) const {
 }
 
 bool Leader::raise_high_watermark(Instant now) {
-  if (high_watermark_ == log_end_) return false;
+  if (high_watermark_ == log_end_ || !durable_) return false;
   if (!has_min_isr() && !is_planted(PlantedBug::kHighWatermarkUnderMinIsr)) return false;  // H2
   Offset end = log_end_;
   for (const FollowerState& follower : followers_)

@@ -67,9 +67,12 @@ class Leader {
   };
 
   // This broker begins to lead, its log ending at `log_end`; `high_watermark` is what it knew as a follower or from its
-  // checkpoint. `brokers` outlives the leader.
+  // checkpoint. `brokers` outlives the leader. Not `durable`: the log has to be flushed before it counts as having
+  // that much; the high watermark stays until on_durable().
   Leader(BrokerId self, const BrokerView& brokers, Rules rules, Term term, Offset high_watermark,
-         Offset log_end, Instant now);
+         Offset log_end, Instant now, bool durable = true);
+  bool is_durable() const { return durable_; }
+  bool on_durable(Instant now);  // true if the high watermark rose
 
   // The metadata log changed the partition; with a later leader epoch, this broker was elected again. True if the high
   // watermark rose.
@@ -152,6 +155,7 @@ class Leader {
   Offset epoch_start_;
   Offset log_end_;
   Offset high_watermark_;
+  bool durable_;
 };
 
 }  // namespace moldau

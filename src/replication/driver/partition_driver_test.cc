@@ -99,6 +99,55 @@ TEST(PartitionDriver, a_follower_that_is_given_what_it_has_says_where_it_is) {
   }
 }
 
+TEST(PartitionDriver, what_is_cut_while_it_waits_for_its_flush_is_not_acknowledged) {
+  BrokerBench b(1, 1);
+  b.options.log.flush_messages = 1;
+  b.add_topic("t");
+  b.apply();
+  ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
+  b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
+  const auto partition = b.partition("t");
+  b.begin_produce("t");
+  const auto behind = b.begin_produce("t");  // waits for the flush after the one that hangs
+  b.wait([&] { return partition->log().log_end() == Offset(3); });
+  b.node().post([&] {
+    partition->follow(LeaderEpoch(1), BrokerId(2), Offset(1));
+    partition->truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(1)}, [](Partition::Followed) {});
+    partition->when_back([&] {
+      partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(1));
+    });
+  });
+  b.world().run_for(6s);
+  ASSERT_TRUE(partition->leads());
+  EXPECT_EQ(*behind, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(partition->high_watermark(), Offset(1));
+}
+
+TEST(PartitionDriver, what_waits_for_its_flush_does_not_count_in_later_epochs_either) {
+  for (const bool leads : {false, true}) {
+    BrokerBench b(1, 1);
+    b.options.log.flush_messages = 1;
+    b.add_topic("t");
+    b.apply();
+    b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
+    const auto partition = b.partition("t");
+    b.begin_produce("t");
+    b.wait([&] { return partition->log().log_end() == Offset(1); });
+    Offset told(0);
+    b.node().post([&] {
+      partition->follow(LeaderEpoch(1), BrokerId(2), Offset(0));
+      EXPECT_FALSE(Follower(LeaderEpoch(1), partition->position()).ready(b.world().now()));
+      partition->durable_position(LeaderEpoch(1), [&](Partition::Followed f) { told = f.position.end; });
+      if (leads)
+        partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(0));
+    });
+    b.world().run_for(4s);
+    EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(0));
+    b.world().run_for(2s);
+    EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(1));
+  }
+}
+
 TEST(PartitionDriver, flush_ms_makes_records_durable_in_time) {
   BrokerBench b(2);
   b.options.log.flush_ms = 500;

@@ -71,6 +71,12 @@ void ReplicaFetcher::follow(FollowOrder order) {
   if (!is_new) at->second.follower.start(order.epoch, order.position);
   refresh(order.id);
   wake();
+  if (order.position.durable) return;
+  PartitionLane& lane = all_.lane(all_.lane_of(order.id));
+  lane.lane().run(
+      [&lane, id = order.id, epoch = order.epoch, done = worked(order.id, order.epoch)]() mutable {
+        if (const auto partition = lane.find(id)) partition->durable_position(epoch, std::move(done));
+      });
 }
 
 void ReplicaFetcher::unfollow(const TopicPartition& id) {

@@ -43,11 +43,16 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
     leader_->change(std::move(term), now);
   } else {
     leader_.emplace(host_->self, *host_->brokers, leader_rules(), std::move(term), known_high_watermark,
-                    log_->log_end(), now);
+                    log_->log_end(), now, !must_flush_first());
   }
   ++host_->news;
   if (leader_->high_watermark() != before) grown(std::exchange(hidden_bytes_, 0));
   if (new_epoch) tell_change();
+  if (!new_epoch || leader_->is_durable()) return;
+  flush_in(epoch_, [this] {
+    if (leader_ && leader_->on_durable(host_->lane.clock().now()))
+      grown(std::max<int64_t>(std::exchange(hidden_bytes_, 0), 1));
+  });
 }
 
 bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark) {
@@ -82,7 +87,7 @@ void Partition::tell_change() {
 
 LogPosition Partition::position() const {
   const auto latest = log_->leader_epochs().latest();
-  return {log_->log_end(), latest ? latest->epoch : kNoLeaderEpoch, log_->log_start()};
+  return {log_->log_end(), latest ? latest->epoch : kNoLeaderEpoch, log_->log_start(), !must_flush_first()};
 }
 
 void Partition::set_options(TopicOptions options) {

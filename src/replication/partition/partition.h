@@ -8,6 +8,8 @@
 //   P3  it lives until its last work in the pool has come back (works hold it)
 //   P4  while the log is being cut it is away: nothing is read or appended, nothing else begins, and a change of the part
 //       waits (when_back)
+//   P5  no wait for an offset outlasts a cut: other records may stand there afterwards
+//   P6  what flush.messages wants durable counts towards no high watermark before it is, also in a later leader epoch
 #pragma once
 #include <deque>
 #include <memory>
@@ -153,6 +155,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Offset high_watermark;
     Offset log_start;
   };
+  // Once the leader may be told of it (P6). `done` is dropped if the epoch ends meanwhile, or the log breaks.
+  void durable_position(LeaderEpoch epoch, FollowDone done);
   void append_fetched(Fetched fetched, FollowDone done);
   // Cuts what diverges; `leader`: what its log has in common at most.
   void truncate_diverging(LeaderEpoch epoch, EpochEnd leader, FollowDone done);
@@ -161,7 +165,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // ---- upkeep
   // Makes everything appended so far durable; `done` (may be empty) with the outcome. One at a time: calls
-  // that come while one runs share the next.
+  // that come while one runs share the next, or get NOT_LEADER_OR_FOLLOWER if a cut comes first.
   using FlushDone = std::move_only_function<void(Status)>;
   void flush(FlushDone done);
   // Lets go of segments that retention.ms, retention.bytes and log start no longer keep.
@@ -249,6 +253,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void follow_high_watermark(Offset leaders);
 
   void start_flush();
+  void flush_in(LeaderEpoch epoch, io::Task flushed);  // again and again while it fails and the epoch lasts
   void flush_within(int64_t ms);  // flush.ms, or after a failure; the earliest call counts
   // Runs a work of the log in the pool, then complete(*this, work).
   template <class Work, class Complete>
@@ -292,6 +297,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::vector<FlushDone> flush_waiters_;
   bool flushing_ = false;
   io::Timer flush_timer_;
+  io::Timer flush_again_;  // of flush_in
   int works_ = 0;
   bool cutting_ = false;  // P4
   Checkpointed before_cut_{};

@@ -54,6 +54,16 @@ void Partition::start_flush() {
   });
 }
 
+void Partition::flush_in(LeaderEpoch epoch, io::Task flushed) {
+  flush([this, epoch, flushed = std::move(flushed)](Status status) mutable {
+    if (retired_ || epoch != epoch_ || log_->fenced()) return;
+    if (status) return flushed();
+    flush_again_ = host_->lane.after(
+        std::chrono::milliseconds(kFlushAgainAfterMs),
+        [this, epoch, flushed = std::move(flushed)]() mutable { flush_in(epoch, std::move(flushed)); });
+  });
+}
+
 void Partition::flush_within(int64_t ms) {
   if (ms > kLongestFlushMs || flush_timer_ || retired_) return;
   flush_timer_ = host_->lane.after(std::chrono::milliseconds(ms), [this] {
@@ -75,6 +85,7 @@ void Partition::retire(io::Task ready) {
   tell_change();
   if (cleaning_) cleaning_->stop();
   flush_timer_.cancel();
+  flush_again_.cancel();
   if (works_ == 0 && !cutting_) return ready();
   when_retired_ = std::move(ready);
 }

@@ -16,6 +16,13 @@ void Partition::when_back(io::Task task) {
   when_back_.push_back(std::move(task));
 }
 
+void Partition::durable_position(LeaderEpoch epoch, FollowDone done) {
+  if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+  if (!must_flush_first()) return done({.position = position()});
+  flush_in(epoch,
+           [this, epoch, done = std::move(done)]() mutable { durable_position(epoch, std::move(done)); });
+}
+
 // ---- appending
 
 void Partition::append_fetched(Fetched fetched, FollowDone done) {
@@ -107,7 +114,7 @@ void Partition::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, FollowDon
 void Partition::restart_in(LeaderEpoch epoch, LeaderRange leader, FollowDone done) {
   if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   const RestartPoint point = restart_point(leader, log_->log_end());
-  if (point.what == RestartPoint::What::kKeep) return done({.position = position()});
+  if (point.what == RestartPoint::What::kKeep) return durable_position(epoch, std::move(done));
   host_->logger.warn(
       "replication",
       fmt::format("{}: ends at {}, outside of the leader's {} to {}: goes on from {}", identity_.text(),
@@ -127,6 +134,9 @@ void Partition::cut(Cut how, FollowDone done) {
   cutting_ = true;
   if (cleaning_) cleaning_->stop();
   tell_change();
+  // P5. The flush itself is still due.
+  for (FlushDone& waiter : std::exchange(flush_waiters_, std::vector<FlushDone>(flush_waiters_.size())))
+    if (waiter) waiter(fail(ErrorCode::kNotLeaderOrFollower));
   io::Task run = [this, how = std::move(how), done = std::move(done)]() mutable {
     run_cut(std::move(how), std::move(done));
   };
