@@ -183,7 +183,8 @@ void ShardHost::release() {
   if (std::exchange(releasing_, true)) return;
   const auto keep = shared_from_this();
   while (!waiting_.empty() && state_ == State::kActive) {
-    const bool committed = waiting_.front().end <= partition_->high_watermark();
+    // unload() comes only after the leadership has gone; a follower's high watermark is about another leader's records.
+    const bool committed = partition_->leads() && waiting_.front().end <= partition_->high_watermark();
     if (!committed && waiting_.front().deadline > lane_.clock().now()) break;
     auto answer = std::move(waiting_.front().answer);
     waiting_.pop_front();
