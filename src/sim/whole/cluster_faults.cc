@@ -54,7 +54,7 @@ void ClusterFaults::strike() {
   // One that lost power counts as in sync until the controller knows better: until then nobody else may fall out.
   if (c_.plan().peril == DiskPeril::kOneAtATime && !c_.invariants().all_recovered())
     return drop_connections(node);
-  switch (dice_.below(21)) {
+  switch (dice_.below(23)) {
     case 0:
     case 1:
     case 2: return kill(node);
@@ -75,6 +75,8 @@ void ClusterFaults::strike() {
     case 17: return drop_connections(node);
     case 18: return slow_down(node);
     case 19: return outlive_isr_change(node);
+    case 20:
+    case 21: return hang_works(node);
     default: return jump_clock(node);
   }
 }
@@ -317,6 +319,16 @@ void ClusterFaults::slow_down(Node& node) {
     node.machine->speed().blocking = ms(2 + dice_.below(15));
     c_.world().after(how_long, [&node] { node.machine->speed() = {}; });
   }
+}
+
+// Some works of the pool come back seconds later, to a node that may have lost its leaderships meanwhile, or has them again.
+void ClusterFaults::hang_works(Node& node) {
+  c_.rare().met("fault: works of the pool hang");
+  const Duration how_long = ms(1000 + dice_.below(4500));
+  c_.ill(node, how_long + 5s);
+  node.machine->speed().hanging_percent = static_cast<int>(dice_.between(5, 60));
+  node.machine->speed().hanging_until = c_.world().now() + how_long;
+  c_.world().after(ms(dice_.below(1000)), [&node] { node.machine->speed().hanging_percent = 0; });
 }
 
 void ClusterFaults::jump_clock(Node& node) {

@@ -35,6 +35,7 @@ class ClusterFaults {
   void drop_connections(Node& node);
   void outlive_isr_change(Node& node);
   void slow_down(Node& node);
+  void hang_works(Node& node);
   void jump_clock(Node& node);
   void start_later(Node& node);
   void heal_later(int from, int to);

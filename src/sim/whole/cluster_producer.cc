@@ -118,9 +118,9 @@ void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceRespon
   }
   world_.rare.met("produce: " + std::string(error_name(error)));
   if (!is_retriable(error)) {
-    world_.history.push_back({.kind = HistoryEvent::Kind::kForbidden,
-                              .client = options_.client,
-                              .text = std::string(error_name(error))});
+    // At once: the liveness phase would only miss this producer, and the history not be looked at.
+    world_.report.violate("history: forbidden", "producer " + std::to_string(options_.client) + " is told " +
+                                                    std::string(error_name(error)));
     stopping_ = true;
     for (const Batch& each : window_) give_up(each);
     window_.clear();

@@ -29,6 +29,7 @@ constexpr const char* kMustBeMet[] = {
     "a reassignment ended",
     "a topic was deleted",
     "a vacancy was filled",
+    "fault: works of the pool hang",
     "an ISR grew",
     "an ISR shrank",
     "an eligible leader replica",
