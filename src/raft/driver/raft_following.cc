@@ -194,10 +194,10 @@ void RaftDriver::truncate(const OffsetAndEpoch& diverging) {
                                          ": the leader of epoch " + std::to_string(quorum_.epoch().value) +
                                          " has no more of it");
   cut_log([to](Log& log, WallMs now) { return log.truncate_to(to, now); },
-          [this, to] {
-            while (!appended_.empty() && appended_.back().base >= to) appended_.pop_back();
-            on_log_end();
-            history_.truncate_to(to);
+          [this] {
+            on_log_end();  // before `to`, if that lay inside a batch
+            while (!appended_.empty() && appended_.back().base >= end_.offset) appended_.pop_back();
+            history_.truncate_to(end_.offset);
             voters_changed();
             durable_ = std::min(durable_, end_.offset);
             quorum_.on_durable(durable_);

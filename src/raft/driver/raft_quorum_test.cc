@@ -185,6 +185,41 @@ TEST(RaftQuorumTest, a_node_with_an_old_log_or_none_gets_the_snapshot_and_what_f
   EXPECT_TRUE(q.oracle.faults.empty()) << q.oracle.faults[0];
 }
 
+TEST(RaftQuorumTest, a_batch_inside_which_the_logs_part_is_never_heard_of) {
+  CountingOptions o = options();
+  o.goal = 0;
+  QuorumOfDrivers q(4, 3, 0, o);
+  q.world().run_for(5s);
+  const int first = q.leader();
+  const auto raft = [&](int number) { return q.process(number).raft(); };
+  const auto only_isolate = [&](int number) {
+    q.world().network().heal_all();
+    q.world().network().isolate(q.node(number).host());
+  };
+  const Offset common = raft(first)->next_offset();
+  only_isolate(first);
+  q.node(first).post([&] {
+    EXPECT_TRUE(raft(first)->append(raft(first)->leader().epoch, std::vector(2, as_bytes("lost"))));
+  });
+  // Another begins an epoch of one record there, then the first a later one; nobody gets to fetch either.
+  int second = first;
+  ASSERT_TRUE(q.world().run_until(
+      [&] {
+        for (int i = 1; i <= 3; ++i)
+          if (i != first && raft(i)->next_offset() > common) second = i;
+        return second != first;
+      },
+      30s));
+  only_isolate(second);
+  ASSERT_TRUE(q.world().run_until([&] { return raft(first)->next_offset() > common + int64_t{2}; }, 30s));
+  only_isolate(first);
+  ASSERT_TRUE(q.world().run_until([&] { return q.leader() == second; }, 30s));
+  q.world().network().heal_all();
+  q.world().run_for(10s);
+  EXPECT_EQ(raft(first)->high_watermark(), raft(second)->next_offset());
+  EXPECT_EQ(q.process(first).list(), std::vector<std::string>());
+}
+
 TEST(RaftQuorumTest, a_record_that_only_the_former_leader_has_is_cut_off) {
   QuorumOfDrivers q(4, 3, 0, options());
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 10s));
