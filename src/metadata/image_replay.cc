@@ -90,7 +90,8 @@ Status ImageReplay::end_transaction(bool commit) {
 }
 
 void ImageReplay::begin_snapshot() {
-  ASSERT(!in_transaction() && !in_snapshot_, "a snapshot replaces a whole image");
+  ASSERT(!in_snapshot_, "one snapshot at a time");
+  if (in_transaction()) (void)end_transaction(false);
   image_ = ClusterImage();
   in_snapshot_ = true;
 }
@@ -106,7 +107,7 @@ void ImageReplay::end_snapshot(const RecordPosition& last) {
 }
 
 ImageChange ImageReplay::take() {
-  ASSERT(!in_transaction() && !in_snapshot_ && !observer_, "only whole images are shown");
+  ASSERT(is_whole() && !observer_, "only whole images are shown");
   ImageChange step;
   step.image = std::make_shared<const ClusterImage>(image_);
   step.delta = std::make_shared<const ClusterDelta>(std::move(delta_));

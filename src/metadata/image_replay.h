@@ -47,12 +47,13 @@ class ImageReplay {
   Status replay(Bytes record, const RecordPosition& at);
   // For a batch without metadata records (of control records): only the position advances.
   void advance(const RecordPosition& at);
-  // Replaces everything by a snapshot: its records follow, all as of its last one's position.
+  // Replaces everything by a snapshot, an open transaction too: its records follow, all as of its last one's position.
   void begin_snapshot();
   void end_snapshot(const RecordPosition& last);
 
-  // The image as of now. Not for others to see while a transaction is open.
+  // The image as of now. For others to see only if is_whole().
   const ClusterImage& image() const { return image_; }
+  bool is_whole() const { return !in_transaction() && !in_snapshot_; }
   bool in_transaction() const { return before_transaction_.has_value(); }
   const ClusterImage& before_transaction() const { return before_transaction_->image; }  // of the open one
   Offset transaction_start() const { return transaction_start_; }  // where the open one begins

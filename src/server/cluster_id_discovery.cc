@@ -38,7 +38,7 @@ void ClusterIdDiscovery::stop() {
 
 Status ClusterIdDiscovery::on_commits_delivered() {
   const ImageReplay& replay = parts_.follower.replay();
-  if (compared_ || replay.in_transaction() || replay.image().empty()) return {};
+  if (compared_ || !replay.is_whole() || replay.image().empty()) return {};
   const ClusterImage& image = replay.image();
   const std::string& own = parts_.storage.identity.cluster_id;
   if (const auto& id = image.cluster_id()) {

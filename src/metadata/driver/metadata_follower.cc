@@ -34,7 +34,7 @@ Status MetadataFollower::on_commit(const CommittedBatch& batch) {
 }
 
 Status MetadataFollower::on_commits_delivered() {
-  if (replay_.in_transaction()) return {};
+  if (!replay_.is_whole()) return {};
   TRY(check_supported(replay_.image().features()));
   publish_if_idle();
   return {};
@@ -43,7 +43,7 @@ Status MetadataFollower::on_commits_delivered() {
 // ---- what this node sees
 
 void MetadataFollower::publish_if_idle() {
-  if (publishing_ || replay_.in_transaction() || !replay_.has_news()) return;
+  if (publishing_ || !replay_.is_whole() || !replay_.has_news()) return;
   publishing_ = true;
   apply_to(0, replay_.take());
 }

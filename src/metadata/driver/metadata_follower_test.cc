@@ -77,6 +77,20 @@ class MetadataFollowerTest : public testing::Test {
       r.add(protocol::TopicRecord{.name = name, .topic_id = Uuid{1, static_cast<uint64_t>(next_ + 1000)}}, 0);
     });
   }
+  void begin_snapshot() {
+    on_lane([&] { EXPECT_TRUE(follower_->on_snapshot_begin({Offset(next_ += 10), LeaderEpoch(1)})); });
+  }
+  void end_snapshot_with(const std::string& topic) {
+    RecordBuffer r;
+    r.add_framed(default_bootstrap_records()[0]);
+    r.add(protocol::TopicRecord{.name = topic, .topic_id = Uuid{2, 2}}, 0);
+    on_lane([&] {
+      EXPECT_TRUE(follower_->on_snapshot_batch(std::vector<Bytes>{r[0], r[1]}));
+      EXPECT_TRUE(follower_->on_snapshot_end(5));
+      EXPECT_TRUE(follower_->on_commits_delivered());
+    });
+    world_.run_for(10ms);
+  }
   bool visible(const std::string& topic, int lane) {
     return follower_->images().current(*node_->runtime().lanes()[static_cast<size_t>(lane)]).topic(topic) !=
            nullptr;
@@ -128,6 +142,29 @@ TEST_F(MetadataFollowerTest, a_transaction_is_shown_as_a_whole) {
   EXPECT_FALSE(visible("t", 1));
   commit([](RecordBuffer& r) { r.add(protocol::EndTransactionRecord{}, 0); });
   EXPECT_TRUE(visible("t", 1));
+}
+
+TEST_F(MetadataFollowerTest, a_snapshot_is_shown_as_a_whole_when_a_subscriber_finishes_in_its_middle) {
+  first_.holds = true;
+  create("a");
+  create("b");
+  begin_snapshot();
+  first_.holds = false;
+  on_lane([&] { first_.held(); });
+  world_.run_for(10ms);
+  EXPECT_TRUE(visible("a", 1));
+  end_snapshot_with("c");
+  EXPECT_TRUE(visible("c", 1));
+  EXPECT_FALSE(visible("a", 1));
+}
+
+TEST_F(MetadataFollowerTest, a_snapshot_replaces_a_transaction_whose_end_was_never_fetched) {
+  commit([](RecordBuffer& r) { r.add(protocol::BeginTransactionRecord{}, 0); });
+  create("t");
+  begin_snapshot();
+  end_snapshot_with("u");
+  EXPECT_TRUE(visible("u", 1));
+  EXPECT_FALSE(visible("t", 1));
 }
 
 TEST_F(MetadataFollowerTest, feature_levels_that_this_release_lacks_are_a_fault_and_are_not_shown) {
