@@ -11,7 +11,7 @@ bool ImageLedger::look(int node, uint64_t incarnation, const MetadataFollower& f
   Seen& seen = seen_[node];
   const ClusterImage& image = replay.image();
   if (seen.incarnation == incarnation && seen.offset == image.offset()) return false;
-  if (image.offset().value < 0 || replay.in_transaction()) return false;
+  if (image.offset().value < 0 || !replay.is_whole()) return false;
   if (seen.incarnation == incarnation && image.offset() < seen.offset)
     report_.violate("I9", fmt::format("node {}: its image falls from offset {} to {}", node,
                                       seen.offset.value, image.offset().value));

@@ -76,7 +76,8 @@ void QuorumLedger::look(int node, uint64_t incarnation, const RaftDriver& raft, 
                             node, quorum.epoch().value, raft.next_offset().value, committed_.value));
   }
   highest_ = std::max(highest_, quorum.epoch());
-  check_outdated(node, known, now);
+  // One that still waits for its quorum-state hasn't begun to lead, and hears nothing meanwhile.
+  if (raft.settled()) check_outdated(node, known, now);
   if (raft.takes_part() && raft.settled()) {
     known.durable_epoch = quorum.epoch();
     known.durable_vote = quorum.voted_for();

@@ -218,7 +218,7 @@ void StartRun::look(SimNode& machine) {
   if (images_.look(number, incarnation, *inside.follower))
     quorum_.committed(images_.newest_offset() + int64_t{1});
   const ImageReplay& replay = inside.follower->replay();
-  if (replay.in_transaction() || !replay.image().cluster_id()) return;
+  if (!replay.is_whole() || !replay.image().cluster_id()) return;
   const std::string& id = *replay.image().cluster_id();
   if (id_in_log_.empty()) id_in_log_ = id;
   if (id_in_log_ != id)
