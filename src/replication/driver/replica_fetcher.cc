@@ -72,11 +72,9 @@ void ReplicaFetcher::follow(FollowOrder order) {
   refresh(order.id);
   wake();
   if (order.position.durable) return;
-  PartitionLane& lane = all_.lane(all_.lane_of(order.id));
-  lane.lane().run(
-      [&lane, id = order.id, epoch = order.epoch, done = worked(order.id, order.epoch)]() mutable {
-        if (const auto partition = lane.find(id)) partition->durable_position(epoch, std::move(done));
-      });
+  work_on(order.id, order.epoch, [epoch = order.epoch](Partition& partition, Partition::FollowDone done) {
+    partition.durable_position(epoch, std::move(done));
+  });
 }
 
 void ReplicaFetcher::unfollow(const TopicPartition& id) {
@@ -279,7 +277,9 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
             partition->append_fetched({epoch, at, {}, {}, hw, Offset(0)}, [](const Partition::Followed&) {});
         });
       }
-      truncate(id, epoch, diverging);
+      work_on(id, epoch, [epoch, diverging](Partition& partition, Partition::FollowDone done) {
+        partition.truncate_diverging(epoch, diverging, std::move(done));
+      });
       break;
     case Follower::Step::kAskRange: ask_range(id, epoch); break;
     default:
@@ -330,20 +330,17 @@ void ReplicaFetcher::on_worked(const Finished& finished) {
   refresh(finished.id);
 }
 
-Partition::FollowDone ReplicaFetcher::worked(const TopicPartition& id, LeaderEpoch epoch) {
-  return [self = shared_from_this(), id, epoch](Partition::Followed outcome) {
+void ReplicaFetcher::work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work) {
+  auto done = [self = shared_from_this(), id, epoch](Partition::Followed outcome) {
     self->lane_.run([self, finished = Finished{id, epoch, outcome}] {
       self->on_worked(finished);
       self->wake();
     });
   };
-}
-
-void ReplicaFetcher::truncate(const TopicPartition& id, LeaderEpoch epoch, EpochEnd leader) {
   PartitionLane& lane = all_.lane(all_.lane_of(id));
-  lane.lane().run([&lane, id, epoch, leader, done = worked(id, epoch)]() mutable {
+  lane.lane().run([&lane, id, work = std::move(work), done = std::move(done)]() mutable {
     if (const auto partition = lane.find(id))
-      partition->truncate_diverging(epoch, leader, std::move(done));
+      work(*partition, std::move(done));
     else
       done({.error = ErrorCode::kNotLeaderOrFollower});
   });
@@ -396,13 +393,8 @@ void ReplicaFetcher::on_range(const RangeQuestion& question) {
     refresh(question.id);
     return wake();
   }
-  PartitionLane& lane = all_.lane(all_.lane_of(question.id));
-  lane.lane().run([&lane, id = question.id, epoch = question.epoch, range = question.range,
-                   done = worked(question.id, question.epoch)]() mutable {
-    if (const auto partition = lane.find(id))
-      partition->restart_in(epoch, range, std::move(done));
-    else
-      done({.error = ErrorCode::kNotLeaderOrFollower});
+  work_on(question.id, question.epoch, [question](Partition& partition, Partition::FollowDone done) {
+    partition.restart_in(question.epoch, question.range, std::move(done));
   });
 }
 

@@ -87,11 +87,12 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void run(std::shared_ptr<Batch> batch);
   void on_appended(const std::vector<Finished>& finished);
   void on_worked(const Finished& finished);
-  void truncate(const TopicPartition& id, LeaderEpoch epoch, EpochEnd leader);
+  // Runs on the partition's lane; its outcome comes back to on_worked.
+  using LogWork = std::move_only_function<void(Partition&, Partition::FollowDone)>;
+  void work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work);
   void ask_range(const TopicPartition& id, LeaderEpoch epoch);
   void ask_end(const std::shared_ptr<RangeQuestion>& question, WallMs which);
   void on_range(const RangeQuestion& question);
-  Partition::FollowDone worked(const TopicPartition& id, LeaderEpoch epoch);
 
   io::Lane& lane_;
   io::Logger& logger_;
