@@ -15,6 +15,19 @@ Checkpoints::Checkpoints(DataDirectories& directories, io::Logger& logger,
   }
 }
 
+void Checkpoints::store(size_t root, CheckpointKind kind, bool changed, DataDirectories::Done done) {
+  File& file = files_[root][kind];
+  if (!changed && file.waiting) return file.waiting->push_back(std::move(done));
+  if (!changed && !file.failed) return done({});
+  file.waiting = std::make_shared<std::vector<DataDirectories::Done>>();
+  file.waiting->push_back(std::move(done));
+  directories_.write_checkpoint(root, kind, file.content, [&file, waiting = file.waiting](Status written) {
+    file.failed = !written;
+    if (file.waiting == waiting) file.waiting.reset();
+    for (DataDirectories::Done& each : *waiting) each(written);
+  });
+}
+
 void Checkpoints::write(std::vector<Content> now, io::Task done) {
   auto finished = std::make_shared<io::Task>(std::move(done));
   auto left = std::make_shared<size_t>(1);
@@ -25,20 +38,17 @@ void Checkpoints::write(std::vector<Content> now, io::Task done) {
     if (directories_.failed(root)) continue;
     for (CheckpointKind kind : kKinds) {
       File& file = files_[root][kind];
-      if (now[root][kind] == file.content && !file.failed) continue;
-      file = {std::move(now[root][kind])};
+      const bool changed = now[root][kind] != file.content;
+      file.content = std::move(now[root][kind]);
       ++*left;
-      directories_.write_checkpoint(
-          root, kind, file.content, [this, root, &file, finish_one](Status written) {
-            if (!written) {
-              file.failed = true;
-              if (directories_.may_heal(root))
-                logger_.warn("log", "will be tried again: " + written.error().message);
-              else
-                on_storage_failure_(root, written.error());
-            }
-            finish_one();
-          });
+      store(root, kind, changed, [this, root, finish_one](Status written) {
+        if (written) return finish_one();
+        if (directories_.may_heal(root))
+          logger_.warn("log", "will be tried again: " + written.error().message);
+        else
+          on_storage_failure_(root, written.error());
+        finish_one();
+      });
     }
   }
   finish_one();
@@ -59,14 +69,9 @@ void Checkpoints::forget(size_t root, const std::vector<Key>& which, DataDirecto
     File& file = files_[root][kind];
     size_t erased = 0;
     for (const Key& key : which) erased += file.content.erase(key);
-    if (erased == 0 && !file.failed) continue;
-    file.failed = false;
     ++state->left;
-    directories_.write_checkpoint(root, kind, file.content, [&file, state](Status written) {
-      if (!written) {
-        file.failed = true;
-        if (state->status) state->status = std::move(written);
-      }
+    store(root, kind, erased > 0, [state](Status written) {
+      if (state->status) state->status = std::move(written);
       state->finish_one();
     });
   }

@@ -5,9 +5,11 @@
 //   C1  a log that isn't loaded yet keeps its offsets
 //   C2  a new log never finds offsets of an earlier one of its name: forget() is durable before it is made
 //   C3  a full disk is no fault: what couldn't be written is written the next time
+//   C4  `done` waits for a write under way, also where the call itself has changed nothing
 #pragma once
 #include <functional>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "replication/driver/data_directories.h"
@@ -36,7 +38,10 @@ class Checkpoints {
   struct File {
     OffsetCheckpoint content;
     bool failed = false;  // the last write did: the file may hold something else
+    std::shared_ptr<std::vector<DataDirectories::Done>> waiting;  // for the latest write; null: it is over
   };
+  // `done` when the file holds its content, or with the reason why not.
+  void store(size_t root, CheckpointKind kind, bool changed, DataDirectories::Done done);
 
   DataDirectories& directories_;
   io::Logger& logger_;
