@@ -86,7 +86,8 @@ bool Leader::on_append(Offset log_end, Instant now) {
   return raise_high_watermark(now);
 }
 
-bool Leader::on_durable(Instant now) {
+bool Leader::on_durable(Offset up_to, Instant now) {
+  if (durable_ || up_to < epoch_start_) return false;
   durable_ = true;
   return raise_high_watermark(now);
 }

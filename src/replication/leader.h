@@ -16,7 +16,7 @@
 // Invariants
 //   H1  the high watermark never falls while this broker leads, and is at most the log's end
 //   H2  it rises to the smallest log end among the maximal ISR and those who are about to join it, and only while the
-//       committed ISR has min.insync.replicas (KIP-966)
+//       committed ISR has min.insync.replicas (KIP-966), and once the log that the leader began with is durable
 //   H3  a follower joins only at or above the high watermark and the start of the leader's epoch, as the incarnation that
 //       the metadata knows, neither fenced nor shutting down (KIP-841, KIP-903)
 //   H4  metadata that is older than an answer of the controller, or as old, changes nothing
@@ -72,7 +72,7 @@ class Leader {
   Leader(BrokerId self, const BrokerView& brokers, Rules rules, Term term, Offset high_watermark,
          Offset log_end, Instant now, bool durable = true);
   bool is_durable() const { return durable_; }
-  bool on_durable(Instant now);  // true if the high watermark rose
+  bool on_durable(Offset up_to, Instant now);  // of its own log; true if the high watermark rose
 
   // The metadata log changed the partition; with a later leader epoch, this broker was elected again. True if the high
   // watermark rose.

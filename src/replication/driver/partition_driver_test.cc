@@ -148,6 +148,44 @@ TEST(PartitionDriver, what_waits_for_its_flush_does_not_count_in_later_epochs_ei
   }
 }
 
+TEST(PartitionDriver, what_a_failed_flush_has_left_counts_once_there_is_room) {
+  for (const int flush_messages : {1, 0})  // the metadata log may hold what no request could set
+    for (const bool leads : {true, false}) {
+      BrokerBench b(1, 1);
+      b.options.log.flush_messages = flush_messages;
+      b.options.log.flush_ms = 3'600'000;
+      b.add_topic("t");
+      b.apply();
+      b.disk().inject({.path_part = "leader-epoch-checkpoint",
+                       .times = sim::kSticky,
+                       .error = io::IoError::Kind::kNoSpace});
+      ASSERT_EQ(b.produce("t"), ErrorCode::kKafkaStorageError);
+      const auto partition = b.partition("t");
+      Offset told(0);
+      b.node().post([&] {
+        if (leads) return;
+        partition->follow(LeaderEpoch(1), BrokerId(2), Offset(0));
+        partition->durable_position(LeaderEpoch(1), [&](Partition::Followed f) { told = f.position.end; });
+      });
+      b.world().run_for(3s);
+      EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(0));
+      b.disk().clear_faults();
+      b.world().run_for(2s);
+      ASSERT_EQ(leads ? partition->high_watermark() : told, Offset(1));
+    }
+}
+
+TEST(PartitionDriver, a_checkpoint_with_nothing_new_waits_for_the_one_under_way) {
+  BrokerBench b(1, 1);
+  b.add_topic("t");
+  b.apply();
+  ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
+  b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
+  b.node().post([&] { b.process().assignment().checkpoint([] {}); });
+  b.checkpoint();
+  EXPECT_EQ(b.checkpointed(CheckpointKind::kHighWatermark, "t"), Offset(1));
+}
+
 TEST(PartitionDriver, flush_ms_makes_records_durable_in_time) {
   BrokerBench b(2);
   b.options.log.flush_ms = 500;

@@ -48,11 +48,7 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
   ++host_->news;
   if (leader_->high_watermark() != before) grown(std::exchange(hidden_bytes_, 0));
   if (new_epoch) tell_change();
-  if (!new_epoch || leader_->is_durable()) return;
-  flush_in(epoch_, [this] {
-    if (leader_ && leader_->on_durable(host_->lane.clock().now()))
-      grown(std::max<int64_t>(std::exchange(hidden_bytes_, 0), 1));
-  });
+  if (new_epoch && !leader_->is_durable()) flush({});
 }
 
 bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark) {
@@ -156,12 +152,9 @@ std::optional<ports::AppendOutcome> Partition::validate_and_append(const AppendC
     return acknowledge(ack, std::move(outcome), later);
   }
   // Neither acknowledged nor shown to anybody before it is durable; that holds for a duplicate of it too.
-  flush([self = shared_from_this(), end = log_->log_end(), ack, outcome = std::move(outcome),
+  flush([self = shared_from_this(), ack, outcome = std::move(outcome),
          later = later.take()](Status flushed) mutable {
-    if (flushed)
-      self->show(end);
-    else
-      outcome.error = flushed.error().code, outcome.message = flushed.error().message;
+    if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
     if (!flushed || !ack || self->is_decided(*ack, outcome)) return later(std::move(outcome));
     self->wait_for_acks(*ack, std::move(outcome), std::move(later));
   });
@@ -221,13 +214,10 @@ Result<Offset> Partition::append_own(MutableBytes batch) {
   flush_within(options_.log.flush_ms);
   hidden_bytes_ += appended->bytes;
   const Offset end = appended->last_offset + int64_t{1};
-  if (!must_flush_first()) {
+  if (must_flush_first())
+    flush({});
+  else
     show(end);
-  } else {
-    flush([self = shared_from_this(), end](Status flushed) {
-      if (flushed) self->show(end);
-    });
-  }
   return end;
 }
 

@@ -9,8 +9,9 @@
 //   P4  while the log is being cut it is away: nothing is read or appended, nothing else begins, and a change of the part
 //       waits (when_back)
 //   P5  no wait for an offset outlasts a cut: other records may stand there afterwards
-//   P6  what flush.messages wants durable counts towards no high watermark before it is, also in a later leader epoch
+//   P6  what flush.messages wants durable counts towards no leader's high watermark before it is, also in a later epoch
 #pragma once
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -155,7 +156,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Offset high_watermark;
     Offset log_start;
   };
-  // Once the leader may be told of it (P6). `done` is dropped if the epoch ends meanwhile, or the log breaks.
+  // Once the leader may be told of it (P6). `done` is dropped by the next call, or if the log ends or breaks.
   void durable_position(LeaderEpoch epoch, FollowDone done);
   void append_fetched(Fetched fetched, FollowDone done);
   // Cuts what diverges; `leader`: what its log has in common at most.
@@ -223,7 +224,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void expire_acks();
   void release_deletions(ErrorCode all);
   Offset low_watermark() const;
-  bool must_flush_first() const { return log_->unflushed() >= options_.log.flush_messages; }
+  bool must_flush_first() const {
+    return log_->unflushed() >= std::max<int64_t>(options_.log.flush_messages, 1);
+  }
   void count(const metrics::ProduceTraffic& more);
   void tell_log_start(ports::AppendOutcome& outcome) const;
   void show(Offset end);  // what is below counts towards the high watermark
@@ -253,7 +256,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void follow_high_watermark(Offset leaders);
 
   void start_flush();
-  void flush_in(LeaderEpoch epoch, io::Task flushed);  // again and again while it fails and the epoch lasts
+  void on_flushed();
   void flush_within(int64_t ms);  // flush.ms, or after a failure; the earliest call counts
   // Runs a work of the log in the pool, then complete(*this, work).
   template <class Work, class Complete>
@@ -297,7 +300,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::vector<FlushDone> flush_waiters_;
   bool flushing_ = false;
   io::Timer flush_timer_;
-  io::Timer flush_again_;  // of flush_in
+  io::Task when_flushed_;  // of durable_position: outlasts flushes that fail
   int works_ = 0;
   bool cutting_ = false;  // P4
   Checkpointed before_cut_{};

@@ -44,24 +44,26 @@ void Partition::start_flush() {
     if (!status) {
       self.host_->logger.error("log", fmt::format("{}: {}", self.identity_.text(), status.error().message));
       if (self.log_->fenced()) self.broke(status.error());
+    } else {
+      self.on_flushed();
     }
     for (FlushDone& done : waiters)
       if (done) done(status);
     // What was appended meanwhile goes with the next one, all together.
     if (!self.flush_waiters_.empty() && !self.flushing_ && !self.cutting_) self.start_flush();
-    const bool due = self.log_->flush_due() || self.options_.log.flush_ms <= kLongestFlushMs;
-    if (!status && due && !self.log_->fenced()) self.flush_within(kFlushAgainAfterMs);
+    if (status || self.log_->fenced()) return;
+    self.flush_timer_.cancel();  // flush.ms may be far off
+    self.flush_within(kFlushAgainAfterMs);
   });
 }
 
-void Partition::flush_in(LeaderEpoch epoch, io::Task flushed) {
-  flush([this, epoch, flushed = std::move(flushed)](Status status) mutable {
-    if (retired_ || epoch != epoch_ || log_->fenced()) return;
-    if (status) return flushed();
-    flush_again_ = host_->lane.after(
-        std::chrono::milliseconds(kFlushAgainAfterMs),
-        [this, epoch, flushed = std::move(flushed)]() mutable { flush_in(epoch, std::move(flushed)); });
-  });
+// Whoever asked for this flush: the one that was meant for these records may have failed.
+void Partition::on_flushed() {
+  const Offset durable = log_->recovery_point();
+  if (leader_ && leader_->on_durable(durable, host_->lane.clock().now()))
+    grown(std::max<int64_t>(std::exchange(hidden_bytes_, 0), 1));
+  show(durable);
+  if (when_flushed_) std::exchange(when_flushed_, {})();
 }
 
 void Partition::flush_within(int64_t ms) {
@@ -85,7 +87,7 @@ void Partition::retire(io::Task ready) {
   tell_change();
   if (cleaning_) cleaning_->stop();
   flush_timer_.cancel();
-  flush_again_.cancel();
+  when_flushed_ = nullptr;
   if (works_ == 0 && !cutting_) return ready();
   when_retired_ = std::move(ready);
 }

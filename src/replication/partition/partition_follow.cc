@@ -19,8 +19,10 @@ void Partition::when_back(io::Task task) {
 void Partition::durable_position(LeaderEpoch epoch, FollowDone done) {
   if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   if (!must_flush_first()) return done({.position = position()});
-  flush_in(epoch,
-           [this, epoch, done = std::move(done)]() mutable { durable_position(epoch, std::move(done)); });
+  when_flushed_ = [this, epoch, done = std::move(done)]() mutable {
+    durable_position(epoch, std::move(done));
+  };
+  flush({});
 }
 
 // ---- appending
