@@ -44,6 +44,7 @@ Status MetadataFollower::on_commits_delivered() {
 
 void MetadataFollower::publish_if_idle() {
   if (publishing_ || !replay_.is_whole() || !replay_.has_news()) return;
+  if (!check_supported(replay_.image().features())) return;  // on_commits_delivered makes a fault of it
   publishing_ = true;
   apply_to(0, replay_.take());
 }

@@ -167,6 +167,18 @@ TEST_F(MetadataFollowerTest, a_snapshot_replaces_a_transaction_whose_end_was_nev
   EXPECT_FALSE(visible("t", 1));
 }
 
+TEST_F(MetadataFollowerTest, a_subscriber_that_finishes_late_is_given_no_levels_that_this_release_lacks) {
+  first_.holds = true;
+  create("a");
+  commit([](RecordBuffer& r) {
+    r.add(protocol::FeatureLevelRecord{.name = "share.version", .feature_level = 2}, 0);
+  });
+  first_.holds = false;
+  on_lane([&] { first_.held(); });
+  world_.run_for(10ms);
+  EXPECT_EQ(first_.changes.size(), 2u);
+}
+
 TEST_F(MetadataFollowerTest, feature_levels_that_this_release_lacks_are_a_fault_and_are_not_shown) {
   commit([](RecordBuffer& r) {
     r.add(protocol::FeatureLevelRecord{.name = "share.version", .feature_level = 2}, 0);
