@@ -56,8 +56,10 @@ Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& o
                 "the metadata log begins at offset " + std::to_string(log->log_start().value) +
                     ", the newest snapshot ends at " + std::to_string(newest.offset.value) + ". Restore " +
                     directory);
-  // A follower that had fetched a snapshot beyond its log.
-  if (log->log_end() < newest.offset) TRY(log->truncate_fully_and_start_at(newest.offset, how.now_ms));
+  // A follower that had fetched a snapshot and hadn't cut its log yet: that is shorter, or has a tail of an earlier epoch.
+  const auto latest = log->leader_epochs().latest();
+  if (log->log_end() < newest.offset || (latest && latest->epoch < newest.epoch))
+    TRY(log->truncate_fully_and_start_at(newest.offset, how.now_ms));
   return log;
 }
 

@@ -185,6 +185,35 @@ TEST(RaftQuorumTest, a_node_with_an_old_log_or_none_gets_the_snapshot_and_what_f
   EXPECT_TRUE(q.oracle.faults.empty()) << q.oracle.faults[0];
 }
 
+TEST(RaftQuorumTest, a_longer_log_of_an_earlier_epoch_does_not_outlast_a_crash_behind_the_fetched_snapshot) {
+  bool stored = false;
+  CountingOptions o = options();
+  o.goal = 400;
+  o.snapshot_every = 50;
+  o.raft.segment_bytes = 4096;
+  o.raft.retention_bytes = 20000;
+  QuorumOfDrivers q(3, 3, 0, o);
+  ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 4; }, 10s));
+  const int first = q.leader();
+  q.world().network().isolate(q.node(first).host());
+  q.node(first).post([&] {
+    RaftDriver& raft = *q.process(first).raft();
+    for (int i = 0; i < 6; ++i)
+      EXPECT_TRUE(raft.append(raft.leader().epoch, std::vector(100, as_bytes("lost"))));
+  });
+  ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 400; }, 60s));
+  q.world().run_for(2s);
+  q.node(first).disk().observe([&](sim::DiskCall call, const std::string& path) {
+    stored |= call == sim::DiskCall::kRename && path.contains(".checkpoint");
+  });
+  q.world().network().heal_all();
+  ASSERT_TRUE(q.world().run_until([&] { return stored; }, 30s));
+  q.world().restart(q.node(first), sim::Crash::kProcessKill);
+  q.world().run_for(10s);
+  EXPECT_EQ(q.process(first).raft()->next_offset(), q.process(q.leader()).raft()->next_offset());
+  EXPECT_TRUE(q.oracle.faults.empty()) << q.oracle.faults[0];
+}
+
 TEST(RaftQuorumTest, a_batch_inside_which_the_logs_part_is_never_heard_of) {
   CountingOptions o = options();
   o.goal = 0;
