@@ -222,6 +222,7 @@ void Quorum::become_follower(const EpochLeader& leader, std::vector<VoterEndpoin
   refused_ = 0;
   pausing_ = false;
   has_fetched_ = false;
+  disconnects_ = 0;
   progress_.reset();
   fetching_ = false;
   fetch_not_before_ = now;

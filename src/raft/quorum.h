@@ -6,7 +6,7 @@
 //   (start)                   Unattached    it knows no leader it could reach
 //   (start)                   Follower      it followed one, and knows where that one is
 //   Unattached, Resigned      Prospective   its election time is up, and it is a voter
-//   Follower                  Prospective   the leader hasn't answered for the fetch timeout, and it is a voter
+//   Follower                  Prospective   the leader hasn't answered for the fetch timeout, or refuses connections; of a voter
 //   Prospective               Candidate     a majority would vote for it
 //   Prospective               Follower      they wouldn't, or the time is up: back to the leader that it knows of ...
 //   Prospective               Unattached    ... or to none
@@ -110,6 +110,7 @@ class Quorum {
   bool on_fetch_answer(ErrorCode error, const EpochLeader& leader,
                        const std::vector<VoterEndpoint>& endpoints, LeaderEpoch asked_in, Instant now);
   void on_fetch_lost(Instant now);
+  void on_fetch_disconnected(Instant now);  // lost, because the connection broke or was refused
   // The follower has done with an answer of this epoch: its log has what was sent.
   void on_leader_high_watermark(LeaderEpoch epoch, Offset high_watermark);
   // So much is committed: at least the end of a leader's snapshot that it has now. How much more, the next answer says.
@@ -186,6 +187,7 @@ class Quorum {
   bool pausing_ = false;                      // Candidate: refused
   LeaderEpoch ended_epoch_ = kNoLeaderEpoch;  // the last whose leader has told that it resigns
   bool has_fetched_ = false;                  // Follower: the leader has answered
+  int64_t disconnects_ = 0;                   // Follower: since the leader last answered
   std::optional<LeaderProgress> progress_;
 
   bool fetching_ = false;

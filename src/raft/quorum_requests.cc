@@ -4,6 +4,12 @@
 #include "raft/quorum.h"
 
 namespace moldau {
+namespace {
+
+// Between voters that notice their leader's end together: enough for an election, so that they don't split the vote.
+constexpr Duration kTurnToStand = std::chrono::milliseconds(100);
+
+}  // namespace
 
 // ---- requests
 
@@ -166,6 +172,7 @@ bool Quorum::on_fetch_answer(ErrorCode error, const EpochLeader& leader,
   const bool of_leader =
       error == ErrorCode::kNone && asked_in == epoch_ && role_ == Role::kFollower && leader == this->leader();
   if (of_leader) {
+    disconnects_ = 0;
     if (ended_epoch_ !=
         epoch_) {  // else EndQuorumEpoch has overtaken it, and the election mustn't be put off
       has_fetched_ = true;
@@ -186,6 +193,18 @@ void Quorum::on_fetch_lost(Instant now) {
   fetch_not_before_ = now + start_.times.retry_backoff;
   // Nobody tells an observer of a new leader, and its broker's session runs meanwhile: after a second failure it asks the others.
   if (role_ == Role::kFollower && !may_stand() && !std::exchange(has_fetched_, false)) deadline_ = now;
+}
+
+// A process that has ended refuses connections: no need to sit out the fetch timeout, as Kafka does. A wrong guess deposes nobody
+// unless a majority shares it (R6). A voter grants pre-votes one failure before it asks for them, so the first to ask gets them.
+void Quorum::on_fetch_disconnected(Instant now) {
+  on_fetch_lost(now);
+  if (role_ != Role::kFollower || !may_stand()) return;
+  if (++disconnects_ == 2) has_fetched_ = false;
+  if (disconnects_ != 3) return;
+  const auto before = std::ranges::count_if(
+      start_.voters.ids(), [&](BrokerId id) { return id != leader_ && id < start_.self.id; });
+  deadline_ = std::min(deadline_, now + before * kTurnToStand);
 }
 
 void Quorum::on_leader_high_watermark(LeaderEpoch epoch, Offset high_watermark) {

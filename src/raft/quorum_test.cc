@@ -298,5 +298,30 @@ TEST(ElectionStateTest, says_what_is_wrong) {
     EXPECT_FALSE(parse_election_state(text)) << text;
 }
 
+TEST(QuorumTest, voters_whose_leader_refuses_connections_stand_in_turn_before_the_fetch_timeout) {
+  const EpochLeader leader{BrokerId(2), LeaderEpoch(5)};
+  for (const auto& [self, turn] : {std::pair(1, 0), {3, 100}, {5, 300}}) {
+    Quorum quorum =
+        *Quorum::restore({.self = {BrokerId(self), {}}, .voters = voters(5)},
+                         ElectionState{.epoch = leader.epoch, .leader = leader.leader}, {}, kStart);
+    const auto grants = [&] {
+      return quorum.on_vote({{BrokerId(4), {}}, leader.epoch, {}, true}, kStart).granted;
+    };
+    for (int answers = 0; answers < 3; ++answers) {
+      quorum.on_fetch_answer(ErrorCode::kNone, leader, {}, leader.epoch, kStart);
+      quorum.on_fetch_disconnected(kStart);
+      EXPECT_FALSE(grants()) << "one reset says nothing";
+      quorum.on_fetch_disconnected(kStart);
+      EXPECT_TRUE(grants());
+      EXPECT_TRUE(polled(quorum, kStart).votes.empty());
+    }
+    quorum.on_fetch_disconnected(kStart);
+    EXPECT_EQ(polled(quorum, kStart).votes.empty(), turn > 0);
+    polled(quorum, kStart + milliseconds(turn));
+    EXPECT_EQ(quorum.role(), Quorum::Role::kProspective);
+    EXPECT_EQ(quorum.epoch(), leader.epoch);
+  }
+}
+
 }  // namespace
 }  // namespace moldau

@@ -69,6 +69,8 @@ void RaftDriver::on_fetched(uint64_t number, LeaderEpoch asked_in,
   enter([this, number, asked_in, shared] {
     if (number != fetch_number_) return;
     if (*shared) return take_fetched(asked_in, (**shared).message);
+    if (shared->error().code == ErrorCode::kNetworkException)
+      return quorum_.on_fetch_disconnected(lane_.clock().now());
     quorum_.on_fetch_lost(lane_.clock().now());
   });
 }
