@@ -232,9 +232,9 @@ def _started(setting):
 _killed = {}
 
 
-def _controller_of(broker):
+def _controller_of(port):
     asked = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
-    answer = call(broker.port, "DescribeQuorum", 1, asked)["topics"][0]["partitions"][0]
+    answer = call(port, "DescribeQuorum", 1, asked)["topics"][0]["partitions"][0]
     return answer["leader_id"], answer["leader_epoch"], answer["high_watermark"]
 
 
@@ -255,7 +255,7 @@ def _asked_until(ask, within=60):
 def _failover(subject):
     """A leader of 1,000 partitions is killed that isn't the active controller: from the first partition that has another leader
     until each has acknowledged a produce with acks=-1."""
-    victim = next(n for n in (1, 2, 3) if n != _controller_of(subject.brokers[0])[0])
+    victim = next(n for n in (1, 2, 3) if n != _controller_of(subject.port)[0])
     topic = subject.fresh_topic(LED, leader=victim)
     survivor = next(b for n, b in subject.cluster.brokers.items() if n != victim)
     records = batch([b"x" * 100], int(time.time() * 1000))
@@ -287,14 +287,16 @@ def _failover(subject):
 
 def _controller_killed(subject):
     """From the first commit of the new epoch, and from the kill, until a topic is created."""
-    number, epoch, _ = _controller_of(subject.brokers[0])
+    number, epoch, _ = _controller_of(subject.port)
     survivor = next(b for n, b in subject.cluster.brokers.items() if n != number)
     seen, done = [], threading.Event()
-    committed = _controller_of(survivor)[2]
+    committed = _controller_of(survivor.port)[2]
+    # Asked themselves: through a broker the question would wait for the new controller just as the creation does.
+    voters = itertools.cycle([b.controller_port for n, b in subject.cluster.brokers.items() if n != number])
 
     def watch():
         def leads():
-            leader, now, high_watermark = _controller_of(survivor)
+            leader, now, high_watermark = _controller_of(next(voters))
             return now > epoch and leader not in (number, -1) and high_watermark > committed
         _asked_until(leads)
         seen.append(time.monotonic())
@@ -314,26 +316,29 @@ def _controller_killed(subject):
     assert done.wait(60), "the new epoch wasn't seen"
     subject.cluster.brokers[number].start()
     subject.until_served(subject.fresh_topic(), PARTITIONS)
-    return max(0, made - seen[0]) * 1000, (made - killed) * 1000
+    return {"commit": max(0, made - seen[0]) * 1000, "total": (made - killed) * 1000}
 
 
-def _kills(setting):
-    if _killed:
-        return _killed
-    for name in setting.brokers():
-        subject = ClusterSubject(name, setting.folder / f"kills-{name}").start()
-        try:
-            loadgen(subject.port, subject.fresh_topic(), PRODUCE, setting.options.warmup if name == "kafka" else 1)
-            failovers = [_failover(subject) for _ in range(setting.options.runs)]
-            controllers = [_controller_killed(subject) for _ in range(setting.options.runs)]
-            _killed[name] = {"failover": failovers, "commit": [c for c, _ in controllers], "total": [t for _, t in controllers]}
-        finally:
+def _kills(setting, kill):
+    """What `kill` gives, run by run; measured once for all figures that want it."""
+    if kill in _killed:
+        return _killed[kill]
+    subjects = [ClusterSubject(name, setting.folder / name).start() for name in setting.brokers()]
+    out = _killed[kill] = {s.name: [] for s in subjects}
+    try:
+        for subject in subjects:
+            loadgen(subject.port, subject.fresh_topic(), PRODUCE, setting.options.warmup if subject.name == "kafka" else 1)
+            subject.fresh_topic()  # or who is killed would have all that to recover
+        for subject in subjects * setting.options.runs:
+            out[subject.name].append(kill(subject))
+    finally:
+        for subject in subjects:
             subject.stop()
-    return _killed
+    return out
 
 
-def _of_kills(what):
-    return lambda setting: {name: values[what] for name, values in _kills(setting).items()}
+def _of_controller(what):
+    return lambda setting: {name: [run[what] for run in runs] for name, runs in _kills(setting, _controller_killed).items()}
 
 
 FIGURES = [
@@ -348,8 +353,8 @@ FIGURES = [
            lambda setting: {name: [took for _, took in runs] for name, runs in _caught_up(setting).items()}, share_of_kafka=1),
     Figure("cluster-start", "three nodes start on empty directories: until the first produce with acks=-1 to three replicas", "ms", _started, at_most=1000),
     Figure("cluster-failover", "three nodes: the leader of 1,000 partitions is killed: from its fencing to the last first acknowledged produce", "ms",
-           _of_kills("failover"), at_most=1000, share_of_kafka=1 / 2),
+           lambda setting: _kills(setting, _failover), at_most=1000, share_of_kafka=1 / 2),
     Figure("cluster-controller", "the active controller is killed: from the first commit of the new epoch to the next created topic", "ms",
-           _of_kills("commit"), at_most=200),
-    Figure("cluster-controller-total", "the same, from the kill", "ms", _of_kills("total"), share_of_kafka=1),
+           _of_controller("commit"), at_most=200),
+    Figure("cluster-controller-total", "the same, from the kill", "ms", _of_controller("total"), share_of_kafka=1),
 ]
