@@ -11,10 +11,15 @@ using namespace std::chrono_literals;
 
 using ms = std::chrono::milliseconds;
 
+constexpr uint64_t kLots = 23;  // of strike(); a frequent kind has several
+
 }  // namespace
 
 void ClusterFaults::start() {
   on_ = true;
+  // What takes the same few faults again and again hardly ever comes of an even mixture.
+  if (dice_.chance(50))
+    for (uint64_t n = 2 + dice_.below(2); n > 0; --n) favourites_.push_back(dice_.below(kLots));
   next();
 }
 
@@ -54,7 +59,8 @@ void ClusterFaults::strike() {
   // One that lost power counts as in sync until the controller knows better: until then nobody else may fall out.
   if (c_.plan().peril == DiskPeril::kOneAtATime && !c_.invariants().all_recovered())
     return drop_connections(node);
-  switch (dice_.below(23)) {
+  const bool favoured = !favourites_.empty() && dice_.chance(80);
+  switch (favoured ? favourites_[dice_.below(favourites_.size())] : dice_.below(kLots)) {
     case 0:
     case 1:
     case 2: return kill(node);

@@ -46,6 +46,7 @@ class ClusterFaults {
 
   ClusterWorld& c_;
   Prng& dice_;
+  std::vector<uint64_t> favourites_;  // lots that this run draws most of the time
   bool on_ = false;
   std::string lasting_;
 };
