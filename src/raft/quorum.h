@@ -187,7 +187,7 @@ class Quorum {
   bool pausing_ = false;                      // Candidate: refused
   LeaderEpoch ended_epoch_ = kNoLeaderEpoch;  // the last whose leader has told that it resigns
   bool has_fetched_ = false;                  // Follower: the leader has answered
-  int64_t disconnects_ = 0;                   // Follower: since the leader last answered
+  int64_t disconnects_ = 0;                   // of fetches, since the leader last answered
   std::optional<LeaderProgress> progress_;
 
   bool fetching_ = false;

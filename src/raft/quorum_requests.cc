@@ -8,6 +8,7 @@ namespace {
 
 // Between voters that notice their leader's end together: enough for an election, so that they don't split the vote.
 constexpr Duration kTurnToStand = std::chrono::milliseconds(100);
+constexpr int64_t kDisconnectsOfTheDead = 3;  // in a row: the leader is taken for dead
 
 }  // namespace
 
@@ -150,10 +151,13 @@ void Quorum::on_vote_answer(const VoteRequest& asked, BrokerId from, const VoteR
   const bool open =
       asked.epoch == epoch_ && role_ == (asked.pre_vote ? Role::kProspective : Role::kCandidate);
   if (!open) return;
-  if (response.error == ErrorCode::kNone)
-    ballot_.record(from, response.granted);
-  else
-    ballot_.retry(from, now + start_.times.retry_backoff);
+  if (response.error != ErrorCode::kNone) return ballot_.retry(from, now + start_.times.retry_backoff);
+  const bool taken_for_dead = leader_ != kNoBroker && disconnects_ >= kDisconnectsOfTheDead;
+  if (response.granted || !taken_for_dead) return ballot_.record(from, response.granted);
+  // That voter may not have noticed yet: it waits for its disk, or is Kafka's.
+  if (from != response.leader.leader) return ballot_.retry(from, now + kTurnToStand);
+  disconnects_ = 0;  // the leader lives, and may need this node's fetches for its majority
+  leave_prospective(now);
 }
 
 void Quorum::on_vote_lost(const VoteRequest& asked, BrokerId from, Instant now) {
@@ -200,8 +204,8 @@ void Quorum::on_fetch_lost(Instant now) {
 void Quorum::on_fetch_disconnected(Instant now) {
   on_fetch_lost(now);
   if (role_ != Role::kFollower || !may_stand()) return;
-  if (++disconnects_ == 2) has_fetched_ = false;
-  if (disconnects_ != 3) return;
+  if (++disconnects_ == kDisconnectsOfTheDead - 1) has_fetched_ = false;
+  if (disconnects_ < kDisconnectsOfTheDead) return;
   const auto before = std::ranges::count_if(
       start_.voters.ids(), [&](BrokerId id) { return id != leader_ && id < start_.self.id; });
   deadline_ = std::min(deadline_, now + before * kTurnToStand);

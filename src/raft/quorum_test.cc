@@ -323,5 +323,22 @@ TEST(QuorumTest, voters_whose_leader_refuses_connections_stand_in_turn_before_th
   }
 }
 
+TEST(QuorumTest, who_takes_its_leader_for_dead_keeps_asking_until_that_leader_answers) {
+  Quorum quorum = following(true);
+  VoteResponse refusal;
+  refusal.leader = quorum.leader();
+  Instant now = kStart;
+  for (int i = 0; i < 3; ++i) quorum.on_fetch_disconnected(now);
+  const VoteRequest asked = polled(quorum, now).votes.at(0).second;
+  quorum.on_vote_answer(asked, BrokerId(3), refusal, now);
+  EXPECT_EQ(polled(quorum, now += milliseconds(100)).votes.size(), 1u);
+  polled(quorum, now += milliseconds(2000));
+  ASSERT_EQ(quorum.role(), Quorum::Role::kFollower);
+  quorum.on_fetch_disconnected(now);
+  EXPECT_EQ(polled(quorum, now).votes.size(), 2u);
+  quorum.on_vote_answer(asked, BrokerId(2), refusal, now);
+  EXPECT_TRUE(quorum.fetch_target(now + milliseconds(20)));
+}
+
 }  // namespace
 }  // namespace moldau
