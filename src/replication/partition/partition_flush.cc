@@ -52,7 +52,7 @@ void Partition::start_flush() {
     // What was appended meanwhile goes with the next one, all together.
     if (!self.flush_waiters_.empty() && !self.flushing_ && !self.cutting_) self.start_flush();
     if (status || self.log_->fenced()) return;
-    self.flush_timer_.cancel();  // flush.ms may be far off
+    if (self.options_.log.flush_ms > kFlushAgainAfterMs) self.flush_timer_.cancel();
     self.flush_within(kFlushAgainAfterMs);
   });
 }
