@@ -166,13 +166,18 @@ TEST(RaftQuorumTest, another_leads_soon_after_the_leader_has_said_goodbye) {
       << "its successor stands at once, not after a timeout";
 }
 
-TEST(RaftQuorumTest, a_node_with_an_old_log_or_none_gets_the_snapshot_and_what_follows) {
+// So many records that the first are in snapshots only.
+CountingOptions outgrowing_the_log() {
   CountingOptions o = options();
   o.goal = 400;
   o.snapshot_every = 50;
   o.raft.segment_bytes = 4096;
   o.raft.retention_bytes = 20000;
-  QuorumOfDrivers q(3, 3, 0, o);
+  return o;
+}
+
+TEST(RaftQuorumTest, a_node_with_an_old_log_or_none_gets_the_snapshot_and_what_follows) {
+  QuorumOfDrivers q(3, 3, 0, outgrowing_the_log());
   ASSERT_TRUE(q.world().run_until([&] { return q.leader() != 0; }, 10s));
   const int away = q.leader() % 3 + 1;
   q.world().crash(q.node(away), sim::Crash::kPowerLoss);
@@ -187,12 +192,7 @@ TEST(RaftQuorumTest, a_node_with_an_old_log_or_none_gets_the_snapshot_and_what_f
 
 TEST(RaftQuorumTest, a_longer_log_of_an_earlier_epoch_does_not_outlast_a_crash_behind_the_fetched_snapshot) {
   bool stored = false;
-  CountingOptions o = options();
-  o.goal = 400;
-  o.snapshot_every = 50;
-  o.raft.segment_bytes = 4096;
-  o.raft.retention_bytes = 20000;
-  QuorumOfDrivers q(3, 3, 0, o);
+  QuorumOfDrivers q(3, 3, 0, outgrowing_the_log());
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 4; }, 10s));
   const int first = q.leader();
   q.world().network().isolate(q.node(first).host());
