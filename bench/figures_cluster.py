@@ -100,35 +100,58 @@ class ClusterSubject:
         wait_until(served, within, f"all brokers to serve {name}")
 
 
-def _alternating(setting, arguments, secs, values):
-    """Starts both clusters, warms Kafka's, then runs them in turn."""
-    subjects = [ClusterSubject(name, setting.folder / name).start() for name in setting.brokers()]
+def _in_turn(setting, warm, measure):
+    """Starts both clusters and warms each; then what `measure(subject)` gives, run by run, the clusters in turn."""
+    subjects = [ClusterSubject(name, setting.folder / name) for name in setting.brokers()]
     out = {s.name: [] for s in subjects}
     try:
         for subject in subjects:
-            if subject.name == "kafka":
-                loadgen(subject.port, subject.fresh_topic(), arguments, setting.options.warmup)
-        for _ in range(setting.options.runs):
-            for subject in subjects:
-                topic = subject.fresh_topic()
-                before = subject.cpu_seconds()
-                result = loadgen(subject.port, topic, arguments, secs)
-                out[subject.name].append(values(result, subject.cpu_seconds() - before))
+            subject.start()
+        for subject in subjects:
+            warm(subject)
+        for subject in subjects * setting.options.runs:
+            out[subject.name].append(measure(subject))
     finally:
         for subject in subjects:
             subject.stop()
     return out
 
 
+def _under_load(setting, arguments, secs, values):
+    """`values(result, cpu)` of each run of the load generator."""
+    def warm(subject):
+        if subject.name == "kafka":
+            loadgen(subject.port, subject.fresh_topic(), arguments, setting.options.warmup)
+
+    def measure(subject):
+        topic = subject.fresh_topic()
+        before = subject.cpu_seconds()
+        result = loadgen(subject.port, topic, arguments, secs)
+        return values(result, subject.cpu_seconds() - before)
+    return _in_turn(setting, warm, measure)
+
+
 def _produce(setting):
-    return _alternating(setting, PRODUCE, setting.options.secs, lambda result, cpu: cpu / gigabytes(result))
+    return _under_load(setting, PRODUCE, setting.options.secs, lambda result, cpu: cpu / gigabytes(result))
+
+
+def _lateness_ms(samples=10000, pause=0.002):
+    """How late a program that only sleeps wakes up, p99.9: the machine's share in each hop of a record."""
+    late = []
+    for _ in range(samples):
+        due = time.monotonic() + pause
+        time.sleep(pause)
+        late.append(time.monotonic() - due)
+    return statistics.quantiles(late, n=1000)[-1] * 1000
 
 
 def _open(setting):
+    notes.append(f"Before the open loop of three nodes, a program that only sleeps woke up {_lateness_ms():.2f} ms late (p99.9).")
+
     def value(result, cpu):
         notes.append(f"Open loop of three nodes: {result['samples']:,} samples, CPU {cpu / millions(result):.0f} s/million.")
         return result["p999_ms"]
-    return _alternating(setting, OPEN, max(setting.options.secs, OPEN_SECS), value)
+    return _under_load(setting, OPEN, max(setting.options.secs, OPEN_SECS), value)
 
 
 # ---- a topic of 9,000 partitions
@@ -321,20 +344,12 @@ def _controller_killed(subject):
 
 def _kills(setting, kill):
     """What `kill` gives, run by run; measured once for all figures that want it."""
-    if kill in _killed:
-        return _killed[kill]
-    subjects = [ClusterSubject(name, setting.folder / name).start() for name in setting.brokers()]
-    out = _killed[kill] = {s.name: [] for s in subjects}
-    try:
-        for subject in subjects:
-            loadgen(subject.port, subject.fresh_topic(), PRODUCE, setting.options.warmup if subject.name == "kafka" else 1)
-            subject.fresh_topic()  # or who is killed would have all that to recover
-        for subject in subjects * setting.options.runs:
-            out[subject.name].append(kill(subject))
-    finally:
-        for subject in subjects:
-            subject.stop()
-    return out
+    def warm(subject):
+        loadgen(subject.port, subject.fresh_topic(), PRODUCE, setting.options.warmup if subject.name == "kafka" else 1)
+        subject.fresh_topic()  # or who is killed would have all that to recover
+    if kill not in _killed:
+        _killed[kill] = _in_turn(setting, warm, kill)
+    return _killed[kill]
 
 
 def _of_controller(what):
