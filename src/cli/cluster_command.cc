@@ -32,26 +32,38 @@ Result<Health> look_at_topics(Cluster& cluster) {
 }
 
 // Kafka's brokers name any broker as the controller, so that requests for it are spread; who it is, the quorum knows.
-std::optional<int32_t> quorum_leader(Cluster& cluster) {
+Result<int32_t> quorum_leader(Cluster& cluster) {
   protocol::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
   topic.topic_name = "__cluster_metadata";
   topic.partitions.emplace_back();
-  const auto reply = cluster.ask(request);
-  if (!reply || (*reply)->error_code != 0) return std::nullopt;
-  for (const auto& answered : (*reply)->topics)
-    for (const auto& partition : answered.partitions)
+  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  int16_t code = reply->error_code;
+  for (const auto& answered : reply->topics) {
+    for (const auto& partition : answered.partitions) {
       if (partition.error_code == 0) return partition.leader_id;
-  return std::nullopt;
+      code = partition.error_code;
+    }
+  }
+  return std::unexpected(answer_error("the quorum", code));
 }
 
-Result<Reply<protocol::DescribeClusterResponse>> ask_for_brokers(Cluster& cluster) {
+// Without a word of the quorum nobody is named as the controller, and the command fails once it has printed the rest.
+Result<Reply<protocol::DescribeClusterResponse>> ask_for_brokers(Session& session) {
+  Cluster& cluster = session.cluster;
   protocol::DescribeClusterRequest request;
   request.include_fenced_brokers = true;
   TRY_ASSIGN(auto reply, cluster.ask(request));
   if (reply->error_code != 0)
     return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
-  if (const auto leader = quorum_leader(cluster)) reply.message.controller_id = *leader;
+  // A cluster that doesn't serve the question has ZooKeeper, and its brokers name the real controller.
+  if (const auto leader = quorum_leader(cluster)) {
+    reply.message.controller_id = *leader;
+  } else if (const Error& why = leader.error(); why.code != ErrorCode::kUnsupportedVersion) {
+    reply.message.controller_id = kNoBroker.value;
+    session.failed(
+        {why.code, "no active controller is known; does a majority of the controllers run? " + why.message});
+  }
   std::ranges::sort(reply.message.brokers, {},
                     &protocol::DescribeClusterResponse::DescribeClusterBroker::broker_id);
   return reply;
@@ -72,14 +84,14 @@ Table brokers_table(const protocol::DescribeClusterResponse& answer, const Healt
 }
 
 Status brokers(Session& session) {
-  TRY_ASSIGN(const auto answer, ask_for_brokers(session.cluster));
+  TRY_ASSIGN(const auto answer, ask_for_brokers(session));
   TRY_ASSIGN(const Health health, look_at_topics(session.cluster));
   print(session.out, session.format, brokers_table(answer.message, health));
   return {};
 }
 
 Status describe(Session& session) {
-  TRY_ASSIGN(const auto answer, ask_for_brokers(session.cluster));
+  TRY_ASSIGN(const auto answer, ask_for_brokers(session));
   TRY_ASSIGN(const Health health, look_at_topics(session.cluster));
   TRY_ASSIGN(const io::Endpoint at, session.cluster.reachable());
   TRY_ASSIGN(const BrokerVersions* versions, session.cluster.versions_of(at));

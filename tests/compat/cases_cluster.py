@@ -1,4 +1,7 @@
 """Several nodes: brokers apart from their controllers, of Moldau and of Apache Kafka, and nodes of both roles."""
+import json
+
+from cases_cli import moldau
 from cases_kcat import kcat, receive, send
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
@@ -49,6 +52,14 @@ def quorum_leader(node):
     asked = {"topics": [{"topic_name": METADATA, "partitions": [{"partition_index": 0}]}]}
     answer = call(node.port, "DescribeQuorum", 2, asked)
     return -1 if answer["error_code"] else answer["topics"][0]["partitions"][0]["leader_id"]
+
+
+def described(broker, *options):
+    """Of `moldau cluster describe`: the exit code, the controller, and of each broker whether it is marked as that."""
+    done = moldau(broker, "cluster", "describe", "--format", "json", *options, check=False)
+    assert ("no active controller is known" in done.stderr) == (done.returncode != 0), done
+    told = json.loads(done.stdout)
+    return done.returncode, told["controller"], [b["controller"] for b in told["brokers"]]
 
 
 def works(context, broker):
@@ -109,6 +120,10 @@ def a_broker_apart_from_its_controller(context):
     broker.kill9()
     broker.start()
     assert len(receive(broker, context.topic("by-itself"), form="%s\\n")) == 500
+    assert described(broker) == (0, CONTROLLER_ID, [False])
+    controller.stop()
+    assert described(broker, "--timeout", "3") == (1, None, [False])  # the broker itself names some broker as the controller
+    controller.start()
     broker.stop()
     controller.stop()
 
