@@ -88,7 +88,8 @@ def table(rows, by_name):
             low_high = row["spread"].get(subject)
             spread = f" ({shown(low_high[0])}–{shown(low_high[1])})" if low_high and low_high[0] != low_high[1] else ""
             cells.append(shown(row["median"].get(subject)) + spread)
-        target = f"≤ {figure.at_most:g} {figure.unit}" if figure.at_most else f"≤ {figure.share_of_kafka:.2f}" if figure.share_of_kafka else ""
+        target = ", ".join(filter(None, [figure.share_of_kafka and f"≤ {figure.share_of_kafka:.2f}",
+                                         figure.at_most and f"≤ {figure.at_most:g} {figure.unit}"]))
         cells += [shown(row.get("ratio")), target, shown(row.get("floor_ratio")), {True: "yes", False: "no"}.get(row.get("met"), "")]
         lines.append("| " + " | ".join(cells) + " |")
     return "\n".join(lines)
@@ -113,16 +114,17 @@ def main():
     rows = [summary(figure, runs) for figure, runs in measured]
     other = figures.other_load()
     print(table(rows, {f.name: f for f in FIGURES}))
-    print(f"\n{machine()}; median of {options.runs}, (lowest–highest); other processes took {other:.2f} cores while measuring, "
-          f"the load was {load:.1f} at the start.")
+    print(f"\n{machine()}; median of {options.runs}, (lowest–highest); the load was {load:.1f} at the start.")
+    if other is not None:
+        print(f"Other processes took {other:.2f} cores during the runs under load.")
     for note in figures.notes:
         print(note)
-    if other > 0.1 or load > 1:
+    if (other or 0) > 0.1 or load > 1:
         print("The machine was not quiet: these figures say little.")
     if options.json:
         commit = subprocess.run(["git", "-C", str(ROOT), "rev-parse", "HEAD"], capture_output=True, text=True).stdout.strip()
         line = {"commit": commit, "date": datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds"), "machine": machine(),
-                "runs": options.runs, "secs": options.secs, "other_cores": round(other, 3), "load": load, "figures": rows}
+                "runs": options.runs, "secs": options.secs, "other_cores": other and round(other, 3), "load": load, "figures": rows}
         with open(options.json, "a") as file:
             file.write(json.dumps(line) + "\n")
     return 0

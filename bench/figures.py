@@ -17,8 +17,8 @@ _other_cores = []
 
 
 def other_load():
-    """Median over all runs."""
-    return statistics.median(_other_cores) if _other_cores else 0.0
+    """Median over all runs under load; None if there were none."""
+    return statistics.median(_other_cores) if _other_cores else None
 
 
 @dataclasses.dataclass
@@ -64,10 +64,15 @@ def _measured(subject, load, secs):
     topic = subject.fresh_topic(load.topic)
     if load.preload:
         loadgen(subject.port, topic, load.preload, secs / 2)
+    return with_cpu(subject.process.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs))
+
+
+def with_cpu(cpu_seconds, work):
+    """(what `work()` gives, by how much `cpu_seconds()` rose meanwhile). Notes what other processes took."""
     noise, used = OtherLoad(), resources()
-    before = subject.process.cpu_seconds()
-    result = loadgen(subject.port, topic, load.arguments, secs)
-    cpu = subject.process.cpu_seconds() - before
+    before = cpu_seconds()
+    result = work()
+    cpu = cpu_seconds() - before
     _other_cores.append(noise.cores(cpu + resources() - used))
     return result, cpu
 

@@ -1,11 +1,12 @@
 """Figures of three nodes on one machine, each broker and controller. All partitions that are loaded are led by the first."""
 import itertools
 import shutil
+import signal
 import statistics
 import threading
 import time
 
-from figures import Figure, gigabytes, loadgen, millions, notes
+from figures import Figure, gigabytes, loadgen, millions, notes, with_cpu
 from harness.batches import batch
 from harness.broker import KafkaBroker, MoldauBroker
 from harness.client import Closed, call
@@ -20,7 +21,29 @@ LED = 1000
 PRODUCE = ["--mode", "produce", "--conns", 4, "--depth", 8, "--batch-records", 16, "--record-bytes", 1024, "--acks", -1]
 OPEN = ["--mode", "produce", "--conns", 6, "--depth", 1000, "--batch-records", 1, "--record-bytes", 1024, "--acks", -1, "--rate", 500]
 OPEN_SECS = 60  # 30,000 samples a run; --secs 300 gives each run 150,000
+THAWED_SECS = 10  # of load that isn't counted, before each run of the open loop
 AWAY_GB = 2
+
+
+def _asked_until(ask, within=60):
+    """Asks again every 5 ms until there is an answer that counts."""
+    end = time.monotonic() + within
+    while time.monotonic() < end:
+        try:
+            answer = ask()
+        except (OSError, Closed, IndexError):
+            answer = None
+        if answer:
+            return answer
+        time.sleep(0.005)
+    raise AssertionError("not within the time")
+
+
+def _created(port, name):
+    """Asks for a topic of one replica: whether it is there now."""
+    answer = call(port, "CreateTopics", 7, {"timeout_ms": 30000, "validate_only": False, "topics": [
+        {"name": name, "num_partitions": 1, "replication_factor": 1, "assignments": [], "configs": []}]})["topics"][0]
+    return answer["error_code"] in (0, 36)
 
 
 class ClusterSubject:
@@ -46,6 +69,23 @@ class ClusterSubject:
         for broker in self.brokers:
             if broker.alive:
                 broker.kill9()
+
+    def freeze(self):
+        for broker in self.brokers:
+            broker.process.signal(signal.SIGSTOP)
+
+    def thaw(self):
+        """Goes on after freeze(). Timeouts have run out meanwhile: returns when the quorum commits again, and each broker has heard
+        of that and knows none as fenced."""
+        for broker in self.brokers:
+            broker.process.signal(signal.SIGCONT)
+        name = f"thawed-{time.monotonic_ns()}"
+        _asked_until(lambda: _created(self.port, name))
+
+        def whole(broker):
+            told = call(broker.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})
+            return told["topics"][0]["error_code"] == 0 and len(told["brokers"]) == NODES
+        _asked_until(lambda: all(map(whole, self.brokers)))
 
     @property
     def brokers(self):
@@ -117,22 +157,16 @@ def _in_turn(setting, warm, measure):
     return out
 
 
-def _under_load(setting, arguments, secs, values):
-    """`values(result, cpu)` of each run of the load generator."""
-    def warm(subject):
-        if subject.name == "kafka":
-            loadgen(subject.port, subject.fresh_topic(), arguments, setting.options.warmup)
-
-    def measure(subject):
-        topic = subject.fresh_topic()
-        before = subject.cpu_seconds()
-        result = loadgen(subject.port, topic, arguments, secs)
-        return values(result, subject.cpu_seconds() - before)
-    return _in_turn(setting, warm, measure)
+def _warm(setting, subject, arguments):
+    loadgen(subject.port, subject.fresh_topic(), arguments, setting.options.warmup if subject.name == "kafka" else 1)
 
 
 def _produce(setting):
-    return _under_load(setting, PRODUCE, setting.options.secs, lambda result, cpu: cpu / gigabytes(result))
+    def measure(subject):
+        topic = subject.fresh_topic()
+        result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, PRODUCE, setting.options.secs))
+        return cpu / gigabytes(result)
+    return _in_turn(setting, lambda subject: _warm(setting, subject, PRODUCE), measure)
 
 
 def _lateness_ms(samples=10000, pause=0.002):
@@ -146,12 +180,22 @@ def _lateness_ms(samples=10000, pause=0.002):
 
 
 def _open(setting):
+    """The cluster whose turn it isn't stands still: three idle JVMs compile and collect in bursts, which would be the other's tail."""
     notes.append(f"Before the open loop of three nodes, a program that only sleeps woke up {_lateness_ms():.2f} ms late (p99.9).")
 
-    def value(result, cpu):
-        notes.append(f"Open loop of three nodes: {result['samples']:,} samples, CPU {cpu / millions(result):.0f} s/million.")
+    def warm(subject):
+        _warm(setting, subject, OPEN)
+        subject.freeze()
+
+    def measure(subject):
+        subject.thaw()
+        topic, secs = subject.fresh_topic(), max(setting.options.secs, OPEN_SECS)
+        result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, OPEN, secs, warmup=THAWED_SECS))
+        subject.freeze()
+        notes.append(f"Open loop of three nodes, {subject.name}: {result['samples']:,} samples, p50 {result['p50_ms']} ms, "
+                     f"p99 {result['p99_ms']} ms, p99.9 {result['p999_ms']} ms, CPU {cpu / millions(result):.0f} s/million.")
         return result["p999_ms"]
-    return _under_load(setting, OPEN, max(setting.options.secs, OPEN_SECS), value)
+    return _in_turn(setting, warm, measure)
 
 
 # ---- a topic of 9,000 partitions
@@ -261,20 +305,6 @@ def _controller_of(port):
     return answer["leader_id"], answer["leader_epoch"], answer["high_watermark"]
 
 
-def _asked_until(ask, within=60):
-    """Asks again every 5 ms until there is an answer that counts."""
-    end = time.monotonic() + within
-    while time.monotonic() < end:
-        try:
-            answer = ask()
-        except (OSError, Closed, IndexError):
-            answer = None
-        if answer:
-            return answer
-        time.sleep(0.005)
-    raise AssertionError("not within the time")
-
-
 def _failover(subject):
     """A leader of 1,000 partitions is killed that isn't the active controller: from the first partition that has another leader
     until each has acknowledged a produce with acks=-1."""
@@ -329,12 +359,7 @@ def _controller_killed(subject):
     killed = time.monotonic()
     watcher = threading.Thread(target=watch, daemon=True)
     watcher.start()
-
-    def created():
-        answer = call(survivor.port, "CreateTopics", 7, {"timeout_ms": 30000, "validate_only": False, "topics": [
-            {"name": name, "num_partitions": 1, "replication_factor": 1, "assignments": [], "configs": []}]})["topics"][0]
-        return answer["error_code"] in (0, 36)
-    _asked_until(created)
+    _asked_until(lambda: _created(survivor.port, name))
     made = time.monotonic()
     assert done.wait(60), "the new epoch wasn't seen"
     subject.cluster.brokers[number].start()
@@ -345,7 +370,7 @@ def _controller_killed(subject):
 def _kills(setting, kill):
     """What `kill` gives, run by run; measured once for all figures that want it."""
     def warm(subject):
-        loadgen(subject.port, subject.fresh_topic(), PRODUCE, setting.options.warmup if subject.name == "kafka" else 1)
+        _warm(setting, subject, PRODUCE)
         subject.fresh_topic()  # or who is killed would have all that to recover
     if kill not in _killed:
         _killed[kill] = _in_turn(setting, warm, kill)
