@@ -61,8 +61,8 @@ Result<Reply<protocol::DescribeClusterResponse>> ask_for_brokers(Session& sessio
     reply.message.controller_id = *leader;
   } else if (const Error& why = leader.error(); why.code != ErrorCode::kUnsupportedVersion) {
     reply.message.controller_id = kNoBroker.value;
-    session.failed(
-        {why.code, "no active controller is known; does a majority of the controllers run? " + why.message});
+    const std::string hint = is_retriable(why.code) ? " (does a majority of the controllers run?)" : "";
+    session.failed({why.code, "no active controller is known" + hint + ": " + why.message});
   }
   std::ranges::sort(reply.message.brokers, {},
                     &protocol::DescribeClusterResponse::DescribeClusterBroker::broker_id);
