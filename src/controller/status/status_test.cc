@@ -107,6 +107,13 @@ TEST_F(StatusTest, AReassignmentSaysItsStepHowFarItIsAndWhatItWaitsFor) {
       << "none has ended yet: nobody knows how long one takes";
   EXPECT_EQ(text(o.find("waits_for")),
             "the replica on broker " + std::to_string(fresh) + " has to catch up and join the ISR");
+  ControllerStatus among_others =
+      observe(cluster_.view(), cluster_.observed().operations(), term_, Instant(30s));
+  among_others.reassigning = 3;
+  among_others.reassignments_completed = 2;
+  o = operation(*protocol::parse_json(status_json(among_others, cluster_.image())),
+                "onPartitionReassignment");
+  EXPECT_EQ(text(o.find("eta_ms")), "30000") << "two have ended in 20 s, three are left";
   cluster_.die(fresh);
   EXPECT_EQ(text(operation(status(), "onPartitionReassignment").find("waits_for")),
             "broker " + std::to_string(fresh) + " is fenced");
