@@ -5,7 +5,7 @@ import random
 
 import rdkafka
 from harness.waiting import wait_until
-from islands import Seen, network_case, one_round, under_load
+from islands import Seen, network_case, one_round, outlast, under_load
 
 
 @network_case(within=400)
@@ -106,6 +106,16 @@ def an_active_controller_without_room_leaves_it_to_another(context):
             return answer["topics"][0]["error_code"] in (0, 36)
         wait_until(created, 60, "a topic, while the disk is full")
     under_load(context.folder, context.topic(), disturb, partitions=1, small_disks=True)
+
+
+@network_case(within=400)
+def each_node_is_killed_and_stands_still_and_all_restart_in_turn(context):
+    def disturb(islands, topic, load):
+        for fault in ("kill", "pause"):
+            for victim in islands.nodes:
+                outlast(islands, topic, load, [fault], victim, until=lambda: islands.leads_no_more(victim, topic))
+        outlast(islands, topic, load, ["rolling restart"])
+    under_load(context.folder, context.topic(), disturb)
 
 
 @network_case(within=600)

@@ -1,7 +1,8 @@
-"""Controllers of Moldau and of Apache Kafka in one quorum: each leads in turn, and has what the others committed. (--all)"""
+"""Controllers of Moldau and of Apache Kafka in one quorum: each leads in turn, and has what the others committed. Snapshots."""
+import contextlib
 import shutil
 
-from cases_cluster import PATIENCE_S
+from cases_cluster import PATIENCE_S, create
 from harness.cases import case
 from harness.client import Closed, call
 from harness.cluster import format_storage
@@ -49,10 +50,10 @@ class Quorum:
         """Who leads now: `known`, unless another one was elected since, as may happen on a machine that is busy."""
         return next((n for n in (known, *self.nodes) if self.nodes[n].alive and self.leader_of(self.nodes[n]) == n), known)
 
-    def change(self, leader):
+    def change(self, leader, key="log.retention.ms"):
         """One record more, committed; its value is the number of changes."""
         self.values += 1
-        wish = {"config_operation": 0, "name": "log.retention.ms", "value": str(self.values)}
+        wish = {"config_operation": 0, "name": key, "value": str(self.values)}
         request = {"validate_only": False, "resources": [{**CLUSTER_WIDE, "configs": [wish]}]}
 
         def changed():
@@ -64,15 +65,16 @@ class Quorum:
         wait_until(changed, PATIENCE_S, f"change {self.values} at node {leader}")
 
     def has_all(self, leader):
-        asked = {"resources": [{**CLUSTER_WIDE, "configuration_keys": ["log.retention.ms"]}]}
+        # Kafka acknowledges a change a little before it shows it.
+        wait_until(lambda: self.shows(self.leading(leader), "log.retention.ms", self.values), PATIENCE_S,
+                   f"change {self.values} to be shown by node {leader}")
 
-        def shown():  # Kafka acknowledges a change a little before it shows it
-            try:
-                answer = call(self.nodes[self.leading(leader)].port, "DescribeConfigs", 4, asked)
-            except (OSError, Closed):
-                return False
-            return [c["value"] for c in answer["results"][0]["configs"]] == [str(self.values)]
-        wait_until(shown, PATIENCE_S, f"change {self.values} to be shown by node {leader}")
+    def shows(self, number, key, value):
+        try:
+            answer = call(self.nodes[number].port, "DescribeConfigs", 4, {"resources": [{**CLUSTER_WIDE, "configuration_keys": [key]}]})
+        except (OSError, Closed):
+            return False
+        return [c["value"] for c in answer["results"][0]["configs"]] == [str(value)]
 
     def caught_up(self, number, leader):
         def has():
@@ -85,6 +87,13 @@ class Quorum:
             ends = {v["replica_id"]: v["log_end_offset"] for t in topics for v in t["partitions"][0]["current_voters"]}
             return number in ends and now in ends and ends[number] >= ends[now] - 5  # an idle leader of Apache Kafka writes now and then
         wait_until(has, PATIENCE_S, f"node {number} to have the log of {leader}")
+
+
+def metadata_files(node, pattern):
+    """The bytes of those that are still there when they are read."""
+    for path in (node.data / f"{TOPIC}-0").glob(pattern):
+        with contextlib.suppress(FileNotFoundError):
+            yield path.read_bytes()
 
 
 def leaders_in_turn(context, kinds):
@@ -111,7 +120,7 @@ def leaders_in_turn(context, kinds):
         leader = hand_over(quorum, leader)
         seen.add(quorum.nodes[leader].kind)
     assert seen == set(kinds), f"only {seen} have led"
-    return quorum, leader
+    return quorum
 
 
 def hand_over(quorum, leader):
@@ -136,29 +145,43 @@ def hand_over(quorum, leader):
     return heir
 
 
-def snapshots_travel(quorum, leader):
-    """Each node in turn loses all that it has, and gets it from the leader: the snapshot, and what follows."""
-    for number, node in quorum.nodes.items():
-        if number == quorum.leading(leader):
-            continue
-        for _ in range(100):
-            quorum.change(leader)
-        node.kill9()
-        shutil.rmtree(node.data)
-        format_storage(node)
-        node.launch()
-        quorum.caught_up(number, leader)
+def snapshots_travel(quorum):
+    """Node 1, the only one of its kind, loses all that it has. It gets a snapshot that the other kind has made, and what follows."""
+    lone, early = quorum.nodes[1], "log.retention.bytes"
+    lone.kill9()
+    shutil.rmtree(lone.data)
+    leader = quorum.active(but=1)
+    quorum.change(leader, early)
+    value = quorum.values
+
+    def has_snapshot(node):
+        return any(early.encode() in data for data in metadata_files(node, "*.checkpoint"))
+    for _ in range(100):
+        quorum.change(leader)
+    wait_until(lambda: all(has_snapshot(quorum.nodes[n]) for n in (2, 3)), PATIENCE_S, f"snapshots with {early}")
+    format_storage(lone)
+    lone.launch()
+    quorum.caught_up(1, leader)
+    wait_until(lambda: quorum.shows(1, early, value) and quorum.shows(1, "log.retention.ms", quorum.values), PATIENCE_S,
+               "node 1 to show what the snapshot has, and what follows")
+    assert not any(early.encode() in data for data in metadata_files(lone, "*.log")), "it came by the log"
     for node in quorum.nodes.values():
         node.stop()
 
 
 @case(full=True, within=420)
 def two_controllers_beside_one_of_kafka(context):
-    quorum, leader = leaders_in_turn(context, ["kafka", "moldau", "moldau"])
-    snapshots_travel(quorum, leader)
+    snapshots_travel(leaders_in_turn(context, ["kafka", "moldau", "moldau"]))
 
 
 @case(full=True, within=420)
 def a_controller_beside_two_of_kafka(context):
-    quorum, leader = leaders_in_turn(context, ["moldau", "kafka", "kafka"])
-    snapshots_travel(quorum, leader)
+    snapshots_travel(leaders_in_turn(context, ["moldau", "kafka", "kafka"]))
+
+
+@case()
+def a_snapshot_is_made_when_the_last_one_is_old(context):
+    """Far fewer bytes are committed than make one by size, and then nothing more."""
+    node, name = context.new_broker({"metadata.log.max.snapshot.interval.ms": "3000"}).start(), context.topic()
+    create(node, name)
+    wait_until(lambda: any(name.encode() in data for data in metadata_files(node, "*.checkpoint")), PATIENCE_S, f"a snapshot with {name}")

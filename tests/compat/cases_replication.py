@@ -292,3 +292,25 @@ def a_replica_whose_log_is_gone_or_cut_short_is_not_elected(context):
     other.stop()
     for name in names:
         assert len(rdkafka.read(last, name, 100)) == 100
+
+
+@case()
+def a_partition_that_cannot_be_followed_holds_up_no_other(context):
+    """One fetcher has both partitions. A bit of one has turned in the leader's file while the follower was away."""
+    cluster = Cluster(context, ["moldau"] * 2, properties={"num.replica.fetchers": "1"}).start()
+    leader, follower = cluster.brokers.values()
+    damaged, intact = names = [context.topic(name) for name in ("damaged", "intact")]
+    for name in names:
+        create(cluster, name, [1, 2])
+    follower.stop()
+    for name in names:
+        rdkafka.produce_all(cluster, name, [{"value": "precious"}], acks="all")
+    with open(next((leader.data / f"{damaged}-0").glob("*.log")), "r+b") as segment:
+        segment.seek(segment.read().index(b"precious"))
+        segment.write(b"q")
+    follower.start()
+    cluster.in_sync(intact, 2)
+    rdkafka.produce_all(cluster, intact, [{"value": str(n)} for n in range(100)], acks="all")
+    assert len(set(records(cluster, intact, 0).values())) == 1
+    assert records(cluster, damaged, 0)[2] == b"" and cluster.partitions(damaged)[0]["isr_nodes"] == [1]
+    follower.process.wait_for_line(f"{damaged}-0: what was fetched at offset 0 is damaged", 30)

@@ -264,11 +264,16 @@ ALONE = ("wipe", "full disk", "rolling restart")
 
 
 def one_round(islands, topic, load, choose, alone=()):
-    """Something fails, the others go on, and then all are in sync again."""
+    """Something fails that `choose`, a Random, picks."""
     victim, other = choose.sample(sorted(islands.nodes), 2)
     faults = [choose.choice(alone)] if alone and choose.random() < 0.5 else choose.sample(TOGETHER, choose.choice([1, 1, 2]))
+    outlast(islands, topic, load, faults, victim, other)
+
+
+def outlast(islands, topic, load, faults, victim=None, other=None, until=lambda: None):
+    """The faults strike and last while `until()` waits, the others go on, and then all are in sync again."""
     for fault in faults:
-        print(f"  {fault} {victim} {other}", flush=True)
+        print(" ", fault, *filter(None, (victim, other)), flush=True)
         match fault:
             case "cut":
                 islands.network.cut(victim, other)
@@ -288,6 +293,7 @@ def one_round(islands, topic, load, choose, alone=()):
                     load.wait_for(300)
                     node.start()
                     islands.in_sync(topic)
+    until()
     if any(fault.startswith("cut") for fault in faults):
         load.wait_at_most(300, 10)
     else:
