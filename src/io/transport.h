@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "io/file_system.h"
@@ -61,6 +62,12 @@ class Transport {
   // Connects from `lane`, where `connected` runs; resolves names off the lane. It gives up when the system does, which
   // takes minutes: who has less time lets the attempt go, and takes no notice of what `connected` brings later.
   virtual void connect(Lane& lane, const Endpoint& to, Connected connected) = 0;
+
+  // Both may wait for a name server: call them on the pool, or before the node serves.
+  // The name that this machine advertises for a listener without a host, as Java's getCanonicalHostName() finds it.
+  virtual std::string canonical_host_name() = 0;
+  // Every address of `host`, spelled as Socket::peer() spells it. Empty if the name is unknown.
+  virtual std::vector<std::string> addresses_of(const std::string& host) = 0;
 };
 
 }  // namespace moldau::io

@@ -1,5 +1,10 @@
 #include "io/posix/address.h"
 
+#include <netdb.h>
+
+#include <algorithm>
+#include <cstring>
+
 #include "io/posix/system_error.h"
 
 namespace moldau::io {
@@ -21,6 +26,30 @@ std::optional<Tcp::endpoint> numeric(const Endpoint& endpoint) {
   const ip::address host = ip::make_address(endpoint.host, error);
   if (error) return std::nullopt;
   return Tcp::endpoint(host, endpoint.port);
+}
+
+IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint) {
+  if (const auto address = numeric(endpoint)) return std::vector{*address};
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  hints.ai_flags = AI_NUMERICSERV;
+  addrinfo* found = nullptr;
+  const int code =
+      ::getaddrinfo(endpoint.host.c_str(), std::to_string(endpoint.port).c_str(), &hints, &found);
+  if (code == EAI_SYSTEM) return system_error(errno, "cannot resolve " + endpoint.host);
+  if (code != 0) {
+    return std::unexpected(IoError{code == EAI_NONAME ? IoError::Kind::kNotFound : IoError::Kind::kRefused,
+                                   "cannot resolve " + endpoint.host + ": " + ::gai_strerror(code)});
+  }
+  std::vector<Tcp::endpoint> out;
+  for (const addrinfo* at = found; at; at = at->ai_next) {
+    Tcp::endpoint address;
+    std::memcpy(address.data(), at->ai_addr, std::min<size_t>(at->ai_addrlen, address.capacity()));
+    if (std::ranges::find(out, address) == out.end()) out.push_back(address);
+  }
+  ::freeaddrinfo(found);
+  std::ranges::stable_partition(out, [](const Tcp::endpoint& address) { return address.address().is_v4(); });
+  return out;
 }
 
 std::unexpected<IoError> resolve_error(const boost::system::error_code& error, const std::string& host) {
