@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <source_location>
 #include <span>
 #include <string_view>
 
@@ -45,9 +46,20 @@ class Logger {
   void warn(std::string_view component, std::string_view line) { log(Level::kWarn, component, line); }
   void error(std::string_view component, std::string_view line) { log(Level::kError, component, line); }
 
+  // For a line that a client or peer can cause at will. The logger writes a few of these per call site and interval, and
+  // then reports how many it dropped.
+  void limited(Level level, std::string_view component, std::string_view line,
+               std::source_location site = std::source_location::current()) {
+    if (level >= levels_.of(component)) write_limited(level, component, line, site);
+  }
+
   LogLevels& levels() { return levels_; }
 
  private:
+  virtual void write_limited(Level level, std::string_view component, std::string_view line,
+                             const std::source_location& /*site*/) {
+    write(level, component, line);
+  }
   void log(Level level, std::string_view component, std::string_view line) {
     if (level >= levels_.of(component)) write(level, component, line);
   }
