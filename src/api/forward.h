@@ -25,10 +25,9 @@ void forward(Services& services, Call call, Request request, int32_t timeout_ms,
   ports::ControllerPort& controller = services.controller_for(call.kind());
   const Buffer frame = call.take_frame();
   ports::Kept<Request> kept{std::move(request), frame, {}};
-  auto waiting =
-      WaitingCall::start(std::move(call), std::chrono::milliseconds(timeout_ms), [refuse](Call& late) {
-        refuse(late, Error{ErrorCode::kRequestTimedOut, {}});
-      });
+  auto waiting = WaitingCall::start(std::move(call), from_ms(timeout_ms), [refuse](Call& late) {
+    refuse(late, Error{ErrorCode::kRequestTimedOut, {}});
+  });
   (controller.*operation)(
       std::move(caller), std::move(kept),
       [&services, waiting, succeed, refuse, frame](Result<ports::Kept<Response>> done) {

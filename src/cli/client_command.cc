@@ -54,7 +54,7 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
     return kWrongUse;
   }
   const std::unique_ptr<Wire> wire = with.connect();
-  const auto timeout = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(chosen->timeout_s));
+  const auto timeout = from_seconds(chosen->timeout_s);
   Cluster cluster(*wire, {std::move(*endpoints), timeout, with.version});
   Session session{.cluster = cluster,
                   .admin = std::move(*admin),

@@ -17,8 +17,7 @@ std::shared_ptr<WatchOptions> add_watch_options(CLI::App& app) {
 }
 
 Status watch(Session& session, const WatchOptions& options, const std::function<Status()>& view) {
-  const auto interval =
-      std::chrono::duration_cast<Duration>(std::chrono::duration<double>(options.interval_s));
+  const auto interval = from_seconds(options.interval_s);
   for (int64_t shown = 0;;) {
     if (options.watch && session.terminal && session.format == Format::kTable) session.out << "\x1b[H\x1b[2J";
     TRY(view());

@@ -68,7 +68,7 @@ Effects GroupShard::loaded(Moment now) {
 // ---- deadlines
 
 void GroupShard::expect(Timer timer, const ClassicGroup& group, int32_t within_ms, Moment now) {
-  deadlines_.set({timer, group.id(), {}}, now.now + std::chrono::milliseconds(within_ms));
+  deadlines_.set({timer, group.id(), {}}, now.now + from_ms(within_ms));
 }
 
 void GroupShard::cancel(Timer timer, const ClassicGroup& group) {
@@ -77,8 +77,7 @@ void GroupShard::cancel(Timer timer, const ClassicGroup& group) {
 
 void GroupShard::expect_heartbeat(const ClassicGroup& group, std::string_view member_id, int32_t within_ms,
                                   Moment now) {
-  deadlines_.set({Timer::kHeartbeat, group.id(), std::string(member_id)},
-                 now.now + std::chrono::milliseconds(within_ms));
+  deadlines_.set({Timer::kHeartbeat, group.id(), std::string(member_id)}, now.now + from_ms(within_ms));
 }
 
 void GroupShard::forget_heartbeat(const ClassicGroup& group, std::string_view member_id) {

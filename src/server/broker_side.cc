@@ -149,10 +149,9 @@ void BrokerSide::build_lifecycle() {
   lifecycle.rack = options_.rack;
   for (size_t i = 0; i < directories_->roots(); ++i) lifecycle.log_dirs.push_back(directory_id(i));
   lifecycle.previous_epoch = epoch_of_clean_stop(*directories_);
-  lifecycle.heartbeat_interval = std::chrono::milliseconds(options_.integer("broker.heartbeat.interval.ms"));
-  lifecycle.session_timeout = std::chrono::milliseconds(options_.integer("broker.session.timeout.ms"));
-  lifecycle.registration_timeout =
-      std::chrono::milliseconds(options_.integer("initial.broker.registration.timeout.ms"));
+  lifecycle.heartbeat_interval = from_ms(options_.integer("broker.heartbeat.interval.ms"));
+  lifecycle.session_timeout = from_ms(options_.integer("broker.session.timeout.ms"));
+  lifecycle.registration_timeout = from_ms(options_.integer("initial.broker.registration.timeout.ms"));
   lifecycle_ = std::make_unique<BrokerLifecycleDriver>(runtime_, parts_.controller, parts_.follower,
                                                        std::move(lifecycle),
                                                        [this](BrokerState state) { on_state(state); });
@@ -238,7 +237,7 @@ void BrokerSide::start_upkeep() {
   retention_->start();
   cleaner_->start();
   replication_->start();
-  const auto upkeep = std::chrono::milliseconds(options_.integer("producer.id.expiration.check.interval.ms"));
+  const auto upkeep = from_ms(options_.integer("producer.id.expiration.check.interval.ms"));
   for (size_t i = 0; i < partitions_->lanes(); ++i) {
     PartitionLane& lane = partitions_->lane(i);
     lane.lane().run([&lane, upkeep] { lane.start_upkeep(upkeep); });
@@ -247,8 +246,7 @@ void BrokerSide::start_upkeep() {
 
 // Wakes once a minute, and writes only what changed.
 void BrokerSide::schedule_checkpoint() {
-  const auto interval =
-      std::chrono::milliseconds(options_.integer("log.flush.offset.checkpoint.interval.ms"));
+  const auto interval = from_ms(options_.integer("log.flush.offset.checkpoint.interval.ms"));
   checkpoint_timer_ = home_.after(interval, [this] {
     assignment_->checkpoint([this] {
       if (!stopping_) schedule_checkpoint();

@@ -52,7 +52,7 @@ net::ConnectionOptions connection_options(const NodeOptions& options, size_t lan
   const int64_t memory = options.integer("queued.max.request.bytes");
   connections.memory_limit =
       memory > 0 ? static_cast<size_t>(memory) / lanes : std::max(kRequestMemory / lanes, kLeastOfLane);
-  connections.max_idle = std::chrono::milliseconds(options.integer("connections.max.idle.ms"));
+  connections.max_idle = from_ms(options.integer("connections.max.idle.ms"));
   return connections;
 }
 

@@ -14,12 +14,11 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
   out.default_partitions = static_cast<int32_t>(options.integer("num.partitions"));
   out.default_replication_factor = static_cast<int16_t>(options.integer("default.replication.factor"));
   out.delete_topic_enable = options.boolean("delete.topic.enable");
-  out.session_timeout = std::chrono::milliseconds(options.integer("broker.session.timeout.ms"));
+  out.session_timeout = from_ms(options.integer("broker.session.timeout.ms"));
   out.auto_leader_rebalance = options.boolean("auto.leader.rebalance.enable");
   out.leader_imbalance_interval =
-      std::chrono::seconds(options.integer("leader.imbalance.check.interval.seconds"));
-  out.unclean_election_interval =
-      std::chrono::milliseconds(options.integer("unclean.leader.election.interval.ms"));
+      from_seconds(static_cast<double>(options.integer("leader.imbalance.check.interval.seconds")));
+  out.unclean_election_interval = from_ms(options.integer("unclean.leader.election.interval.ms"));
   out.broker_configs = options.given;
   for (const Voter& voter : options.voters) out.quorum.push_back(voter.id);
   out.incarnation = runtime.random().uuid();
@@ -30,8 +29,8 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
 RemoteControllerOptions remote_options(const NodeOptions& options) {
   RemoteControllerOptions out;
   out.node_id = options.node_id;
-  out.heartbeat_timeout = std::chrono::milliseconds(options.integer("broker.session.timeout.ms") / 2);
-  out.request_timeout = std::chrono::milliseconds(options.integer("controller.socket.timeout.ms"));
+  out.heartbeat_timeout = from_ms(options.integer("broker.session.timeout.ms") / 2);
+  out.request_timeout = from_ms(options.integer("controller.socket.timeout.ms"));
   return out;
 }
 

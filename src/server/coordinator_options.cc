@@ -11,9 +11,8 @@ CoordinatorOptions coordinator_options(const NodeOptions& options) {
   out.groups.max_size = number("group.max.size");
   out.groups.offset_metadata_max_length = number("offset.metadata.max.bytes");
   out.groups.offsets_retention_ms = options.integer("offsets.retention.minutes") * 60'000;
-  out.groups.offsets_check_interval =
-      std::chrono::milliseconds(options.integer("offsets.retention.check.interval.ms"));
-  out.commit_timeout = std::chrono::milliseconds(options.integer("offsets.commit.timeout.ms"));
+  out.groups.offsets_check_interval = from_ms(options.integer("offsets.retention.check.interval.ms"));
+  out.commit_timeout = from_ms(options.integer("offsets.commit.timeout.ms"));
   out.load_buffer_bytes = number("offsets.load.buffer.size");
   out.codec = static_cast<Codec>(number("offsets.topic.compression.codec"));
   return out;

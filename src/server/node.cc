@@ -114,7 +114,7 @@ void Node::Core::start() {
 void Node::Core::limit_start() {
   const int64_t limit_ms = options_.integer(kStartLimit);
   if (limit_ms >= kNoLimitFromMs) return;
-  start_limit_ = home_.after(std::chrono::milliseconds(limit_ms), [this, limit_ms] {
+  start_limit_ = home_.after(from_ms(limit_ms), [this, limit_ms] {
     fail({ErrorCode::kRequestTimedOut, "the node hasn't started within " + std::string(kStartLimit) + "=" +
                                            std::to_string(limit_ms) + ": it " +
                                            (discovery_ ? discovery_->waits_for() : "opens its directories")});

@@ -11,7 +11,7 @@ namespace {
 
 ReplicaFetchOptions fetch_options(const NodeOptions& options) {
   const auto number = [&](std::string_view key) { return static_cast<int32_t>(options.integer(key)); };
-  const auto time = [&](std::string_view key) { return std::chrono::milliseconds(options.integer(key)); };
+  const auto time = [&](std::string_view key) { return from_ms(options.integer(key)); };
   ReplicaFetchOptions out;
   out.self = options.node_id;
   out.max_wait_ms = number("replica.fetch.wait.max.ms");
@@ -28,7 +28,8 @@ ReplicaFetchOptions fetch_options(const NodeOptions& options) {
 
 ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
   const auto windows = static_cast<int>(p_.options.integer("replication.quota.window.num"));
-  const auto window = std::chrono::seconds(p_.options.integer("replication.quota.window.size.seconds"));
+  const auto window =
+      from_seconds(static_cast<double>(p_.options.integer("replication.quota.window.size.seconds")));
   leader_quota_ = std::make_shared<ReplicationQuota>(windows, window);
   follower_quota_ = std::make_shared<ReplicationQuota>(windows, window);
   ReplicaFetchOptions fetching = fetch_options(p_.options);
@@ -43,7 +44,7 @@ ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionHost& host = *p_.partitions.lane(i).host();
     host.brokers = std::make_shared<ImageBrokers>(p_.images, host.lane);
-    host.max_lag = std::chrono::milliseconds(p_.options.integer("replica.lag.time.max.ms"));
+    host.max_lag = from_ms(p_.options.integer("replica.lag.time.max.ms"));
     host.propose = [this](const TopicPartition& id, IsrChange change) {
       sender_->submit(id, std::move(change));
     };

@@ -7,8 +7,8 @@
 namespace moldau::server {
 namespace {
 
-std::chrono::milliseconds millis(const NodeOptions& options, std::string_view key) {
-  return std::chrono::milliseconds(options.integer(key));
+Duration millis(const NodeOptions& options, std::string_view key) {
+  return from_ms(options.integer(key));
 }
 
 RaftOptions raft_options(const NodeOptions& options, const NodeIdentity& identity) {

@@ -57,7 +57,7 @@ ports::MetadataFetch to_port(const FetchRequest& request, const FetchRequest::Fe
   fetch.from = {Offset(partition.fetch_offset), LeaderEpoch(partition.last_fetched_epoch)};
   fetch.high_watermark = Offset(partition.high_watermark);
   fetch.max_bytes = std::clamp(partition.partition_max_bytes, 0, most_bytes);
-  fetch.max_wait = std::chrono::milliseconds(request.max_wait_ms);
+  fetch.max_wait = from_ms(request.max_wait_ms);
   return fetch;
 }
 

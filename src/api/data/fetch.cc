@@ -170,7 +170,7 @@ std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
   const FetchRequest& request = fetch.request;
   plan->max_bytes = std::min({request.max_bytes, fetch.services.fetch_limits.max_bytes, kMostRecords});
   plan->min_bytes = std::min(request.min_bytes, plan->max_bytes);
-  plan->max_wait = std::chrono::milliseconds(std::max(request.max_wait_ms, 0));
+  plan->max_wait = from_ms(std::max(request.max_wait_ms, 0));
   if (is_from_replica(request)) {
     plan->replica = fetching_replica(request);
   } else {
@@ -345,7 +345,7 @@ void fetch_all(std::unique_ptr<Fetch> fetch) {
 void rest(std::unique_ptr<Fetch> fetch, FetchSession::Rest rest) {
   const auto port = std::move(rest.port);
   const Instant began = fetch->lane.clock().now();
-  const auto max_wait = std::chrono::milliseconds(std::max(fetch->request.max_wait_ms, 0));
+  const auto max_wait = from_ms(std::max(fetch->request.max_wait_ms, 0));
   port->wait(max_wait, [fetch = std::move(fetch), rest = std::move(rest), began,
                         max_wait](auto still) mutable {
     if (!still) {

@@ -47,7 +47,7 @@ Status SnapshotMaker::on_commits_delivered() {
 
 void SnapshotMaker::consider() {
   if (making_ || bytes_since_ == 0 || !follower_.replay().is_whole()) return;
-  const Duration interval = std::chrono::milliseconds(options_.max_interval_ms);
+  const Duration interval = from_ms(options_.max_interval_ms);
   const Instant now = lane_.clock().now();
   const bool enough = bytes_since_ >= options_.max_bytes_between;
   const bool late = options_.max_interval_ms > 0 && now - last_ >= interval;

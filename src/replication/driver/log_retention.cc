@@ -18,7 +18,7 @@ void LogRetention::stop() {
 }
 
 void LogRetention::wait(int64_t delay_ms) {
-  timer_ = lane_.after(std::chrono::milliseconds(delay_ms), [this] { check(); });
+  timer_ = lane_.after(from_ms(delay_ms), [this] { check(); });
 }
 
 // The lanes beside each other, in each one log after another: old files are no reason to keep the disks busy.

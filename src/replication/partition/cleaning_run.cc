@@ -65,7 +65,7 @@ void CleaningRun::after_pool(int64_t moved) {
   in_pool_ = false;
   const double pause = std::min(static_cast<double>(moved) / std::max(bytes_per_second_, 1.0), kLongestPause);
   const Instant now = lane_.clock().now();
-  earliest_ = std::max(earliest_, now) + std::chrono::nanoseconds(static_cast<int64_t>(pause * 1e9));
+  earliest_ = std::max(earliest_, now) + from_seconds(pause);
   turn();
 }
 

@@ -7,9 +7,7 @@
 namespace moldau {
 
 void DelayedRemovals::add(io::Task remove, int64_t delay_ms) {
-  // A century is longer than any process lives, and no larger number can overflow the clock.
-  constexpr int64_t kLongest = int64_t{100} * 365 * 24 * 3600 * 1000;
-  const auto delay = std::chrono::milliseconds(std::clamp<int64_t>(delay_ms, 0, kLongest));
+  const Duration delay = from_ms(std::max<int64_t>(delay_ms, 0));
   waiting_.emplace(lane_.clock().now() + delay, std::move(remove));
   arm();
 }

@@ -255,7 +255,7 @@ bool Partition::is_decided(const Ack& ack, ports::AppendOutcome& outcome) const 
 }
 
 void Partition::wait_for_acks(const Ack& ack, ports::AppendOutcome outcome, OnAppended done) {
-  const Instant deadline = host_->lane.clock().now() + std::chrono::milliseconds(ack.timeout_ms);
+  const Instant deadline = host_->lane.clock().now() + from_ms(ack.timeout_ms);
   if (!ack_timer_ || deadline < ack_timer_at_) {
     ack_timer_at_ = deadline;
     ack_timer_ = host_->lane.at(deadline, [this] { expire_acks(); });

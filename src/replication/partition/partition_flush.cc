@@ -68,7 +68,7 @@ void Partition::on_flushed() {
 
 void Partition::flush_within(int64_t ms) {
   if (ms > kLongestFlushMs || flush_timer_ || retired_) return;
-  flush_timer_ = host_->lane.after(std::chrono::milliseconds(ms), [this] {
+  flush_timer_ = host_->lane.after(from_ms(ms), [this] {
     flush_timer_.cancel();
     flush({});
   });

@@ -213,7 +213,7 @@ std::optional<ports::DeleteAnswer> Partition::delete_records(const ports::Delete
   answer.low_watermark = leader_->low_watermark(log_->log_start());
   if (answer.low_watermark >= to) return answer;
   auto wait = std::make_shared<DeleteWait>(DeleteWait{to, later.take(), {}});
-  wait->timer = host_->lane.after(std::chrono::milliseconds(std::max(query.timeout_ms, 0)),
+  wait->timer = host_->lane.after(from_ms(std::max(query.timeout_ms, 0)),
                                   [self = shared_from_this(), weak = std::weak_ptr(wait)] {
                                     const auto late = weak.lock();
                                     if (!late || std::erase(self->deletions_, late) == 0) return;
