@@ -28,6 +28,15 @@ std::optional<Tcp::endpoint> numeric(const Endpoint& endpoint) {
   return Tcp::endpoint(host, endpoint.port);
 }
 
+void order_as_java(std::vector<Tcp::endpoint>& addresses) {
+  std::vector<Tcp::endpoint> ordered;
+  for (const bool v4 : {true, false})
+    for (const Tcp::endpoint& address : addresses)
+      if (address.address().is_v4() == v4 && std::ranges::find(ordered, address) == ordered.end())
+        ordered.push_back(address);
+  addresses = std::move(ordered);
+}
+
 IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint) {
   if (const auto address = numeric(endpoint)) return std::vector{*address};
   addrinfo hints{};
@@ -45,10 +54,10 @@ IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint) {
   for (const addrinfo* at = found; at; at = at->ai_next) {
     Tcp::endpoint address;
     std::memcpy(address.data(), at->ai_addr, std::min<size_t>(at->ai_addrlen, address.capacity()));
-    if (std::ranges::find(out, address) == out.end()) out.push_back(address);
+    out.push_back(address);
   }
   ::freeaddrinfo(found);
-  std::ranges::stable_partition(out, [](const Tcp::endpoint& address) { return address.address().is_v4(); });
+  order_as_java(out);
   return out;
 }
 

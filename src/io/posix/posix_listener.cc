@@ -13,7 +13,6 @@ namespace {
 
 using boost::system::error_code;
 using Acceptor = boost::asio::basic_socket_acceptor<Tcp, PosixLane::Executor>;
-using Resolver = boost::asio::ip::basic_resolver<Tcp, PosixLane::Executor>;
 
 constexpr int kMostAccepts = 64;  // at a time; other sockets of the lane wait meanwhile
 constexpr Duration kPause = std::chrono::milliseconds(100);
@@ -124,15 +123,11 @@ error_code bind(Acceptor& acceptor, const Tcp::endpoint& address, int backlog) {
   return error;
 }
 
-// Every address of the machine: IPv6 takes IPv4 along. A kernel without IPv6 gets the other.
-std::vector<Tcp::endpoint> addresses_to_listen_on(const Endpoint& at, PosixLane& lane, error_code& error) {
-  if (at.host.empty()) return {{Tcp::v6(), at.port}, {Tcp::v4(), at.port}};
-  if (const auto address = numeric(at)) return {*address};
-  const auto found =
-      Resolver(lane.executor())
-          .resolve(at.host, std::to_string(at.port), Resolver::passive | Resolver::numeric_service, error);
-  if (found.empty()) return {};
-  return {found.begin()->endpoint()};
+// In order of preference; the first one that this machine has is bound. As in Java, a name prefers its IPv4
+// addresses. The IPv6 wildcard accepts IPv4 too.
+IoResult<std::vector<Tcp::endpoint>> addresses_to_listen_on(const Endpoint& at) {
+  if (at.host.empty()) return std::vector<Tcp::endpoint>{{Tcp::v6(), at.port}, {Tcp::v4(), at.port}};
+  return look_up(at);
 }
 
 }  // namespace
@@ -142,12 +137,11 @@ IoResult<std::unique_ptr<Listener>> PosixTransport::listen(const Endpoint& at, s
   ASSERT(!lanes.empty() && lanes.front()->inside(), "listen is called on the first of its lanes");
   auto& home = static_cast<PosixLane&>(*lanes.front());
   error_code error;
-  const std::vector<Tcp::endpoint> addresses = addresses_to_listen_on(at, home, error);
-  if (error) return resolve_error(error, at.host);
+  TRY_ASSIGN(const std::vector<Tcp::endpoint> addresses, addresses_to_listen_on(at));
   Acceptor acceptor(home.executor());
   for (const Tcp::endpoint& address : addresses) {
     error = bind(acceptor, address, backlog_);
-    if (!error) break;
+    if (error.value() != EADDRNOTAVAIL && error.value() != EAFNOSUPPORT) break;
   }
   if (error) return system_error(error.value(), "cannot listen on " + at.text());
   Endpoint local{at.host, acceptor.local_endpoint(error).port()};

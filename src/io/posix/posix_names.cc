@@ -1,4 +1,4 @@
-// PosixTransport's blocking name lookups.
+// Blocking name lookups.
 #include <netdb.h>
 #include <unistd.h>
 
@@ -7,13 +7,14 @@
 #include <climits>
 
 #include "io/posix/address.h"
+#include "io/posix/host_name.h"
 #include "io/posix/posix_transport.h"
 
 namespace moldau::io {
 
 // Java's rule: the reverse lookup of the host name's first address, if that name resolves to the address again, and
 // otherwise the address itself. Java fails if the host name doesn't resolve; other machines may still know it.
-std::string PosixTransport::canonical_host_name() {
+std::string canonical_host_name() {
   std::array<char, HOST_NAME_MAX + 1> own{};
   if (::gethostname(own.data(), own.size() - 1) != 0) return "localhost";
   const auto addresses = look_up({own.data(), 0});
@@ -24,8 +25,12 @@ std::string PosixTransport::canonical_host_name() {
   if (::getnameinfo(first.data(), static_cast<socklen_t>(first.size()), name.data(), name.size(), nullptr, 0,
                     NI_NAMEREQD) != 0)
     return address;
-  const std::vector<std::string> confirmed = addresses_of(name.data());
-  return std::ranges::find(confirmed, address) == confirmed.end() ? address : name.data();
+  const auto confirmed = look_up({name.data(), 0});
+  return confirmed && std::ranges::find(*confirmed, first) != confirmed->end() ? name.data() : address;
+}
+
+std::string PosixTransport::canonical_host_name() {
+  return io::canonical_host_name();
 }
 
 std::vector<std::string> PosixTransport::addresses_of(const std::string& host) {
