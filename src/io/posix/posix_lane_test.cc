@@ -209,5 +209,29 @@ TEST(PosixLogger, WritesAsKafkaDoesAndLetsNobodyForgeALine) {
   EXPECT_TRUE(std::regex_match(out, expected)) << out;
 }
 
+TEST(OutputQueue, AStalledReaderLosesWholeTextsAndBlocksNoWriter) {
+  int ends[2];
+  ASSERT_EQ(::pipe(ends), 0);
+  const std::string line = std::string(999, 'x') + "\n";
+  size_t accepted = 0;
+  {
+    OutputQueue queue(ends[1]);
+    for (int i = 0; i < 10'000; ++i) accepted += queue.write(line) ? line.size() : 0;
+    EXPECT_GT(accepted, OutputQueue::kMaxQueuedBytes - line.size());
+    EXPECT_LT(accepted, 2 * OutputQueue::kMaxQueuedBytes);
+    std::string read(accepted, ' ');
+    for (size_t at = 0; at < accepted;) {
+      const ssize_t got = ::read(ends[0], read.data() + at, accepted - at);
+      ASSERT_GT(got, 0);
+      at += static_cast<size_t>(got);
+    }
+    EXPECT_EQ(std::ranges::count(read, '\n'), static_cast<ptrdiff_t>(accepted / line.size()));
+    queue.flush();
+    EXPECT_TRUE(queue.write(line));
+  }
+  ::close(ends[0]);
+  ::close(ends[1]);
+}
+
 }  // namespace
 }  // namespace moldau::io

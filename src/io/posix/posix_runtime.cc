@@ -65,6 +65,7 @@ class ReactorRuntime final : public PosixRuntime {
   Transport& transport() override { return transport_; }
   BlockingPool& pool() override { return pool_; }
   Logger& logger() override { return logger_; }
+  OutputQueue& output() override { return logger_.output(); }
 
  private:
   bool pins() const { return options_.pin && lanes_.size() == allowed_cpus().size(); }

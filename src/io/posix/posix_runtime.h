@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 
+#include "io/posix/output_queue.h"
 #include "io/runtime.h"
 
 namespace moldau::io {
@@ -18,7 +19,7 @@ struct PosixOptions {
   int pool_threads = 4;     // at most; made when they are needed
   int listen_backlog = 50;  // connections that wait to be accepted (Kafka's socket.listen.backlog.size)
   Level log_level = Level::kInfo;
-  // SIGTERM or SIGINT arrived; runs on lane 0. Without it they kill the process, as ever.
+  // SIGTERM, SIGINT or SIGHUP arrived; runs on lane 0. Without it they kill the process, as ever.
   std::function<void(int signal)> on_stop_signal;
 };
 
@@ -31,6 +32,8 @@ class PosixRuntime : public Runtime {
   // For programs that ask and wait: runs lane 0 on the calling thread until `done` says so after one of its turns.
   // Instead of run(), as often as wanted; the runtime has one lane.
   virtual void run_until(const std::function<bool()>& done) = 0;
+  // Standard output, which the logger writes to.
+  virtual OutputQueue& output() = 0;
 };
 
 // SIGPIPE is ignored from here on.
