@@ -1,10 +1,12 @@
 #include "cmd/start_command.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <climits>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -19,8 +21,16 @@ namespace moldau::cmd {
 namespace {
 
 int cannot_start(const std::string& sentence) {
-  fmt::print(stderr, "cannot start: {}\n", sentence);
+  io::OutputQueue(STDERR_FILENO).write(fmt::format("cannot start: {}\n", sentence));
   return 1;
+}
+
+void prepare_process() {
+  // A closed standard descriptor would be reused for a segment or a socket, which would then receive log lines.
+  for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO})
+    if (::fcntl(descriptor, F_GETFD) < 0) ::open("/dev/null", O_RDWR);
+  // Kafka survives these: operators send SIGQUIT for a thread dump, and a file size limit makes a write fail.
+  for (const int signal : {SIGQUIT, SIGXFSZ, SIGPIPE}) std::signal(signal, SIG_IGN);
 }
 
 // Half of the descriptors that the process may have are for log segments, the rest for clients.
@@ -33,7 +43,7 @@ size_t open_files() {
   return std::min<size_t>(limit.rlim_cur / 2, 20'000);
 }
 
-void print_ready(const server::Node& node) {
+std::string ready_banner(const server::Node& node) {
   const server::NodeOptions& options = node.options();
   std::string listeners, data, client;
   const auto bound = node.bound();
@@ -43,7 +53,6 @@ void print_ready(const server::Node& node) {
     if (client.empty() && options.is_broker && name == options.advertised.front().name) {
       io::Endpoint at = options.advertised.front().address;
       if (at.port == 0) at.port = bound[i].port;
-      if (at.host.empty()) at.host = "localhost";
       client = at.text();
     }
   }
@@ -56,7 +65,7 @@ void print_ready(const server::Node& node) {
         "--release-version 4.4-IV2 has begun)";
   const auto admin = node.admin_bound();
   const std::string metrics = admin ? fmt::format("http://{}/metrics", admin->text()) : "none";
-  fmt::print(
+  std::string banner = fmt::format(
       "\nMoldau {} is ready\n"
       "  node id     {} ({})\n"
       "  cluster id  {}\n"
@@ -71,12 +80,11 @@ void print_ready(const server::Node& node) {
                               : "broker",
       node.cluster_id(), metadata, listeners, data, metrics, getpid());
   if (options.is_broker)
-    fmt::print(
+    banner += fmt::format(
         "  try         echo hello | kcat -b {} -P -t greetings\n"
         "              kcat -b {} -C -t greetings -o beginning -e\n",
         client, client);
-  fmt::print("\n");
-  std::fflush(stdout);
+  return banner + "\n";
 }
 
 #ifdef MOLDAU_PLANTED_BUGS
@@ -86,6 +94,7 @@ void choose_planted_bug() {
   if (!chosen) return;
   planted_bug = static_cast<PlantedBug>(std::atoi(chosen));
   fmt::print("makes the planted bug {}\n", static_cast<int>(planted_bug));
+  std::fflush(stdout);
 }
 #else
 void choose_planted_bug() {}
@@ -94,6 +103,7 @@ void choose_planted_bug() {}
 }  // namespace
 
 int run_start(const StartCommand& command) {
+  prepare_process();
   choose_planted_bug();
   auto options = read_node_options({command.file, command.overrides, command.environment});
   if (!options) return cannot_start(options.error().message);
@@ -109,11 +119,11 @@ int run_start(const StartCommand& command) {
   posix.on_stop_signal = [&](int) { node->stop(); };
   runtime = io::make_posix_runtime(std::move(posix));
   server::NodeEvents events;
-  events.on_running = [&] { print_ready(*node); };
+  events.on_running = [&] { runtime->output().write(ready_banner(*node)); };
   events.on_stopped = [&] { runtime->stop(); };
   events.on_failed = [&](const Error& error) {
+    runtime->output().flush();
     exit_code = cannot_start(error.message);
-    std::fflush(stderr);
     // What is acknowledged is on disk; nothing that still runs may touch a directory that has failed.
     std::_Exit(exit_code);
   };

@@ -6,6 +6,9 @@ namespace moldau::io {
 
 SignalWatch::SignalWatch(PosixLane& lane, Handler handler)
     : signals_(lane.executor(), SIGTERM, SIGINT), handler_(std::move(handler)) {
+  struct sigaction hangup {};
+  ::sigaction(SIGHUP, nullptr, &hangup);
+  if (hangup.sa_handler != SIG_IGN) signals_.add(SIGHUP);  // under nohup it stays ignored
   wait();
 }
 

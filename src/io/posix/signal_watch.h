@@ -1,4 +1,4 @@
-// SignalWatch: SIGTERM and SIGINT as calls on a lane, each time one arrives.
+// SignalWatch: SIGTERM, SIGINT and SIGHUP as calls on a lane, each time one arrives.
 #pragma once
 #include <boost/asio/basic_signal_set.hpp>
 #include <functional>
