@@ -5,6 +5,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "cmd/machine_options.h"
 #include "config/environment.h"
 #include "config/value.h"
 
@@ -47,6 +48,7 @@ Result<server::NodeOptions> read_node_options(const NodeConfiguration& configura
   TRY_ASSIGN(const config::Environment environment, config::read_environment(configuration.environment));
   TRY_ASSIGN(config::Properties properties, read_properties(configuration, environment));
   TRY_ASSIGN(server::NodeOptions options, server::parse_node_options(std::move(properties)));
+  TRY(adapt_to_machine(options));
   options.cluster_id = environment.cluster_id;
   options.log_levels = environment.log_levels;
   return options;

@@ -44,7 +44,6 @@ std::vector<RegisteredListener> controller_listeners(const NodeOptions& options,
                                 static_cast<int16_t>(advertised.protocol)};
     for (size_t i = 0; i < options.listeners.size(); ++i)
       if (options.listeners[i].name == advertised.name && listener.port == 0) listener.port = bound[i].port;
-    if (listener.host.empty()) listener.host = "localhost";
     out.push_back(std::move(listener));
   }
   return out;

@@ -105,8 +105,7 @@ Status check_level_without_id(const FormatRequest& request) {
 VoterNode own_voter(const NodeOptions& options, Uuid directory) {
   VoterNode self{{options.node_id, directory}, {}, kStaticKraftVersion, kDynamicKraftVersion};
   for (const Listener& at : options.advertised_controllers)
-    self.endpoints.push_back(
-        {at.name, at.address.host.empty() ? "localhost" : at.address.host, at.address.port});
+    self.endpoints.push_back({at.name, at.address.host, at.address.port});
   return self;
 }
 

@@ -227,6 +227,15 @@ Status read_listeners(NodeOptions& options) {
     if (!is_controllers(l) || contains(options.advertised_controllers, l.name, &Listener::name)) continue;
     Listener& added = options.advertised_controllers.emplace_back(l);
     if (is_wildcard(added.address.host)) added.address.host.clear();
+    const auto voter = std::ranges::find(options.voters, options.node_id, &Voter::id);
+    if (voter == options.voters.end() || voter->address.host.empty() || is_wildcard(voter->address.host))
+      continue;
+    // The other nodes reach a static voter's first controller listener at its entry, and its others at that host.
+    if (l.name == options.controller_listener_names.front() && l.address.port != 0 &&
+        voter->address.port != 0)
+      added.address = voter->address;
+    else if (added.address.host.empty())
+      added.address.host = voter->address.host;
   }
   if (options.is_broker && options.advertised.empty()) {
     return invalid_config("advertised.listeners names no listener for clients; a broker needs one.");
@@ -320,9 +329,9 @@ config::Properties default_properties(config::Properties given) {
   std::string address = "127.0.0.1:9093";
   const std::string controllers = given.find("controller.listener.names")->second + "://";
   for (std::string_view entry : config::split_list(given.find("listeners")->second))
-    if (entry.starts_with(controllers) && entry.size() > controllers.size() &&
-        entry[controllers.size()] != ':' && !entry.ends_with(":0"))
+    if (entry.starts_with(controllers) && entry.size() > controllers.size() && !entry.ends_with(":0"))
       address = entry.substr(controllers.size());
+  if (address.starts_with(':')) address.insert(0, "127.0.0.1");
   given.try_emplace("controller.quorum.voters", given.find("node.id")->second + "@" + address);
   return given;
 }

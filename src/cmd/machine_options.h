@@ -1,0 +1,10 @@
+// The part of a node's options that depends on the machine: its host name, and which paths name the same directory.
+#pragma once
+#include "server/node_options.h"
+
+namespace moldau::cmd {
+
+// Gives every advertised listener a host, and every directory one spelling. Refuses directories that overlap.
+Status adapt_to_machine(server::NodeOptions& options);
+
+}  // namespace moldau::cmd
