@@ -99,7 +99,7 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(io::FileSystem& files, 
                                                ". Stop that node, or give this one another directory");
   if (!lock) return std::unexpected(directory->broken("lock the directory", lock.error()));
   directory->lock_ = std::move(*lock);
-  for (const auto step : {&LogDirectory::read_identity, &LogDirectory::take_clean_marker,
+  for (const auto step : {&LogDirectory::read_identity, &LogDirectory::read_clean_marker,
                           &LogDirectory::read_checkpoints, &LogDirectory::list})
     if (const auto done = (directory.get()->*step)(); !done)
       return std::unexpected(directory->broken("read the directory", done.error()));
@@ -130,17 +130,26 @@ io::IoStatus LogDirectory::read_identity() {
   return {};
 }
 
-// Read first, and durably gone before anything is loaded: a crash while loading is an unclean stop.
-io::IoStatus LogDirectory::take_clean_marker() {
+io::IoStatus LogDirectory::read_clean_marker() {
   const std::string path = path_of(std::string(kCleanShutdownFile));
   const auto text = files_.read_whole(path);
   if (!text)
     return text.error().kind == io::IoError::Kind::kNotFound ? io::IoStatus{} : std::unexpected(text.error());
-  TRY(files_.remove(path));
-  TRY(files_.sync_dir(root_));
-  clean_shutdown_ = true;
+  clean_shutdown_ = has_marker_ = true;
   clean_broker_epoch_ = parse_clean_shutdown(*text);
   return {};
+}
+
+// D1: a crash while loading is an unclean stop.
+Status LogDirectory::remove_clean_marker(const LogOpen& how) {
+  const std::lock_guard lock(marker_mutex_);
+  if (!has_marker_) return {};
+  auto removed = files_.remove(path_of(std::string(kCleanShutdownFile)));
+  if (removed || removed.error().kind == io::IoError::Kind::kNotFound) removed = files_.sync_dir(root_);
+  has_marker_ = !removed;
+  if (removed) return {};
+  if (how.may_heal) *how.may_heal = moldau::may_heal(removed.error());
+  return std::unexpected(error_of("remove the clean-shutdown marker", removed.error()));
 }
 
 io::IoStatus LogDirectory::read_checkpoints() {
@@ -200,6 +209,7 @@ Status LogDirectory::write_meta_properties(const MetaProperties& properties) {
 }
 
 Result<std::unique_ptr<Log>> LogDirectory::load(const FoundLog& which, LogOpen how) {
+  TRY(remove_clean_marker(how));
   const std::pair key(which.parsed.topic, which.parsed.partition);
   const auto find = [&](CheckpointKind kind) -> std::optional<Offset> {
     const OffsetCheckpoint& offsets = checkpoint(kind);
@@ -218,6 +228,7 @@ Result<std::unique_ptr<Log>> LogDirectory::load(const FoundLog& which, LogOpen h
 Result<std::unique_ptr<Log>> LogDirectory::create(std::string_view topic, PartitionId partition,
                                                   Uuid topic_id, LogOpen how, LogDirectoryKind kind,
                                                   Uuid random_id) {
+  TRY(remove_clean_marker(how));
   const std::string name = partition_directory_name(topic, partition, kind, random_id);
   const std::string path = path_of(name);
   const auto make = [&]() -> io::IoStatus {

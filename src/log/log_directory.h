@@ -4,12 +4,13 @@
 // says otherwise: its owner takes it offline.
 //
 // Invariants
-//   D1  the clean-shutdown marker is read and durably removed before the first log is loaded, and written after everything
-//       else (KAFKA-10471)
+//   D1  the clean-shutdown marker is durably removed before the first log is loaded or created, and written after everything
+//       else (KAFKA-10471). A start that ends before then keeps it
 //   D2  one process at a time: the lock is held from open() to the end
 #pragma once
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -56,7 +57,7 @@ class LogDirectory {
     std::string root;
     std::string metadata_topic = "__cluster_metadata";  // its directory belongs to Raft: not listed
   };
-  // Creates the root if need be, locks it, reads meta.properties, reads and removes the clean-shutdown marker, reads the
+  // Creates the root if need be, locks it, reads meta.properties, the clean-shutdown marker and the
   // checkpoints and lists the partitions. What is in meta.properties isn't judged: the node compares its directories.
   // INVALID_CONFIG: another node has it. KAFKA_STORAGE_ERROR: it can't be used; a node with others may do without.
   static Result<std::unique_ptr<LogDirectory>> open(io::FileSystem& files, io::Logger& logger,
@@ -103,7 +104,8 @@ class LogDirectory {
   LogDirectory(io::FileSystem& files, io::Logger& logger, const Options& options);
   io::IoStatus open_root();
   io::IoStatus read_identity();
-  io::IoStatus take_clean_marker();
+  io::IoStatus read_clean_marker();
+  Status remove_clean_marker(const LogOpen& how);
   io::IoStatus read_checkpoints();
   io::IoStatus list();
   io::IoStatus read_topic_id(FoundLog& found);
@@ -118,6 +120,8 @@ class LogDirectory {
   std::optional<MetaProperties> meta_properties_;
   std::string meta_properties_problem_;
   bool clean_shutdown_ = false;
+  std::mutex marker_mutex_;  // load() and create() run in parallel
+  bool has_marker_ = false;
   std::optional<int64_t> clean_broker_epoch_;
   std::map<CheckpointKind, OffsetCheckpoint> checkpoints_;
   std::vector<FoundLog> found_;

@@ -124,7 +124,7 @@ TEST_F(DirectoryTest, ACleanStopAndTheNextStart) {
   ASSERT_TRUE(open());
   EXPECT_TRUE(directory->clean_shutdown());
   EXPECT_EQ(directory->clean_shutdown_broker_epoch(), 42);
-  EXPECT_FALSE(*disk->exists("/data/.kafka_cleanshutdown"));
+  EXPECT_TRUE(*disk->exists("/data/.kafka_cleanshutdown")) << "a refused start keeps it";
   ASSERT_EQ(directory->found().size(), 2u);
   EXPECT_EQ(directory->checkpoint(CheckpointKind::kHighWatermark).at(bt), Offset(6));
   EXPECT_EQ(directory->found()[1].parsed.topic, "b-c");
@@ -144,17 +144,19 @@ TEST_F(DirectoryTest, ACleanStopAndTheNextStart) {
 
 TEST_F(DirectoryTest, TheMarkerGoesDurablyBeforeLoading) {
   ASSERT_TRUE(open());
+  ASSERT_TRUE(create("a", 0)->close(5000));
   ASSERT_TRUE(directory->write_clean_shutdown(1));
   directory.reset();
+  ASSERT_TRUE(open());
   std::vector<std::string> calls;
   disk->observe([&](DiskCall call, const std::string& path) {
     calls.push_back(std::string(sim::name_of(call)) + " " + path);
   });
-  ASSERT_TRUE(open());
-  const auto removed = std::find(calls.begin(), calls.end(), "remove /data/.kafka_cleanshutdown");
-  ASSERT_NE(removed, calls.end());
-  EXPECT_EQ(*std::next(removed), "sync_dir /data");
-  EXPECT_GT(std::find(calls.begin(), calls.end(), "list /data"), removed);
+  ASSERT_TRUE(directory->load(directory->found()[0], how()));
+  disk->observe({});
+  ASSERT_GT(calls.size(), 2u);
+  EXPECT_EQ(calls[0], "remove /data/.kafka_cleanshutdown");
+  EXPECT_EQ(calls[1], "sync_dir /data");
 }
 
 TEST_F(DirectoryTest, AMarkerOfAnEarlierVersionCounts) {
