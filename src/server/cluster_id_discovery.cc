@@ -51,14 +51,7 @@ Status ClusterIdDiscovery::on_commits_delivered() {
       });
       return {};
     }
-    if (own == *id) return {};
-    const std::string file = parts_.options.metadata_log_dir + "/meta.properties";
-    return fail(
-        ErrorCode::kInconsistentClusterId,
-        "the metadata log is of cluster " + *id + ", " + file + " of cluster " + own +
-            ": name the controllers of the node's own cluster in its configuration, or, if only the file is "
-            "wrong, correct it: sed -i 's/^cluster.id=.*/cluster.id=" +
-            *id + "/' " + file);
+    return check_cluster_id(*id, own, parts_.options.metadata_log_dir);
   }
   // It may still be raised in what follows.
   const auto committed = parts_.storage.raft->high_watermark();

@@ -5,6 +5,7 @@
 
 #include "metadata/driver/metadata_follower.h"
 #include "metadata/driver/snapshot_maker.h"
+#include "metadata/driver/stored_metadata.h"
 #include "raft/driver/metadata_log_server.h"
 #include "raft/driver/voting_server.h"
 #include "replication/driver/data_directories.h"
@@ -22,8 +23,7 @@ namespace moldau::server {
 namespace {
 
 constexpr std::string_view kStartLimit = "server.max.startup.time.ms";
-constexpr int64_t kNoLimitFromMs =
-    365LL * 24 * 3600 * 1000;  // the default is the largest number that there is
+constexpr Duration kProbeTimeout = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -59,6 +59,8 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
   void apply(ImageChange change, io::Task done) override;
 
  private:
+  void on_checked(const Status& checked);
+  void open();
   void on_storage(Result<Storage> opened);
   void build_broker();
   void limit_start();
@@ -68,7 +70,6 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
   void shut_down();
   void close_clients();
   void close_logs();
-  void keep_clean_markers(std::function<void()> then);
   void fail(const Error& error);
 
   io::Runtime& runtime_;
@@ -79,6 +80,7 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
   ClientSide clients_;
   net::Peers peers_;
   AdminSide admin_;
+  std::unique_ptr<FeatureProbe> probe_;
   std::optional<Storage> storage_;
   std::unique_ptr<MetadataFollower> follower_;
   std::unique_ptr<SnapshotMaker> snapshots_;
@@ -102,6 +104,23 @@ void Node::Core::start() {
   if (auto bound = clients_.listen(); !bound) return fail(bound.error());
   if (auto bound = admin_.listen(); !bound) return fail(bound.error());
   limit_start();
+  auto checked = std::make_shared<Status>();
+  runtime_.pool().run(
+      home_, [this, checked] { *checked = check_storage(runtime_.files(), options_); },
+      [self = shared_from_this(), checked] { self->on_checked(*checked); });
+}
+
+void Node::Core::on_checked(const Status& checked) {
+  if (checked) return open();
+  if (checked.error().code != ErrorCode::kUnsupportedVersion) return fail(checked.error());
+  probe_ = std::make_unique<FeatureProbe>(home_, peers_, other_controllers(options_), kProbeTimeout,
+                                          [this, error = checked.error()](bool lowered) {
+                                            probe_.reset();
+                                            lowered ? open() : fail(error);
+                                          });
+}
+
+void Node::Core::open() {
   auto opened = std::make_shared<std::optional<Result<Storage>>>();
   std::vector<VoterEndpoint> own;
   for (const RegisteredListener& at : controller_listeners(options_, clients_.bound()))
@@ -113,7 +132,7 @@ void Node::Core::start() {
 
 void Node::Core::limit_start() {
   const int64_t limit_ms = options_.integer(kStartLimit);
-  if (limit_ms >= kNoLimitFromMs) return;
+  if (from_ms(limit_ms) == kForever) return;
   start_limit_ = home_.after(from_ms(limit_ms), [this, limit_ms] {
     fail({ErrorCode::kRequestTimedOut, "the node hasn't started within " + std::string(kStartLimit) + "=" +
                                            std::to_string(limit_ms) + ": it " +
@@ -239,24 +258,8 @@ void Node::Core::close_logs() {
       if (self->events_.on_stopped) self->events_.on_stopped();
     });
   };
-  if (!broker_) return keep_clean_markers(close_metadata);
+  if (!broker_) return close_metadata();
   broker_->close(close_metadata);
-}
-
-// Opening the directories has taken the markers of the last clean stop away; nothing has changed since.
-void Node::Core::keep_clean_markers(std::function<void()> then) {
-  runtime_.pool().run(
-      home_,
-      [self = shared_from_this()] {
-        for (const auto& directory : self->storage_->directories) {
-          if (!directory->clean_shutdown()) continue;
-          if (const auto written =
-                  directory->write_clean_shutdown(directory->clean_shutdown_broker_epoch().value_or(-1));
-              !written)
-            self->runtime_.logger().error("log", written.error().message);
-        }
-      },
-      std::move(then));
 }
 
 void Node::Core::fail(const Error& error) {
@@ -266,8 +269,10 @@ void Node::Core::fail(const Error& error) {
 
 int Node::busy_with_logs(const NodeOptions& options) {
   const auto loading = options.integer("num.recovery.threads.per.data.dir");
-  return static_cast<int>(options.log_dirs.size() *
-                          (static_cast<size_t>(loading) + DataDirectories::kCreatedTogether));
+  constexpr size_t kMaxThreads = 1024;
+  const size_t wanted =
+      options.log_dirs.size() * (static_cast<size_t>(loading) + DataDirectories::kCreatedTogether);
+  return static_cast<int>(std::min(wanted, kMaxThreads));
 }
 
 Node::Node(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)

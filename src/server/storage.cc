@@ -4,6 +4,10 @@
 #include <map>
 #include <tuple>
 
+#include "io/ip_address.h"
+#include "metadata/driver/stored_metadata.h"
+#include "metadata/image_replay.h"
+
 namespace moldau::server {
 namespace {
 
@@ -70,7 +74,73 @@ Status check_logs(const std::vector<std::unique_ptr<LogDirectory>>& directories)
   return {};
 }
 
+bool is_own_loopback(const NodeOptions& options, const io::Endpoint& at) {
+  const auto own =
+      std::ranges::find(options.listeners, options.controller_listener_names.front(), &Listener::name);
+  if (own == options.listeners.end() || own->address.port != at.port) return false;
+  const auto numeric = [](const std::string& host) { return host == "localhost" ? "127.0.0.1" : host; };
+  const std::string host = numeric(at.host), bound = numeric(own->address.host);
+  const auto bytes = io::address_bytes(host);
+  const bool loopback = host == "::1" || (bytes && bytes->size() == 4 && bytes->front() == 127);
+  return loopback && (bound == host || bound.empty() || bound == "0.0.0.0" || bound == "::");
+}
+
+// Kafka's stock server.properties names only the node's own loopback listener as the place to find the quorum. No other
+// node can lead there, so an unformatted node begins the quorum as `storage format --standalone` would.
+Status prepare_standalone_quorum(io::Runtime& runtime, const NodeOptions& options,
+                                 const std::vector<VoterEndpoint>& own_endpoints, IdentityOptions& identity) {
+  if (!options.is_controller || !options.voters.empty() || !other_controllers(options).empty()) return {};
+  io::FileSystem& files = runtime.files();
+  identity.is_voter = true;
+  TRY_ASSIGN(const auto properties, load_meta_properties(files, options.metadata_log_dir, options.node_id));
+  if (properties && !properties->cluster_id.empty()) return {};
+  TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
+  if (stored.has_records) return {};
+  if (!identity.cluster_id) {
+    identity.cluster_id = runtime.random().uuid().text();
+    identity.bootstrap = unformatted_bootstrap_records();
+  }
+  identity.metadata_directory_id = runtime.random().uuid();
+  identity.voters.kraft_version = kDynamicKraftVersion;
+  identity.voters.voters = VoterSet({{{options.node_id, *identity.metadata_directory_id},
+                                      own_endpoints,
+                                      kStaticKraftVersion,
+                                      kDynamicKraftVersion}});
+  return {};
+}
+
+// The levels that formatting chose. They count only for a node that is sure to begin the cluster.
+Status check_bootstrap_levels(io::FileSystem& files, const NodeOptions& options) {
+  if (!options.is_controller || !other_controllers(options).empty()) return {};
+  const auto records = read_bootstrap_records(files, options.metadata_log_dir);
+  if (!records) return {};  // open_storage reports it
+  ImageReplay replay;
+  for (size_t i = 0; i < records->size(); ++i)
+    TRY(replay.replay((*records)[i], {Offset(static_cast<int64_t>(i)), LeaderEpoch(0)}));
+  return check_supported(replay.image().features());
+}
+
 }  // namespace
+
+std::vector<io::Endpoint> other_controllers(const NodeOptions& options) {
+  std::vector<io::Endpoint> out;
+  for (const Voter& voter : options.voters)
+    if (voter.id != options.node_id) out.push_back(voter.address);
+  for (const io::Endpoint& at : options.bootstrap_controllers)
+    if (!is_own_loopback(options, at)) out.push_back(at);
+  return out;
+}
+
+Status check_storage(io::FileSystem& files, const NodeOptions& options) {
+  const auto properties = load_meta_properties(files, options.metadata_log_dir, options.node_id);
+  if (!properties || !*properties) return {};  // new, or damaged: open_storage decides
+  TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
+  if (!stored.has_records) return check_bootstrap_levels(files, options);
+  const std::string& own = (*properties)->cluster_id;
+  if (stored.cluster_id && !own.empty())
+    TRY(check_cluster_id(*stored.cluster_id, own, options.metadata_log_dir));
+  return check_supported(stored.features);
+}
 
 Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
                              std::vector<VoterEndpoint> own_endpoints, ports::PeersPort* peers) {
@@ -98,8 +168,17 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
                               .metadata_log_dir = options.metadata_log_dir,
                               .cluster_id = options.cluster_id,
                               .is_voter = is_voter};
+  TRY(prepare_standalone_quorum(runtime, options, own_endpoints, storage.identity_options));
   TRY_ASSIGN(storage.identity, establish_identity(runtime.files(), runtime.random(), storage.identity_options,
                                                   runtime.clock().wall_ms()));
+  if (std::ranges::find(options.log_dirs, options.metadata_log_dir) == options.log_dirs.end()) {
+    auto lock = runtime.files().lock(options.metadata_log_dir + "/" + std::string(kLockFile));
+    if (!lock)
+      return invalid_config("metadata.log.dir=" + options.metadata_log_dir +
+                            " can't be locked: " + lock.error().message +
+                            ". If another node uses it, stop that node, or give this one another directory");
+    storage.metadata_lock = std::move(*lock);
+  }
   TRY_ASSIGN(storage.bootstrap, read_bootstrap_records(runtime.files(), options.metadata_log_dir,
                                                        !storage.identity.cluster_id.empty()));
   RaftOptions raft = raft_options(options, storage.identity);

@@ -13,11 +13,19 @@ namespace moldau::server {
 
 struct Storage {
   std::vector<std::unique_ptr<LogDirectory>> directories;  // in the order of log.dirs, those that work
+  std::unique_ptr<io::FileLock> metadata_lock;             // of a metadata.log.dir that is not among them
   IdentityOptions identity_options;
   NodeIdentity identity;
   RecordBuffer bootstrap;
   std::unique_ptr<RaftDriver> raft;
 };
+
+// Blocking and read-only. The refusal that the node would otherwise reach only after it has opened the metadata log and
+// begun an epoch: UNSUPPORTED_VERSION for feature levels, or a record that can't be replayed, or another cluster's id.
+Status check_storage(io::FileSystem& files, const NodeOptions& options);
+
+// The controllers in the configuration, without this node where it is recognisable.
+std::vector<io::Endpoint> other_controllers(const NodeOptions& options);
 
 // Blocking. Locks the directories, formats new ones, recovers the metadata log. A directory that can't be opened is left out,
 // with a line in the log (KIP-112), unless it is the metadata log's or the last. A refusal names the directory and the way out.

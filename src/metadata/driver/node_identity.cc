@@ -307,6 +307,18 @@ Status store_cluster_id(io::FileSystem& files, const IdentityOptions& options, c
   return {};
 }
 
+Status check_cluster_id(const std::string& of_log, const std::string& of_properties,
+                        const std::string& metadata_log_dir) {
+  if (of_log == of_properties) return {};
+  const std::string file = properties_path(metadata_log_dir);
+  return fail(
+      ErrorCode::kInconsistentClusterId,
+      "the metadata log is of cluster " + of_log + ", " + file + " of cluster " + of_properties +
+          ": name the controllers of the node's own cluster in its configuration, or, if only the file is "
+          "wrong, correct it: sed -i 's/^cluster.id=.*/cluster.id=" +
+          of_log + "/' " + file);
+}
+
 Result<RecordBuffer> read_bootstrap_records(io::FileSystem& files, const std::string& metadata_log_dir,
                                             bool formatted) {
   TRY_ASSIGN(RecordBuffer records, read_checkpoint(files, raft_directory(metadata_log_dir) + "/" +

@@ -64,6 +64,10 @@ Result<NodeIdentity> establish_identity(io::FileSystem& files, io::Random& rando
 Status store_cluster_id(io::FileSystem& files, const IdentityOptions& options, const NodeIdentity& identity,
                         const std::string& cluster_id);
 
+// INCONSISTENT_CLUSTER_ID, with the way out, if the metadata log and meta.properties name different clusters.
+Status check_cluster_id(const std::string& of_log, const std::string& of_properties,
+                        const std::string& metadata_log_dir);
+
 // The records that a new cluster begins with, from the checkpoint that formatting left, whichever release's tool it was. If none
 // is there: those of this release, `formatted` or not.
 Result<RecordBuffer> read_bootstrap_records(io::FileSystem& files, const std::string& metadata_log_dir,

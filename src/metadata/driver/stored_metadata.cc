@@ -1,0 +1,148 @@
+#include "metadata/driver/stored_metadata.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "log/state/segment_names.h"
+#include "metadata/image_replay.h"
+#include "protocol/frame.h"
+#include "protocol/messages/api_versions.h"
+#include "raft/driver/batch_contents.h"
+#include "raft/driver/raft_directory.h"
+#include "raft/driver/snapshot_store.h"
+
+namespace moldau {
+namespace {
+
+// Nearly all records are of these types, and no other record depends on them.
+bool is_about_topics(Bytes record) {
+  using namespace protocol;
+  Decoder in(record);
+  const auto frame = decode_record_frame(in);
+  const auto is = [&](auto... types) { return ((frame->type == static_cast<int16_t>(types)) || ...); };
+  return frame && is(TopicRecord::kType, RemoveTopicRecord::kType, PartitionRecord::kType,
+                     PartitionChangeRecord::kType, ClearElrRecord::kType, ConfigRecord::kType);
+}
+
+class StoredMetadataReader {
+ public:
+  StoredMetadataReader(io::FileSystem& files, std::string directory)
+      : files_(files), directory_(std::move(directory)) {}
+
+  Result<StoredMetadata> read() {
+    const auto entries = files_.list(directory_);
+    if (!entries) return StoredMetadata{.has_records = entries.error().kind != io::IoError::Kind::kNotFound};
+    std::vector<Offset> segments;
+    for (const io::DirectoryEntry& entry : *entries) {
+      if (const auto id = parse_snapshot_name(entry.name)) end_ = *id;  // sorted by name: the newest is last
+      const auto base = offset_of_file_name(entry.name);
+      if (base && entry.name == offset_file_name(*base, kLogSuffix)) segments.push_back(*base);
+    }
+    const bool whole = read_snapshot() && read_log(segments);
+    TRY(replayed_);
+    if (!whole) return StoredMetadata{.has_records = true};
+    const ClusterImage& image = replay_.in_transaction() ? replay_.before_transaction() : replay_.image();
+    return StoredMetadata{end_.offset > Offset(0), image.features(), image.cluster_id()};
+  }
+
+ private:
+  bool read_snapshot() {
+    if (end_ == kBootstrapSnapshot) return true;
+    const RecordPosition last{end_.offset - int64_t{1}, end_.epoch};
+    BatchVisitor visitor;
+    visitor.control = [](const BatchHeader&, const RecordView&) { return Status(); };
+    visitor.data = [&](const BatchHeader&, std::span<const Bytes> records) {
+      for (const Bytes record : records) TRY(replay(record, last));
+      return Status();
+    };
+    replay_.begin_snapshot();
+    if (!visit_file(snapshot_name(end_), visitor)) return false;
+    replay_.end_snapshot(last);
+    return true;
+  }
+
+  // A torn tail is normal in the last segment. Recovery truncates the log there, so the replay ends there too.
+  bool read_log(const std::vector<Offset>& segments) {
+    BatchVisitor visitor;
+    visitor.control = [&](const BatchHeader& batch, const RecordView&) { return on_batch(batch, {}); };
+    visitor.data = [&](const BatchHeader& batch, std::span<const Bytes> records) {
+      return on_batch(batch, records);
+    };
+    for (size_t i = 0; i < segments.size(); ++i) {
+      const bool last = i + 1 == segments.size();
+      if (!last && segments[i + 1] <= end_.offset) continue;
+      if (segments[i] > end_.offset) return false;
+      if (!visit_file(offset_file_name(segments[i], kLogSuffix), visitor))
+        return last && end_.offset > segments[i];
+    }
+    return true;
+  }
+
+  Status on_batch(const BatchHeader& batch, std::span<const Bytes> records) {
+    if (batch.base_offset() != end_.offset || batch.leader_epoch() < end_.epoch) return {};
+    Offset offset = batch.base_offset();
+    end_ = {batch.next_offset(), batch.leader_epoch()};
+    for (const Bytes record : records) {
+      TRY(replay(record, {offset, end_.epoch}));
+      ++offset;
+    }
+    return {};
+  }
+
+  Status replay(Bytes record, const RecordPosition& at) {
+    if (!is_about_topics(record)) replayed_ = replay_.replay(record, at);
+    return replayed_;
+  }
+
+  Status visit_file(const std::string& name, const BatchVisitor& visitor) {
+    TRY_ASSIGN(const auto reader, SnapshotReader::open(files_, directory_ + "/" + name));
+    for (;;) {
+      TRY_ASSIGN(const Buffer chunk, reader->next());
+      if (chunk.empty()) return {};
+      TRY(visit_batches(chunk, visitor));
+    }
+  }
+
+  io::FileSystem& files_;
+  const std::string directory_;
+  ImageReplay replay_;
+  OffsetAndEpoch end_ = kBootstrapSnapshot;  // of what is replayed
+  Status replayed_;
+};
+
+bool has_supported_levels(const protocol::ApiVersionsResponse& response) {
+  FeatureLevels levels;
+  for (const auto& feature : response.finalized_features)
+    levels.set(std::string(feature.name), feature.max_version_level);
+  return levels.find(kMetadataVersionFeature) != nullptr && check_supported(levels).has_value();
+}
+
+}  // namespace
+
+Result<StoredMetadata> read_stored_metadata(io::FileSystem& files, const std::string& metadata_log_dir) {
+  return StoredMetadataReader(files, raft_directory(metadata_log_dir)).read();
+}
+
+FeatureProbe::FeatureProbe(io::Lane& lane, ports::PeersPort& peers,
+                           const std::vector<io::Endpoint>& controllers, Duration timeout,
+                           std::function<void(bool)> done)
+    : outstanding_(controllers.size()), done_(std::move(done)) {
+  // From a timer, so that `done` doesn't destroy a peer inside the peer's own call.
+  const auto report = [this, &lane](bool supported) {
+    if (!report_) report_ = lane.after({}, [done = done_, supported] { done(supported); });
+  };
+  if (controllers.empty()) report(false);
+  for (const io::Endpoint& at : controllers) {
+    ports::Kept<protocol::ApiVersionsRequest> request;
+    request.message.client_software_name = "moldau";
+    request.message.client_software_version = "unknown";
+    ports::ask<protocol::ApiVersionsRequest>(
+        *peers_.emplace_back(peers.open(lane, at, {.client_id = "feature-probe"})), std::move(request),
+        timeout, [this, report](const Result<ports::Replied<protocol::ApiVersionsResponse>>& reply) {
+          const bool supported = reply && has_supported_levels(reply->message);
+          if (--outstanding_ == 0 || supported) report(supported);
+        });
+  }
+}
+
+}  // namespace moldau
