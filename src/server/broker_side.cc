@@ -1,8 +1,11 @@
 #include "server/broker_side.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
+#include "config/value.h"
+#include "ports/configs.h"
 #include "server/coordinator_options.h"
 #include "server/topic_options.h"
 
@@ -19,7 +22,6 @@ std::vector<RegisteredListener> registered_listeners(const NodeOptions& options,
       if (options.listeners[i].name != advertised.name) continue;
       if (listener.port == 0) listener.port = bound[i].port;
     }
-    if (listener.host.empty()) listener.host = "localhost";
     out.push_back(std::move(listener));
   }
   return out;
@@ -40,6 +42,27 @@ BrokerEpoch epoch_of_clean_stop(const DataDirectories& directories) {
     epoch = of_this;
   }
   return BrokerEpoch(epoch.value_or(-1));
+}
+
+// The value in force. A stored value that doesn't parse, which another program may have written, counts as the default.
+double number_of(std::string_view name, const config::BrokerValues& values) {
+  const config::Key& key = *config::find_broker_key(name);
+  const auto number = config::parse_number(config::broker_value(key, values).value_or(""));
+  return number ? *number : config::parse_number(key.default_value.value_or("")).value_or(0);
+}
+
+int64_t integer_of(std::string_view name, const config::BrokerValues& values) {
+  return static_cast<int64_t>(std::clamp(number_of(name, values), -9e18, 9e18));
+}
+
+LogCleanerOptions cleaner_options(const config::BrokerValues& values) {
+  const auto enable = config::broker_value(*config::find_broker_key("log.cleaner.enable"), values);
+  if (!config::parse_boolean(enable.value_or("")).value_or(true)) return {.threads = 0};
+  return {.threads = static_cast<int>(integer_of("log.cleaner.threads", values)),
+          .dedupe_buffer_bytes = integer_of("log.cleaner.dedupe.buffer.size", values),
+          .buffer_load_factor = number_of("log.cleaner.io.buffer.load.factor", values),
+          .bytes_per_second = number_of("log.cleaner.io.max.bytes.per.second", values),
+          .backoff_ms = integer_of("log.cleaner.backoff.ms", values)};
 }
 
 }  // namespace
@@ -121,16 +144,6 @@ void BrokerSide::on_root_failed(size_t root, const Error& error) {
 }
 
 void BrokerSide::build_upkeep() {
-  LogCleanerOptions cleaner;
-  if (options_.boolean("log.cleaner.enable")) {
-    cleaner.threads = static_cast<int>(options_.integer("log.cleaner.threads"));
-    cleaner.dedupe_buffer_bytes = options_.integer("log.cleaner.dedupe.buffer.size");
-    cleaner.buffer_load_factor = options_.number("log.cleaner.io.buffer.load.factor");
-    cleaner.bytes_per_second = options_.number("log.cleaner.io.max.bytes.per.second");
-    cleaner.backoff_ms = options_.integer("log.cleaner.backoff.ms");
-  } else {
-    cleaner.threads = 0;
-  }
   retention_ = std::make_unique<LogRetention>(
       home_, *partitions_,
       LogRetentionOptions{options_.integer("log.initial.task.delay.ms"),
@@ -138,7 +151,7 @@ void BrokerSide::build_upkeep() {
   cleaner_ = std::make_unique<LogCleaner>(
       LogCleaner::Parts{home_, runtime_.logger(), runtime_.random(), *partitions_,
                         [this] { assignment_->checkpoint([] {}); }},
-      cleaner);
+      cleaner_options({options_.given}));
 }
 
 void BrokerSide::build_lifecycle() {
@@ -210,6 +223,13 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     follows_ = true;
     change.delta = std::make_shared<const ClusterDelta>(
         ClusterDelta::between(std::make_shared<const ClusterImage>(), *change.image));
+  }
+  if (std::ranges::any_of(change.delta->configs,
+                          [](const auto& c) { return c.type == ConfigType::kBroker; })) {
+    const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
+    cleaner_->set_options(cleaner_options(values));
+    directories_->set_recovery_threads(
+        static_cast<int>(std::max<int64_t>(integer_of("num.recovery.threads.per.data.dir", values), 1)));
   }
   replication_->apply(*change.image, *change.delta);
   assignment_->apply(change.image, change.delta, [this, change, done = std::move(done)]() mutable {

@@ -78,13 +78,13 @@ void ReplicationSide::apply(const ClusterImage& image, const ClusterDelta& delta
   }
   if (!own) return;
   const config::BrokerValues values = ports::broker_values(p_.options.given, image, p_.options.node_id);
-  const auto rate = [&](const char* key) {
+  const auto integer = [&](const char* key, int64_t otherwise) {
     const std::optional<std::string> text = config::broker_value(*config::find_broker_key(key), values);
-    return text ? config::parse_integer(*text).value_or(ReplicationQuota::kNoLimit)
-                : ReplicationQuota::kNoLimit;
+    return text ? config::parse_integer(*text).value_or(otherwise) : otherwise;
   };
-  leader_quota_->set_limit(rate("leader.replication.throttled.rate"));
-  follower_quota_->set_limit(rate("follower.replication.throttled.rate"));
+  leader_quota_->set_limit(integer("leader.replication.throttled.rate", ReplicationQuota::kNoLimit));
+  follower_quota_->set_limit(integer("follower.replication.throttled.rate", ReplicationQuota::kNoLimit));
+  fetchers_->set_fetchers(static_cast<int32_t>(integer("num.replica.fetchers", 1)));
 }
 
 void ReplicationSide::throttle(const ClusterImage& image, const Uuid& topic, std::string_view name) {

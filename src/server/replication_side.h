@@ -33,7 +33,7 @@ class ReplicationSide {
   // From here on followers that lag leave the ISR, until the lanes' upkeep is stopped.
   void start();
   void stop() { sender_->stop(); }
-  // What is throttled (KIP-73). On lane 0.
+  // What is throttled (KIP-73), and the number of fetchers. On lane 0.
   void apply(const ClusterImage& image, const ClusterDelta& delta);
 
  private:

@@ -19,6 +19,10 @@ DataDirectories::DataDirectories(io::Lane& lane, io::BlockingPool& pool,
   }
 }
 
+void DataDirectories::set_recovery_threads(int threads) {
+  for (Root& root : roots_) root.loads.limit = static_cast<size_t>(threads);
+}
+
 std::optional<size_t> DataDirectories::root_of(const Uuid& directory_id) const {
   for (size_t i = 0; i < roots_.size(); ++i) {
     const auto& properties = roots_[i].directory->meta_properties();

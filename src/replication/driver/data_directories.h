@@ -29,6 +29,9 @@ class DataDirectories {
   DataDirectories(io::Lane& lane, io::BlockingPool& pool, std::vector<std::unique_ptr<LogDirectory>> roots,
                   int recovery_threads, size_t missing = 0);
 
+  // How many logs of one root are loaded at a time, from the next load on.
+  void set_recovery_threads(int threads);
+
   size_t roots() const { return roots_.size(); }
   const LogDirectory& root(size_t index) const { return *roots_[index].directory; }
   // The root that a directory id names; nullopt: none of ours.

@@ -9,11 +9,28 @@
 
 namespace moldau {
 
+namespace {
+
+double rate_of_each(const LogCleanerOptions& options) {
+  return options.bytes_per_second / std::max(options.threads, 1);
+}
+
+}  // namespace
+
 LogCleaner::LogCleaner(Parts parts, const LogCleanerOptions& options)
-    : p_(std::move(parts)), options_(options), secret_{p_.random.next(), p_.random.next()} {}
+    : p_(std::move(parts)),
+      options_(options),
+      rate_(std::make_shared<std::atomic<double>>(rate_of_each(options))),
+      secret_{p_.random.next(), p_.random.next()} {}
+
+void LogCleaner::set_options(const LogCleanerOptions& options) {
+  if (std::exchange(options_, options) == options) return;
+  rate_->store(rate_of_each(options), std::memory_order_relaxed);
+  timer_.cancel();  // it may be waiting out a long backoff
+  look();
+}
 
 void LogCleaner::start() {
-  if (options_.threads <= 0) return;
   stopped_ = false;
   pause();
 }
@@ -32,7 +49,7 @@ void LogCleaner::pause() {
 // ---- looking
 
 void LogCleaner::look() {
-  if (stopped_ || std::exchange(looking_, true)) return;
+  if (stopped_ || options_.threads <= 0 || std::exchange(looking_, true)) return;
   auto all = std::make_shared<std::vector<Candidate>>();
   auto left = std::make_shared<size_t>(p_.partitions.lanes());
   for (size_t i = 0; i < p_.partitions.lanes(); ++i)
@@ -91,7 +108,7 @@ void LogCleaner::clean(const Candidate& candidate) {
       p_.lane.post([this, id, something] { on_cleaned(id, something); });
     };
     if (!partition) return done(false);
-    partition->clean(section, how, options_.bytes_per_second / options_.threads, std::move(done));
+    partition->clean(section, how, rate_, std::move(done));
   });
 }
 

@@ -22,6 +22,7 @@ struct LogCleanerOptions {
   double buffer_load_factor = 0.9;                   // log.cleaner.io.buffer.load.factor
   double bytes_per_second = 1.7976931348623157e308;  // log.cleaner.io.max.bytes.per.second: of all together
   int64_t backoff_ms = 15000;                        // log.cleaner.backoff.ms
+  bool operator==(const LogCleanerOptions&) const = default;
 };
 
 class LogCleaner {
@@ -36,6 +37,8 @@ class LogCleaner {
   };
   LogCleaner(Parts parts, const LogCleanerOptions& options);
 
+  // The rate applies to running compactions too, the buffer from the next one on.
+  void set_options(const LogCleanerOptions& options);
   void start();
   // No further looks and cleanings; those that run are ended by their partitions' retirement.
   void stop();
@@ -55,6 +58,7 @@ class LogCleaner {
 
   Parts p_;
   LogCleanerOptions options_;
+  const std::shared_ptr<std::atomic<double>> rate_;  // of each compaction
   HashSecret secret_;
   std::set<TopicPartition> running_;
   bool looking_ = false;

@@ -165,6 +165,24 @@ TEST(LogCleaner, KeepsToItsRate) {
   EXPECT_GT(broker.world.now() - begin, std::chrono::milliseconds(2 * (bytes - 4000) * 1000 / 20000));
 }
 
+TEST(LogCleaner, ANewRateAppliesToARunningCompaction) {
+  Broker broker(2);
+  broker.fill(broker.add(0, compacted()), 1000, 10);
+  broker.start_cleaner({.bytes_per_second = 1, .backoff_ms = 1});
+  ASSERT_FALSE(broker.world.run_until([&] { return broker.progress > 0; }, 60s));
+  broker.on_lane(0, [&] { broker.cleaner->set_options({.backoff_ms = 1}); });
+  EXPECT_TRUE(broker.world.run_until([&] { return broker.progress > 0; }, 5s));
+}
+
+TEST(LogCleaner, ANewBackoffEndsTheOldOne) {
+  Broker broker(2);
+  broker.fill(broker.add(0, compacted()), 1000, 10);
+  broker.start_cleaner({.backoff_ms = std::numeric_limits<int64_t>::max()});
+  ASSERT_FALSE(broker.world.run_until([&] { return broker.progress > 0; }, 60s));
+  broker.on_lane(0, [&] { broker.cleaner->set_options({.backoff_ms = 100}); });
+  EXPECT_TRUE(broker.world.run_until([&] { return broker.progress > 0; }, 5s));
+}
+
 TEST(LogCleaner, APartitionThatRetiresDoesNotWaitForIt) {
   for (const double rate : {1.0, 1e6}) {
     Broker broker(3);

@@ -46,20 +46,53 @@ ReplicaFetchers::Fetcher& ReplicaFetchers::fetcher(const Key& key, const io::End
 
 void ReplicaFetchers::follow(BrokerId leader, const io::Endpoint& at_endpoint, FollowOrder order) {
   const Key key = key_of(leader, order.id);
-  if (const auto known = followed_.find(order.id); known != followed_.end() && known->second != key)
+  if (const auto known = followed_.find(order.id); known != followed_.end() && known->second.key != key)
     unfollow(order.id);
   Fetcher& its = fetcher(key, at_endpoint);
-  if (followed_.try_emplace(order.id, key).second) ++its.followed;
+  if (followed_.insert_or_assign(order.id, Followed{key, order.epoch}).second) ++its.followed;
   at(its, [order = std::move(order)](ReplicaFetcher& f) mutable { f.follow(std::move(order)); });
 }
 
 void ReplicaFetchers::unfollow(const TopicPartition& id) {
   const auto known = followed_.extract(id);
   if (known.empty()) return;
-  const auto its = fetchers_.find(known.mapped());
+  const auto its = fetchers_.find(known.mapped().key);
   if (--its->second.followed > 0) return at(its->second, [id](ReplicaFetcher& f) { f.unfollow(id); });
   stop_one(its->second);
   fetchers_.erase(its);
+}
+
+void ReplicaFetchers::set_fetchers(int32_t count) {
+  if (std::exchange(p_.options.fetchers, count) == count) return;
+  for (const auto& [id, followed] : std::map(followed_))
+    if (const Key to = key_of(followed.key.first, id); to != followed.key) move(id, followed, to);
+}
+
+// The new fetcher starts where the log ends once the old one's work is done. That work reaches the partition's lane
+// before the lookup does, because the lookup travels through the old fetcher's lane.
+void ReplicaFetchers::move(const TopicPartition& id, const Followed& from, const Key& to) {
+  io::Lane& old_lane = *p_.lanes[fetchers_.at(from.key).lane];
+  const io::Endpoint leader = fetchers_.at(from.key).at;
+  unfollow(id);
+  ++fetcher(to, leader).followed;
+  followed_[id] = {to, from.epoch};
+  const auto resume = [this](const FollowOrder& order) {
+    const auto now = followed_.find(order.id);
+    if (now == followed_.end() || now->second.epoch != order.epoch) return;
+    at(fetchers_.at(now->second.key), [order](ReplicaFetcher& f) { f.follow(order); });
+  };
+  PartitionLane& lane = p_.partitions.lane(p_.partitions.lane_of(id));
+  old_lane.post([&lane, &home = *p_.lanes.front(), id, epoch = from.epoch, resume] {
+    lane.lane().post([&lane, &home, id, epoch, resume] {
+      const auto partition = lane.find(id);
+      if (!partition) return;
+      partition->when_back([&home, partition, id, epoch, resume] {
+        if (!partition->has_log()) return;
+        home.post([resume, order = FollowOrder{id, partition->identity().topic, epoch,
+                                               partition->position()}] { resume(order); });
+      });
+    });
+  });
 }
 
 void ReplicaFetchers::stop_one(const Fetcher& fetcher) {

@@ -26,6 +26,8 @@ class ReplicaFetchers {
   void unfollow(const TopicPartition& id);
   // Of this broker's present incarnation, as its fetches tell it.
   void set_broker_epoch(BrokerEpoch epoch);
+  // num.replica.fetchers: partitions move to the fetchers that the new number gives them.
+  void set_fetchers(int32_t count);
   void stop();
   size_t fetchers() const { return fetchers_.size(); }
 
@@ -39,6 +41,12 @@ class ReplicaFetchers {
     std::shared_ptr<std::shared_ptr<ReplicaFetcher>> it = std::make_shared<std::shared_ptr<ReplicaFetcher>>();
   };
 
+  struct Followed {
+    Key key;
+    LeaderEpoch epoch;
+  };
+
+  void move(const TopicPartition& id, const Followed& from, const Key& to);
   Key key_of(BrokerId leader, const TopicPartition& id) const;
   Fetcher& fetcher(const Key& key, const io::Endpoint& at);
   template <class Do>
@@ -48,7 +56,7 @@ class ReplicaFetchers {
   Parts p_;
   BrokerEpoch broker_epoch_{-1};
   std::map<Key, Fetcher> fetchers_;
-  std::map<TopicPartition, Key> followed_;
+  std::map<TopicPartition, Followed> followed_;
 };
 
 }  // namespace moldau

@@ -16,11 +16,11 @@ constexpr double kTurnsPerSecond =
     4;  // where a rate is set: none moves more than a quarter of a second's share
 constexpr auto kLookAgain = std::chrono::milliseconds(5);  // for readers of old segments to end
 constexpr double kLongestPause = 3600;
+constexpr Duration kRateCheckInterval = std::chrono::seconds(1);
 
 }  // namespace
 
 void CleaningRun::start() {
-  earliest_ = lane_.clock().now();
   turn();
 }
 
@@ -51,8 +51,11 @@ void CleaningRun::turn() {
 
 void CleaningRun::pool_turn() {
   const Instant now = lane_.clock().now();
-  if (now < earliest_ && !stopping_) return wait(earliest_ - now);
-  const double share = std::min(bytes_per_second_ / kTurnsPerSecond, static_cast<double>(kTurnBytes));
+  const double rate = std::max(rate_->load(std::memory_order_relaxed), 1.0);
+  const Instant earliest =
+      last_turn_ + from_seconds(std::min(static_cast<double>(last_moved_) / rate, kLongestPause));
+  if (now < earliest && !stopping_) return wait(std::min(earliest - now, kRateCheckInterval));
+  const double share = std::min(rate / kTurnsPerSecond, static_cast<double>(kTurnBytes));
   const int64_t bytes = std::max(static_cast<int64_t>(share), kLeastBytes);
   in_pool_ = true;
   auto moved = std::make_shared<int64_t>(0);
@@ -63,9 +66,8 @@ void CleaningRun::pool_turn() {
 
 void CleaningRun::after_pool(int64_t moved) {
   in_pool_ = false;
-  const double pause = std::min(static_cast<double>(moved) / std::max(bytes_per_second_, 1.0), kLongestPause);
-  const Instant now = lane_.clock().now();
-  earliest_ = std::max(earliest_, now) + from_seconds(pause);
+  last_turn_ = lane_.clock().now();
+  last_moved_ = moved;
   turn();
 }
 

@@ -1,6 +1,7 @@
 // CleaningRun: drives one compaction: its turns in the pool and on the lane, no faster than it is allowed. Owner: the
 // partition's lane.
 #pragma once
+#include <atomic>
 #include <memory>
 
 #include "io/blocking_pool.h"
@@ -10,17 +11,20 @@ namespace moldau {
 
 class Log;
 
+// Bytes a second, read and written together, of one compaction. The cleaner may change it while the compaction runs.
+using CleaningRate = std::shared_ptr<const std::atomic<double>>;
+
 class CleaningRun : public std::enable_shared_from_this<CleaningRun> {
  public:
   using Done = std::move_only_function<void(LogCleaning&)>;
-  // The log outlives the run. `bytes_per_second`: read and written together (log.cleaner.io.max.bytes.per.second).
+  // The log outlives the run.
   CleaningRun(io::Lane& lane, io::BlockingPool& pool, Log& log, std::unique_ptr<LogCleaning> cleaning,
-              double bytes_per_second, Done done)
+              CleaningRate rate, Done done)
       : lane_(lane),
         pool_(pool),
         log_(log),
         cleaning_(std::move(cleaning)),
-        bytes_per_second_(bytes_per_second),
+        rate_(std::move(rate)),
         done_(std::move(done)) {}
 
   // `done` once it is over, perhaps at once; Log::complete_cleaning is its to call.
@@ -38,9 +42,10 @@ class CleaningRun : public std::enable_shared_from_this<CleaningRun> {
   io::BlockingPool& pool_;
   Log& log_;
   std::unique_ptr<LogCleaning> cleaning_;
-  double bytes_per_second_;
+  CleaningRate rate_;
   Done done_;
-  Instant earliest_{};  // of the next turn in the pool
+  Instant last_turn_{};     // when the last turn in the pool ended
+  int64_t last_moved_ = 0;  // its bytes, which the pause after it pays for
   bool in_pool_ = false;
   bool stopping_ = false;
   io::Timer timer_;

@@ -174,7 +174,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // What compaction finds here; nullopt: nothing, or it is under way, or the log can't be compacted.
   void find_dirty(std::move_only_function<void(std::optional<CleaningCandidate>)> done);
   // Compacts what find_dirty has told; `done` with true if something was.
-  void clean(const DirtySection& section, const CleaningOptions& how, double bytes_per_second,
+  void clean(const DirtySection& section, const CleaningOptions& how, CleaningRate rate,
              std::move_only_function<void(bool)> done);
   const LogOptions& log_options() const { return options_.log; }
   struct Checkpointed {

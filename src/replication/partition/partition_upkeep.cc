@@ -98,23 +98,23 @@ void Partition::find_dirty(std::move_only_function<void(std::optional<CleaningCa
            });
 }
 
-void Partition::clean(const DirtySection& section, const CleaningOptions& how, double bytes_per_second,
+void Partition::clean(const DirtySection& section, const CleaningOptions& how, CleaningRate rate,
                       std::move_only_function<void(bool)> done) {
   if (!resting() && log_->flush_due()) {  // only what is durable is compacted
-    return flush([self = shared_from_this(), section, how, bytes_per_second,
-                  done = std::move(done)](Status flushed) mutable {
-      if (!flushed) return done(false);
-      if (self->resting() || self->log_->flush_due())
-        return done(false);  // it grows faster than the disk; later
-      self->clean(section, how, bytes_per_second, std::move(done));
-    });
+    return flush(
+        [self = shared_from_this(), section, how, rate, done = std::move(done)](Status flushed) mutable {
+          if (!flushed) return done(false);
+          if (self->resting() || self->log_->flush_due())
+            return done(false);  // it grows faster than the disk; later
+          self->clean(section, how, rate, std::move(done));
+        });
   }
   auto work = resting() || uncleanable_ ? nullptr
                                         : log_->prepare_cleaning(section, how, host_->lane.clock().wall_ms());
   if (!work) return done(false);
   ++works_;
   cleaning_ = std::make_shared<CleaningRun>(
-      host_->lane, host_->pool, *log_, std::move(work), bytes_per_second,
+      host_->lane, host_->pool, *log_, std::move(work), rate,
       [self = shared_from_this(), done = std::move(done)](LogCleaning& over) mutable {
         const bool outcome = self->cleaned(over);
         self->cleaning_.reset();
