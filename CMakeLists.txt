@@ -4,7 +4,6 @@ project(moldau VERSION 0.1.0 LANGUAGES CXX C)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(MOLDAU_TESTS "build unit tests and micro-benchmarks" ON)
 option(MOLDAU_FUZZ "build the fuzzers (clang)" OFF)
@@ -45,9 +44,16 @@ enable_testing()
 include(cmake/schema.cmake)
 include(cmake/layers.cmake)
 
+# Of the copies of a template, the linker keeps the first. With the hot libraries first, the data path gets the optimised ones.
+get_property(hot_libraries GLOBAL PROPERTY MOLDAU_HOT_LIBRARIES)
+list(FILTER hot_libraries EXCLUDE REGEX "^moldau_sim")
+
 target_compile_definitions(moldau_cmd_layer PUBLIC MOLDAU_VERSION="${PROJECT_VERSION}")
-add_executable(moldau src/cmd/main.cc)
-target_link_libraries(moldau PRIVATE moldau_cmd_layer)
+add_library(moldau_main STATIC src/cmd/main.cc)  # a library, so that it can come after the hot ones
+moldau_compile(moldau_main cold)
+target_link_libraries(moldau_main PRIVATE moldau_cmd_layer)
+add_executable(moldau ${CMAKE_BINARY_DIR}/generated/empty.cc)
+target_link_libraries(moldau PRIVATE ${hot_libraries} moldau_main)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_link_libraries(moldau PRIVATE mimalloc)  # in the place of the malloc of libc; sanitizers bring their own
 endif()

@@ -1,5 +1,4 @@
 # The load generator and the floor server of bench.py. `ninja loadgen floor` builds them; nothing else does.
-set(CMAKE_UNITY_BUILD OFF)
 add_library(moldau_bench STATIC EXCLUDE_FROM_ALL batch.cc latencies.cc load_connection.cc requests.cc sockets.cc)
 target_include_directories(moldau_bench PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(moldau_bench PUBLIC moldau_base)
