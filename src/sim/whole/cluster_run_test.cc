@@ -1,17 +1,21 @@
 // Whole clusters by seed. MOLDAU_SEED: the first, MOLDAU_SEEDS: how many.
+// Suites whose name starts with "Slow" run only with `./dev test --all`.
 #include "sim/whole/cluster_run.h"
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
-#include <set>
+#include <thread>
 
 #include "base/testdata/environment.h"
+#include "sim/whole/seed_jobs.h"
 
 namespace moldau::sim {
 namespace {
 
 constexpr uint64_t kSeeds = 2'000;
+constexpr uint64_t kQuickSeeds = 400;
 
 // What these seeds must reach.
 constexpr const char* kMustBeMet[] = {
@@ -64,26 +68,41 @@ constexpr const char* kMustBeMet[] = {
 };
 
 TEST(ClusterRunTest, equal_seeds_give_equal_traces) {
-  for (uint64_t seed = 1; seed <= 50; ++seed)
+  const uint64_t seeds = std::min<uint64_t>(50, test::number_in("MOLDAU_SEEDS", 50));
+  for (uint64_t seed = 1; seed <= seeds; ++seed)
     ASSERT_EQ(run_cluster({.seed = seed}).trace_hash, run_cluster({.seed = seed}).trace_hash) << seed;
 }
 
-TEST(ClusterRunTest, nothing_is_lost_or_wrong_a_healthy_core_gets_on_and_every_rare_event_is_met) {
-  const uint64_t first = test::number_in("MOLDAU_SEED", 1), count = test::number_in("MOLDAU_SEEDS", kSeeds);
-  std::map<std::string, int64_t, std::less<>> met;
-  int failed = 0;
-  for (uint64_t seed = first; seed < first + count && failed < 5; ++seed) {
-    const ClusterRunResult result = run_cluster({.seed = seed});
-    for (const auto& [name, times] : result.rare) met[name] += times;
-    if (result.violations.empty()) continue;
-    ++failed;
-    ADD_FAILURE() << result.violations[0].invariant << ": " << result.violations[0].text
-                  << "\n  replay: ./dev sim SEED=" << seed << "   (" << result.plan << ")";
-  }
-  for (const auto& [name, times] : met)
+// Runs the seeds on all cores and expects no violation.
+SeedReport expect_clean_seeds(uint64_t default_first, uint64_t default_count) {
+  const uint64_t count = test::number_in("MOLDAU_SEEDS", default_count);
+  const int cores = static_cast<int>(std::thread::hardware_concurrency());
+  SeedReport all = run_seeds(test::number_in("MOLDAU_SEED", default_first), count, cores, [](uint64_t seed) {
+    ClusterRunResult result = run_cluster({.seed = seed});
+    SeedReport report{.counters = std::move(result.rare)};
+    if (result.violations.empty()) return report;
+    const Violation& first = result.violations.front();
+    std::printf("%s: %s\n  replay: ./dev sim SEED=%llu   (%s)\n", first.invariant.c_str(), first.text.c_str(),
+                static_cast<unsigned long long>(seed), result.plan.c_str());
+    report.fail(first.invariant);
+    return report;
+  });
+  EXPECT_EQ(all.seeds, count);
+  EXPECT_EQ(all.failed, 0U) << testing::PrintToString(all.failures)
+                            << "; ./dev sim names the seeds that abort";
+  return all;
+}
+
+TEST(ClusterRunTest, NoInvariantIsViolated) {
+  expect_clean_seeds(kSeeds + 1, kQuickSeeds);
+}
+
+TEST(SlowClusterRunTest, nothing_is_lost_or_wrong_a_healthy_core_gets_on_and_every_rare_event_is_met) {
+  SeedReport all = expect_clean_seeds(1, kSeeds);
+  for (const auto& [name, times] : all.counters)
     std::printf("%-44s %lld\n", name.c_str(), static_cast<long long>(times));
-  if (count < kSeeds) return;
-  for (const char* name : kMustBeMet) EXPECT_GT(met[name], 0) << name << ": no seed has met it";
+  if (all.seeds < kSeeds) return;
+  for (const char* name : kMustBeMet) EXPECT_GT(all.counters[name], 0) << name << ": no seed has met it";
 }
 
 }  // namespace

@@ -1,13 +1,18 @@
-// moldau_sim_run [SEEDS=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node] [LOG=1] [TRACE=1] [BUG=n]: simulates a range of seeds,
-// in several processes if JOBS says so, or replays one. The last line says how many seeds, how many failed and by what, and the time.
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node] [LOG=1] [TRACE=1] [BUG=n]: simulates a
+// range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
+// range. The last line says how many seeds, how many failed and by what, and the time.
 #include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
+#include <random>
 #include <string>
 #include <string_view>
+#include <thread>
 
 #include "base/planted_bug.h"
+#include "base/time.h"
 #include "sim/cluster/single_node_run.h"
 #include "sim/whole/cluster_run.h"
 #include "sim/whole/seed_jobs.h"
@@ -20,6 +25,7 @@ using namespace moldau::sim;
 struct Command {
   uint64_t from = 1;
   uint64_t seeds = 200;
+  std::optional<moldau::Duration> time_limit;
   int jobs = 1;
   std::string world = "cluster";
   bool print_log = false;
@@ -38,6 +44,17 @@ struct Outcome {
 
 Command parse(int argc, char** argv) {
   Command command;
+  for (int i = 1; i < argc; ++i) {  // first, because MINUTES changes the defaults of other arguments
+    constexpr std::string_view kMinutes = "MINUTES=";
+    if (!std::string_view(argv[i]).starts_with(kMinutes)) continue;
+    char* end = nullptr;
+    const double minutes = std::strtod(argv[i] + kMinutes.size(), &end);
+    command.valid = minutes > 0 && *end == '\0';
+    command.time_limit = moldau::from_seconds(minutes * 60);
+    command.from = 1'000'000 + uint64_t{std::random_device()()} * 1'000;  // above the seeds of the tests
+    command.seeds = uint64_t{1} << 40;
+    command.jobs = static_cast<int>(std::thread::hardware_concurrency());
+  }
   for (int i = 1; i < argc; ++i) {
     const std::string argument = argv[i];
     const size_t equals = argument.find('=');
@@ -60,7 +77,7 @@ Command parse(int argc, char** argv) {
       command.print_trace = number != 0;
     else if (key == "BUG")
       command.bug = static_cast<int>(number);
-    else
+    else if (key != "MINUTES" || !command.time_limit)
       command.valid = false;
   }
   return command;
@@ -116,9 +133,14 @@ SeedReport run_and_tell(const Command& command, uint64_t seed) {
 }
 
 SeedReport run_all(const Command& command) {
-  if (command.jobs > 1)
-    return run_seeds(command.from, command.seeds, command.jobs,
-                     [&](uint64_t seed) { return run_and_tell(command, seed); });
+  const auto run_seed = [&](uint64_t seed) { return run_and_tell(command, seed); };
+  if (command.time_limit) {
+    std::printf("starting at seed %llu\n", static_cast<unsigned long long>(command.from));
+    const auto end = std::chrono::steady_clock::now() + *command.time_limit;
+    return run_seeds(command.from, command.seeds, command.jobs, run_seed,
+                     [end] { return std::chrono::steady_clock::now() < end; });
+  }
+  if (command.jobs > 1) return run_seeds(command.from, command.seeds, command.jobs, run_seed);
   SeedReport all;
   for (uint64_t seed = command.from; seed < command.from + command.seeds; ++seed) {
     all.add(run_and_tell(command, seed));
@@ -133,7 +155,8 @@ int main(int argc, char** argv) {
   const Command command = parse(argc, argv);
   if (!command.valid)
     return std::fprintf(stderr,
-                        "usage: ./dev sim [SEEDS=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node] "
+                        "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
+                        "[WORLD=cluster|start|node] "
                         "[LOG=1] [TRACE=1]\n"),
            2;
 #ifdef MOLDAU_PLANTED_BUGS
@@ -151,7 +174,10 @@ int main(int argc, char** argv) {
   for (const auto& [name, count] : all.failures)
     by_name += (by_name.empty() ? " (" : ", ") + name + ": " + std::to_string(count);
   if (!by_name.empty()) by_name += ")";
-  std::printf("%llu seeds, %llu failed%s, %.1f s\n", static_cast<unsigned long long>(command.seeds),
-              static_cast<unsigned long long>(all.failed), by_name.c_str(), seconds);
+  const unsigned long long first = command.from, seeds = command.time_limit ? all.seeds : command.seeds;
+  if (command.time_limit)
+    std::printf("seeds %llu to %llu; again: FROM=%llu SEEDS=%llu\n", first, first + seeds - 1, first, seeds);
+  std::printf("%llu seeds, %llu failed%s, %.1f s\n", seeds, static_cast<unsigned long long>(all.failed),
+              by_name.c_str(), seconds);
   return all.failed > 0 ? 1 : 0;
 }

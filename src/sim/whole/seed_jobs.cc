@@ -14,6 +14,7 @@ namespace moldau::sim {
 namespace {
 
 constexpr uint64_t kMostOfAShare = 250;
+constexpr uint64_t kShareOfOpenRange = 10;  // small, because a share that has started is finished
 constexpr uint64_t kMostJobs = 64;
 
 struct Share {
@@ -74,18 +75,21 @@ SeedReport finish(Share& share) {
 }  // namespace
 
 SeedReport run_seeds(uint64_t from, uint64_t seeds, int jobs,
-                     const std::function<SeedReport(uint64_t)>& run_seed) {
+                     const std::function<SeedReport(uint64_t)>& run_seed,
+                     const std::function<bool()>& go_on) {
   SeedReport all;
   std::map<pid_t, Share> running;
   const uint64_t at_a_time = std::min(static_cast<uint64_t>(std::max(jobs, 1)), kMostJobs);
-  const uint64_t each = std::clamp<uint64_t>(seeds / (4 * at_a_time), 1, kMostOfAShare);
+  const uint64_t each =
+      std::clamp<uint64_t>(seeds / (4 * at_a_time), 1, go_on ? kShareOfOpenRange : kMostOfAShare);
   uint64_t next = from;
-  while (next < from + seeds || !running.empty()) {
-    while (next < from + seeds && running.size() < at_a_time) {
+  for (;;) {
+    while (next < from + seeds && running.size() < at_a_time && (!go_on || go_on())) {
       Share share{next, std::min(next + each, from + seeds)};
       next = share.end;
       running.emplace(begin(share, run_seed), share);
     }
+    if (running.empty()) break;
     int status = 0;
     const auto ended = running.extract(wait(&status));
     ASSERT(!ended.empty(), "one of them has ended");
@@ -95,6 +99,7 @@ SeedReport run_seeds(uint64_t from, uint64_t seeds, int jobs,
     all.fail("assertion");
     if (++share.next < share.end) running.emplace(begin(share, run_seed), share);
   }
+  all.seeds = next - from;
   return all;
 }
 

@@ -21,6 +21,19 @@ TEST(SeedJobs, EverySeedIsRunOnceWhateverAborts) {
   EXPECT_EQ(all.failures.at("assertion"), 3);
   EXPECT_EQ(all.failures.at("I4: a name of several words"), 12);
   EXPECT_EQ(all.failed, 15U);
+  EXPECT_EQ(all.seeds, 1200U);
+}
+
+TEST(SeedJobs, RangeThatEndsEarlyHasNoGaps) {
+  int processes = 0;
+  const SeedReport all = run_seeds(
+      101, 1'000'000, 2,
+      [](uint64_t seed) {
+        return SeedReport{.counters = {{"sum of seeds", static_cast<int64_t>(seed)}}};
+      },
+      [&] { return ++processes <= 3; });
+  EXPECT_EQ(all.seeds, 30U);
+  EXPECT_EQ(all.counters.at("sum of seeds"), (101 + 130) * 30 / 2);
 }
 
 }  // namespace
