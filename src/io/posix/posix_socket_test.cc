@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/resource.h>
 
 #include "io/posix/address.h"
@@ -197,11 +198,28 @@ TEST_F(PosixSocket, ConnectsByName) {
 }
 
 TEST_F(PosixSocket, AnAttemptToConnectGoesWithTheRuntime) {
-  auto held = std::make_shared<int>();
-  world_.on(0, [&] {  // an address of the documentation range: nobody answers
-    world_.runtime().transport().connect(*world_.runtime().lanes()[0], {"192.0.2.1", 9}, [held](auto) {});
-  });
-  SUCCEED() << "the sanitizers watch the rest";
+  // A listener whose backlog is full: the kernel ignores further attempts, so they stay pending.
+  const Descriptor full(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const Tcp::endpoint any_port = *numeric({"127.0.0.1", 0});
+  ASSERT_EQ(::bind(full.get(), any_port.data(), any_port.size()), 0);
+  ASSERT_EQ(::listen(full.get(), 0), 0);
+  port_ = name_of(full.get(), ::getsockname).port;
+  const Descriptor queued = client();
+  pollfd in_backlog{.fd = full.get(), .events = POLLIN};
+  ASSERT_EQ(::poll(&in_backlog, 1, 60'000), 1);
+
+  const auto held = std::make_shared<int>();
+  std::atomic<bool> called = false;
+  {
+    PosixWorld world;
+    world.on(0, [&] {
+      world.runtime().transport().connect(*world.runtime().lanes()[0], {"127.0.0.1", port_},
+                                          [held, &called](auto) { called = true; });
+    });
+    EXPECT_EQ(held.use_count(), 2) << "the attempt is pending";
+  }
+  EXPECT_EQ(held.use_count(), 1) << "the callback is destroyed with the runtime";
+  EXPECT_FALSE(called);
 }
 
 TEST_F(PosixSocket, ThousandsOfEchoesOnBothLanes) {
