@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <optional>
+#include <utility>
 
 #include "sim/sim_world.h"
 
@@ -53,6 +54,9 @@ class HttpServerTest : public ::testing::Test {
       ASSERT_TRUE(server_->listen(machine_.runtime().transport(), {"", 80}));
     });
     world_.run_for(1s);
+    connect();
+  }
+  void connect() {
     client_.post([this] {
       client_.runtime().transport().connect(*client_.runtime().lanes()[0], {"server", 80},
                                             [this](auto socket) {
@@ -109,11 +113,20 @@ TEST_F(HttpServerTest, AnAnswerMayComeLater) {
 }
 
 TEST_F(HttpServerTest, AClientThatLeavesMeanwhileIsNoTrouble) {
-  answer("GET /later HTTP/1.1\r\n\r\n");
-  client_.post([this] { socket_.reset(); });
-  world_.run_for(1s);
-  machine_.post([this] { handler_.later({200, "text/plain", std::string(3 << 20, 'x')}); });
-  world_.run_for(1s);
+  // More clients than the server has room for: each one is served only if the earlier ones are released.
+  for (size_t n = 0; n <= HttpServer::kMostConnections; ++n) {
+    ASSERT_EQ(answer("GET /later HTTP/1.1\r\n\r\n"), "");
+    ASSERT_TRUE(handler_.later) << "client " << n << " was not served";
+    client_.post([this] { socket_.reset(); });
+    world_.run_for(1s);
+    machine_.post([this] {
+      std::exchange(handler_.later, nullptr)({200, "text/plain", std::string(3 << 20, 'x')});
+    });
+    world_.run_for(1s);
+    connect();
+  }
+  EXPECT_EQ(answer("GET /a HTTP/1.1\r\n\r\n"),
+            "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Type: text/plain\r\n\r\n/a");
 }
 
 TEST_F(HttpServerTest, ClosesWhenItIsToldTo) {
