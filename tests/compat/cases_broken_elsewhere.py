@@ -11,10 +11,11 @@ from harness.batches import batch, read_batches
 from harness.cases import case
 from harness.client import call
 from harness.processes import Process, free_port, run
-from harness.venv import FOLDER
 from harness.waiting import wait_until
 from kafka import kafka
+from python_tools import pip_install, venv
 from recording import Scenario
+from user_cache import install_once
 
 CODECS = {"gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
 STORAGE_ERROR = 56
@@ -33,12 +34,8 @@ def D1_librdkafka_compresses(context):
 
 def kafka_python(version):
     """The folder of that release, fetched once."""
-    folder = FOLDER.parent / f"tests-kafka-python-{version}"
-    if not folder.exists():
-        run([sys.executable, "-m", "pip", "install", "--quiet", "--no-deps", "--target", f"{folder}.new", f"kafka-python=={version}"],
-            within=300, check=True)
-        os.rename(f"{folder}.new", folder)
-    return folder
+    return install_once("kafka-python", [version], lambda folder: pip_install(
+        venv(), "--no-deps", "--target", str(folder), f"kafka-python=={version}"))
 
 
 STORY = """

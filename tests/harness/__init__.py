@@ -1,7 +1,9 @@
-"""What every black-box test of the project stands on: processes, brokers, waiting, raw connections, the case runner.
+"""What every black-box test of the project stands on: processes, brokers, waiting, raw connections, the registry of cases.
 
-Python 3.11 and its standard library; librdkafka's Python client comes from pip into build/tests-venv (venv.py).
+Python 3.11 and its standard library; librdkafka's Python client comes from pip (venv.py).
 """
 import pathlib
+import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+sys.path.insert(0, str(ROOT / "tools"))  # the schema compiler and the cache directory

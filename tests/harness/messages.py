@@ -5,13 +5,11 @@ Apache Kafka, a wrong text shows. Names are the texts' (snake_case). Fields that
 that a version lacks are dropped, names that no version has are refused.
 """
 import struct
-import sys
 import uuid
 
-from . import ROOT
+from schema_compiler.parser import parse_all
 
-sys.path.insert(0, str(ROOT / "tools"))
-from schema_compiler.parser import parse_all  # noqa: E402
+from . import ROOT
 
 _FORMATS = {"int8": ">b", "int16": ">h", "uint16": ">H", "int32": ">i", "uint32": ">I", "int64": ">q", "float64": ">d"}
 _TEXTS = ("string", "bytes", "records")

@@ -15,14 +15,17 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 from harness.processes import free_port, run  # noqa: E402
+from user_cache import CACHE, locked  # noqa: E402
 
 VERSION = "4.4.0"
 HERE = pathlib.Path(__file__).resolve().parent
 JAVA = os.environ.get("JAVA", "java")
-# A broker runs with the collector settings of Kafka's own start script; a tool starts as fast as it can.
+# A measured broker runs with the collector settings of Kafka's own start script. Tools and test nodes start as fast as they can.
 BROKER_JVM = ["-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35",
               "-XX:+ExplicitGCInvokesConcurrent", "-Djava.awt.headless=true"]
-TOOL_JVM = ["-Xmx512M", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.awt.headless=true"]
+SHORT_LIVED_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Djava.awt.headless=true"]
+TEST_NODE_JVM = ["-Xms256M", *SHORT_LIVED_JVM]
+TOOL_JVM = ["-Xmx512M", *SHORT_LIVED_JVM]
 TOOLS = {
     "topics": "org.apache.kafka.tools.TopicCommand",
     "configs": "org.apache.kafka.tools.ConfigCommand",
@@ -65,53 +68,56 @@ _listing = None     # the folder into which JVMs list their classes, while the a
 
 
 def cache():
-    home = os.environ.get("MOLDAU_CACHE") or pathlib.Path.home() / ".cache" / "moldau"
-    return pathlib.Path(home) / f"kafka-{VERSION}"
+    return CACHE / f"kafka-{VERSION}"
 
 
 def fetch():
-    """The folder with the jars. Safe when several runs fetch at once: the finished folder appears in one step."""
-    jars = cache() / "libs"
-    if not jars.exists():
-        cache().mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=cache()) as temporary:
-            fresh = pathlib.Path(temporary) / "libs"
-            run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", f"-Dkafka.version={VERSION}", "dependency:copy-dependencies",
-                 f"-DoutputDirectory={fresh}"], within=900, check=True)
-            if not jars.exists():
+    """The folder with the jars. It appears in one step, when it is complete."""
+    jars, logging = cache() / "libs", cache() / "log4j2.properties"
+    with locked("kafka-jars"):
+        if not jars.exists():
+            cache().mkdir(parents=True, exist_ok=True)
+            with tempfile.TemporaryDirectory(dir=cache()) as temporary:
+                fresh = pathlib.Path(temporary) / "libs"
+                run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", f"-Dkafka.version={VERSION}", "dependency:copy-dependencies",
+                     f"-DoutputDirectory={fresh}"], within=900, check=True)
                 fresh.rename(jars)
-    logging = cache() / "log4j2.properties"
-    if not logging.exists() or logging.read_text() != LOGGING:
-        logging.write_text(LOGGING)
+        if not logging.exists() or logging.read_text() != LOGGING:
+            logging.write_text(LOGGING)
     return jars
 
 
 def class_archive():
     """Options with which a JVM maps the classes that a node and the tools load, instead of parsing them: half of a tool's time. A JVM
     that can't use the archive does without."""
-    global _listing
     if as_shipped:
         return []
     if _listing:
         return [f"-XX:DumpLoadedClassList={_listing}/%p.classes"]
     archive = cache() / "classes.jsa"
-    if not archive.exists():
-        from harness.broker import KafkaBroker
-        with tempfile.TemporaryDirectory(dir=cache()) as temporary:
-            folder = _listing = pathlib.Path(temporary)
-            try:
-                node = KafkaBroker(folder).start()
-                run(tool_command("topics", ["--bootstrap-server", node.bootstrap, "--create", "--topic", "t"]), check=True)
-                node.stop()
-            finally:
-                _listing = None
-            lines = (line.partition(" id:")[0] for path in folder.glob("*.classes") for line in path.read_text().splitlines())
-            (folder / "all").write_text("".join(f"{line}\n" for line in dict.fromkeys(lines)))
-            made = folder / archive.name
-            run([JAVA, "-Xshare:dump", f"-XX:SharedClassListFile={folder / 'all'}", f"-XX:SharedArchiveFile={made}", "-cp", f"{fetch()}/*"])
-            made.touch()
-            made.rename(archive)
+    with locked("kafka-classes"):
+        if not archive.exists():
+            _make_class_archive(archive)
     return [f"-XX:SharedArchiveFile={archive}", "-Xlog:disable"]
+
+
+def _make_class_archive(archive):
+    global _listing
+    from harness.broker import KafkaBroker
+    with tempfile.TemporaryDirectory(dir=cache()) as temporary:
+        folder = _listing = pathlib.Path(temporary)
+        try:
+            node = KafkaBroker(folder).start()
+            run(tool_command("topics", ["--bootstrap-server", node.bootstrap, "--create", "--topic", "t"]), check=True)
+            node.stop()
+        finally:
+            _listing = None
+        lines = (line.partition(" id:")[0] for path in folder.glob("*.classes") for line in path.read_text().splitlines())
+        (folder / "all").write_text("".join(f"{line}\n" for line in dict.fromkeys(lines)))
+        made = folder / archive.name
+        run([JAVA, "-Xshare:dump", f"-XX:SharedClassListFile={folder / 'all'}", f"-XX:SharedArchiveFile={made}", "-cp", f"{fetch()}/*"])
+        made.touch()
+        made.rename(archive)
 
 
 def java(main, arguments=(), jvm=TOOL_JVM, classpath=()):
@@ -123,8 +129,8 @@ def java(main, arguments=(), jvm=TOOL_JVM, classpath=()):
 
 
 def node_command(properties, heap="1G"):
-    compiler = [] if as_shipped else ["-XX:TieredStopAtLevel=1"]
-    return java("kafka.Kafka", [properties], [f"-Xms{heap}", f"-Xmx{heap}", *BROKER_JVM, *compiler])
+    jvm = [f"-Xms{heap}", *BROKER_JVM] if as_shipped else TEST_NODE_JVM
+    return java("kafka.Kafka", [properties], [*jvm, f"-Xmx{heap}"])
 
 
 def tool_command(name, arguments):

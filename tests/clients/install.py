@@ -1,0 +1,14 @@
+#!/usr/bin/env python3
+"""Installs Apache Kafka and every client into the cache directory, so that no case spends its time limit on that."""
+import pathlib
+import sys
+
+sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent)
+from clients.clients import CLIENTS  # noqa: E402
+from kafka import kafka  # noqa: E402
+
+if __name__ == "__main__":
+    kafka.fetch()
+    kafka.class_archive()
+    for client in CLIENTS:
+        client.ready()
