@@ -93,7 +93,7 @@ def wrong_use_ends_with_2_everywhere(context):
         assert wrong.returncode == 2 and wrong.stderr, (line, wrong)
 
 
-@case()
+@case(alone=True)
 def cli_answers_at_once(context):
     moldau(context.broker, "topic", "list")
     started = time.monotonic()

@@ -142,13 +142,14 @@ def killed_broker(client, context):
 
 
 SCENARIOS = (default_settings, group_resumes, each_codec, unknown_topic, too_large_record, killed_broker)
+QUICK = ("kafka_python_default_settings", "kafka_python_group_resumes")  # so that ./dev test has a client that is not librdkafka
 
 
 def register(client, scenario):
     def run_scenario(context):
         scenario(client, context)
     run_scenario.__name__ = f"{client.name}_{scenario.__name__}"
-    case(full=True, within=900)(run_scenario)  # the first one of a client builds it
+    case(full=run_scenario.__name__ not in QUICK, within=900)(run_scenario)  # the first one of a client builds it
 
 
 for one in CLIENTS:

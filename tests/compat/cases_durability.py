@@ -169,7 +169,7 @@ def stopped_while_producing(context):
     broker.stop()
 
 
-@case(within=200)
+@case(within=200, alone=True)
 def stops_quickly_and_keeps_its_data(context):
     """With idle connections, a waiting fetch and a half-sent frame open; then everything is as it was."""
     from bodies import fetch

@@ -56,7 +56,7 @@ def kcat_group_resumes(context):
     assert committed(broker, "readers", topic, 1) == {0: 100}
 
 
-@case(within=200)
+@case(within=200, alone=True)
 def group_of_500_members(context):
     """From the last JoinGroup to the last SyncGroup's answer: at most a second."""
     broker = context.new_broker({"group.initial.rebalance.delay.ms": "3000"}).start()

@@ -1,5 +1,5 @@
 """What the controller's description asks of brokers that replicate, by its numbers (docs/CONTROLLER.md, Requirements): four
-nodes that these cases share."""
+nodes."""
 import threading
 
 import rdkafka

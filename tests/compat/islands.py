@@ -1,8 +1,10 @@
 """Nodes in network namespaces of their own, what can happen to them, and what has to be true afterwards."""
+import functools
 import pathlib
 import shutil
 import signal
 import threading
+import unittest
 
 import rdkafka
 from cases_durability import Load, verify, watermarks
@@ -22,12 +24,15 @@ def why_not(disk=False):
 
 
 def network_case(within, disk=False):
-    """A case where network namespaces, and disks if need be, can be made; elsewhere the run says that it isn't one of its cases."""
-    problem = why_not(disk)
-    if problem is None:
-        return case(full=True, within=within)
-    print(f"open: cases_network: {problem}")
-    return lambda function: function
+    """A case that needs network namespaces, and disks if need be. Where they can't be made, the run lists it as open."""
+    def register(function):
+        @functools.wraps(function)
+        def run(context):
+            if problem := why_not(disk):
+                raise unittest.SkipTest(problem)
+            function(context)
+        return case(full=True, within=within)(run)
+    return register
 
 
 class Islander(MoldauBroker):

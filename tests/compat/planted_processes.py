@@ -187,8 +187,8 @@ def controller_histories(planted):
     """B06 is the controller's: scripted brokers send it what a real one rarely does; its answers are compared with Kafka's."""
     done = subprocess.run([sys.executable, ROOT / "tests/wire/run_wire.py", "--exactly", "controller_histories"], text=True,
                           env={**os.environ, "MOLDAU_PLANTED_BUG": str(6 if planted else 0)}, stdout=subprocess.PIPE, check=False)
-    failed = [line for line in done.stdout.splitlines() if line.startswith("not ok")]
-    return failed[0] if failed else None
+    failed = [line for line in done.stdout.splitlines() if line.startswith("E ")]
+    return failed[0][1:].strip() if failed else None
 
 
 def main(arguments):

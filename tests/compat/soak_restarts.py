@@ -6,10 +6,13 @@ Kafka. Prints how long producers waited, and how many creations failed.
   soak_restarts.py [--rounds N] [--only NAME]      ./dev soak restarts does it
 """
 import collections
+import argparse
 import dataclasses
 import pathlib
 import statistics
+import shutil
 import sys
+import tempfile
 import threading
 import time
 
@@ -97,34 +100,34 @@ HEAD = ("| | restarts | topics created | failed | seen with vacancies | records 
         "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |")
 SUBJECTS = {"moldau": ("moldau", False, "Moldau"), "moldau_creating": ("moldau", True, "Moldau, with creations"),
             "kafka": ("kafka", False, "Apache Kafka"), "kafka_creating": ("kafka", True, "Apache Kafka, with creations")}
-results = {}
 
 
-def register(name, rounds):
+def soak(name, rounds, folder):
+    """Prints the subject's row, then checks it."""
     kind, creating, subject = SUBJECTS[name]
-
-    def soak(context):
-        result = results[name] = restarted(context, kind, rounds, creating, subject)
-        if kind == "moldau":
-            assert not result.failed, result.failed[:3]
-            assert not result.refused, f"{len(result.refused)} records were refused: {set(result.refused)}"
-            assert not creating or result.with_vacancies, "none was created while a node was away"
-    soak.__name__ = f"soak_{name}"
-    cases.case(within=3600)(soak)
-    return soak.__name__
+    context = cases.Context(argparse.Namespace(broker=kind), folder, f"soak_{name}")
+    try:
+        result = restarted(context, kind, rounds, creating, subject)
+    finally:
+        context.end()
+    print(result.row(), flush=True)
+    if kind == "moldau":
+        assert not result.failed, result.failed[:3]
+        assert not result.refused, f"{len(result.refused)} records were refused: {set(result.refused)}"
+        assert not creating or result.with_vacancies, "none was created while a node was away"
 
 
 def main():
-    parser = cases.parser("rolling restarts under load")
+    parser = argparse.ArgumentParser(description="rolling restarts under load")
     parser.add_argument("--rounds", type=int, default=5, help="how often each node is restarted")
     parser.add_argument("--only", choices=SUBJECTS, action="append")
     options = parser.parse_args()
-    options.names, options.exactly = [register(name, options.rounds) for name in options.only or SUBJECTS], True
-    failed = cases.main("", options)
-    print(HEAD)
-    for result in results.values():
-        print(result.row())
-    return failed
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="moldau-soak-"))
+    print(f"data and logs are in {folder}, and stay there after a failure\n{HEAD}", flush=True)
+    for name in options.only or SUBJECTS:
+        soak(name, options.rounds, folder)
+    shutil.rmtree(folder, ignore_errors=True)
+    return 0
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ from .metadata_log import MetadataLog
 from .processes import Process, free_port, run
 from .waiting import wait_until
 
-MOLDAU = pathlib.Path(os.environ.get("MOLDAU", ROOT / "build" / "moldau"))
+MOLDAU = pathlib.Path(os.environ.get("MOLDAU", ROOT / "build" / "moldau")).absolute()
 READY = "Transitioning from RECOVERY to RUNNING"
 CLUSTER_ID = "bW9sZGF1LXRlc3RzLTAwMQ"
 CONTROLLER_ID = 3000

@@ -4,6 +4,8 @@ import itertools
 import os
 import subprocess
 
+from .claims import claim
+
 NETS = [f"10.77.{n}" for n in range(1, 200)]
 _numbers = itertools.count()
 
@@ -20,9 +22,9 @@ def _run(*words, check=True):
 
 
 def _free_net():
-    """Several runs may be under way on one machine: each has addresses of its own."""
+    """Several runs may be under way on one machine: each has addresses of its own. Returns them and the claim on them."""
     taken = _run("ip", "-o", "-4", "addr")[1]
-    return next(net for net in NETS if f" {net}." not in taken)
+    return next((net, holder) for net in NETS if f" {net}." not in taken and (holder := claim(net)))
 
 
 @functools.cache
@@ -43,7 +45,7 @@ class Network:
         self.bridge = f"mb{tag}"[:15]
         self.spaces = {n: f"m{tag}n{n}" for n in range(1, nodes + 1)}
         self.links = {n: f"mv{tag}{n}"[:15] for n in self.spaces}
-        self.net = _free_net()
+        self.net, self._claim = _free_net()
         try:
             _ip("link", "add", self.bridge, "type", "bridge")
             _ip("addr", "add", f"{self.net}.254/24", "dev", self.bridge)
@@ -94,3 +96,4 @@ class Network:
         for space in self.spaces.values():
             _ip("netns", "del", space, check=False)
         _ip("link", "del", self.bridge, check=False)
+        self._claim.close()

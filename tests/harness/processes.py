@@ -3,13 +3,13 @@ import atexit
 import ctypes
 import os
 import pathlib
-import random
 import resource
 import signal
-import socket
 import subprocess
+import threading
 import time
 
+from .claims import next_free_port
 from .waiting import NotInTime, wait_until
 
 PR_SET_PDEATHSIG = 1
@@ -17,6 +17,7 @@ TICKS = os.sysconf("SC_CLK_TCK")
 PAGE = os.sysconf("SC_PAGE_SIZE")
 _libc = ctypes.CDLL(None, use_errno=True)
 _running = set()
+_ports_lock = threading.Lock()
 
 
 def _die_with_parent():
@@ -91,6 +92,11 @@ class Process:
         return int(pathlib.Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * PAGE
 
 
+def keep_running(process):
+    """end_all() leaves this process alone. It still dies with this program."""
+    _running.discard(process)
+
+
 @atexit.register
 def end_all():
     for process in list(_running):
@@ -114,23 +120,11 @@ def run(command, within=120, input=None, cwd=None, env=None, check=False):
     return done
 
 
-_given_ports = set()
-
-
 def free_port():
-    """A loopback port that is free and outside the range that the system hands to outgoing connections: a client that
-    dials a stopped broker there could otherwise be connected to itself."""
-    for _ in range(1000):
-        port = random.randrange(22000, 32000)
-        with socket.socket() as s:
-            try:
-                s.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in _given_ports:
-            _given_ports.add(port)
-            return port
-    raise NotInTime("no free port between 22000 and 32000")
+    """A loopback port that is free, that no other test process hands out, and that is outside the range for outgoing connections:
+    a client that dials a stopped broker there could otherwise be connected to itself."""
+    with _ports_lock:
+        return next_free_port()
 
 
 def raise_descriptor_limit(wanted):

@@ -145,7 +145,7 @@ class Moves:
         return any(set(adding) & set(removing) for adding, removing in self.lists.values())
 
 
-@case(within=300)
+@case(within=300, alone=True)
 def controller_histories(context):
     player = Player(controller_of(context).port)
     if context.options.record:
@@ -156,7 +156,7 @@ def controller_histories(context):
     comparison.check()
 
 
-@case()
+@case(alone=True)
 def a_controller_starts_again_with_its_log(context):
     controller = context.new_controller(PROPERTIES).start()
     Player(controller.port).play(["register 1 incarnation=1 dirs=1001", "heartbeat 1", "create kept assign=1;1", "heartbeat 1 shutdown"])
@@ -191,7 +191,7 @@ def kafkas_tools_at_a_controller(context):
     assert "Cluster ID" in tool("cluster", "cluster-id", *at)
 
 
-@case(full=True, within=3 * 3600)
+@case(full=True, within=3 * 3600, alone=True)
 def controller_beside_kafka(context):
     kafka = Player(controller_of(context, kind="kafka", folder="kafka").port)
     tested = Player(controller_of(context).port)

@@ -120,7 +120,7 @@ def quantiles(ms):
     return f"{ms[len(ms) // 2]:.1f} ms in the middle, {ms[int(len(ms) * 0.99)]:.1f} ms at 99 %, {ms[-1]:.1f} ms at most, of {len(ms)}"
 
 
-@case(full=True, within=600)
+@case(full=True, within=600, alone=True)
 def s10_a_hundred_thousand_vacancies_are_filled_and_no_heartbeat_is_missed(context):
     controller = context.new_controller({"enable.under.replicated.topic.creation": "true", "broker.session.timeout.ms": str(SESSION_MS),
                                          "metadata.max.idle.interval.ms": "0"}, kind="moldau").start()

@@ -5,7 +5,6 @@ import random
 import select
 import socket
 import struct
-import sys
 import threading
 import time
 
@@ -13,9 +12,11 @@ from bodies import fetch, list_offsets, produce
 from harness.batches import batch, read_batches
 from harness.cases import case
 from harness.client import Closed, Connection, call
+from harness.launch import pytest_command
 from harness.messages import Apis, decode, request_frame
 from harness.processes import raise_descriptor_limit, run
 from harness.waiting import wait_until
+from junit import read_junit
 from recording import RECORDED, Scenario, scenario
 
 HELLO = {"client_software_name": "raw", "client_software_version": "1"}
@@ -246,7 +247,7 @@ def a_slow_reader(context):
             still_serves(context.broker.port)
             assert time.monotonic() - started < 5, "another client had to wait"
         grown = context.broker.process.resident_bytes() - before
-        assert grown < 32 << 20 or context.broker.kind == "kafka", f"{grown >> 20} MiB for a reader that doesn't read"
+        assert grown < 32 << 20 or context.broker.kind == "kafka" or context.sanitized, f"{grown >> 20} MiB for a reader that doesn't read"
         for _ in range(16):
             records = connection.receive()["responses"][0]["partitions"][0]["records"]
             assert [b["base_offset"] for b in read_batches(records)] == [0, 1, 2, 3]
@@ -264,11 +265,11 @@ def half_sent_frames_cost_little(context):
     grown = context.broker.process.resident_bytes() - before
     for connection in connections:
         connection.close()
-    assert grown < 64 << 20 or context.broker.kind == "kafka", f"{grown >> 20} MiB for frames that aren't there"
+    assert grown < 64 << 20 or context.broker.kind == "kafka" or context.sanitized, f"{grown >> 20} MiB for frames that aren't there"
     still_serves(context.broker.port)
 
 
-@case(within=180)
+@case(within=180, alone=True)  # on a busy machine the listen backlog overflows, and each overflow costs a second
 def five_thousand_connections(context):
     """All open at once, each answered, twice; then all gone without a trace."""
     count = 5000
@@ -337,13 +338,15 @@ def recordings_are_what_apache_kafka_answers(context):
     """Every scenario, made anew against Apache Kafka."""
     names = [path.name.split(".")[0] for path in RECORDED.glob("*.json.gz")]
     names.remove("controller_histories")  # controller_beside_kafka plays histories with Kafka itself
-    against_kafka = [sys.executable, str(RECORDED.parent / "run_wire.py"), "--broker", "kafka", "--exactly"]
-    done = run([*against_kafka, *names], within=400)
-    if differed := [line for line in done.stdout.splitlines() if line.startswith("not ok ")]:
+
+    def differing(names):
+        report = context.root / f"{context.name}.xml"
+        run(pytest_command(RECORDED.parent, "--broker=kafka", "--exactly", f"--junitxml={report}", *(f"--case={n}" for n in names)), within=1200)
+        results = read_junit(report)
+        assert {result.name for result in results} == set(names), "a recording has no scenario any more"
+        return {result.name: result.message for result in results if result.outcome != "passed"}
+    if differed := differing(names):
         # Kafka beside itself: what its timing makes differ once says nothing about a recording.
-        print("".join(f"  once more: {line}\n" for line in differed), end="")
-        assert done.stdout.count("\nok ") + len(differed) >= len(names) - 1, "a recording has no scenario any more"
-        names = [line.split()[2].rstrip(":") for line in differed]
-        done = run([*against_kafka, *names], within=150)
-    assert done.returncode == 0, "\n".join(line for line in done.stdout.splitlines() if line.startswith("not ok"))
-    assert done.stdout.count("\nok ") >= len(names) - 1, "a recording has no scenario any more"
+        print(f"  once more: {differed}")
+        differed = differing(differed)
+    assert not differed, differed

@@ -12,7 +12,7 @@ from harness.client import Closed, Connection, call, new_producer_id
 from harness.messages import Apis
 from harness.waiting import wait_until
 from recording import Scenario, load
-from scenarios_groups import beat, commit, join, leave, subscription, sync
+from scenarios_groups import beat, commit, join, leave, ready, subscription, sync
 from scenarios_groups import fetch as offset_fetch
 
 
@@ -106,6 +106,7 @@ def D13_no_topic_is_created_where_that_is_off(context):
 @case()
 def D14_no_client_id_and_an_empty_one(context):
     """In the header with tags (v2) and in the one without (v1)."""
+    ready(Scenario(context.broker), "g")
     for api, version, body in (("Metadata", 1, {"topics": []}), ("Metadata", 12, {"topics": []}), ("FindCoordinator", 0, {"key": "g"}),
                                ("CreateTopics", 4, {"topics": [], "timeout_ms": 1000}), ("ListGroups", 4, {})):
         with Connection(context.broker.port) as connection:

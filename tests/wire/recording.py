@@ -184,7 +184,7 @@ class Scenario:
                    ["topics"][0]["error_code"] == 3, 30, f"{name} to be gone")
 
 
-def scenario(within=120):
+def scenario(within=120, alone=False):
     def register(function):
         def run(context):
             s = Scenario(context.broker)
@@ -198,7 +198,7 @@ def scenario(within=120):
                     print(f"  {line}")
                 assert not differences, f"{len(differences)} answers differ from Apache Kafka's, the first: {differences[0]}"
         run.__name__ = function.__name__
-        return case(within=within)(run)
+        return case(within=within, alone=alone)(run)
     return register
 
 

@@ -44,7 +44,7 @@ def fetch_sizes(s):
     s.call("a partition twice", "Fetch", 12, fetch("fetch-sizes", 0, partitions=(0, 0), partition_max_bytes=10))
 
 
-@scenario()
+@scenario(alone=True)
 def fetch_waits(s):
     """Whether it waits, and what wakes it."""
     s.topic("fetch-waits", 2)

@@ -54,11 +54,19 @@ def fetch(version, group, topics, stable=False):
 
 
 def ready(s, group):
-    """Until the group's coordinator is there and has loaded it."""
+    """Until the group's coordinator is there and has loaded all of its partitions: scenarios use other groups, too."""
+    groups = [group, *map(chr, range(48, 98))]  # one for each of the 50 partitions
+
     def answers():
         found = s.prepare("FindCoordinator", 3, {"key": group, "key_type": 0})
-        return found["error_code"] == 0 and s.prepare("DescribeGroups", 0, {"groups": [group]})["groups"][0]["error_code"] == 0
+        return found["error_code"] == 0 and not any(g["error_code"] for g in s.prepare("DescribeGroups", 0, {"groups": groups})["groups"])
     wait_until(answers, 60, f"the coordinator of {group}")
+
+
+def create_group_without_name(s):
+    """It existed when the scenario was recorded: group_errors had committed an offset for it."""
+    s.topic("nameless")
+    s.prepare("OffsetCommit", 7, commit("", "nameless", [(0, 1)]))
 
 
 def member_of(answer):
@@ -245,6 +253,7 @@ def simple_groups(s):
     ids = {name: s.topic(name, 2) for name in ("simple-a", "simple-b")}
     group = "simple"
     ready(s, group)
+    create_group_without_name(s)
     for version in range(2, 10):
         s.call("commits", "OffsetCommit", version, commit(group, "simple-a", [(0, version), (1, 10 * version)], metadata="m" * version))
     unknown = "7f4a2ad0-6d9b-4b8a-9d0b-3f1c2b7a9e55"
