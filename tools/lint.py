@@ -1,13 +1,18 @@
 #!/usr/bin/env python3
-"""Holds the tree to the house's rules: layers, pure folders, names that are given twice, file sizes, sleeps in tests, format.
+"""Holds the tree to the house's rules: layers, pure folders, names that are given twice, file sizes, sleeps in tests, format,
+durations. New files also pass clang-tidy, ruff and mypy.
 
-Prints one line a finding and exits with 1 if there is any. Standard library only.
+Prints one line a finding and exits with 1 if there is any.
 """
 import pathlib
 import re
 import shutil
 import subprocess
 import sys
+
+import new_files
+from clang_tidy import check_clang_tidy
+from duration_rule import check_durations
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SRC = ROOT / "src"
@@ -136,18 +141,30 @@ def fix_format():
     subprocess.run(["clang-format", "-i", *formatted_files()], check=True)
 
 
+def check_new_files(findings):
+    findings += new_files.check_older_files(new_files.older_files(), new_files.files_of_base_commit())
+    new = new_files.new_files()
+    python = [path for path in new if path.suffix == ".py"]
+    findings += new_files.check_ruff(python)
+    findings += new_files.check_mypy([path for path in python if not path.is_relative_to(ROOT / "tests")])
+    findings += check_clang_tidy([path for path in new if path.suffix != ".py"])
+
+
 def main():
     if "--fix" in sys.argv:
         fix_format()
+        new_files.forget_deleted_files()
     table, findings = layers(), []
     for path in sorted(SRC.rglob("*")):
         if path.suffix in (".cc", ".h"):
             check_includes(path, table, findings)
+            findings += check_durations(path.relative_to(SRC).as_posix(), path.read_text(errors="replace"))
     check_names(findings)
     check_sizes(findings)
     check_tests(findings)
     check_format(findings)
     check_config_document(findings)
+    check_new_files(findings)
     for finding in findings:
         print(finding)
     print(f"check: {len(findings)} findings")

@@ -1,0 +1,75 @@
+"""Each checker of ./dev check accepts a correct file and rejects a planted mistake."""
+import clang_tidy
+import new_files
+import pytest
+from duration_rule import check_durations
+
+
+def write(path, text):
+    path.write_text(text)
+    return path
+
+
+@pytest.mark.parametrize(("check", "code"), [
+    ("bugprone-integer-division", "double half(int n) { return 1.0 * (n / 2); }"),
+    ("performance-unnecessary-value-param", "struct Big { Big(const Big&); int n; };\nint read(Big big) { return big.n; }"),
+    ("clang-analyzer-core.NullDereference", "int read() { int* p = nullptr; return *p; }"),
+], ids=["bugprone", "performance", "analyzer"])
+def test_clang_tidy_rejects(tmp_path, check, code):
+    findings = clang_tidy.check_clang_tidy([write(tmp_path / "planted.cc", code)])
+    assert len(findings) == 1 and check in findings[0]
+
+
+def test_clang_tidy_checks_a_changed_header_again(tmp_path):
+    source = write(tmp_path / "user.cc", '#include "half.h"\n')
+    header = write(tmp_path / "half.h", "inline double half(int n) { return n / 2.0; }\n")
+    assert clang_tidy.check_clang_tidy([source, header]) == []
+    write(header, "inline double half(int n) { return 1.0 * (n / 2); }\n")
+    for files in ([source, header], [header]):
+        assert "bugprone-integer-division" in clang_tidy.check_clang_tidy(files)[0]
+    assert clang_tidy.check_clang_tidy([source]) == [], "an older header is not checked"
+
+
+def test_ruff_rejects_an_unused_import(tmp_path):
+    assert new_files.check_ruff([write(tmp_path / "right.py", "import os\n\nprint(os.name)\n")]) == []
+    assert "F401" in new_files.check_ruff([write(tmp_path / "planted.py", "import os\n")])[0]
+
+
+def test_mypy_rejects_a_function_without_types(tmp_path):
+    assert new_files.check_mypy([write(tmp_path / "right.py", "def same(n: int) -> int:\n    return n\n")]) == []
+    assert "no-untyped-def" in new_files.check_mypy([write(tmp_path / "planted.py", "def same(n):\n    return n\n")])[0]
+
+
+def test_list_of_older_files_can_only_shrink():
+    base = {"tools/lint.py", "tools/deleted.py"}
+    assert new_files.check_older_files(["tools/lint.py"], base) == []
+    assert "can only shrink" in new_files.check_older_files(["tools/junit.py"], base)[0]
+    assert "no longer exists" in new_files.check_older_files(["tools/deleted.py"], base)[0]
+
+
+def test_only_unlisted_files_are_new():
+    new = new_files.new_files()
+    assert new_files.ROOT / "tools" / "junit.py" in new
+    assert not {new_files.ROOT / name for name in new_files.older_files()} & set(new)
+
+
+@pytest.mark.parametrize("code", [
+    "wait(std::chrono::milliseconds(request.timeout_ms));",
+    "wait(std::chrono::seconds{2 * limit});",
+    "const std::chrono::milliseconds wait(\n    options.integer(key));",
+    "wait(std::chrono::duration<int64_t>(seconds));",
+    "using namespace std::chrono;\nwait(milliseconds(ms));",
+])
+def test_duration_from_a_variable_is_rejected(code):
+    assert len(check_durations("api/planted.cc", code)) == 1
+    assert check_durations("api/planted_test.cc", code) == []
+
+
+@pytest.mark.parametrize("code", [
+    "wait(std::chrono::milliseconds(30 * 1'000), from_ms(ms));",
+    "wait(std::chrono::seconds(kMaxWait));  // not std::chrono::seconds(n)",
+    "std::chrono::milliseconds millis(const Options& options, int key);",
+    "return std::chrono::duration<double>(elapsed).count();",
+])
+def test_constant_duration_is_accepted(code):
+    assert check_durations("api/right.cc", code) == []
