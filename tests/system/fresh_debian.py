@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """The two commands of README on a fresh Debian 12: `./dev run` until the node is ready, then `./dev test`. Needs root.
 
-  fresh_debian.py [--folder DIR] [--keep] [--commit REV] [--skip run|test] [-- ARGUMENTS OF ./dev test]
+  fresh_debian.py [--folder DIR] [--keep] [--commit REV] [--skip run|test] [--share-ccache] [-- ARGUMENTS OF ./dev test]
 
 Makes a Debian 12 root with debootstrap in a temporary folder, with a user who can install packages (sudo) and nothing else;
 clones this project's HEAD (or --commit) into it as that user; prints how long each step took. Not part of ./dev test: it takes
-as long as a first build. The Debian mirror and pip's and Maven's settings are this machine's.
+as long as a first build, unless --share-ccache lends it this machine's compiler cache.
+The Debian mirror and pip's and Maven's settings are this machine's.
 """
 import argparse
 import os
@@ -96,6 +97,14 @@ def make_user(root):
         root.run(f"chown -R {USER}:{USER} /home/{USER}/.m2")
 
 
+def share_ccache(root):
+    """A copy, so that this machine's cache keeps its owner and its contents."""
+    source = subprocess.run(["ccache", "--get-config", "cache_dir"], capture_output=True, text=True, check=True).stdout.strip()
+    root.run("mkdir -p ~/.cache ~/.config/ccache && echo 'max_size = 0' > ~/.config/ccache/ccache.conf", USER)
+    subprocess.run(["cp", "-aT", "--reflink=auto", source, root.folder / "home" / USER / ".cache" / "ccache"], check=True)
+    root.run(f"chown -R {USER}:{USER} /home/{USER}/.cache")
+
+
 def clone(root, commit):
     """By way of a bundle: the root sees nothing of this machine's folders."""
     bundle = root.folder / "tmp" / "project.bundle"
@@ -133,6 +142,7 @@ def main():
     p.add_argument("--keep", action="store_true", help="leave the root behind")
     p.add_argument("--commit", help="what to clone (HEAD)")
     p.add_argument("--skip", action="append", default=[], choices=["run", "test"])
+    p.add_argument("--share-ccache", action="store_true", help="start with a copy of this machine's compiler cache")
     options = p.parse_args(own)
     if os.geteuid() != 0:
         raise SystemExit("debootstrap and chroot need root: run this with sudo")
@@ -145,6 +155,8 @@ def main():
         timed("debootstrap of Debian 12", lambda: make_root(folder))
         with Root(folder) as root:
             make_user(root)
+            if options.share_ccache:
+                timed("copy of the compiler cache", lambda: share_ccache(root))
             timed("clone", lambda: clone(root, options.commit))
             if "run" not in options.skip:
                 timed("./dev run until ready", lambda: run_until_ready(root))
