@@ -1,166 +1,183 @@
 #!/usr/bin/env python3
-"""Runs every test of the project and counts them; the last line is `N passed, N failed`.
-
-Without --all: the lint, the unit tests of each library, and what lies in tests/ and is marked quick.
-With --all: also the tests in tests/ that start real processes of other projects. A test that this machine can't run
-is counted as failed and named: nothing is skipped silently. A unit test that skips itself is counted and named as open.
-Names, e.g. `./dev test log_test run_wire`, choose unit-test binaries and scripts. All that a script printed, with the time
-of each case, is kept in build/release/NAME.log.
-"""
+"""`./dev test`: builds, runs the checks, ctest and pytest, and prints each part's time. The last line is `N passed, N failed`."""
+import argparse
 import concurrent.futures
-import json
+import dataclasses
 import os
 import pathlib
 import subprocess
 import sys
-import tempfile
-import threading
 import time
+from collections.abc import Mapping, Sequence
+
+from junit import Result, read_junit
+from python_tools import program
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-BUILD = ROOT / "build" / "release"
-UNIT_TIMEOUT_S = 900
-SCRIPT_TIMEOUT_S, SCRIPT_TIMEOUT_ALL_S = 1500, 3600
-ASIDE_TIMEOUT_S = 4200
-AT_ONCE = 2            # unit-test binaries
-LONG = ("log_test", "sim_cluster_test")  # these begin first
-# They need much time and no time of their own, so they run behind the other scripts, at the lowest priority.
-ASIDE = ("run_fuzz", "sim_whole_test")
+BUILD = ROOT / "build"
+LOGS = BUILD / "test-logs"
+CORES = len(os.sched_getaffinity(0))
+QUICK_WORKERS = min(3 * CORES, 16)  # most cases only wait
+SLOW_WORKERS = min(2 * CORES, 6)    # many start JVMs, which need CPU and up to 3 GB a case
+PART_LIMIT_S = 5400
+SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster)"
+FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
+THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed")
 
 
-class Tally:
-    def __init__(self):
-        self.passed = 0
-        self.failed = []
-        self.open = []
-        self._lock = threading.Lock()
-
-    def add(self, name, ok, detail=""):
-        with self._lock:
-            if ok:
-                self.passed += 1
-            else:
-                self.failed.append(name)
-                print(f"FAILED {name}\n{detail}".rstrip(), flush=True)
+@dataclasses.dataclass(frozen=True)
+class Part:
+    """One command. In its arguments, {report} stands for its JUnit report; without one, the part counts as one test."""
+    name: str
+    command: Sequence[str]
+    environment: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    is_test: bool = True  # a preparation counts only if it fails
 
 
-def run_lint(tally):
-    done = subprocess.run([sys.executable, str(ROOT / "tools" / "lint.py")], capture_output=True, text=True)
-    tally.add("check", done.returncode == 0, done.stdout)
+class Run:
+    def __init__(self) -> None:
+        self.results: list[Result] = []
+        self.times: list[str] = []
 
-
-def run_unit(binary, tally, nice=0):
-    """One GoogleTest binary: every case counts. A crash, a hang or a bad exit without a failed case counts as one more."""
-    limit = ASIDE_TIMEOUT_S if nice else UNIT_TIMEOUT_S
-    with tempfile.TemporaryDirectory() as folder:
-        report = pathlib.Path(folder) / "report.json"
+    def part(self, part: Part, nice: int = 0) -> bool:
+        """Runs the part, prints its failures and its time, and returns whether it passed."""
+        log = LOGS / f"{part.name.replace(' ', '-')}.log"
+        report = log.with_suffix(".xml")
+        report.unlink(missing_ok=True)
+        command = [word.replace("{report}", str(report)) for word in part.command]
+        has_report = command != list(part.command)
+        print(f"== {part.name} (output in {log.relative_to(ROOT)})", flush=True)
         started = time.monotonic()
-        try:
-            done = subprocess.run(["nice", "-n", str(nice), str(binary), f"--gtest_output=json:{report}"],
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace",
-                                  timeout=limit)
-        except subprocess.TimeoutExpired as e:
-            tally.add(binary.name, False, f"{tail(e.stdout)}\nnot done after {limit} s")
-            return
-        total, failed = 0, 0
-        for suite in json.loads(report.read_text())["testsuites"] if report.exists() else []:
-            for case in suite["testsuite"]:
-                total += 1
-                if case.get("result") == "SKIPPED":  # waits for something that isn't there yet, and says for what
-                    name = f"{suite['name']}.{case['name']}"
-                    said = done.stdout.partition(f"] {name}\n")[2].partition("[  SKIPPED ]")[0].strip().splitlines()
-                    tally.open.append(f"{binary.name}: {name}: {said[-1] if said else 'no reason given'}")
-                    continue
-                failures = case.get("failures", [])
-                failed += bool(failures)
-                name = f"{binary.name}: {suite['name']}.{case['name']}"
-                tally.add(name, not failures, "\n".join(f["failure"] for f in failures)[:4000])
-        if total == 0 or done.returncode != 0 and failed == 0:
-            tally.add(binary.name, False, f"{tail(done.stdout)}\nended with {done.returncode} after {total} tests")
-        print(f"{binary.name}: {total} tests, {time.monotonic() - started:.1f} s", flush=True)
+        with open(log, "w") as output:
+            code = subprocess.run(["nice", "-n", str(nice), "timeout", "--foreground", "--kill-after=30", str(PART_LIMIT_S), *command],
+                                  cwd=ROOT, env={**os.environ, **part.environment}, stdin=subprocess.DEVNULL, stdout=output,
+                                  stderr=subprocess.STDOUT).returncode
+        results = read_junit(report)
+        if (code != 0 and not count(results, "failed")) or (has_report and not results):
+            results.append(Result(part.name, "failed", f"{log.read_text(errors='replace')[-6000:]}\nexit code {code}, {len(results)} tests"))
+        elif part.is_test and not has_report:
+            results.append(Result(part.name, "passed"))
+        self.record(part.name, results, time.monotonic() - started)
+        return not count(results, "failed")
+
+    def record(self, name: str, results: list[Result], seconds: float) -> None:
+        lines = [f"FAILED {result.name}\n{result.message}" for result in results if result.outcome == "failed"]
+        lines += [f"   {result.seconds:4.0f} s  {result.name}" for result in sorted(results, key=lambda r: -r.seconds)[:5] if result.seconds >= 20]
+        self.results += results
+        self.times.append(f"{name:32}{seconds:6.0f} s" + (f"  {len(results)} tests" if results else ""))
+        print("\n".join([*lines, f"   {self.times[-1]}"]), flush=True)
+
+    def parts(self, *parts: Part, background: Part | None = None) -> None:
+        """Runs the parts in order. The background part must not depend on time: it gets only the CPU that the others leave."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            pending = pool.submit(self.part, background, 19) if background else None
+            for part in parts:
+                self.part(part)
+            if pending:
+                pending.result()
+
+    def finish(self, seconds: float) -> int:
+        print("\n".join(["", *self.times, f"{'total':32}{seconds:6.0f} s"]))
+        for result in self.results:
+            if result.outcome == "skipped":
+                print(f"open: {result.name}: {result.message}")
+            elif result.outcome == "failed":
+                print(f"failed: {result.name}")
+        print(f"{count(self.results, 'passed')} passed, {count(self.results, 'failed')} failed")
+        return 1 if count(self.results, "failed") else 0
 
 
-def tail(output):
-    text = output.decode(errors="replace") if isinstance(output, bytes) else output or ""
-    return text[-4000:]
+def count(results: Sequence[Result], outcome: str) -> int:
+    return sum(result.outcome == outcome for result in results)
 
 
-def run_script(script, tally, arguments, nice=0):
-    """tests/*/run_*.py print one line a test, `ok NAME` or `not ok NAME: reason`, and what explains a failure before it.
-    A script that ends badly without a failed test, prints none, or is not done in time counts as one more failure."""
-    name = script.relative_to(ROOT)
-    limit = ASIDE_TIMEOUT_S if nice else SCRIPT_TIMEOUT_ALL_S if "--all" in arguments else SCRIPT_TIMEOUT_S
-    started = time.monotonic()
-    process = subprocess.Popen(["nice", "-n", str(nice), sys.executable, "-u", str(script), *arguments], stdout=subprocess.PIPE,
-                               stderr=subprocess.STDOUT, text=True, errors="replace", cwd=ROOT)
-    late = []
-    watch = threading.Timer(limit, lambda: (late.append(True), process.terminate()))
-    watch.start()
-    count, failed, said = 0, 0, []
-    kept = open(BUILD / f"{script.stem}.log", "w", buffering=1)
-    for line in process.stdout:
-        kept.write(line)
-        line = line.rstrip()
-        if line.startswith("ok "):
-            count += 1
-            tally.add(line[3:], True)
-            said = []
-        elif line.startswith("not ok "):
-            count, failed = count + 1, failed + 1
-            tally.add(f"{script.name}: {line[7:]}", False, "\n".join(said[-80:]))
-            said = []
+def build(preset: str, *targets: str) -> Part:
+    return Part(" ".join(["build", preset, *targets[:1]]), [str(ROOT / "dev"), "build", preset, *targets], is_test=False)
+
+
+def ctest(name: str, preset: str, include: str = ".", exclude: Sequence[str] = (), environment: Mapping[str, str] | None = None) -> Part:
+    return Part(name, ["ctest", "--test-dir", str(BUILD / preset), "--parallel", str(CORES), "--timeout", "3600", "--output-on-failure",
+                       "--output-junit", "{report}", "-R", include, "-E", "|".join(exclude) or "^$"], environment or {})
+
+
+def pytest(name: str, markers: str, workers: int, *arguments: str, environment: Mapping[str, str] | None = None) -> Part:
+    return Part(name, [program("python"), "-m", "pytest", "-v", "--durations=30", "--junitxml={report}", "-m", markers,
+                       "-n", str(workers), "--maxschedchunk=1", *arguments], environment or {})
+
+
+def check() -> Part:
+    return Part("check", [sys.executable, str(ROOT / "tools" / "lint.py")])
+
+
+def fuzzing(flags: Sequence[str]) -> Part:
+    return pytest("fuzzing", "fuzz", CORES, "tests/fuzz", *flags)
+
+
+def run_default(run: Run, slow: bool) -> None:
+    flags, not_slow = (["--all"], []) if slow else ([], ["/Slow"])
+    run.part(check())
+    if not (run.part(build("release")) and run.part(build("asan", "fuzzers"))):
+        return
+    cases = [pytest("cases", "not alone and not full and not fuzz", QUICK_WORKERS)]
+    if slow:
+        run.part(Part("install Kafka and clients", [sys.executable, "tests/clients/install.py"], is_test=False))
+        cases.append(pytest("slow cases", "full and not alone", SLOW_WORKERS, "--all"))
+    run.part(ctest("unit tests", "release", exclude=[SIMULATION, *not_slow]))
+    run.parts(*cases, background=ctest("simulation", "release", SIMULATION, not_slow))
+    run.parts(fuzzing(flags), pytest("cases that run alone", "alone", 0, *flags))
+
+
+def run_sanitized(run: Run) -> None:
+    if not (run.part(build("asan")) and run.part(build("tsan", "moldau"))):
+        return
+    # scale_test.cc replaces operator new and delete with malloc and free, but not their nothrow forms.
+    units = {"ASAN_OPTIONS": "alloc_dealloc_mismatch=0", "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "20"}
+    # Freed memory in the quarantine counts as resident, and some cases limit a node's resident memory.
+    asan = {"MOLDAU": str(BUILD / "asan" / "moldau"), "ASAN_OPTIONS": "quarantine_size_mb=16", "UBSAN_OPTIONS": "print_stacktrace=1"}
+    tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}
+    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow"], environment=units))
+    run.parts(pytest("asan wire cases", "not alone", SLOW_WORKERS, "tests/wire", "--sanitized", environment=asan),
+              pytest("tsan cluster", "", 0, "--sanitized", "--exactly", *(f"--case={name}" for name in THREAD_SANITIZER_CASES), environment=tsan),
+              background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {"UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "200"}))
+    run.part(pytest("asan wire cases that run alone", "alone", 0, "tests/wire", "--sanitized", environment=asan))
+
+
+def run_named(run: Run, name: str, slow: bool) -> None:
+    flags = ["--all"] if slow else []
+    if name == "check":
+        run.part(check())
+    elif name == "run_fuzz":
+        if run.part(build("asan", "fuzzers")):
+            run.part(fuzzing(flags))
+    elif name.endswith("_test"):
+        if run.part(build("release", name)):
+            run.part(ctest(name, "release", f"^{name}/", [] if slow else ["/Slow"]))
+    elif run.part(build("release", "moldau")):
+        if name in FOLDERS:
+            run.parts(pytest(name, "not alone", SLOW_WORKERS, FOLDERS[name], *flags), pytest(f"{name} alone", "alone", 0, FOLDERS[name], *flags))
         else:
-            said.append(line)
-    code = process.wait()
-    watch.cancel()
-    kept.close()
-    if late:
-        tally.add(str(name), False, "\n".join(said[-40:] + [f"not done after {limit} s, {count} tests"]))
-    elif count == 0 or code != 0 and failed == 0:
-        tally.add(str(name), False, "\n".join(said[-40:] + [f"ended with {code} after {count} tests"]))
-    print(f"{name}: {count} tests, {time.monotonic() - started:.1f} s", flush=True)
+            run.part(pytest("chosen cases", "not fuzz", 0, "-k", name))
 
 
-def main():
-    everything = "--all" in sys.argv
-    only = [a for a in sys.argv[1:] if not a.startswith("--")]
-    os.chdir(ROOT)
-    tally = Tally()
-    if not only:
-        run_lint(tally)
-    binaries, scripts = sorted(BUILD.glob("*_test")), sorted((ROOT / "tests").glob("*/run_*.py"))
-    for missing in set(only) - {b.name for b in binaries} - {s.stem for s in scripts}:
-        tally.add(missing, False, "there is no such unit-test binary or script")
-    if not binaries:
-        tally.add("unit tests", False, f"none are built in {BUILD}")
-    chosen = [t for t in binaries + scripts if not only or t.stem in only]
-    arguments = ["--all"] if everything else []
-
-    def run(test, nice=0):
-        if test in scripts:
-            run_script(test, tally, arguments, nice)
-        else:
-            run_unit(test, tally, nice)
-
-    if everything and any(t in scripts for t in chosen):  # once a machine, and not within the time of whichever case comes first
-        subprocess.run([sys.executable, "tests/kafka/kafka.py", "fetch"], stdout=subprocess.DEVNULL)
-    at_once = sorted((t for t in chosen if t in binaries and t.stem not in ASIDE), key=lambda t: t.stem not in LONG)
-    with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
-        list(pool.map(run, at_once))
-    with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        aside = pool.submit(lambda: [run(t, nice=19) for t in chosen if t.stem in ASIDE])
-        for script in scripts:
-            if script in chosen and script.stem not in ASIDE:
-                run(script)
-        aside.result()
-    for name in tally.open:
-        print(f"open: {name}")
-    for name in tally.failed:
-        print(f"failed: {name}")
-    if tally.open:
-        print(f"{len(tally.open)} open")
-    print(f"{tally.passed} passed, {len(tally.failed)} failed")
-    return 1 if tally.failed else 0
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="./dev test", description=__doc__)
+    parser.add_argument("names", nargs="*", metavar="NAME", help="check, run_wire, run_compat, run_fuzz, a binary such as log_test, or a case")
+    parser.add_argument("-k", action="append", default=[], metavar="EXPRESSION", help="the cases of tests/ that pytest's -k picks")
+    parser.add_argument("--all", action="store_true", help="also the slow tests: Apache Kafka nodes, all clients, 2,000 seeds")
+    parser.add_argument("--sanitize", action="store_true", help="under ASan, UBSan and TSan")
+    options = parser.parse_args()
+    names = options.names + options.k
+    if options.sanitize and (names or options.all):
+        parser.error("--sanitize takes no other argument")
+    LOGS.mkdir(parents=True, exist_ok=True)
+    run, started = Run(), time.monotonic()
+    if options.sanitize:
+        run_sanitized(run)
+    elif not names:
+        run_default(run, options.all)
+    for name in names:
+        run_named(run, name, options.all)
+    return run.finish(time.monotonic() - started)
 
 
 if __name__ == "__main__":
