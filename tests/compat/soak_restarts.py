@@ -103,18 +103,18 @@ SUBJECTS = {"moldau": ("moldau", False, "Moldau"), "moldau_creating": ("moldau",
 
 
 def soak(name, rounds, folder):
-    """Prints the subject's row, then checks it."""
+    """Runs and checks one subject, and returns its row of the table."""
     kind, creating, subject = SUBJECTS[name]
     context = cases.Context(argparse.Namespace(broker=kind), folder, f"soak_{name}")
     try:
         result = restarted(context, kind, rounds, creating, subject)
     finally:
         context.end()
-    print(result.row(), flush=True)
     if kind == "moldau":
         assert not result.failed, result.failed[:3]
         assert not result.refused, f"{len(result.refused)} records were refused: {set(result.refused)}"
         assert not creating or result.with_vacancies, "none was created while a node was away"
+    return result.row()
 
 
 def main():
@@ -123,9 +123,9 @@ def main():
     parser.add_argument("--only", choices=SUBJECTS, action="append")
     options = parser.parse_args()
     folder = pathlib.Path(tempfile.mkdtemp(prefix="moldau-soak-"))
-    print(f"data and logs are in {folder}, and stay there after a failure\n{HEAD}", flush=True)
-    for name in options.only or SUBJECTS:
-        soak(name, options.rounds, folder)
+    print(f"data and logs are in {folder}, and stay there after a failure", flush=True)
+    rows = [soak(name, options.rounds, folder) for name in options.only or SUBJECTS]
+    print(HEAD, *rows, sep="\n")
     shutil.rmtree(folder, ignore_errors=True)
     return 0
 
