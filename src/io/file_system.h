@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/time.h"
 #include "io/io_error.h"
 
 namespace moldau::io {
@@ -61,6 +62,11 @@ struct DirectoryEntry {
   bool is_directory = false;
 };
 
+struct FileStatus {
+  int64_t size = 0;
+  WallMs modified_ms = 0;  // of the last write or truncation
+};
+
 struct DiskSpace {
   int64_t total_bytes = 0;
   int64_t usable_bytes = 0;  // for this user
@@ -76,6 +82,8 @@ class FileSystem {
   virtual ~FileSystem() = default;
   virtual IoResult<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) = 0;
   virtual IoResult<bool> exists(const std::string& path) = 0;
+  virtual IoResult<FileStatus> status(const std::string& path) = 0;  // needs no descriptor
+  virtual IoStatus set_modified(const std::string& path, WallMs modified_ms) = 0;
   virtual IoResult<std::vector<DirectoryEntry>> list(
       const std::string& directory) = 0;                             // sorted by name, without . and ..
   virtual IoStatus create_directories(const std::string& path) = 0;  // fine if already there

@@ -67,7 +67,10 @@ IoStatus SimFile::write_at(int64_t position, std::span<const Bytes> parts) {
   if (*verdict == SimFileSystem::Verdict::kPretend) return {};
   const int64_t room = disk.options_.capacity_bytes - *disk.used_bytes_;
   const int64_t fits = node_->fitting(position, static_cast<int64_t>(whole.size()), room);
-  if (fits > 0) node_->write(position, Bytes(whole).first(static_cast<size_t>(fits)));
+  if (fits > 0) {
+    node_->write(position, Bytes(whole).first(static_cast<size_t>(fits)));
+    disk.touch(*node_);
+  }
   if (fits < static_cast<int64_t>(whole.size()))
     return disk_failure(IoError::Kind::kNoSpace, DiskCall::kWrite, path_);
   return {};
@@ -77,7 +80,9 @@ IoStatus SimFile::truncate(int64_t size) {
   auto verdict = enter(DiskCall::kTruncate);
   if (!verdict) return std::unexpected(std::move(verdict).error());
   if (!writable_) return disk_failure(IoError::Kind::kDenied, DiskCall::kTruncate, path_);
-  if (*verdict == SimFileSystem::Verdict::kGo) node_->truncate(size);
+  if (*verdict != SimFileSystem::Verdict::kGo) return {};
+  node_->truncate(size);
+  session_->disk->touch(*node_);
   return {};
 }
 
@@ -89,6 +94,7 @@ IoStatus SimFile::sync() {
     return std::unexpected(verdict.error());
   }
   if (*verdict == SimFileSystem::Verdict::kGo) node_->sync();
+  if (node_->take_write_back_error()) return disk_failure(IoError::Kind::kFailed, DiskCall::kSync, path_);
   return {};
 }
 
@@ -113,9 +119,11 @@ IoResult<std::shared_ptr<io::File>> SimFileSystem::open(const std::string& path,
     if (node->is_directory())
       return std::unexpected(IoError{IoError::Kind::kDenied, path + ": Is a directory"});
     if (mode == io::OpenMode::kTruncate && node->content().size() > 0) node->truncate(0);
+    if (mode == io::OpenMode::kTruncate) touch(*node);
   } else {
     if (!creates) return disk_error(IoError::Kind::kNotFound, path);
     node = make_node(false);
+    touch(*node);
     change_name({node, {}, *std::move(place)});
   }
   return std::make_shared<SimFile>(session_, std::move(node), path, mode != io::OpenMode::kRead);
@@ -125,6 +133,21 @@ IoResult<bool> SimFileSystem::exists(const std::string& path) {
   if (auto verdict = enter(DiskCall::kStat, path); !verdict)
     return std::unexpected(std::move(verdict).error());
   return find(path) != nullptr;
+}
+
+IoResult<io::FileStatus> SimFileSystem::status(const std::string& path) {
+  TRY(enter(DiskCall::kStat, path));
+  const Node node = find(path);
+  if (!node) return disk_error(IoError::Kind::kNotFound, path);
+  return io::FileStatus{node->content().size(), node->modified_ms};
+}
+
+IoStatus SimFileSystem::set_modified(const std::string& path, WallMs modified_ms) {
+  TRY(enter(DiskCall::kStat, path));
+  const Node node = find(path);
+  if (!node) return disk_error(IoError::Kind::kNotFound, path);
+  node->modified_ms = modified_ms;
+  return {};
 }
 
 IoResult<std::vector<io::DirectoryEntry>> SimFileSystem::list(const std::string& directory) {

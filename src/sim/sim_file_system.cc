@@ -62,6 +62,9 @@ IoResult<SimFileSystem::Verdict> SimFileSystem::enter(DiskCall call, const std::
   }
   if (frozen_)
     return std::unexpected(IoError{IoError::Kind::kFailed, path + ": used by a process that is gone"});
+  const bool opens = call == DiskCall::kOpen || call == DiskCall::kList || call == DiskCall::kSyncDir;
+  if (opens && out_of_descriptors_ && (out_of_descriptors_->empty() || !path.contains(*out_of_descriptors_)))
+    return disk_failure(IoError::Kind::kTooMany, call, path);
   for (DiskFault& fault : faults_) {
     if ((fault.call && *fault.call != call) || fault.times == 0 || path.find(fault.path_part) == path.npos)
       continue;
@@ -258,6 +261,18 @@ std::unique_ptr<SimFileSystem> SimFileSystem::after_power_loss(uint64_t seed, Lo
   auto twin = clone(seed);
   twin->power_loss(loss);
   return twin;
+}
+
+void SimFileSystem::fail_write_back(const std::string& path) {
+  const Node node = find(path);
+  ASSERT(node, "fail_write_back of a file that isn't there");
+  node->fail_write_back();
+}
+
+void SimFileSystem::drop_cache(const std::string& path) {
+  const Node node = find(path);
+  ASSERT(node && !node->dirty(), "drop_cache needs a file without dirty pages");
+  node->drop_cache();
 }
 
 void SimFileSystem::flip_bit(const std::string& path, int64_t position, int bit) {

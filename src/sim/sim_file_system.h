@@ -39,6 +39,8 @@ class SimFileSystem final : public io::FileSystem {
 
   io::IoResult<std::shared_ptr<io::File>> open(const std::string& path, io::OpenMode mode) override;
   io::IoResult<bool> exists(const std::string& path) override;
+  io::IoResult<io::FileStatus> status(const std::string& path) override;
+  io::IoStatus set_modified(const std::string& path, WallMs modified_ms) override;
   io::IoResult<std::vector<io::DirectoryEntry>> list(const std::string& directory) override;
   io::IoStatus create_directories(const std::string& path) override;
   io::IoStatus rename(const std::string& from, const std::string& to) override;
@@ -47,6 +49,9 @@ class SimFileSystem final : public io::FileSystem {
   io::IoStatus sync_dir(const std::string& directory) override;
   io::IoResult<std::unique_ptr<io::FileLock>> lock(const std::string& path) override;
   io::IoResult<io::DiskSpace> space(const std::string& path) override;
+
+  // The source of modification times. Without one they are 0.
+  void set_clock(std::function<WallMs()> clock) { clock_ = std::move(clock); }
 
   // Crashes of the process that uses the disk. Faults that were injected stay.
   void power_loss(Loss loss = Loss::kSeeded);
@@ -60,7 +65,13 @@ class SimFileSystem final : public io::FileSystem {
 
   // Faults.
   void inject(DiskFault fault) { faults_.push_back(std::move(fault)); }
-  void clear_faults() { faults_.clear(); }
+  void clear_faults() { faults_.clear(), out_of_descriptors_.reset(); }
+  // Calls that need a descriptor fail with kTooMany, except for paths that contain `spared`; nullopt ends that.
+  void set_out_of_descriptors(std::optional<std::string> spared) { out_of_descriptors_ = std::move(spared); }
+  // The kernel fails to write the file's dirty pages back. See SimInode::fail_write_back.
+  void fail_write_back(const std::string& path);
+  // The page cache loses the file's clean pages: reads show what the disk holds. The file must not be dirty.
+  void drop_cache(const std::string& path);
   void set_capacity(int64_t bytes) { options_.capacity_bytes = bytes; }
   // Damage on the platter, whatever was synced. The file must exist and be that long.
   void flip_bit(const std::string& path, int64_t position, int bit = 0);
@@ -101,6 +112,7 @@ class SimFileSystem final : public io::FileSystem {
   Node find(const std::string& path) const;
   io::IoResult<Place> place_of(const std::string& path) const;  // kNotFound if the parent isn't there
   Node make_node(bool is_directory);
+  void touch(SimInode& node) const { node.modified_ms = clock_ ? clock_() : 0; }
   void apply(const NameChange& change, bool durable) const;
   void change_name(NameChange change);
   void commit_names(const SimInode* directory);
@@ -120,6 +132,8 @@ class SimFileSystem final : public io::FileSystem {
   std::shared_ptr<Session> session_;
   std::set<uint64_t> locked_;  // inodes
   std::vector<DiskFault> faults_;
+  std::optional<std::string> out_of_descriptors_;
+  std::function<WallMs()> clock_;
   std::array<int64_t, kDiskCallNames.size()> calls_{};
   std::vector<Observer> observers_;
   bool frozen_ = false;

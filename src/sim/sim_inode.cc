@@ -29,6 +29,12 @@ void SimInode::settle() {
   charged_bytes_ = bytes;
 }
 
+void SimInode::add_handles(int n) {
+  handles_ += n;
+  if (handles_ == 0) write_back_failed_ = false;
+  settle();
+}
+
 int64_t SimInode::fitting(int64_t position, int64_t length, int64_t room) const {
   for (int64_t at = position; at < position + length; at = at / kPageBytes * kPageBytes + kPageBytes) {
     if (current_.allocated(at)) continue;
@@ -120,6 +126,19 @@ void SimInode::fail_sync(Prng& prng) {
   changed_bytes_ = 0;
 }
 
+void SimInode::fail_write_back() {
+  write_back_failed_ |= dirty() && handles_ > 0;
+  changes_.clear();
+  changed_bytes_ = 0;
+}
+
+void SimInode::drop_cache() {
+  const int64_t size = current_.size();
+  current_ = durable_;
+  current_.resize(size);
+  settle();
+}
+
 void SimInode::corrupt(int64_t position, Bytes bytes) {
   current_.write(position, bytes);
   const int64_t size = durable_.size();
@@ -197,6 +216,7 @@ void SimInode::restore(PagedBytes content) {
 
 std::shared_ptr<SimInode> SimInode::copy(std::shared_ptr<int64_t> used_bytes) const {
   auto twin = std::make_shared<SimInode>(id_, is_directory_, std::move(used_bytes));
+  twin->modified_ms = modified_ms;
   twin->current_ = current_;
   twin->durable_ = durable_;
   twin->changes_ = changes_;

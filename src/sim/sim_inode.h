@@ -8,8 +8,10 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "base/time.h"
 #include "sim/paged_bytes.h"
 #include "sim/prng.h"
 
@@ -36,7 +38,8 @@ class SimInode {
   bool is_directory() const { return is_directory_; }
   // Takes room on the disk as long as it has a name or a handle.
   void set_linked(bool linked) { linked_ = linked, settle(); }
-  void add_handles(int n) { handles_ += n, settle(); }
+  void add_handles(int n);
+  WallMs modified_ms = 0;
 
   // A directory's names, as processes see them and as they are durable.
   Entries entries;
@@ -52,6 +55,11 @@ class SimInode {
   // A sync that failed: a seeded part of the dirty sectors reached the disk, the rest never will, and reads
   // go on showing the new content until the power is lost. The next sync has nothing to do and succeeds.
   void fail_sync(Prng& prng);
+  // A write-back in the background that failed: the dirty sectors never reach the disk, and reads go on showing them. The
+  // next sync reports it, but only if the file has been open all the time: the kernel may forget a closed file.
+  void fail_write_back();
+  bool take_write_back_error() { return std::exchange(write_back_failed_, false); }
+  void drop_cache();
   // Damage that is on the platter and in the cache alike.
   void corrupt(int64_t position, Bytes bytes);
   bool dirty() const { return !changes_.empty(); }
@@ -94,6 +102,7 @@ class SimInode {
   int64_t charged_bytes_ = 0;
   bool linked_ = false;
   int handles_ = 0;
+  bool write_back_failed_ = false;
   PagedBytes current_;
   PagedBytes durable_;
   std::vector<Change> changes_;

@@ -35,6 +35,7 @@ SimNode& SimWorld::add_node(std::string name, ProcessFactory factory, NodeOption
                  .wall_zero_ms = options_.wall_zero_ms + options.wall_offset_ms};
   node.disk_ = std::make_unique<SimFileSystem>(
       fold(fold(options_.seed, "disk"), static_cast<uint64_t>(node.host_)), options.disk);
+  node.disk_->set_clock([&node] { return node.runtime_ ? node.runtime_->clock().wall_ms() : 0; });
   node.disk_->observe(
       [this, &node](DiskCall call, const std::string& path) { disk_called(node, call, path); });
   start(node);

@@ -75,6 +75,21 @@ IoResult<bool> PosixFileSystem::exists(const std::string& path) {
   return system_error(errno, path);
 }
 
+IoResult<FileStatus> PosixFileSystem::status(const std::string& path) {
+  struct stat state {};
+  if (::stat(path.c_str(), &state) != 0) return system_error(errno, path);
+  constexpr int64_t kMaxSeconds = INT64_MAX / 1000 - 1;
+  const int64_t seconds = std::clamp<int64_t>(state.st_mtim.tv_sec, 0, kMaxSeconds);
+  return FileStatus{state.st_size, seconds * 1000 + state.st_mtim.tv_nsec / 1'000'000};
+}
+
+IoStatus PosixFileSystem::set_modified(const std::string& path, WallMs modified_ms) {
+  modified_ms = std::max<WallMs>(modified_ms, 0);
+  const timespec times[] = {{0, UTIME_OMIT}, {modified_ms / 1000, modified_ms % 1000 * 1'000'000}};
+  if (::utimensat(AT_FDCWD, path.c_str(), times, 0) == 0) return {};
+  return system_error(errno, "set the modification time of " + path);
+}
+
 IoResult<std::vector<DirectoryEntry>> PosixFileSystem::list(const std::string& directory) {
   const std::unique_ptr<DIR, CloseDirectory> stream(::opendir(directory.c_str()));
   if (!stream) return system_error(errno, directory);

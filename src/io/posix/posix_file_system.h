@@ -8,6 +8,8 @@ class PosixFileSystem final : public FileSystem {
  public:
   IoResult<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override;
   IoResult<bool> exists(const std::string& path) override;
+  IoResult<FileStatus> status(const std::string& path) override;
+  IoStatus set_modified(const std::string& path, WallMs modified_ms) override;
   IoResult<std::vector<DirectoryEntry>> list(const std::string& directory) override;
   IoStatus create_directories(const std::string& path) override;
   IoStatus rename(const std::string& from, const std::string& to) override;

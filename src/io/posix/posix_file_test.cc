@@ -18,6 +18,16 @@ class PosixFile : public ::testing::Test {
   PosixFileSystem files_;
 };
 
+TEST_F(PosixFile, TheModificationTimeCanBeReadAndSet) {
+  ASSERT_TRUE(files_.replace(at("a"), as_bytes(std::string_view("abc"))));
+  ASSERT_TRUE(files_.set_modified(at("a"), 1'234'567));
+  const auto status = files_.status(at("a"));
+  ASSERT_TRUE(status);
+  EXPECT_EQ(status->size, 3);
+  EXPECT_EQ(status->modified_ms, 1'234'567);
+  EXPECT_EQ(files_.status(at("b")).error().kind, IoError::Kind::kNotFound);
+}
+
 // What a Java process does: a record lock of the process, on the whole file, and nothing written into it.
 TEST_F(PosixFile, ALockThatAnotherProgramHoldsNamesItsProcess) {
   int ready[2], leave[2];

@@ -26,6 +26,7 @@ IoError::Kind kind_of(int error) {
     case ENOTCONN:
     case ESHUTDOWN:
     case ETIMEDOUT: return IoError::Kind::kClosed;
+    case ENOMEM:  // of the kernel; it passes as a lack of descriptors does
     case EMFILE:
     case ENFILE: return IoError::Kind::kTooMany;
     case EACCES:
