@@ -21,6 +21,13 @@ void FileSlot::touch() {
 void FileSlot::close() {
   detach();
   file_.reset();
+  watched_from_ = kNothingWatched;
+}
+
+void FileSlot::attach(FileCache& cache) {
+  ASSERT(file_ && !cache_, "only an open, detached slot can be attached");
+  cache_ = &cache;
+  cache.insert_newest(*this);
 }
 
 void FileSlot::detach() {

@@ -6,7 +6,9 @@
 //   C1  open() <= limit, except while a single get() holds one more
 //   C2  an attached slot is in the list exactly if it holds a file
 #pragma once
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -29,10 +31,18 @@ class FileSlot {
   void touch();                                                         // used just now
   void close();                                                         // lets go of it
   void detach();                                                        // leaves the cache, stays open
+  void attach(FileCache& cache);                                        // undoes detach()
+
+  // The file has been open since before any byte from this position on was written, so a sync through it reports their
+  // write-back errors. The kernel may forget such an error once a file is closed. kNothingWatched: no such position.
+  static constexpr int64_t kNothingWatched = INT64_MAX;
+  int64_t watched_from() const { return watched_from_; }
+  void watch_from(int64_t position) { watched_from_ = std::min(watched_from_, position); }
 
  private:
   friend class FileCache;
   std::shared_ptr<io::File> file_;
+  int64_t watched_from_ = kNothingWatched;
   FileCache* cache_ = nullptr;
   FileSlot* newer_ = nullptr;
   FileSlot* older_ = nullptr;

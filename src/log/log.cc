@@ -7,6 +7,11 @@
 
 namespace moldau {
 
+Shortage shortage_of(const io::IoError& error) {
+  if (!may_heal(error)) return Shortage::kNone;
+  return error.kind == io::IoError::Kind::kNoSpace ? Shortage::kDiskSpace : Shortage::kDescriptors;
+}
+
 Log::Log(io::FileSystem& files, io::Logger& logger, std::string directory, const LogOptions& options,
          uint64_t jitter_seed)
     : files_(files),
@@ -19,12 +24,22 @@ Log::~Log() = default;
 
 void Log::attach(FileCache& cache) {
   ASSERT(!cache_, "the log is attached already");
-  for (auto& segment : segments_) segment->files.reset();
+  detach();
   cache_ = &cache;
+  for (auto& segment : segments_)
+    if (segment->files) segment->files->log.attach(cache);
 }
 
 void Log::detach() {
-  for (auto& segment : segments_) segment->files.reset();
+  for (auto& segment : segments_) {
+    if (std::max(segment->watched_from(), segment->unsynced_from) >= segment->size) {
+      segment->files.reset();
+      continue;
+    }
+    SegmentFiles& files = *segment->files;  // S4
+    files.log.detach();
+    files.offsets.close(), files.times.close(), files.txns.close();
+  }
   cache_ = nullptr;
 }
 
@@ -41,6 +56,7 @@ void Log::fence(const std::string& why) {
 
 std::unexpected<Error> Log::storage_error(const std::string& doing, const io::IoError& error, bool fences) {
   const std::string sentence = name() + ": cannot " + doing + ": " + error.message;
+  shortage_ = shortage_of(error);
   if (fences) fence(sentence);
   return fail(ErrorCode::kKafkaStorageError, sentence);
 }
@@ -48,6 +64,7 @@ std::unexpected<Error> Log::storage_error(const std::string& doing, const io::Io
 Status Log::usable() const {
   if (fenced_) return fail(ErrorCode::kKafkaStorageError, fenced_reason_);
   if (closed_) return fail(ErrorCode::kKafkaStorageError, name() + " is closed");
+  if (truncation_unfinished()) return fail(ErrorCode::kKafkaStorageError, name() + " is being truncated");
   return {};
 }
 
@@ -117,14 +134,19 @@ io::IoResult<std::shared_ptr<io::File>> Log::open_slot(FileSlot& slot, const Seg
                                                        std::string_view suffix, io::OpenMode mode) {
   if (slot.open_file()) {
     slot.touch();
-    return slot.open_file();
+  } else {
+    auto file = files_.open(segment.path(directory_, suffix), mode);
+    if (!file && segment.swapping && file.error().kind == io::IoError::Kind::kNotFound)
+      file = files_.open(directory_ + "/" + offset_file_name(segment.base, suffix),
+                         mode);  // it has its name by now
+    if (!file) return file;
+    slot.put(std::move(*file), cache_);
   }
-  auto file = files_.open(segment.path(directory_, suffix), mode);
-  if (!file && segment.swapping && file.error().kind == io::IoError::Kind::kNotFound)
-    file = files_.open(directory_ + "/" + offset_file_name(segment.base, suffix),
-                       mode);  // it has its name by now
-  if (file) slot.put(*file, cache_);
-  return file;
+  if (&segment == &active() && &slot == &segment.files->log) {  // an append may follow: S4
+    slot.watch_from(segment.size);
+    active().unsynced_from = std::min(segment.unsynced_from, segment.size);
+  }
+  return slot.open_file();
 }
 
 }  // namespace moldau

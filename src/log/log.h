@@ -22,6 +22,8 @@
 //       after a crash is rebuilt from them
 //   L5  a FileRange that was handed out stays readable while it is held, whatever happens to its segment
 #pragma once
+#include <algorithm>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -53,6 +55,14 @@ struct DirtySection;
 struct Segment;
 struct ScannedBatch;
 
+// Why a storage error may pass, so that a later try may succeed.
+enum class Shortage {
+  kNone,         // it doesn't pass: the device can't be trusted
+  kDiskSpace,    // the disk or the quota is full
+  kDescriptors,  // or the kernel's memory
+};
+Shortage shortage_of(const io::IoError& error);
+
 // ---- opening
 
 struct RecoveryProgress {
@@ -74,7 +84,7 @@ struct LogOpen {
   uint64_t jitter_seed = 0;  // where segment.jitter.ms is drawn from
   // Called between blocks of work from the thread that opens; returning false stops the opening with an error.
   std::function<bool(const RecoveryProgress&)> progress;
-  bool* may_heal = nullptr;  // set when opening fails: whether a later try may succeed, as on a full disk
+  Shortage* shortage = nullptr;  // set when opening fails
 };
 
 // ---- appending
@@ -137,7 +147,8 @@ class Log {
   static Result<std::unique_ptr<Log>> open(io::FileSystem& files, io::Logger& logger, const LogOpen& how);
   ~Log();
 
-  // On the lane: from here on descriptors live in the lane's cache. The cache must outlive the attachment.
+  // On the lane: from here on descriptors live in the lane's cache. The cache must outlive the attachment. Segments with
+  // unsynced appends stay open while the log is detached.
   void attach(FileCache& cache);
   void detach();
   int works_outstanding() const { return works_outstanding_; }
@@ -169,11 +180,16 @@ class Log {
   Offset log_end() const { return log_end_; }
   Offset recovery_point() const { return recovery_point_; }
   int64_t unflushed() const { return log_end_ - recovery_point_; }  // offsets not yet known to be durable
+  // Records below it survive a power loss. Beyond the recovery point if a flush has synced them and then found no space
+  // for indexes or epochs, which recovery rebuilds.
+  Offset synced_end() const { return std::max(recovery_point_, synced_end_); }
   Offset active_base() const;
   int64_t size() const { return size_; }  // bytes of all segments
   int32_t segment_count() const;
   bool fenced() const { return fenced_; }
   const std::string& fenced_reason() const { return fenced_reason_; }
+  // The cause of the KAFKA_STORAGE_ERROR that a call has just returned.
+  Shortage shortage() const { return fenced_ ? Shortage::kNone : shortage_; }
 
   // READ_COMMITTED's bound: the first offset of an open transaction, or of one whose marker is at or above the high
   // watermark; at most the high watermark.
@@ -212,11 +228,22 @@ class Log {
   // Finds the segments that retention.ms, retention.bytes and log start no longer keep; never one that reaches beyond the
   // high watermark or isn't flushed. complete_retention takes them out of the log (log start rises) and returns the
   // removal to run, or null. An active segment that is too old is rolled: a later scan takes it. nullptr if fenced.
-  std::unique_ptr<RetentionScan> prepare_retention(WallMs now_ms, Offset high_watermark);
+  // A shortage of disk space or descriptors is no error here: retention_postponed() tells that the owner should try again.
+  enum class Unflushed {
+    kKeep,
+    // For a full disk, where no flush can succeed before something is deleted. A crash before the next flush loses the
+    // state of producers that have batches in the deleted segments only.
+    kDelete,
+  };
+  std::unique_ptr<RetentionScan> prepare_retention(WallMs now_ms, Offset high_watermark,
+                                                   Unflushed unflushed = Unflushed::kKeep);
   Result<std::unique_ptr<SegmentRemoval>> complete_retention(std::unique_ptr<RetentionScan> scan,
                                                              WallMs now_ms);
   // After SegmentRemoval::rename has run. Its remove() may run any time later, or never: names end in .deleted.
+  // Segments that it hasn't come to are part of the next removal.
   Status complete_removal(const SegmentRemoval& removal);
+  bool retention_postponed() const { return retention_postponed_; }
+  bool has_dropped_segments() const { return !dropped_.empty(); }  // that wait for a removal
 
   // Compaction. dirty_section says what there is to clean; the scan brings the timestamps that the answer depends on. With
   // needs_disk() false its run() isn't needed. nullptr: the log isn't compacted, or takes no records.
@@ -247,6 +274,8 @@ class Log {
   // Throws all records away; the log is empty at `start`, or at log start `log_start` with its end at `start`.
   Status truncate_fully_and_start_at(Offset start, WallMs now_ms,
                                      std::optional<Offset> log_start = std::nullopt);
+  // A shortage has interrupted one of these two. The log is unusable until the same call has been repeated and succeeded.
+  bool truncation_unfinished() const { return truncation_ != Truncation::kNone && !fenced_; }
   // Flushes everything, writes the snapshot and the last index entries. Only reading is allowed afterwards.
   Status close(WallMs now_ms);
   // The directory has got this name; the log uses it from now on.
@@ -258,6 +287,7 @@ class Log {
     Offset offset;
     std::string content;
   };
+  enum class Truncation { kNone, kBegun, kSegmentCut };
   struct Appending;  // one append on its way through the steps below
 
   Log(io::FileSystem& files, io::Logger& logger, std::string directory, const LogOptions& options,
@@ -304,8 +334,15 @@ class Log {
   std::unique_ptr<FlushWork> make_flush(Offset up_to, bool everything);
   void add_segment(FlushWork& work, size_t segment) const;
 
+  // retention
+  Status roll_expired(const RetentionScan& scan, WallMs now_ms);
+  void drop_oldest(size_t count, std::vector<std::string>& reasons);
+  Status retention_failed(const std::string& doing, const io::IoError& error);
+
   // truncation
+  std::unexpected<Error> truncation_failed(const io::IoError& error);
   Status cut_segment(size_t segment, Offset to, WallMs now_ms);
+  Status shorten_indexes(Segment& segment);
   Status restore_active(WallMs now_ms);
   io::IoStatus drop_segments_from(size_t first);
   io::IoStatus remove_snapshots_above(Offset offset);
@@ -328,6 +365,7 @@ class Log {
   Offset log_start_{0};
   Offset log_end_{0};
   Offset recovery_point_{0};
+  Offset synced_end_{0};
   int64_t size_ = 0;
   LeaderEpochs epochs_;
   uint64_t epochs_version_ = 0;  // counts changes; what the file holds is epochs_written_
@@ -346,6 +384,11 @@ class Log {
   std::optional<Offset> cleaned_to_;
   bool cleaning_ = false;
   int retaining_ = 0;  // retention's works that are out
+  std::deque<DroppedSegment>
+      dropped_;  // out of the log, but their files still have their names; oldest first
+  bool retention_postponed_ = false;
+  Truncation truncation_ = Truncation::kNone;
+  Shortage shortage_ = Shortage::kNone;
   uint64_t jitter_state_;
   bool closed_ = false;
   bool fenced_ = false;

@@ -83,7 +83,7 @@ Error LogDirectory::error_of(const std::string& doing, const io::IoError& error)
 }
 
 Error LogDirectory::broken(const std::string& doing, const io::IoError& error) {
-  may_heal_ = moldau::may_heal(error);
+  shortage_ = shortage_of(error);
   return error_of(doing, error);
 }
 
@@ -238,7 +238,7 @@ Result<std::unique_ptr<Log>> LogDirectory::create(std::string_view topic, Partit
     return files_.sync_dir(root_);
   };
   const auto refused = [&](const io::IoError& error) {
-    if (how.may_heal) *how.may_heal = moldau::may_heal(error);
+    if (how.shortage) *how.shortage = shortage_of(error);
     return std::unexpected(error_of("create " + name, error));
   };
   const auto exists = files_.exists(path);
@@ -261,11 +261,25 @@ Result<std::string> LogDirectory::rename(const std::string& name, LogDirectoryKi
   const auto parsed = parse_partition_directory_name(name);
   if (!parsed) return fail(ErrorCode::kInvalidRequest, name + " isn't a partition's directory");
   const std::string renamed = partition_directory_name(parsed->topic, parsed->partition, to, random_id);
-  if (const auto done = files_.rename(path_of(name), path_of(renamed)); !done)
-    return std::unexpected(broken("rename " + name, done.error()));
-  if (const auto done = files_.sync_dir(root_); !done)
+  auto done = files_.rename(path_of(name), path_of(renamed));
+  if (!done && done.error().kind == io::IoError::Kind::kNoSpace && to == LogDirectoryKind::kDelete) {
+    // Without partition.metadata, what a crash leaves of it belongs to no topic.
+    (void)files_.remove(path_of(name) + "/" + std::string(kPartitionMetadataFile));
+    done = files_.remove_all(path_of(name));
+  }
+  if (!done) return std::unexpected(broken("rename " + name, done.error()));
+  // If there is no descriptor for the sync, a crash may bring the old name back, and the next start sets the directory aside.
+  // Creating another one of that name syncs the root.
+  if (done = files_.sync_dir(root_); !done && done.error().kind != io::IoError::Kind::kTooMany)
     return std::unexpected(broken("rename " + name, done.error()));
   return renamed;
+}
+
+Status LogDirectory::remove_unfinished(const std::string& name, Shortage& shortage) {
+  const auto done = files_.remove_all(path_of(name));
+  if (done) return {};
+  shortage = shortage_of(done.error());
+  return std::unexpected(error_of("remove the unfinished " + name, done.error()));
 }
 
 Status LogDirectory::remove(const std::string& name) {

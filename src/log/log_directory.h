@@ -1,6 +1,6 @@
 // LogDirectory: one of log.dirs: its lock, identity, checkpoints, clean-shutdown marker, and the partitions' directories
 // in it. All functions block: call them in the pool. Not for concurrent use, except load() and create(),
-// which may run for several partitions at once. A directory whose functions return KAFKA_STORAGE_ERROR is broken, unless may_heal()
+// which may run for several partitions at once. A directory whose functions return KAFKA_STORAGE_ERROR is broken, unless shortage()
 // says otherwise: its owner takes it offline.
 //
 // Invariants
@@ -80,12 +80,15 @@ class LogDirectory {
   // Loads and recovers one; see Log::open. The paths and checkpointed offsets are filled in here.
   Result<std::unique_ptr<Log>> load(const FoundLog& which, LogOpen how);
   // Makes a new directory with partition.metadata, durable, and an empty log. TOPIC_ALREADY_EXISTS if it is there. What an
-  // error leaves is removed, as far as that works; then `how.may_heal` is set.
+  // error leaves is removed, as far as that works; and `how.shortage` is set.
   Result<std::unique_ptr<Log>> create(std::string_view topic, PartitionId partition, Uuid topic_id,
                                       LogOpen how, LogDirectoryKind kind = LogDirectoryKind::kLog,
                                       Uuid random_id = {});
   // Renames a partition's directory, durably; returns the new name. The caller tells the log by Log::on_renamed.
+  // A directory that is to be deleted, and whose new name a full disk has no space for, is removed at once.
   Result<std::string> rename(const std::string& name, LogDirectoryKind to, Uuid random_id);
+  // Removes what a create() that failed may have left. May run beside other calls, as create() may.
+  Status remove_unfinished(const std::string& name, Shortage& shortage);
   Status remove(const std::string& name);  // with everything in it; fine if it isn't there
   std::string path_of(const std::string& name) const { return root_ + "/" + name; }
 
@@ -94,8 +97,8 @@ class LogDirectory {
   const OffsetCheckpoint& checkpoint(
       CheckpointKind kind) const;  // as read when opened; empty if it couldn't be
 
-  // Whether what the last function but load() and create() failed of may pass: a full disk, too few descriptors.
-  bool may_heal() const { return may_heal_; }
+  // Why the last function but load() and create() has failed.
+  Shortage shortage() const { return shortage_; }
 
   // The last act of a clean stop: after all logs were closed and all checkpoints written.
   Status write_clean_shutdown(int64_t broker_epoch);
@@ -126,7 +129,7 @@ class LogDirectory {
   std::map<CheckpointKind, OffsetCheckpoint> checkpoints_;
   std::vector<FoundLog> found_;
   std::vector<std::string> rejected_;
-  bool may_heal_ = false;
+  Shortage shortage_ = Shortage::kNone;
 };
 
 }  // namespace moldau

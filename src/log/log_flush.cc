@@ -4,55 +4,109 @@
 #include "base/assert.h"
 #include "log/log.h"
 #include "log/segment.h"
+#include "log/segment_scan.h"
 #include "log/state/checkpoint_files.h"
 
 namespace moldau {
 
-io::IoStatus FlushWork::write_and_sync(Part& part) {
-  if (!part.file) {
-    const bool writes = part.whole || !part.bytes.empty();
-    const auto mode = part.whole ? io::OpenMode::kTruncate
-                      : writes   ? io::OpenMode::kCreate
-                                 : io::OpenMode::kReadWrite;
-    auto file = files_->open(part.path, mode);
-    // Retention may have taken the segment away meanwhile, or the whole directory was renamed to be deleted.
-    if (!file && !writes && file.error().kind == io::IoError::Kind::kNotFound) return {};
-    if (!file) return std::unexpected(std::move(file).error());
-    part.file = std::move(*file);
+// Writing the bytes makes their pages dirty again. If the page cache has lost them meanwhile, what was read is what the disk
+// holds, and the checksums tell.
+io::IoStatus FlushWork::rewrite(const Records& records, io::File& file) {
+  constexpr int64_t kChunkBytes = 1 << 20;
+  const auto before = files_->status(records.path);
+  std::vector<uint8_t> chunk(
+      static_cast<size_t>(std::min(kChunkBytes, records.rewrite_to - records.rewrite_from)));
+  for (int64_t at = records.rewrite_from; at < records.rewrite_to; at += kChunkBytes) {
+    const auto length = static_cast<size_t>(std::min(kChunkBytes, records.rewrite_to - at));
+    TRY_ASSIGN(const size_t read, file.read_at(at, MutableBytes(chunk).first(length)));
+    TRY(file.write_at(at, Bytes(chunk).first(read)));
   }
-  if (!part.bytes.empty())
-    if (auto done = part.file->write_at(part.position, as_bytes(part.bytes)); !done) return done;
-  auto synced = part.file->sync();
+  // The modification time is the age of a segment without timestamps. An append meanwhile has rightly changed it.
+  if (before && file.size() == before->size) (void)files_->set_modified(records.path, before->modified_ms);
+  TRY_ASSIGN(const ScanEnd end, scan_segment(file, records.rewrite_from, records.rewrite_to,
+                                             {.base = records.base}, [](const ScannedBatch&) {}));
+  if (end.problem.empty()) return {};
+  return std::unexpected(
+      io::IoError{io::IoError::Kind::kFailed, records.path + ": the disk has lost a write at byte " +
+                                                  std::to_string(end.valid_bytes) + ": " + end.problem});
+}
+
+io::IoStatus FlushWork::sync_records(Records& records) {
+  std::shared_ptr<io::File> file = std::move(records.file);
+  const bool rewrites = records.rewrite_from < records.rewrite_to;
+  if (!file || rewrites) {
+    auto writable = files_->open(records.path, io::OpenMode::kReadWrite);
+    // Retention may have taken the segment away meanwhile, or the whole directory was renamed to be deleted.
+    if (!writable && writable.error().kind == io::IoError::Kind::kNotFound) return {};
+    if (!writable) return std::unexpected(std::move(writable).error());
+    if (rewrites) TRY(rewrite(records, **writable));
+    if (!file) file = std::move(*writable);
+  }
+  auto synced = file->sync();
+  sync_failed_ = !synced;
+  records.synced = synced.has_value();
+  return synced;
+}
+
+io::IoStatus FlushWork::write_and_sync(Part& part) {
+  const bool writes = part.whole || !part.bytes.empty();
+  const auto mode = part.whole ? io::OpenMode::kTruncate
+                    : writes   ? io::OpenMode::kCreate
+                               : io::OpenMode::kReadWrite;
+  auto file = files_->open(part.path, mode);
+  if (!file && !writes && file.error().kind == io::IoError::Kind::kNotFound) return {};
+  if (!file) return std::unexpected(std::move(file).error());
+  if (!part.bytes.empty()) TRY((*file)->write_at(part.position, as_bytes(part.bytes)));
+  auto synced = (*file)->sync();
   sync_failed_ = !synced;
   return synced;
 }
 
+io::IoStatus FlushWork::write_rest() {
+  for (Part& part : parts_) TRY(write_and_sync(part));
+  for (const SmallFile& file : small_files_) TRY(files_->replace(file.path, as_bytes(file.content)));
+  return {};
+}
+
+io::IoStatus FlushWork::sync_directory() {
+  if (!sync_directory_) return {};
+  auto synced = files_->sync_dir(directory_);
+  if (synced || synced.error().kind == io::IoError::Kind::kNotFound) return {};
+  // Without a descriptor the sync hasn't begun.
+  sync_failed_ = synced.error().kind != io::IoError::Kind::kTooMany;
+  return synced;
+}
+
 void FlushWork::run() {
-  for (Part& part : parts_)
-    if (outcome_ = write_and_sync(part); !outcome_) return;
-  for (const SmallFile& file : small_files_)
-    if (outcome_ = files_->replace(file.path, as_bytes(file.content)); !outcome_) return;
-  if (!sync_directory_) return;
-  outcome_ = files_->sync_dir(directory_);
-  if (!outcome_ && outcome_.error().kind == io::IoError::Kind::kNotFound) outcome_ = {};
-  sync_failed_ = !outcome_;
+  for (Records& records : records_)
+    if (outcome_ = sync_records(records); !outcome_) return;
+  outcome_ = write_rest();
+  if (!outcome_ && (sync_failed_ || !may_heal(outcome_.error()))) return;
+  auto named = sync_directory();
+  records_durable_ = named.has_value();
+  if (!named) outcome_ = std::move(named);
 }
 
 void Log::add_segment(FlushWork& work, size_t index) const {
   const Segment& segment = *segments_[index];
-  const auto part = [&](std::string_view suffix, const FileSlot* slot) -> FlushWork::Part& {
-    return work.parts_.emplace_back(segment.path(directory_, suffix), slot ? slot->open_file() : nullptr);
+  work.records_.push_back({.base = segment.base,
+                           .path = segment.path(directory_, kLogSuffix),
+                           .file = segment.files ? segment.files->log.open_file() : nullptr,
+                           .size = segment.size,
+                           .rewrite_from = segment.unsynced_from,
+                           .rewrite_to = segment.watched_from()});
+  const auto part = [&](std::string_view suffix) -> FlushWork::Part& {
+    return work.parts_.emplace_back(segment.path(directory_, suffix));
   };
-  part(kLogSuffix, segment.files ? &segment.files->log : nullptr);
   if (!segment.growing) {
-    part(kOffsetIndexSuffix, nullptr);
-    part(kTimeIndexSuffix, nullptr);
-    if (segment.txn_entries != 0) part(kTxnIndexSuffix, nullptr);
+    part(kOffsetIndexSuffix);
+    part(kTimeIndexSuffix);
+    if (segment.txn_entries != 0) part(kTxnIndexSuffix);
     return;
   }
   const auto index_part = [&](const auto& tail, std::string_view suffix) {
     if (tail.all_synced()) return;  // a commit of few records mostly has no entry: one sync, not three
-    FlushWork::Part& p = part(suffix, nullptr);
+    FlushWork::Part& p = part(suffix);
     p.position = tail.write_position();
     p.bytes = tail.unwritten();
     p.whole = tail.written() == 0;
@@ -98,7 +152,7 @@ bool Log::flush_due() const {
 }
 
 std::unique_ptr<FlushWork> Log::prepare_flush(Offset up_to) {
-  if (fenced_ || closed_ || flushing_) return nullptr;
+  if (fenced_ || closed_ || flushing_ || truncation_unfinished()) return nullptr;
   up_to = std::min(up_to, log_end_);
   const bool small_files = !pending_snapshots_.empty() || epochs_version_ != epochs_written_;
   const bool closed_segments = segments_.size() > 1 && segments_[segments_.size() - 2]->growing;
@@ -111,7 +165,14 @@ Status Log::complete_flush(std::unique_ptr<FlushWork> work) {
          "a flush is handed back twice, or the log was truncated meanwhile");
   flushing_ = false;
   --works_outstanding_;
+  for (const FlushWork::Records& records : work->records_) {
+    Segment& segment = *segments_[segment_floor(records.base)];
+    if (records.synced && segment.base == records.base) segment.unsynced_from = records.size;
+  }
   if (!work->outcome_) {
+    // Without the snapshot of a segment's base, recovery takes a gap that compaction has left before it for a hole.
+    const bool gaps = options_.cleanup_compact && !pending_snapshots_.empty();
+    if (work->records_durable_ && !gaps) synced_end_ = std::max(synced_end_, work->up_to_);
     names_pending_ = true;
     return storage_error("flush", work->outcome_.error(),
                          work->sync_failed_ || !may_heal(work->outcome_.error()));

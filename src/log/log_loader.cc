@@ -23,11 +23,14 @@ Result<std::unique_ptr<Log>> Log::open(io::FileSystem& files, io::Logger& logger
 Result<std::unique_ptr<Log>> LogLoader::load() {
   log_.reset(new Log(files_, logger_, how_.directory, how_.options, how_.jitter_seed));
   const auto loaded = load_files();
-  if (!loaded && how_.may_heal) *how_.may_heal = may_heal(loaded.error());
-  if (!loaded)
+  if (!loaded) {
+    if (how_.shortage) *how_.shortage = shortage_of(loaded.error());
     return fail(ErrorCode::kKafkaStorageError,
                 log_->name() + ": cannot load the log: " + loaded.error().message);
-  TRY(log_->restore_active(how_.now_ms));
+  }
+  const Status restored = log_->restore_active(how_.now_ms);
+  if (!restored && how_.shortage) *how_.shortage = log_->shortage();
+  TRY(restored);
   for (auto& segment : log_->segments_) segment->files.reset();
   return std::move(log_);
 }
@@ -142,10 +145,11 @@ io::IoStatus LogLoader::find_segments() {
       log_->snapshots_.push_back(*offset);
       continue;
     }
-    TRY_ASSIGN(const auto file, files_.open(path(name), io::OpenMode::kRead));
+    TRY_ASSIGN(const io::FileStatus status, files_.status(path(name)));
     auto segment = std::make_unique<Segment>(*offset);
-    TRY_ASSIGN(segment->size, file->size());
-    segment->touched_ms = how_.now_ms;
+    segment->size = status.size;
+    segment->touched_ms = status.modified_ms;
+    segment->created_ms = how_.now_ms;
     if (!has(*segment, kTxnIndexSuffix)) segment->txn_entries = 0;
     log_->segments_.push_back(std::move(segment));  // names are sorted, and so are the offsets
     log_->size_ += log_->segments_.back()->size;

@@ -38,7 +38,7 @@ class LogLoader {
   io::IoStatus load_clean();
   io::IoStatus recover();
   io::IoResult<ScanEnd> recover_segment(size_t index, Offset next, LeaderEpoch epoch);
-  io::IoStatus write_snapshot(size_t index);
+  void take_snapshot(size_t index);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
   bool hole_before(size_t index, Offset next) const;
   io::IoResult<int64_t> tail_position(size_t index, bool& indexes_fit);
@@ -46,6 +46,7 @@ class LogLoader {
   io::IoStatus check_txn_index(size_t index);
   void take_epoch(const BatchFrame& frame);
   io::IoStatus write_indexes(Segment& segment, IndexBuild& indexes);
+  void keep_indexes_in_memory(Segment& segment, const IndexBuild& indexes);
   io::IoStatus make_active_grow();
   io::IoStatus rebuild_epochs(size_t segments);
   io::IoStatus complete_epochs();

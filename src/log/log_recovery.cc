@@ -16,26 +16,36 @@ bool LogLoader::report(int64_t bytes) {
 // The files then hold exactly these entries, the last time entry the largest timestamp.
 io::IoStatus LogLoader::write_indexes(Segment& segment, IndexBuild& indexes) {
   indexes.note_time(segment.base);
-  const auto write = [&](std::string_view suffix, const std::string& bytes) -> io::IoStatus {
-    TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, suffix), io::OpenMode::kTruncate));
-    return bytes.empty() ? io::IoStatus{} : file->write_at(0, as_bytes(bytes));
-  };
-  TRY(write(kOffsetIndexSuffix, bytes_of_entries(indexes.offsets)));
-  TRY(write(kTimeIndexSuffix, bytes_of_entries(indexes.times)));
-  if (!indexes.txns.empty()) {
-    TRY(write(kTxnIndexSuffix, bytes_of_entries(indexes.txns)));
-  } else if (segment.txn_entries != 0) {
-    TRY(files_.remove(segment.path(how_.directory, kTxnIndexSuffix)));
-  }
-  segment.offset_entries = static_cast<int32_t>(indexes.offsets.size());
-  segment.time_entries = static_cast<int32_t>(indexes.times.size());
-  segment.txn_entries = static_cast<int32_t>(indexes.txns.size());
   segment.max_timestamp_known = true;
   segment.max_timestamp = indexes.max_timestamp, segment.max_timestamp_offset = indexes.max_timestamp_offset;
   segment.first_timestamp_known = true;
   segment.first_timestamp = indexes.first_timestamp;
   log_->names_pending_ = true;
+  const auto write = [&](std::string_view suffix, const std::string& bytes) -> io::IoStatus {
+    TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, suffix), io::OpenMode::kTruncate));
+    return bytes.empty() ? io::IoStatus{} : file->write_at(0, as_bytes(bytes));
+  };
+  // First: the other two being there is taken to mean that this one is complete.
+  if (!indexes.txns.empty()) {
+    TRY(write(kTxnIndexSuffix, bytes_of_entries(indexes.txns)));
+  } else if (segment.txn_entries != 0) {
+    TRY(files_.remove(segment.path(how_.directory, kTxnIndexSuffix)));
+  }
+  TRY(write(kOffsetIndexSuffix, bytes_of_entries(indexes.offsets)));
+  TRY(write(kTimeIndexSuffix, bytes_of_entries(indexes.times)));
+  segment.offset_entries = static_cast<int32_t>(indexes.offsets.size());
+  segment.time_entries = static_cast<int32_t>(indexes.times.size());
+  segment.txn_entries = static_cast<int32_t>(indexes.txns.size());
   return {};
+}
+
+// A full disk must not keep the log from loading: only a loaded log's retention can free it. The next flush writes the files.
+void LogLoader::keep_indexes_in_memory(Segment& segment, const IndexBuild& indexes) {
+  segment.growing = std::make_unique<GrowingIndexes>();
+  for (const auto& entry : indexes.offsets) segment.growing->offsets.append(entry);
+  for (const auto& entry : indexes.times) segment.growing->times.append(entry);
+  for (const auto& entry : indexes.txns) segment.growing->txns.append(entry);
+  if (!indexes.txns.empty()) segment.txn_entries = kUnknownEntries;
 }
 
 // From the headers alone; nothing is cut: what lies below the recovery point was durable once, and what follows still is.
@@ -141,6 +151,8 @@ io::IoStatus LogLoader::load_clean() {
 
 io::IoStatus LogLoader::make_active_grow() {
   Segment& active = log_->active();
+  active.jitter_ms = log_->draw_jitter();
+  if (active.growing) return {};
   const auto entries = [&](std::string_view suffix, int32_t& known, size_t size) -> io::IoStatus {
     if (known != kUnknownEntries) return {};
     TRY_ASSIGN(const auto file, files_.open(active.path(how_.directory, suffix), io::OpenMode::kRead));
@@ -153,7 +165,6 @@ io::IoStatus LogLoader::make_active_grow() {
   active.growing = std::make_unique<GrowingIndexes>(IndexTail<OffsetEntry>(active.offset_entries),
                                                     IndexTail<TimeEntry>(active.time_entries),
                                                     IndexTail<TxnEntry>(active.txn_entries));
-  active.jitter_ms = log_->draw_jitter();
   return {};
 }
 
@@ -183,7 +194,7 @@ io::IoStatus LogLoader::recover() {
   if (log.epochs_.truncate_from_end(log.segments_[first]->base)) ++log.epochs_version_;
   log.log_end_ = log.segments_[first]->base;
   TRY(log.reload_producers(log.log_end_, how_.now_ms));
-  if (first > 0) TRY(write_snapshot(first));
+  if (first > 0) take_snapshot(first);
 
   Offset next(-1);
   LeaderEpoch epoch = kNoLeaderEpoch;  // the file may speak of records that were cut since
@@ -196,7 +207,7 @@ io::IoStatus LogLoader::recover() {
       break;
     }
     // The process that died may not have come to writing it; retention and the next recovery count on it.
-    if (i > first && next == log.segments_[i]->base) TRY(write_snapshot(i));
+    if (i > first && next == log.segments_[i]->base) take_snapshot(i);
     TRY_ASSIGN(const ScanEnd end, recover_segment(i, next, epoch));
     if (!end.problem.empty()) {
       warn("cut at offset " + std::to_string(std::max(end.next, log.segments_[i]->base).value) + ", byte " +
@@ -212,19 +223,14 @@ io::IoStatus LogLoader::recover() {
   return make_active_grow();
 }
 
-io::IoStatus LogLoader::write_snapshot(size_t index) {
+// Its file stands for everything before it being durable (see hole_before), so the next flush writes it.
+void LogLoader::take_snapshot(size_t index) {
   auto& snapshots = log_->snapshots_;
   const Offset at = log_->segments_[index]->base;
   const auto place = std::lower_bound(snapshots.begin(), snapshots.end(), at);
-  if (place != snapshots.end() && *place == at) return {};
-  // It stands for everything before being durable, see hole_before.
-  TRY_ASSIGN(const auto before, files_.open(log_->segments_[index - 1]->path(how_.directory, kLogSuffix),
-                                            io::OpenMode::kReadWrite));
-  TRY(before->sync());
-  TRY(files_.replace(path(offset_file_name(at, kSnapshotSuffix)),
-                     as_bytes(format_producer_snapshot(log_->producers_))));
+  if (place != snapshots.end() && *place == at) return;
+  log_->pending_snapshots_.push_back({at, format_producer_snapshot(log_->producers_)});
   snapshots.insert(place, at);
-  return {};
 }
 
 io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, LeaderEpoch epoch) {
@@ -239,10 +245,16 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   TRY_ASSIGN(ScanEnd end, scan_segment(*file, 0, segment.size, rules, [&](const ScannedBatch& batch) {
                indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
                take_epoch(batch.frame);
+               // The earlier process may have seen a sync of these bytes fail (S4).
+               if (batch.frame.last_offset >= how_.recovery_point.value_or(Offset(0)))
+                 segment.unsynced_from = std::min(segment.unsynced_from, batch.position);
                log_->replay(batch, how_.now_ms, &aborted);
              }));
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
-  TRY(write_indexes(segment, indexes));
+  auto written = write_indexes(segment, indexes);
+  if (!written && (written.error().kind != io::IoError::Kind::kNoSpace || how_.clean_shutdown))
+    return std::unexpected(std::move(written).error());
+  if (!written) keep_indexes_in_memory(segment, indexes);
   return end;
 }
 

@@ -8,8 +8,8 @@
 namespace moldau {
 namespace {
 
-// A scan looks at no more; what is left waits for the next one.
-constexpr size_t kMostCandidates = 1024;
+// Each costs a sync, and a stop or a truncation waits for the removal that is under way.
+constexpr size_t kMaxSegmentsInRemoval = 256;
 
 bool is_gone(const io::IoStatus& status) {
   return !status && status.error().kind == io::IoError::Kind::kNotFound;
@@ -22,15 +22,17 @@ bool RetentionScan::expired(Candidate& candidate) {
   if (!candidate.max) {
     SegmentSearch search(files_, candidate.view, SegmentSearch::Waiting::kAllowed);
     const auto max = search.max_timestamp();
+    SegmentView& view = candidate.view;  // thousands of segments must not hold a descriptor each
+    view.log.reset(), view.offsets.reset(), view.times.reset();
     if (!max && !max.error().corrupt) {
       error_ = max.error().error;
       return false;
     }
     candidate.max = max.value_or(SegmentSearch::MaxTimestamp{});
   }
-  // Without any timestamp a segment is as old as the broker knows it, the last time that it was written.
+  // Without any timestamp a segment is as old as its file.
   const WallMs newest = candidate.max->timestamp >= 0 ? candidate.max->timestamp : candidate.touched_ms;
-  return now_ms_ - newest > options_.retention_ms;
+  return ms_between(newest, now_ms_) > options_.retention_ms;
 }
 
 void RetentionScan::run() {
@@ -41,7 +43,7 @@ void RetentionScan::run() {
     if (view.end > high_watermark_ || (candidate.is_last && view.size == 0)) break;
     const std::string which =
         "segment " + std::to_string(view.base.value) + " (" + std::to_string(view.size) + " bytes)";
-    if (!candidate.is_last && view.end <= log_start_)
+    if ((!candidate.is_last || disk_full_) && view.end <= log_start_)
       reasons_.push_back(which + ": log start is " + std::to_string(log_start_.value));
     else if (!options_.cleanup_delete)
       break;
@@ -63,6 +65,7 @@ void RetentionScan::run() {
 
 bool Log::retention_due(WallMs now_ms, Offset high_watermark) const {
   if (fenced_ || closed_) return false;
+  if (!dropped_.empty()) return true;
   const Segment& oldest = *segments_.front();
   const bool is_last = segments_.size() == 1;
   if (end_of(0) > high_watermark || (is_last && oldest.size == 0)) return false;
@@ -72,10 +75,11 @@ bool Log::retention_due(WallMs now_ms, Offset high_watermark) const {
   if (options_.retention_ms < 0) return false;
   if (!oldest.max_timestamp_known) return true;
   const WallMs newest = oldest.max_timestamp >= 0 ? oldest.max_timestamp : oldest.touched_ms;
-  return now_ms - newest > options_.retention_ms;
+  return ms_between(newest, now_ms) > options_.retention_ms;
 }
 
-std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset high_watermark) {
+std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset high_watermark,
+                                                      Unflushed unflushed) {
   if (fenced_ || closed_ || cleaning_) return nullptr;
   auto scan = std::make_unique<RetentionScan>();
   scan->files_ = &files_;
@@ -83,12 +87,16 @@ std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset high
   scan->recovery_point_ = recovery_point_;
   if (!pending_snapshots_.empty())
     scan->recovery_point_ = std::min(recovery_point_, pending_snapshots_.front().offset - 1);
+  scan->disk_full_ = unflushed == Unflushed::kDelete;
+  if (scan->disk_full_) scan->recovery_point_ = log_end_;
   scan->options_ = options_;
   scan->now_ms_ = now_ms;
   scan->log_start_ = log_start_;
   scan->high_watermark_ = high_watermark;
   scan->log_size_ = size_;
-  for (size_t i = 0; i < segments_.size() && i < kMostCandidates && end_of(i) <= high_watermark; ++i) {
+  retention_postponed_ = false;
+  // While dropped segments wait for their removal, no more are looked for.
+  for (size_t i = 0; dropped_.empty() && i < segments_.size() && end_of(i) <= high_watermark; ++i) {
     const Segment& segment = *segments_[i];
     RetentionScan::Candidate& candidate = scan->candidates_.emplace_back(view_of(i));
     candidate.view.stem = segment.path(directory_, "");
@@ -100,11 +108,51 @@ std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset high
   return scan;
 }
 
+Status Log::retention_failed(const std::string& doing, const io::IoError& error) {
+  auto failed = storage_error(doing, error, false);
+  if (!may_heal(error)) return failed;
+  retention_postponed_ = true;
+  logger_.limited(io::Level::kWarn, "log", failed.error().message + "; retention will try again");
+  return {};
+}
+
+// An active segment that has expired is closed, unless it has grown since the scan.
+Status Log::roll_expired(const RetentionScan& scan, WallMs now_ms) {
+  if (!scan.active_expired_ || scan.candidates_.back().view.base != active().base ||
+      scan.candidates_.back().view.end != log_end_ || active().size == 0)
+    return {};
+  auto rolled = begin_segment(log_end_, now_ms);
+  if (rolled || shortage() == Shortage::kNone) return rolled;
+  retention_postponed_ = true;
+  logger_.limited(io::Level::kWarn, "log", rolled.error().message + "; retention will try again");
+  return {};
+}
+
+void Log::drop_oldest(size_t count, std::vector<std::string>& reasons) {
+  for (size_t i = 0; i < count; ++i) {
+    const Segment& segment = *segments_[i];
+    size_ -= segment.size;
+    dropped_.push_back({file_names(segment), std::move(reasons[i])});
+    if (std::ranges::binary_search(snapshots_, segment.base))
+      dropped_.back().names.push_back(offset_file_name(segment.base, kSnapshotSuffix));
+  }
+  const auto is_dropped = [&](Offset offset) {
+    const size_t index = segment_floor(offset);
+    return index < count && segments_[index]->base == offset;
+  };
+  std::erase_if(snapshots_, is_dropped);
+  std::erase_if(pending_snapshots_,
+                [&](const PendingSnapshot& pending) { return is_dropped(pending.offset); });
+  segments_.erase(segments_.begin(), segments_.begin() + static_cast<ptrdiff_t>(count));
+  recovery_point_ = std::max(recovery_point_, segments_.front()->base);
+}
+
 Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<RetentionScan> scan,
                                                                 WallMs now_ms) {
   --works_outstanding_, --retaining_;
-  if (scan->error_) return storage_error("look for old segments", *scan->error_, false);
-  for (size_t i = 0; i < scan->candidates_.size() && scan->generation_ == generation_; ++i) {
+  if (scan->error_) TRY(retention_failed("look for old segments", *scan->error_));
+  if (scan->generation_ != generation_) return nullptr;
+  for (size_t i = 0; i < scan->candidates_.size() && i < segments_.size(); ++i) {
     const auto& max = scan->candidates_[i].max;
     Segment& segment = *segments_[i];
     if (max && !segment.max_timestamp_known && segment.base == scan->candidates_[i].view.base)
@@ -113,34 +161,24 @@ Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<
   }
   size_t count =
       0;  // those that are as the scan saw them; a segment that has grown since stays for the next time
-  while (count < scan->count_ && scan->generation_ == generation_ && count < segments_.size() &&
+  while (count < scan->count_ && count < segments_.size() &&
          segments_[count]->base == scan->candidates_[count].view.base &&
          end_of(count) == scan->candidates_[count].view.end)
     ++count;
-  const bool same_active = scan->active_expired_ && scan->generation_ == generation_ &&
-                           scan->candidates_.back().view.base == active().base &&
-                           scan->candidates_.back().view.end == log_end_;
-  if (same_active && active().size > 0) TRY(begin_segment(log_end_, now_ms));
-  if (count == 0) return nullptr;
+  TRY(roll_expired(*scan, now_ms));
+  if (count > 0) {
+    drop_oldest(count, scan->reasons_);
+    TRY(advance_log_start(segments_.front()->base, log_end_));
+  }
+  if (dropped_.empty()) return nullptr;
 
   auto removal = std::make_unique<SegmentRemoval>();
   removal->files_ = &files_;
   removal->directory_ = directory_;
-  removal->reasons_.assign(scan->reasons_.begin(), scan->reasons_.begin() + static_cast<ptrdiff_t>(count));
-  for (size_t i = 0; i < count; ++i) {
-    const Segment& segment = *segments_[i];
-    size_ -= segment.size;
-    std::vector<std::string>& names = removal->segments_.emplace_back(file_names(segment));
-    if (std::erase(snapshots_, segment.base) > 0) {
-      std::erase_if(pending_snapshots_,
-                    [&](const PendingSnapshot& pending) { return pending.offset == segment.base; });
-      names.push_back(offset_file_name(segment.base, kSnapshotSuffix));
-    }
+  for (; !dropped_.empty() && removal->segments_.size() < kMaxSegmentsInRemoval; dropped_.pop_front()) {
+    removal->segments_.push_back(std::move(dropped_.front().names));
+    removal->reasons_.push_back(std::move(dropped_.front().reason));
   }
-  segments_.erase(segments_.begin(), segments_.begin() + static_cast<ptrdiff_t>(count));
-  const Offset start = segments_.front()->base;
-  recovery_point_ = std::max(recovery_point_, start);
-  if (start > log_start_) TRY(advance_log_start(start, log_end_));
   ++works_outstanding_, ++retaining_;
   return removal;
 }
@@ -153,18 +191,28 @@ std::vector<std::string> Log::file_names(const Segment& segment) const {
   return names;
 }
 
+io::IoStatus SegmentRemoval::set_aside(const std::string& name) {
+  const std::string path = directory_ + "/" + name;
+  auto done = files_->rename(path, path + std::string(kDeletedSuffix));
+  // A longer name may need space that a full disk doesn't have.
+  if (!done && done.error().kind == io::IoError::Kind::kNoSpace) done = files_->remove(path);
+  return is_gone(done) ? io::IoStatus{} : done;  // never written, or the whole log is being deleted
+}
+
 void SegmentRemoval::rename() {
   // The segment that the log goes on with may be new: its name has to be there before the old ones go.
   outcome_ = sync();
-  for (const auto& names : segments_) {
-    for (const std::string& name : names) {
-      if (!outcome_) return;
-      outcome_ =
-          files_->rename(directory_ + "/" + name, directory_ + "/" + name + std::string(kDeletedSuffix));
-      if (is_gone(outcome_)) outcome_ = {};  // never written, or the whole log is being deleted
-    }
+  size_t done = 0;
+  while (outcome_ && done < segments_.size()) {
+    for (const std::string& name : segments_[done])
+      if (outcome_) outcome_ = set_aside(name);
     if (outcome_) outcome_ = sync();
+    if (outcome_) ++done;
   }
+  for (size_t i = done; i < segments_.size(); ++i)
+    left_.push_back({std::move(segments_[i]), std::move(reasons_[i])});
+  segments_.resize(done);
+  reasons_.resize(done);
 }
 
 io::IoStatus SegmentRemoval::sync() {
@@ -184,7 +232,8 @@ void SegmentRemoval::remove() {
 Status Log::complete_removal(const SegmentRemoval& removal) {
   --works_outstanding_, --retaining_;
   for (const std::string& reason : removal.reasons_) logger_.info("log", name() + ": deleted " + reason);
-  if (!removal.outcome_) return storage_error("delete old segments", removal.outcome_.error(), false);
+  dropped_.insert(dropped_.begin(), removal.left_.begin(), removal.left_.end());
+  if (!removal.outcome_) return retention_failed("delete old segments", removal.outcome_.error());
   return {};
 }
 

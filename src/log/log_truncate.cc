@@ -2,6 +2,7 @@
 //
 // Order, so that a crash leaves a prefix and nothing that was cut comes back: segments go from the last to the first, each
 // durably before the next; then the tail of the segment that stays is cut and synced; then snapshots and epochs.
+// A shortage of descriptors or disk space may interrupt it anywhere: every step can be repeated.
 #include <algorithm>
 
 #include "base/assert.h"
@@ -71,68 +72,89 @@ Status Log::write_epochs() {
   if (epochs_version_ == epochs_written_) return {};
   const auto written = files_.replace(directory_ + "/" + std::string(kLeaderEpochFile),
                                       as_bytes(format_leader_epochs(epochs_.entries())));
+  // The next flush writes them. Until then recovery takes the epochs of the active segment from its batches.
+  if (!written && may_heal(written.error())) return {};
   if (!written) return storage_error("write the leader epochs", written.error(), true);
   epochs_written_ = epochs_version_;
   return {};
 }
 
+std::unexpected<Error> Log::truncation_failed(const io::IoError& error) {
+  return storage_error("truncate", error, !may_heal(error));
+}
+
 Status Log::truncate_to(Offset to, WallMs now_ms) {
-  TRY(usable());
+  const bool resumed = truncation_unfinished();
+  if (!resumed) TRY(usable());
   ASSERT(!cache_ && works_outstanding_ == 0, "truncate_to() needs the log detached and idle");
   ASSERT(to.value >= 0, "a log is truncated to a negative offset");
-  if (to >= log_end_) {
+  if (!resumed && to >= log_end_) {
     // A leader that appended nothing may have left an epoch that begins at log end.
     if (epochs_.truncate_from_end(log_end_)) ++epochs_version_;
     return write_epochs();
   }
-  if (to < segments_.front()->base) return truncate_fully_and_start_at(to, now_ms);
+  if (segments_.empty() || to < segments_.front()->base) return truncate_fully_and_start_at(to, now_ms);
 
   ++generation_, ++layout_;
   recent_.clear();
-  const size_t keep = segment_floor(to);
-  if (const auto dropped = drop_segments_from(keep + 1); !dropped)
-    return storage_error("truncate", dropped.error(), true);
-  TRY(cut_segment(keep, to, now_ms));
+  if (truncation_ != Truncation::kSegmentCut) {
+    truncation_ = Truncation::kBegun;
+    const size_t keep = segment_floor(to);
+    if (const auto dropped = drop_segments_from(keep + 1); !dropped)
+      return truncation_failed(dropped.error());
+    TRY(cut_segment(keep, to, now_ms));
+    truncation_ = Truncation::kSegmentCut;
+  }
+  TRY(shorten_indexes(active()));
+  TRY(restore_active(now_ms));
   log_start_ = std::min(log_start_, log_end_);
   if (cleaned_to_) cleaned_to_ = std::min(*cleaned_to_, log_end_);
-  recovery_point_ = std::min(recovery_point_, active().base);  // its index files changed
+  synced_end_ = recovery_point_ = std::min(recovery_point_, active().base);  // its index files changed
   if (epochs_.truncate_from_end(log_end_)) ++epochs_version_;
-  if (const auto removed = remove_snapshots_above(log_end_); !removed)
-    return storage_error("truncate", removed.error(), true);
-  if (const auto loaded = reload_producers(log_end_, now_ms); !loaded)
-    return storage_error("rebuild the producers' state", loaded.error(), true);
+  auto done = remove_snapshots_above(log_end_);
+  if (done && resumed) done = files_.sync_dir(directory_);  // that may be what failed
+  if (done) done = reload_producers(log_end_, now_ms);
+  if (!done) return truncation_failed(done.error());
+  truncation_ = Truncation::kNone;
   return write_epochs();
 }
 
 Status Log::cut_segment(size_t index, Offset to, WallMs now_ms) {
   Segment& segment = *segments_[index];
-  const auto failed = [&](const io::IoError& error) { return storage_error("truncate", error, true); };
   SegmentView view = view_of(index);
   view.stem = segment.path(directory_, "");
   const auto at = SegmentSearch(&files_, view, SegmentSearch::Waiting::kAllowed).locate(to);
-  if (!at) return failed(at.error().error.value_or(io::IoError{}));
+  if (!at) return truncation_failed(at.error().error.value_or(io::IoError{}));
   const int64_t cut = *at ? (*at)->position : segment.size;
-  log_end_ = *at ? std::min(to, (*at)->base_offset) : to;
 
   auto file = files_.open(segment.path(directory_, kLogSuffix), io::OpenMode::kReadWrite);
-  if (!file) return failed(file.error());
-  if (const auto done = (*file)->truncate(cut); !done) return failed(done.error());
-  if (const auto done = (*file)->sync(); !done) return failed(done.error());
+  if (!file) return truncation_failed(file.error());
+  if (const auto done = (*file)->truncate(cut); !done) return storage_error("truncate", done.error(), true);
+  if (const auto done = (*file)->sync(); !done) return storage_error("truncate", done.error(), true);
+  log_end_ = *at ? std::min(to, (*at)->base_offset) : to;
+  // The sync has covered all but what still has to be written again (S4).
+  if (segment.unsynced_from >= std::min(segment.watched_from(), cut)) {
+    segment.unsynced_from = cut;
+    segment.files.reset();
+  }
   size_ -= segment.size - cut;
   segment.size = cut;
-  segment.files.reset();
+  segment.touched_ms = now_ms;
+  return {};
+}
 
-  // A closed segment grows again: what its index files hold counts as written.
+// A closed segment grows again: what its index files hold counts as written. Memory changes only if all succeeds.
+Status Log::shorten_indexes(Segment& segment) {
   const bool grew = segment.growing != nullptr;
-  if (!grew) segment.growing = std::make_unique<GrowingIndexes>();
-  GrowingIndexes& growing = *segment.growing;
+  GrowingIndexes growing = grew ? *segment.growing : GrowingIndexes();
   const auto below_end = [&](int32_t relative) {
     return relative >= 0 && segment.base + relative < log_end_;
   };
   const auto path = [&](std::string_view suffix) { return segment.path(directory_, suffix); };
   auto done = shorten(files_, path(kOffsetIndexSuffix), growing.offsets,
-                      grew ? growing.offsets.written() : segment.offset_entries,
-                      [&](const OffsetEntry& e) { return below_end(e.relative_offset) && e.position < cut; });
+                      grew ? growing.offsets.written() : segment.offset_entries, [&](const OffsetEntry& e) {
+                        return below_end(e.relative_offset) && e.position < segment.size;
+                      });
   if (done)
     done = shorten(files_, path(kTimeIndexSuffix), growing.times,
                    grew ? growing.times.written() : segment.time_entries,
@@ -141,8 +163,9 @@ Status Log::cut_segment(size_t index, Offset to, WallMs now_ms) {
     done = shorten(files_, path(kTxnIndexSuffix), growing.txns,
                    grew ? growing.txns.written() : segment.txn_entries,
                    [&](const TxnEntry& e) { return e.txn.last_offset < log_end_; });
-  if (!done) return failed(done.error());
-  return restore_active(now_ms);
+  if (!done) return truncation_failed(done.error());
+  segment.growing = std::make_unique<GrowingIndexes>(std::move(growing));
+  return {};
 }
 
 // What the active segment has in memory beside its indexes, from its batches.
@@ -154,8 +177,10 @@ Status Log::restore_active(WallMs now_ms) {
   SegmentSearch search(&files_, view, SegmentSearch::Waiting::kAllowed);
   // Bytes that were damaged after a clean stop only cost what is restored from them: readers are told when they come there.
   const auto failed = [&](const Miss& miss) -> Status {
-    if (!miss.corrupt)
-      return storage_error("read the active segment", miss.error.value_or(io::IoError{}), true);
+    if (!miss.corrupt) {
+      const io::IoError error = miss.error.value_or(io::IoError{});
+      return storage_error("read the active segment", error, !may_heal(error));
+    }
     logger_.warn("log", segment.path(directory_, kLogSuffix) + " is damaged" +
                             (miss.error ? ": " + miss.error->message : std::string()));
     return {};
@@ -165,7 +190,7 @@ Status Log::restore_active(WallMs now_ms) {
   segment.max_timestamp = -1, segment.max_timestamp_offset = Offset(-1), segment.max_timestamp_known = true;
   segment.first_timestamp = -1, segment.first_timestamp_known = true;
   if (segment.size == 0) {
-    segment.touched_ms = now_ms;
+    segment.touched_ms = segment.created_ms = now_ms;
     return {};
   }
   const auto first = search.frame_at(0);
@@ -192,31 +217,41 @@ Status Log::restore_active(WallMs now_ms) {
 }
 
 Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::optional<Offset> log_start) {
-  TRY(usable());
+  if (!truncation_unfinished()) TRY(usable());
   ASSERT(!cache_ && works_outstanding_ == 0, "truncate_fully_and_start_at() needs the log detached and idle");
   ++generation_, ++layout_;
   recent_.clear();
-  if (const auto dropped = drop_segments_from(0); !dropped)
-    return storage_error("truncate", dropped.error(), true);
+  truncation_ = Truncation::kBegun;
+  // What retention has dropped must not come back in front of the new segment, or behind it.
+  for (; !dropped_.empty(); dropped_.pop_front()) {
+    SegmentRemoval removal;
+    removal.files_ = &files_, removal.directory_ = directory_;
+    removal.segments_ = {dropped_.front().names}, removal.reasons_.resize(1);
+    removal.rename();
+    if (removal.failed()) return truncation_failed(removal.outcome_.error());
+    removal.remove();
+  }
+  // With the segments gone, a repeated truncate_to() comes here too.
+  auto done = drop_segments_from(0);
+  if (done) done = remove_snapshots_above(Offset(-1));
+  if (!done) return truncation_failed(done.error());
   auto fresh = std::make_unique<Segment>(start);
-  const auto file = files_.open(fresh->path(directory_, kLogSuffix), io::OpenMode::kTruncate);
-  if (!file) return storage_error("truncate", file.error(), true);
+  if (const auto file = files_.open(fresh->path(directory_, kLogSuffix), io::OpenMode::kTruncate); !file)
+    return truncation_failed(file.error());
+  if (const auto synced = files_.sync_dir(directory_); !synced) return truncation_failed(synced.error());
   fresh->growing = std::make_unique<GrowingIndexes>();
-  fresh->touched_ms = now_ms;
+  fresh->touched_ms = fresh->created_ms = now_ms;
   fresh->max_timestamp_known = fresh->first_timestamp_known = true;
   fresh->txn_entries = 0;
   fresh->jitter_ms = draw_jitter();
   segments_.push_back(std::move(fresh));
   log_end_ = start;
   log_start_ = log_start.value_or(start);
-  recovery_point_ = start;
+  synced_end_ = recovery_point_ = start;
   epochs_.clear();
   ++epochs_version_;
   producers_.clear();
-  if (const auto removed = remove_snapshots_above(Offset(-1)); !removed)
-    return storage_error("truncate", removed.error(), true);
-  if (const auto synced = files_.sync_dir(directory_); !synced)
-    return storage_error("truncate", synced.error(), true);
+  truncation_ = Truncation::kNone;
   return write_epochs();
 }
 

@@ -28,9 +28,16 @@ class FlushWork {
 
  private:
   friend class Log;
-  struct Part {  // a file: written where it isn't yet, then synced
+  struct Records {  // a segment's .log
+    Offset base;
     std::string path;
     std::shared_ptr<io::File> file;  // null: opened by the work
+    int64_t size = 0;
+    int64_t rewrite_from = 0, rewrite_to = 0;  // S4 of segment.h
+    bool synced = false;
+  };
+  struct Part {  // an index file: written where it isn't yet, then synced
+    std::string path;
     int64_t position = 0;
     std::string bytes;
     bool whole = false;  // the bytes are all of the file: what else is in it goes
@@ -45,12 +52,17 @@ class FlushWork {
     int32_t times = 0;
     int32_t txns = 0;
   };
+  io::IoStatus sync_records(Records& records);
+  io::IoStatus rewrite(const Records& records, io::File& file);
   io::IoStatus write_and_sync(Part& part);
+  io::IoStatus write_rest();
+  io::IoStatus sync_directory();
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
   Offset up_to_{0};
   uint64_t generation_ = 0;
+  std::vector<Records> records_;
   std::vector<Part> parts_;
   std::vector<SmallFile> small_files_;
   std::vector<Written> written_;
@@ -58,6 +70,7 @@ class FlushWork {
   uint64_t epochs_version_ = 0;
   bool sync_directory_ = false;
   bool sync_failed_ = false;
+  bool records_durable_ = false;  // with their names, whatever failed afterwards
   io::IoStatus outcome_;
 };
 
@@ -112,11 +125,17 @@ class RetentionScan {
   Offset log_start_{0};
   Offset high_watermark_{0};
   int64_t log_size_ = 0;
+  bool disk_full_ = false;
   std::vector<Candidate> candidates_;  // the oldest segments
   size_t count_ = 0;                   // how many of them go
   bool active_expired_ = false;        // it goes once it was rolled and flushed
   std::vector<std::string> reasons_;
   std::optional<io::IoError> error_;
+};
+
+struct DroppedSegment {
+  std::vector<std::string> names;  // of its files
+  std::string reason;
 };
 
 // Segments go from the oldest on, each durably before the next, so that a crash leaves no hole.
@@ -130,11 +149,13 @@ class SegmentRemoval {
  private:
   friend class Log;  // of compaction, it has been renamed already
   io::IoStatus sync();
+  io::IoStatus set_aside(const std::string& name);
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
   std::vector<std::vector<std::string>> segments_;  // the names of each one's files
   std::vector<std::string> reasons_;
+  std::vector<DroppedSegment> left_;  // those that rename() couldn't finish
   io::IoStatus outcome_;
 };
 

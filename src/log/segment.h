@@ -6,6 +6,9 @@
 //   S2  size is what counts of the .log file: bytes beyond it are being written, or torn and about to be cut
 //   S3  growing != null: its index entries may not be in the files yet. True for the active segment, and for a closed one
 //       until the flush that follows the roll
+//   S4  bytes from unsynced_from on may not be on the disk. Those below the log slot's watched_from() were written through a
+//       descriptor that is closed by now, or by an earlier process: the page cache may show them although their write-back
+//       failed, and no sync would tell. A flush writes them again and verifies them before it syncs
 #pragma once
 #include <memory>
 #include <string>
@@ -50,12 +53,17 @@ struct Segment {
   Offset max_timestamp_offset{-1};     // the last offset of the first batch that has it
   bool first_timestamp_known = false;  // true of the active segment
   WallMs first_timestamp = -1;  // maximal timestamp of the first batch; -1: there is none, or it has none
-  WallMs touched_ms = 0;        // the broker's clock when it was created, loaded or appended to
-  int64_t jitter_ms = 0;        // how much earlier than segment.ms it rolls
+  WallMs touched_ms = 0;        // when it was last written; of a loaded segment, its file's modification time
+  WallMs created_ms = 0;  // when it was begun, loaded or truncated to nothing: segment.ms without timestamps
+  int64_t unsynced_from = INT64_MAX;    // S4; at or beyond size: all is synced
+  int64_t jitter_ms = 0;                // how much earlier than segment.ms it rolls
   std::unique_ptr<SegmentFiles> files;  // null: none was opened
   std::unique_ptr<GrowingIndexes> growing;
   // Compaction has just put it here: its files' names still end in .swap, or lose that at this moment.
   bool swapping = false;
+
+  // S4: where the bytes begin that a sync through the open file covers.
+  int64_t watched_from() const { return files ? std::min(files->log.watched_from(), size) : size; }
 
   // Where its file is; without a suffix, what comes before every one.
   std::string path(const std::string& directory, std::string_view suffix) const {

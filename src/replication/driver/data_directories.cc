@@ -4,6 +4,14 @@
 #include <utility>
 
 namespace moldau {
+namespace {
+
+struct Opened {
+  Result<std::unique_ptr<Log>> log;
+  Shortage shortage = Shortage::kNone;
+};
+
+}  // namespace
 
 DataDirectories::DataDirectories(io::Lane& lane, io::BlockingPool& pool,
                                  std::vector<std::unique_ptr<LogDirectory>> roots, int recovery_threads,
@@ -57,7 +65,7 @@ template <class T>
 void DataDirectories::change(size_t root, std::move_only_function<T(LogDirectory&)> work,
                              std::move_only_function<void(T)> done) {
   if (roots_[root].failed) {
-    roots_[root].may_heal = false;
+    roots_[root].shortage = Shortage::kNone;
     return done(refused(root));
   }
   auto outcome = std::make_shared<std::optional<T>>();
@@ -65,7 +73,7 @@ void DataDirectories::change(size_t root, std::move_only_function<T(LogDirectory
   queue(root, &Root::changes,
         {[&directory, outcome, work = std::move(work)]() mutable { outcome->emplace(work(directory)); },
          [this, root, outcome, done = std::move(done)]() mutable {
-           roots_[root].may_heal = roots_[root].directory->may_heal();
+           roots_[root].shortage = roots_[root].directory->shortage();
            done(std::move(**outcome));
          }});
 }
@@ -92,40 +100,51 @@ void DataDirectories::run_next(size_t index, Line Root::*which) {
 // ---- what can be asked for
 
 void DataDirectories::load(size_t root, const FoundLog& which, LogOpen how, LogDone done) {
-  if (roots_[root].failed) return done(refused(root));
-  auto outcome = std::make_shared<std::optional<Result<std::unique_ptr<Log>>>>();
+  if (roots_[root].failed) {
+    roots_[root].shortage = Shortage::kNone;
+    return done(refused(root));
+  }
+  auto outcome = std::make_shared<Opened>();
   LogDirectory& directory = *roots_[root].directory;
+  how.shortage = &outcome->shortage;
   queue(root, &Root::loads,
         {[&directory, outcome, which, how = std::move(how)]() mutable {
            if (how.progress && !how.progress({}))  // not begun any more
-             outcome->emplace(fail(ErrorCode::kKafkaStorageError, which.name));
+             outcome->log = fail(ErrorCode::kKafkaStorageError, which.name);
            else
-             outcome->emplace(directory.load(which, std::move(how)));
+             outcome->log = directory.load(which, std::move(how));
          },
-         [outcome, done = std::move(done)]() mutable { done(std::move(**outcome)); }});
+         [this, root, outcome, done = std::move(done)]() mutable {
+           roots_[root].shortage = outcome->shortage;
+           done(std::move(outcome->log));
+         }});
 }
 
 void DataDirectories::create(size_t root, std::string topic, PartitionId partition, Uuid topic_id,
                              LogOpen how, LogDone done) {
   if (roots_[root].failed) {
-    roots_[root].may_heal = false;
+    roots_[root].shortage = Shortage::kNone;
     return done(refused(root));
   }
   ++roots_[root].partitions;
-  struct Outcome {
-    Result<std::unique_ptr<Log>> log;
-    bool may_heal = false;
-  };
-  auto outcome = std::make_shared<Outcome>();
+  auto outcome = std::make_shared<Opened>();
   LogDirectory& directory = *roots_[root].directory;
-  how.may_heal = &outcome->may_heal;
+  how.shortage = &outcome->shortage;
+  const std::string name = partition_directory_name(topic, partition);
+  const bool again = roots_[root].unfinished.erase(name) > 0;
   Change creation{
-      [&directory, outcome, topic = std::move(topic), partition, topic_id, how = std::move(how)]() mutable {
-        outcome->log = directory.create(topic, partition, topic_id, std::move(how));
+      [&directory, outcome, name, again, topic = std::move(topic), partition, topic_id,
+       how = std::move(how)]() mutable {
+        if (Status removed = again ? directory.remove_unfinished(name, outcome->shortage) : Status();
+            !removed)
+          outcome->log = std::unexpected(std::move(removed).error());
+        else
+          outcome->log = directory.create(topic, partition, topic_id, std::move(how));
       },
-      [this, root, outcome, done = std::move(done)]() mutable {
+      [this, root, outcome, name, done = std::move(done)]() mutable {
         if (!outcome->log) --roots_[root].partitions;
-        roots_[root].may_heal = outcome->may_heal;
+        if (outcome->shortage != Shortage::kNone) roots_[root].unfinished.insert(name);
+        roots_[root].shortage = outcome->shortage;
         done(std::move(outcome->log));
       }};
   // Not before the changes that were asked for first: one of them may make room for its name.
@@ -139,14 +158,16 @@ void DataDirectories::create(size_t root, std::string topic, PartitionId partiti
 
 void DataDirectories::rename(Place place, LogDirectoryKind to, Uuid random_id, std::unique_ptr<Log> log,
                              std::move_only_function<void(Result<std::string>)> done) {
-  --roots_[place.root].partitions;
   change<Result<std::string>>(
       place.root,
       [name = std::move(place.name), to, random_id, log = std::move(log)](LogDirectory& directory) mutable {
         log.reset();
         return directory.rename(name, to, random_id);
       },
-      std::move(done));
+      [this, root = place.root, done = std::move(done)](Result<std::string> renamed) mutable {
+        if (renamed) --roots_[root].partitions;
+        done(std::move(renamed));
+      });
 }
 
 void DataDirectories::remove(Place place, Done done) {

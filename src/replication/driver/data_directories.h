@@ -5,6 +5,7 @@
 #pragma once
 #include <deque>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -44,7 +45,8 @@ class DataDirectories {
   size_t missing() const { return missing_; }
   size_t offline() const;  // of log.dirs: those that failed, and the missing ones
   // Asked in `done` of a call that has failed: whether it may succeed later, as when the disk is full.
-  bool may_heal(size_t root) const { return roots_[root].may_heal; }
+  Shortage shortage(size_t root) const { return roots_[root].shortage; }
+  bool may_heal(size_t root) const { return shortage(root) != Shortage::kNone; }
 
   void load(size_t root, const FoundLog& which, LogOpen how, LogDone done);
   // After the changes that were asked for before.
@@ -80,7 +82,9 @@ class DataDirectories {
     std::unique_ptr<LogDirectory> directory;
     Line changes, loads, creations;
     size_t partitions = 0;  // directories of logs: found, or created since
-    bool may_heal = false;
+    Shortage shortage = Shortage::kNone;
+    std::set<std::string>
+        unfinished;  // names whose creation a shortage has stopped: something may be left of it
     bool failed = false;
   };
 
