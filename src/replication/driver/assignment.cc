@@ -74,6 +74,7 @@ void Assignment::apply(std::shared_ptr<const ClusterImage> image, std::shared_pt
 void Assignment::run(const std::shared_ptr<Step>& step) {
   stepping_ = true;
   image_ = step->image;
+  std::erase_if(unreported_, [&](const auto& loss) { return !is_ours(*image_, loss.first); });
   step->creations.resize(p_.directories.roots());
   step->begin([this, step] {
     step->begin([this, step] {
@@ -93,9 +94,14 @@ void Assignment::run(const std::shared_ptr<Step>& step) {
 }
 
 void Assignment::finish(const std::shared_ptr<Step>& step) {
+  if (!closing_) {
+    if (std::exchange(first_, false)) set_strays_aside();
+    const bool released = release_losses();
+    if (std::exchange(checkpoint_after_step_, false) || released)
+      return checkpoint([this, step] { finish(step); });
+  }
   stepping_ = false;
   if (closing_) return idle();
-  if (std::exchange(first_, false)) set_strays_aside();
   start_following(*step);
   if (!offline_.empty()) retry_later();
   for (size_t root = 0; root < beside_.size(); ++root) create_beside(root);
@@ -155,24 +161,52 @@ void Assignment::remove_one(const std::shared_ptr<Step>& step, const TopicPartit
 void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, DataDirectories::Place place,
                                    std::unique_ptr<Log> log) {
   const int64_t delay_ms = log->options().file_delete_delay_ms;
-  p_.directories.rename(place, LogDirectoryKind::kDelete, p_.random.uuid(), std::move(log),
-                        [this, step, root = place.root, delay_ms](Result<std::string> name) {
-                          if (name)
-                            removed({root, *name}, delay_ms);
-                          else
-                            fail_root(root, name.error());
-                          step->finish_one();
-                        });
+  rename_deleted(step, place, delay_ms, std::move(log));
+}
+
+// The step waits: a topic of the same name may come next.
+void Assignment::rename_deleted(const std::shared_ptr<Step>& step, const DataDirectories::Place& place,
+                                int64_t delay_ms, std::unique_ptr<Log> log) {
+  p_.directories.rename(
+      place, LogDirectoryKind::kDelete, p_.random.uuid(), std::move(log),
+      [this, step, place, delay_ms](Result<std::string> name) {
+        if (!name && p_.directories.may_heal(place.root) && !closing_) {
+          p_.logger.limited(io::Level::kWarn, "log", name.error().message + "; will try again");
+          return retries_.add(
+              [this, step, place, delay_ms] { rename_deleted(step, place, delay_ms, nullptr); },
+              kRetryAfterShortageMs);
+        }
+        const std::optional<Full>& full = full_[place.root];
+        if (name)
+          removed({place.root, *name},
+                  full && p_.lane.clock().now() - full->last <= kFullAgain ? 0 : delay_ms);
+        else
+          fail_root(place.root, name.error());
+        step->finish_one();
+      });
 }
 
 void Assignment::removed(DataDirectories::Place place, int64_t delay_ms) {
   auto remove = [this, place] {
     p_.directories.remove(place, [this, place](Status done) {
-      if (!done) fail_root(place.root, done.error());
+      if (done) return;
+      if (!p_.directories.may_heal(place.root)) return fail_root(place.root, done.error());
+      p_.logger.limited(io::Level::kWarn, "log", done.error().message + "; will try again");
+      if (!closing_) retries_.add([this, place] { removed(place, 0); }, kRetryAfterShortageMs);
     });
   };
   if (delay_ms <= 0) return remove();
   removals_.add(std::move(remove), delay_ms);
+}
+
+// A full disk doesn't wait for file.delete.delay.ms: readers keep the files that they have open.
+void Assignment::hurry_removals() {
+  if (closing_) return;
+  removals_.hurry();
+  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
+    PartitionLane& lane = p_.partitions.lane(i);
+    lane.lane().run([&lane] { lane.host()->removals.hurry(); });
+  }
 }
 
 // ---- 2: changes
@@ -235,7 +269,9 @@ void Assignment::set_stray_aside(size_t root, const std::string& name, const cha
       "log", fmt::format("{}/{} {}; it is set aside as -stray", p_.directories.root(root).root(), name, why));
   p_.directories.rename({root, name}, LogDirectoryKind::kStray, p_.random.uuid(), nullptr,
                         [this, root](Result<std::string> renamed) {
-                          if (!renamed) fail_root(root, renamed.error());
+                          if (renamed) return;
+                          if (!p_.directories.may_heal(root)) return fail_root(root, renamed.error());
+                          p_.logger.warn("log", renamed.error().message + "; the next start tries again");
                         });
 }
 
@@ -260,6 +296,7 @@ void Assignment::fail_if_full_for_long(size_t root, const TopicPartition& id, co
   const Instant now = p_.lane.clock().now();
   if (!full || now - full->last > kFullAgain) full = Full{.since = now};
   full->last = now;
+  hurry_removals();
   if (now - full->since >= kLongestFull && another_can_lead(id)) fail_root(root, error);
 }
 

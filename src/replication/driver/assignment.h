@@ -29,8 +29,12 @@
 //   A5  partitions of a directory that failed are offline until the next start, and nothing touches the directory; while one
 //       couldn't be opened at the start, so is every partition without a log: it may lie there
 //
+//   A6  the checkpoints go on saying that a log has lost committed records, and it takes no appends, until the controller
+//       knows. The broker asks to be unfenced only after its report, so an image that has it unfenced proves that
+//
 // Owner: lane 0. Phase 3 is in assignment_adding.cc, what is created behind the steps in assignment_beside.cc, what part a
-// partition takes in assignment_parts.cc, checkpoints and the end in assignment_closing.cc.
+// partition takes in assignment_parts.cc, checkpoints in assignment_checkpoints.cc, the end in
+// assignment_closing.cc.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -75,7 +79,11 @@ class Assignment {
              io::Task done);
 
   // Writes recovery points, high watermarks, log starts and how far logs are compacted, where they changed.
-  void checkpoint(io::Task done);
+  // Calls that come while one is under way share the next. What can't be written is tried again every second.
+  void checkpoint(io::Task done) {
+    checkpoint({std::begin(Checkpoints::kKinds), std::end(Checkpoints::kKinds)}, std::move(done));
+  }
+  void checkpoint(const std::set<CheckpointKind>& kinds, io::Task done);
   // Ends leading, closes all logs, writes checkpoints and clean-shutdown markers. A step that is under way ends
   // first; logs that it would still load are left as they are.
   void close(int64_t broker_epoch, DataDirectories::Done done);
@@ -116,11 +124,19 @@ class Assignment {
   struct Part;     // what the metadata log gives this broker to do for a partition
   struct Closing;  // close()
   struct Offsets {
-    std::string topic;
-    PartitionId partition;
+    std::weak_ptr<Partition> partition;  // for its lane only
+    Partition::Identity identity;
     size_t root = 0;
-    Offset recovery_point, high_watermark, log_start;
-    std::optional<Offset> cleaned;
+    Partition::Checkpointed now;
+  };
+  struct Loss {  // A6
+    size_t root = 0;
+    std::string topic;
+    Offset committed;  // the log once reached this far
+  };
+  struct CheckpointRequest {
+    std::set<CheckpointKind> kinds;
+    std::vector<io::Task> done;
   };
 
   void find_logs();
@@ -130,6 +146,9 @@ class Assignment {
   void remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id);
   void set_deleted_aside(const std::shared_ptr<Step>& step, DataDirectories::Place place,
                          std::unique_ptr<Log> log);
+  void rename_deleted(const std::shared_ptr<Step>& step, const DataDirectories::Place& place,
+                      int64_t delay_ms, std::unique_ptr<Log> log);
+  void hurry_removals();
   void removed(DataDirectories::Place place, int64_t delay_ms);
   void remove_moved(const std::shared_ptr<Step>& step);
   Part part_of(const ClusterImage& image, const TopicPartition& id, const PartitionRegistration& partition);
@@ -170,6 +189,12 @@ class Assignment {
             std::unique_ptr<Log> log, Offset high_watermark);
 
   void gather_offsets(std::move_only_function<void(std::vector<Offsets>)> done);
+  void run_checkpoint();
+  std::vector<Checkpoints::Content> checkpoint_contents(const std::set<CheckpointKind>& kinds,
+                                                        const std::vector<Offsets>& all) const;
+  void report_checkpoint(const Offsets& offsets, Checkpoints::Written written);
+  bool checkpoints_exceed(const Hosted& hosted, PartitionId partition, const Log& log) const;
+  bool release_losses();
   void close_logs(std::shared_ptr<Closing> closing);
   void close_roots(std::shared_ptr<Closing> closing);
 
@@ -193,12 +218,19 @@ class Assignment {
   std::map<std::pair<std::string, PartitionId>, std::pair<size_t, FoundLog>>
       found_;  // at the start, not loaded yet
   std::set<TopicPartition> incomplete_;
+  std::map<TopicPartition, Loss> unreported_;  // A6
+  CheckpointRequest next_checkpoint_;
+  bool checkpointing_ = false;
+  bool checkpoint_after_step_ = false;  // appends wait for it
+  io::Timer checkpoint_retry_;
+  DelayedRemovals retries_{p_.lane};       // of loads and removals that a shortage has stopped
   std::vector<Beside> beside_;             // by root
   std::vector<std::optional<Full>> full_;  // likewise
   DelayedRemovals removals_{p_.lane};
   bool first_ = true;
   bool stepping_ = false;
   bool elsewhere_ = false;                     // some are offline only until another directory is tried
+  bool retry_soon_ = false;                    // some are offline for lack of descriptors
   std::shared_ptr<Step> waiting_step_;         // came while what is offline was being tried
   std::shared_ptr<const ClusterImage> image_;  // of the last step
   io::Timer retry_timer_;

@@ -90,6 +90,7 @@ void Assignment::check_complete(const TopicPartition& id, const Hosted& hosted,
   if (log_end) had = std::min(had, known(CheckpointKind::kRecoveryPoint));
   if (log_end.value_or(Offset(0)) >= had) return;
   incomplete_.insert(id);
+  unreported_[id] = {hosted.place.root, hosted.topic, had};
   p_.logger.warn("log",
                  fmt::format("{} had committed records up to offset {}, and its log {}: only another replica "
                              "can bring them back",
@@ -101,6 +102,7 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
                       LogOpen how) {
   const std::pair key(hosted.topic, id.partition);
   const auto& [root, found] = found_.at(key);
+  LogOpen again = how;
   how.progress = [cancelled = loads_cancelled_,
                   tell = loading_.begin(found.name)](const RecoveryProgress& p) mutable {
     tell(p);
@@ -109,7 +111,8 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
   ++step->pending;
   p_.directories.load(
       root, found, std::move(how),
-      [this, step, id, hosted = std::move(hosted), key](Result<std::unique_ptr<Log>> log) mutable {
+      [this, step, id, hosted = std::move(hosted), key,
+       again = std::move(again)](Result<std::unique_ptr<Log>> log) mutable {
         loading_.end();
         if (log) {
           const OffsetCheckpoint& known = checkpoints_.of(hosted.place.root, CheckpointKind::kHighWatermark);
@@ -118,6 +121,15 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
           check_complete(id, hosted, (*log)->log_end());
           found_.erase(key);
           return host(step, id, std::move(hosted), std::move(*log), high_watermark);
+        }
+        if (!closing_ && p_.directories.shortage(hosted.place.root) == Shortage::kDescriptors) {
+          p_.logger.limited(io::Level::kWarn, "log", log.error().message + "; will try again");
+          return retries_.add(
+              [this, step, id, hosted, again] {
+                load(step, id, hosted, again);
+                step->finish_one();
+              },
+              kRetryAfterShortageMs);
         }
         if (!closing_) {
           lose(id);
@@ -131,9 +143,14 @@ void Assignment::create_all(const std::shared_ptr<Step>& step, size_t root) {
   auto creations = std::exchange(step->creations[root], {});
   if (creations.empty()) return;
   std::vector<Checkpoints::Key> keys;
-  for (const Creation& c : creations) keys.emplace_back(c.hosted.topic, c.id.partition);
+  OffsetCheckpoint lost;
+  for (const Creation& c : creations) {
+    keys.emplace_back(c.hosted.topic, c.id.partition);
+    if (const auto loss = unreported_.find(c.id); loss != unreported_.end() && loss->second.root == root)
+      lost[keys.back()] = loss->second.committed;
+  }
   ++step->pending;
-  checkpoints_.forget(root, keys,
+  checkpoints_.forget(root, keys, lost,
                       [this, step, root, creations = std::move(creations)](Status forgotten) mutable {
                         for (Creation& creation : creations) {
                           if (forgotten)
@@ -170,9 +187,13 @@ void Assignment::not_created(size_t root, const TopicPartition& id, const Error&
     fail_root(root, error);
     return create_elsewhere(id);
   }
-  p_.logger.error("log", fmt::format("the partition is offline, until there is room: {}", error.message));
+  const bool full = p_.directories.shortage(root) == Shortage::kDiskSpace;
+  p_.logger.limited(io::Level::kError, "log",
+                    fmt::format("the partition is offline, until there {}: {}",
+                                full ? "is room" : "are file descriptors", error.message));
   set_offline(id, true);
-  fail_if_full_for_long(root, id, error);
+  if (full) fail_if_full_for_long(root, id, error);
+  retry_soon_ |= !full;
 }
 
 // Its directory has failed before anything was written: another one will do, unless the metadata log names this one.
@@ -194,9 +215,10 @@ void Assignment::set_offline(const TopicPartition& id, bool offline) {
 }
 
 void Assignment::retry_later() {
-  retry_timer_ = p_.lane.after(elsewhere_ ? Duration() : kRetryAfter, [this] {
+  const Duration delay = retry_soon_ ? from_ms(kRetryAfterShortageMs) : kRetryAfter;
+  retry_timer_ = p_.lane.after(elsewhere_ ? Duration() : delay, [this] {
     if (stepping_ || closing_ || offline_.empty()) return;  // a step's end looks again
-    elsewhere_ = false;
+    elsewhere_ = retry_soon_ = false;
     auto step = std::make_shared<Step>();
     step->image = image_;
     step->delta = std::make_shared<const ClusterDelta>();
@@ -217,13 +239,17 @@ void Assignment::host(const std::shared_ptr<Step>& step, const TopicPartition& i
   std::string topic = hosted.topic;
   TopicOptions topic_options = options_of(image_, topic);
   log->update_options(topic_options.log);  // they may have changed meanwhile
+  const bool holds_appends = checkpoints_exceed(hosted, id.partition, *log);
+  checkpoint_after_step_ |= holds_appends && first_;
   hosted_.emplace(id, std::move(hosted));  // first: on this lane the step may end within the call
   lane.lane().run([this, step, &lane, identity = Partition::Identity{id, std::move(topic)},
                    options = std::move(topic_options), log = std::move(log),
-                   part = part_of(*image_, id, *image_->partition(id)), high_watermark]() mutable {
+                   part = part_of(*image_, id, *image_->partition(id)), high_watermark,
+                   holds_appends]() mutable {
     auto partition =
         std::make_shared<Partition>(lane.host(), std::move(identity), std::move(options), std::move(log));
     lane.add(partition);
+    if (holds_appends) partition->hold_appends_until_checkpoint();
     take_part(step, lane, partition, std::move(part), high_watermark);
   });
 }

@@ -1,56 +1,10 @@
-// Assignment: checkpoints, and the end.
+// Assignment: the end.
 #include <algorithm>
 #include <utility>
 
 #include "replication/driver/assignment_step.h"
 
 namespace moldau {
-
-void Assignment::gather_offsets(std::move_only_function<void(std::vector<Offsets>)> done) {
-  struct State {
-    std::vector<Offsets> all;
-    size_t lanes_left;
-    std::move_only_function<void(std::vector<Offsets>)> done;
-  };
-  auto state = std::make_shared<State>(State{{}, p_.partitions.lanes(), std::move(done)});
-  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
-    PartitionLane& lane = p_.partitions.lane(i);
-    lane.lane().run([this, state, &lane] {
-      std::vector<std::pair<TopicPartition, Offsets>> some;
-      lane.for_each([&](const std::shared_ptr<Partition>& partition) {
-        const Partition::Checkpointed now = partition->checkpointed();
-        const auto& [id, topic] = partition->identity();
-        some.emplace_back(id, Offsets{topic, id.partition, 0, now.recovery_point, now.high_watermark,
-                                      now.log_start, now.cleaned});
-      });
-      p_.lane.run([this, state, some = std::move(some)]() mutable {
-        for (auto& [id, offsets] : some) {
-          const auto hosted = hosted_.find(id);
-          if (hosted == hosted_.end()) continue;
-          offsets.root = hosted->second.place.root;
-          state->all.push_back(std::move(offsets));
-        }
-        if (--state->lanes_left == 0) state->done(std::move(state->all));
-      });
-    });
-  }
-}
-
-void Assignment::checkpoint(io::Task done) {
-  gather_offsets([this, done = std::move(done)](std::vector<Offsets> all) mutable {
-    // While logs are being loaded or closed the lanes don't have them all: the files know more.
-    if (closing_ || first_) return done();
-    std::vector<Checkpoints::Content> now(p_.directories.roots());
-    for (auto& o : all) {
-      const std::pair key(o.topic, o.partition);
-      now[o.root][CheckpointKind::kRecoveryPoint][key] = o.recovery_point;
-      now[o.root][CheckpointKind::kHighWatermark][key] = o.high_watermark;
-      if (o.log_start > Offset(0)) now[o.root][CheckpointKind::kLogStart][key] = o.log_start;
-      if (o.cleaned) now[o.root][CheckpointKind::kCleaner][key] = *o.cleaned;
-    }
-    checkpoints_.write(std::move(now), std::move(done));
-  });
-}
 
 struct Assignment::Closing {
   int64_t broker_epoch = -1;
@@ -65,12 +19,14 @@ void Assignment::close(int64_t broker_epoch, DataDirectories::Done done) {
   *loads_cancelled_ = true;
   if (p_.following.fetchers) p_.following.fetchers->stop();
   retry_timer_.cancel();
+  checkpoint_retry_.cancel();
   auto closing = std::make_shared<Closing>();
   closing->broker_epoch = broker_epoch;
   closing->roots.resize(p_.directories.roots());
   closing->done = std::move(done);
   for (Beside& beside : beside_) beside.queue.clear();
   when_idle_ = [this, closing] { close_logs(closing); };
+  retries_.hurry();
   idle();
 }
 
@@ -126,6 +82,11 @@ void Assignment::close_roots(std::shared_ptr<Closing> closing) {
     keep(CheckpointKind::kHighWatermark, root.high_watermarks);
     keep(CheckpointKind::kLogStart, root.log_starts);
     keep(CheckpointKind::kCleaner, root.cleaned);
+  }
+  for (const auto& [id, loss] : unreported_) {  // A6
+    auto& root = closing->roots[loss.root];
+    const std::pair key(loss.topic, id.partition);
+    root.recovery_points[key] = root.high_watermarks[key] = loss.committed;
   }
   const auto finish_one = [closing] {
     if (--closing->left == 0) closing->done(std::move(closing->status));

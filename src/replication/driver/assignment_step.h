@@ -6,6 +6,8 @@
 
 namespace moldau {
 
+inline constexpr int64_t kRetryAfterShortageMs = 1000;
+
 struct Assignment::Part {
   Leader::Term term;
   BrokerId leader = kNoBroker;

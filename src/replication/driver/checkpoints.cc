@@ -28,33 +28,43 @@ void Checkpoints::store(size_t root, CheckpointKind kind, bool changed, DataDire
   });
 }
 
-void Checkpoints::write(std::vector<Content> now, io::Task done) {
-  auto finished = std::make_shared<io::Task>(std::move(done));
-  auto left = std::make_shared<size_t>(1);
-  const auto finish_one = [finished, left] {
-    if (--*left == 0) (*finished)();
+void Checkpoints::write(std::vector<Content> now, std::move_only_function<void(std::vector<Written>)> done) {
+  struct State {
+    size_t left = 1;
+    std::vector<Written> written;
+    std::move_only_function<void(std::vector<Written>)> done;
+    void finish_one() {
+      if (--left == 0) done(std::move(written));
+    }
   };
+  auto state = std::make_shared<State>(State{1, std::vector(now.size(), Written::kYes), std::move(done)});
   for (size_t root = 0; root < now.size(); ++root) {
-    if (directories_.failed(root)) continue;
-    for (CheckpointKind kind : kKinds) {
+    if (directories_.failed(root)) {
+      state->written[root] = Written::kNo;
+      continue;
+    }
+    for (auto& [kind, offsets] : now[root]) {
       File& file = files_[root][kind];
-      const bool changed = now[root][kind] != file.content;
-      file.content = std::move(now[root][kind]);
-      ++*left;
-      store(root, kind, changed, [this, root, finish_one](Status written) {
-        if (written) return finish_one();
-        if (directories_.may_heal(root))
-          logger_.warn("log", "will be tried again: " + written.error().message);
-        else
+      const bool changed = offsets != file.content;
+      file.content = std::move(offsets);
+      ++state->left;
+      store(root, kind, changed, [this, root, state](Status written) {
+        if (written) return state->finish_one();
+        const Shortage shortage = directories_.shortage(root);
+        state->written[root] = shortage == Shortage::kDiskSpace ? Written::kDiskFull : Written::kNo;
+        if (shortage == Shortage::kNone)
           on_storage_failure_(root, written.error());
-        finish_one();
+        else
+          logger_.limited(io::Level::kWarn, "log", "will be tried again: " + written.error().message);
+        state->finish_one();
       });
     }
   }
-  finish_one();
+  state->finish_one();
 }
 
-void Checkpoints::forget(size_t root, const std::vector<Key>& which, DataDirectories::Done done) {
+void Checkpoints::forget(size_t root, const std::vector<Key>& which, const OffsetCheckpoint& lost,
+                         DataDirectories::Done done) {
   struct State {
     size_t left = 1;
     Status status;
@@ -69,6 +79,8 @@ void Checkpoints::forget(size_t root, const std::vector<Key>& which, DataDirecto
     File& file = files_[root][kind];
     size_t erased = 0;
     for (const Key& key : which) erased += file.content.erase(key);
+    if (kind == CheckpointKind::kRecoveryPoint || kind == CheckpointKind::kHighWatermark)
+      for (const auto& [key, offset] : lost) file.content[key] = offset, ++erased;
     ++state->left;
     store(root, kind, erased > 0, [state](Status written) {
       if (state->status) state->status = std::move(written);

@@ -3,7 +3,8 @@
 //
 // Invariants
 //   C1  a log that isn't loaded yet keeps its offsets
-//   C2  a new log never finds offsets of an earlier one of its name: forget() is durable before it is made
+//   C2  a new log never finds offsets of an earlier one of its name: forget() is durable before it is made. The record
+//       of a lost log is the exception, see Assignment's A6
 //   C3  a full disk is no fault: what couldn't be written is written the next time
 //   C4  `done` waits for a write under way, also where the call itself has changed nothing
 #pragma once
@@ -29,10 +30,13 @@ class Checkpoints {
 
   // As written last, or read at the start.
   const OffsetCheckpoint& of(size_t root, CheckpointKind kind) const { return files_[root].at(kind).content; }
-  // Writes those files whose content differs. `now`: by root.
-  void write(std::vector<Content> now, io::Task done);
-  // Takes entries out of the files of a directory; an error is the first write's, and the caller's to judge.
-  void forget(size_t root, const std::vector<Key>& which, DataDirectories::Done done);
+  // Writes those of the given kinds whose content differs. `now` and what `done` gets: by root.
+  enum class Written { kYes, kDiskFull, kNo };
+  void write(std::vector<Content> now, std::move_only_function<void(std::vector<Written>)> done);
+  // Takes entries out of the files of a directory; an error is the first write's, and the caller's to judge. Those of `lost`
+  // get that offset as their recovery point and high watermark instead.
+  void forget(size_t root, const std::vector<Key>& which, const OffsetCheckpoint& lost,
+              DataDirectories::Done done);
 
  private:
   struct File {

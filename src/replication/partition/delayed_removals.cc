@@ -12,6 +12,11 @@ void DelayedRemovals::add(io::Task remove, int64_t delay_ms) {
   arm();
 }
 
+void DelayedRemovals::hurry() {
+  timer_.cancel();
+  for (auto& [due, remove] : std::exchange(waiting_, {})) remove();
+}
+
 void DelayedRemovals::arm() {
   if (waiting_.empty()) return timer_.cancel();
   const Instant due = waiting_.begin()->first;

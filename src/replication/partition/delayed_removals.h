@@ -13,6 +13,8 @@ class DelayedRemovals {
 
   // Runs `remove` on the lane, `delay_ms` from now.
   void add(io::Task remove, int64_t delay_ms);
+  // Runs them all now: the disk is full.
+  void hurry();
   size_t waiting() const { return waiting_.size(); }
 
  private:

@@ -23,8 +23,10 @@ Partition::Partition(std::shared_ptr<PartitionHost> host, Identity identity, Top
     : host_(std::move(host)),
       identity_(std::move(identity)),
       options_(std::move(options)),
-      log_(std::move(log)) {
+      log_(std::move(log)),
+      checkpointed_log_start_(log_->log_start()) {
   log_->attach(host_->files);
+  if (log_->unflushed() > 0) flush_within(options_.log.flush_ms);
 }
 
 // ---- its part
@@ -83,13 +85,15 @@ void Partition::tell_change() {
 
 LogPosition Partition::position() const {
   const auto latest = log_->leader_epochs().latest();
-  return {log_->log_end(), latest ? latest->epoch : kNoLeaderEpoch, log_->log_start(), !must_flush_first()};
+  return {log_->log_end(), latest ? latest->epoch : kNoLeaderEpoch,
+          std::min(log_->log_start(), checkpointed_log_start_), !must_flush_first()};
 }
 
 void Partition::set_options(TopicOptions options) {
   options_ = std::move(options);
   log_->update_options(options_.log);
   if (leader_) leader_->set_rules(leader_rules());
+  if (log_->unflushed() > 0) flush_within(options_.log.flush_ms);
 }
 
 ErrorCode Partition::check_epoch(LeaderEpoch current_leader_epoch) const {
@@ -128,6 +132,12 @@ std::optional<ports::AppendOutcome> Partition::validate_and_append(const AppendC
     outcome.error = ErrorCode::kNotEnoughReplicas;
     outcome.message = fmt::format("{} has {} in-sync replicas, fewer than min.insync.replicas={}",
                                   identity_.text(), leader_->isr().size(), options_.min_insync_replicas);
+    return outcome;
+  }
+  if (holds_appends()) {
+    Error error = appends_held();
+    outcome.error = error.code;
+    outcome.message = std::move(error.message);
     return outcome;
   }
   ProduceRules rules = options_.rules;
@@ -198,6 +208,7 @@ ports::AppendOutcome Partition::append_valid(MutableBytes batches, ValidBatch& v
 Result<Offset> Partition::append_own(MutableBytes batch) {
   if (!leader_ || resting()) return fail(ErrorCode::kNotLeaderOrFollower);
   if (!leader_->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
+  if (holds_appends()) return std::unexpected(appends_held());
   if (batch.size() > static_cast<size_t>(options_.rules.max_message_bytes))
     return fail(ErrorCode::kMessageTooLarge);
   AppendOptions how;

@@ -1,6 +1,7 @@
 // Partition: one replica that this broker hosts: its log, and its part in the partition: leader, follower, or none.
 // Owner: the partition's lane. Requests are in partition.cc and partition_read.cc, what a follower does in
-// partition_follow.cc, flush, retention and compaction in partition_upkeep.cc.
+// partition_follow.cc, flush, retention and compaction in partition_upkeep.cc, waiting for checkpoints in
+// partition_checkpoint.cc.
 //
 // Invariants
 //   P1  only a leader appends what clients send; a follower appends only what was fetched in its leader epoch
@@ -10,6 +11,9 @@
 //       waits (when_back)
 //   P5  no wait for an offset outlasts a cut: other records may stand there afterwards
 //   P6  what flush.messages wants durable counts towards no leader's high watermark before it is, also in a later epoch
+//   P7  nothing is appended while the checkpoint files may name offsets beyond the log's end: after a crash, new records there
+//       would count as durable and committed
+//   P8  DeleteRecords is acknowledged, and a follower reports a log start offset, only when that is in the checkpoint
 #pragma once
 #include <algorithm>
 #include <deque>
@@ -130,6 +134,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Nothing if `later` will get it: the other replicas that are alive delete them too, with their next fetches.
   std::optional<ports::DeleteAnswer> delete_records(const ports::DeleteQuery& query,
                                                     Later<ports::DeleteAnswer>& later);
+  // As delete_records, and waits for the checkpoint (P8): REQUEST_TIMED_OUT if it can't be written in time.
+  std::optional<ports::DeleteAnswer> delete_records_durably(const ports::DeleteQuery& query,
+                                                            Later<ports::DeleteAnswer>& later);
   ports::ProducersAnswer describe_producers() const;
 
   // Told when the high watermark has moved; `log_end`: when records were appended, whoever has them yet.
@@ -180,8 +187,14 @@ class Partition : public std::enable_shared_from_this<Partition> {
   struct Checkpointed {
     Offset recovery_point, high_watermark, log_start;
     std::optional<Offset> cleaned;
+    uint64_t request = 0;        // not 0: the partition waits for on_checkpoint
+    bool holds_appends = false;  // P7
   };
   Checkpointed checkpointed() const;
+  // The outcome of writing what checkpointed() has returned. The caller repeats a write that has failed.
+  void on_checkpoint(const Checkpointed& offsets, bool written);
+  // P7, for a log that was loaded.
+  void hold_appends_until_checkpoint();
   // Forgets producers that have been idle for producer.id.expiration.ms.
   void expire_producers();
   // Calls `ready` once no work is under way; then the log may be taken. No new works begin.
@@ -206,6 +219,21 @@ class Partition : public std::enable_shared_from_this<Partition> {
     std::move_only_function<void(ports::DeleteAnswer)> done;
     io::Timer timer;
   };
+
+  struct LogStartWait {  // P8
+    ports::DeleteAnswer answer;
+    std::move_only_function<void(ports::DeleteAnswer)> done;
+    io::Timer timer;
+  };
+
+  void request_checkpoint(io::Task done);
+  void checkpoint_log_start(io::Task done);
+  bool holds_appends() const { return checkpoint_written_ < appends_wait_for_; }
+  Error appends_held() const;
+  void wait_for_log_start(ports::DeleteAnswer answer, Instant deadline,
+                          std::move_only_function<void(ports::DeleteAnswer)> done);
+  void release_log_start_waits();
+  void report_position(LeaderEpoch epoch, bool more_follows, FollowDone done);
 
   ErrorCode check_epoch(LeaderEpoch current_leader_epoch) const;
   ErrorCode check_leader(LeaderEpoch current_leader_epoch) const;
@@ -257,6 +285,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   void start_flush();
   void on_flushed();
+  void on_records_synced();
   void flush_within(int64_t ms);  // flush.ms, or after a failure; the earliest call counts
   // Runs a work of the log in the pool, then complete(*this, work).
   template <class Work, class Complete>
@@ -275,9 +304,17 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void broke(const Error& error) const;
   void append_failed(const Error& error);
   void append_succeeded();
-  void retain_once(bool again, io::Task done);
-  void remove_segments(std::unique_ptr<SegmentRemoval> removal, bool again, io::Task done);
-  void retain_rolled(io::Task done);
+  struct Retention {  // one check on its way
+    bool has_rolled = false;
+    bool looked_again = false;
+    Log::Unflushed unflushed = Log::Unflushed::kKeep;
+    io::Task done;
+  };
+  void flush_and_retain(Retention check);
+  void retain_once(Retention check);
+  void remove_segments(std::unique_ptr<SegmentRemoval> removal, bool rolled, Retention check);
+  void continue_retention(bool rolled, Retention check);
+  void retain_later();
   bool cleaned(LogCleaning& cleaning);
 
   std::shared_ptr<PartitionHost> host_;
@@ -300,6 +337,15 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::vector<FlushDone> flush_waiters_;
   bool flushing_ = false;
   io::Timer flush_timer_;
+  int64_t flush_timer_ms_ = 0;  // the delay that it was set with
+  bool retaining_ = false;
+  io::Timer retention_timer_;          // after a shortage
+  uint64_t checkpoint_requested_ = 0;  // counts requests
+  uint64_t checkpoint_written_ = 0;    // the latest of them that the files hold
+  uint64_t appends_wait_for_ = 0;      // P7
+  Offset checkpointed_log_start_{0};
+  std::vector<std::shared_ptr<LogStartWait>> log_start_waits_;
+  io::Timer cut_timer_;    // of a truncation that a shortage has interrupted
   io::Task when_flushed_;  // of durable_position: outlasts flushes that fail
   int works_ = 0;
   bool cutting_ = false;  // P4

@@ -42,8 +42,12 @@ void Partition::start_flush() {
     self.flushing_ = false;
     const Status status = self.log_->complete_flush(std::move(flushed));
     if (!status) {
-      self.host_->logger.error("log", fmt::format("{}: {}", self.identity_.text(), status.error().message));
-      if (self.log_->fenced()) self.broke(status.error());
+      self.host_->logger.limited(io::Level::kError, "log",
+                                 fmt::format("{}: {}", self.identity_.text(), status.error().message));
+      if (self.log_->fenced())
+        self.broke(status.error());
+      else
+        self.on_records_synced();
     } else {
       self.on_flushed();
     }
@@ -52,22 +56,26 @@ void Partition::start_flush() {
     // What was appended meanwhile goes with the next one, all together.
     if (!self.flush_waiters_.empty() && !self.flushing_ && !self.cutting_) self.start_flush();
     if (status || self.log_->fenced()) return;
-    if (self.options_.log.flush_ms > kFlushAgainAfterMs) self.flush_timer_.cancel();
     self.flush_within(kFlushAgainAfterMs);
   });
 }
 
+// What a new leader has found in its log counts once it is synced, even if a full disk has refused the epoch file.
+void Partition::on_records_synced() {
+  if (leader_ && leader_->on_durable(log_->synced_end(), host_->lane.clock().now()))
+    grown(std::max<int64_t>(std::exchange(hidden_bytes_, 0), 1));
+}
+
 // Whoever asked for this flush: the one that was meant for these records may have failed.
 void Partition::on_flushed() {
-  const Offset durable = log_->recovery_point();
-  if (leader_ && leader_->on_durable(durable, host_->lane.clock().now()))
-    grown(std::max<int64_t>(std::exchange(hidden_bytes_, 0), 1));
-  show(durable);
+  on_records_synced();
+  show(log_->recovery_point());
   if (when_flushed_) std::exchange(when_flushed_, {})();
 }
 
 void Partition::flush_within(int64_t ms) {
-  if (ms > kLongestFlushMs || flush_timer_ || retired_) return;
+  if (ms > kLongestFlushMs || (flush_timer_ && flush_timer_ms_ <= ms) || retired_) return;
+  flush_timer_ms_ = ms;
   flush_timer_ = host_->lane.after(from_ms(ms), [this] {
     flush_timer_.cancel();
     flush({});
@@ -84,8 +92,10 @@ void Partition::retire(io::Task ready) {
   retired_ = true;
   release_acks(true);
   release_deletions(ErrorCode::kNotLeaderOrFollower);
+  release_log_start_waits();
   tell_change();
   if (cleaning_) cleaning_->stop();
+  retention_timer_.cancel();
   flush_timer_.cancel();
   when_flushed_ = nullptr;
   if (works_ == 0 && !cutting_) return ready();
@@ -94,7 +104,7 @@ void Partition::retire(io::Task ready) {
 
 void Partition::append_failed(const Error& error) {
   if (log_->fenced()) return broke(error);
-  if (error.code != ErrorCode::kKafkaStorageError) return;
+  if (error.code != ErrorCode::kKafkaStorageError || log_->shortage() != Shortage::kDiskSpace) return;
   had_no_room_ = true;
   if (host_->on_no_room) host_->on_no_room(identity_.id, error);
 }

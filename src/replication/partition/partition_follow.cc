@@ -10,6 +10,11 @@
 #include "replication/partition/partition.h"
 
 namespace moldau {
+namespace {
+
+constexpr Duration kTruncateAgainAfter = std::chrono::milliseconds(200);
+
+}  // namespace
 
 void Partition::when_back(io::Task task) {
   if (!cutting_) return task();
@@ -35,7 +40,8 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
     return append_batches(std::move(fetched), std::move(done));
   }
   // It has them: the flush that failed before has succeeded since.
-  if (fetched.offset != log_->log_end()) return done({.position = position()});
+  if (fetched.offset != log_->log_end()) return report_position(fetched.epoch, true, std::move(done));
+  if (holds_appends() && !fetched.records.empty()) return done({.error = ErrorCode::kKafkaStorageError});
   if (is_planted(PlantedBug::kTruncateToHighWatermark) && position().last_epoch < fetched.epoch &&
       high_watermark_ < log_->log_end()) {
     return cut([to = high_watermark_](Log& log, WallMs now) { return log.truncate_to(to, now); },
@@ -43,9 +49,9 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
   }
   const auto whole = whole_batches(fetched.records);
   if (!whole) {
-    host_->logger.error("replication",
-                        fmt::format("{}: what was fetched at offset {} is damaged: {}", identity_.text(),
-                                    fetched.offset.value, whole.error().message));
+    host_->logger.limited(io::Level::kError, "replication",
+                          fmt::format("{}: what was fetched at offset {} is damaged: {}", identity_.text(),
+                                      fetched.offset.value, whole.error().message));
     return done({.error = ErrorCode::kCorruptMessage});
   }
   fetched.records = *whole;
@@ -57,6 +63,7 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
                                             WallMs now) { return log.truncate_fully_and_start_at(at, now); },
                  [this, fetched = std::move(fetched), done = std::move(done)](Followed cut) mutable {
                    if (cut.error != ErrorCode::kNone) return done(cut);
+                   if (holds_appends()) return done({.error = ErrorCode::kKafkaStorageError});
                    append_batches(std::move(fetched), std::move(done));
                  });
     }
@@ -72,9 +79,9 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
   const auto appended = log_->append_as_follower(fetched.records, how);
   if (!appended) {
     append_failed(appended.error());
-    host_->logger.error("replication",
-                        fmt::format("{}: what was fetched can't be appended: {} {}", identity_.text(),
-                                    error_name(appended.error().code), appended.error().message));
+    host_->logger.limited(io::Level::kError, "replication",
+                          fmt::format("{}: what was fetched can't be appended: {} {}", identity_.text(),
+                                      error_name(appended.error().code), appended.error().message));
     return done({.error = appended.error().code});
   }
   append_succeeded();
@@ -83,12 +90,14 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
   follow_high_watermark(fetched.high_watermark);
   const Offset start = std::min(fetched.log_start, high_watermark_);
   if (start > log_->log_start() && log_->advance_log_start(start, high_watermark_)) ++host_->news;
-  if (!must_flush_first()) return done({.position = position()});
+  const bool more_follows = appended->bytes > 0 && fetched.high_watermark < log_->log_end();
+  if (!must_flush_first()) return report_position(fetched.epoch, more_follows, std::move(done));
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
-  flush([self = shared_from_this(), epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
+  flush([self = shared_from_this(), epoch = fetched.epoch, more_follows,
+         done = std::move(done)](Status flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
     if (!self->follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-    done({.position = self->position()});
+    self->report_position(epoch, more_follows, std::move(done));
   });
 }
 
@@ -117,6 +126,9 @@ void Partition::restart_in(LeaderEpoch epoch, LeaderRange leader, FollowDone don
   if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   const RestartPoint point = restart_point(leader, log_->log_end());
   if (point.what == RestartPoint::What::kKeep) return durable_position(epoch, std::move(done));
+  // A log that starts over at a later offset would no longer show that it has lost records.
+  if (point.what == RestartPoint::What::kStartOver && holds_appends())
+    return done({.error = ErrorCode::kKafkaStorageError});
   host_->logger.warn(
       "replication",
       fmt::format("{}: ends at {}, outside of the leader's {} to {}: goes on from {}", identity_.text(),
@@ -163,6 +175,17 @@ void Partition::run_cut(Cut how, FollowDone done) {
       [work, log = log_.get(), now = host_->lane.clock().wall_ms()] { work->status = work->how(*log, now); },
       [self = shared_from_this(), work, done = std::move(done)]() mutable {
         self->log_->attach(self->host_->files);
+        if (self->log_->truncation_unfinished()) {
+          self->host_->logger.limited(io::Level::kWarn, "log",
+                                      work->status.error().message + "; will try again");
+          self->cut_timer_ = self->host_->lane.after(
+              kTruncateAgainAfter, [partition = self.get(), work, done = std::move(done)]() mutable {
+                const auto keep = partition->shared_from_this();
+                keep->run_cut(std::move(work->how), std::move(done));
+                keep->work_done();
+              });
+          return;  // it stays a work under way
+        }
         self->cut_done(std::move(work->status), std::move(done));
         self->work_done();
       });
@@ -186,10 +209,16 @@ void Partition::cut_done(Status status, FollowDone done) {
     self->end_cut(followed, std::move(done));
     self->work_done();
   };
-  before_cut_ = {log_->recovery_point(), std::min(high_watermark_, log_->log_end()), log_->log_start(),
-                 log_->cleaned_to()};
-  if (!host_->checkpoint || retired_) return finish();
-  host_->checkpoint(std::move(finish));
+  appends_wait_for_ =
+      ++checkpoint_requested_;  // P7: if this try fails, appends are refused until one succeeds
+  before_cut_ = {.recovery_point = log_->recovery_point(),
+                 .high_watermark = std::min(high_watermark_, log_->log_end()),
+                 .log_start = log_->log_start(),
+                 .cleaned = log_->cleaned_to(),
+                 .request = checkpoint_requested_,
+                 .holds_appends = true};
+  if (retired_) return finish();
+  request_checkpoint(std::move(finish));
 }
 
 void Partition::end_cut(const Followed& outcome, FollowDone done) {
@@ -197,11 +226,6 @@ void Partition::end_cut(const Followed& outcome, FollowDone done) {
   if (!flush_waiters_.empty() && !flushing_) start_flush();
   done(outcome);
   for (io::Task& task : std::exchange(when_back_, {})) when_back(std::move(task));
-}
-
-Partition::Checkpointed Partition::checkpointed() const {
-  if (cutting_) return before_cut_;
-  return {log_->recovery_point(), high_watermark(), log_->log_start(), log_->cleaned_to()};
 }
 
 }  // namespace moldau

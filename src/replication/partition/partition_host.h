@@ -44,7 +44,7 @@ struct PartitionHost {
   // Asks the controller for a change of the ISR; its answer comes to the partition's on_isr_answer.
   std::function<void(const TopicPartition&, IsrChange)> propose{};
   std::shared_ptr<ReplicationQuota> leader_quota{};  // of what followers fetch; null: none
-  // Writes the checkpoint files; `done` on the lane. Before a log that was cut may grow again.
+  // Tries to write all checkpoint files; `done` on the lane, after Partition::on_checkpoint has reported the outcome.
   std::function<void(io::Task done)> checkpoint{};
 };
 

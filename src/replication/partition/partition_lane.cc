@@ -1,5 +1,6 @@
 #include "replication/partition/partition_lane.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "replication/partition/lane_fetch.h"
@@ -38,7 +39,8 @@ void PartitionLane::start_upkeep(Duration interval) {
 }
 
 void PartitionLane::start_watching_followers() {
-  lag_timer_ = lane().after(host_->max_lag / 2, [this] {
+  constexpr Duration kMinInterval = std::chrono::milliseconds(10);  // replica.lag.time.max.ms may be 0
+  lag_timer_ = lane().after(std::max(host_->max_lag / 2, kMinInterval), [this] {
     for_each([](const std::shared_ptr<Partition>& partition) { partition->shrink_isr(); });
     start_watching_followers();
   });
@@ -149,7 +151,7 @@ void PartitionLane::delete_records(const std::vector<ports::DeleteQuery>& querie
                                  const auto partition = find(query.partition);
                                  if (!partition)
                                    return ports::DeleteAnswer{.error = ErrorCode::kNotLeaderOrFollower};
-                                 return partition->delete_records(query, later);
+                                 return partition->delete_records_durably(query, later);
                                });
 }
 

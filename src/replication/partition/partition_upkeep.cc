@@ -6,6 +6,11 @@
 #include "replication/partition/partition.h"
 
 namespace moldau {
+namespace {
+
+constexpr Duration kRetainAgainAfter = std::chrono::seconds(1);
+
+}  // namespace
 
 void PartitionHost::remove_later(std::unique_ptr<SegmentRemoval> files, int64_t delay_ms) {
   removals.add(
@@ -19,59 +24,82 @@ void PartitionHost::remove_later(std::unique_ptr<SegmentRemoval> files, int64_t 
 // ---- retention
 
 void Partition::retain(io::Task done) {
-  if (resting() || log_->cleaning() || !log_->retention_due(host_->lane.clock().wall_ms(), high_watermark()))
-    return done();
-  // Closed segments may go only when what they leave behind is durable.
-  if (!log_->flush_due()) return retain_once(true, std::move(done));
-  flush([self = shared_from_this(), done = std::move(done)](Status flushed) mutable {
-    if (!flushed) return done();
-    self->retain_once(true, std::move(done));
+  if (resting() || !log_->retention_due(host_->lane.clock().wall_ms(), high_watermark())) return done();
+  flush_and_retain({.done = std::move(done)});
+}
+
+// Closed segments go when what they leave behind is durable. On a full disk it can't be until they have gone.
+void Partition::flush_and_retain(Retention check) {
+  if (resting() || log_->cleaning()) return check.done();
+  if (!log_->flush_due() && !flushing_) return retain_once(std::move(check));
+  flush([self = shared_from_this(), check = std::move(check)](Status flushed) mutable {
+    if (self->resting()) return check.done();
+    if (!flushed && self->log_->shortage() != Shortage::kDiskSpace) {
+      if (!self->log_->fenced()) self->retain_later();
+      return check.done();
+    }
+    if (!flushed) check.unflushed = Log::Unflushed::kDelete;
+    self->retain_once(std::move(check));
   });
 }
 
-// `again`: an active segment that has expired was rolled by it, and goes with a second look.
-void Partition::retain_once(bool again, io::Task done) {
+// One at a time: segments have to lose their names from the oldest on.
+void Partition::retain_once(Retention check) {
   const WallMs now = host_->lane.clock().wall_ms();
-  auto scan = resting() ? nullptr : log_->prepare_retention(now, high_watermark());
-  if (!scan) return done();
-  run_work(std::move(scan), [again, done = std::move(done)](Partition& self,
-                                                            std::unique_ptr<RetentionScan> found) mutable {
+  auto scan =
+      resting() || retaining_ ? nullptr : log_->prepare_retention(now, high_watermark(), check.unflushed);
+  if (!scan) return check.done();
+  retaining_ = true;
+  run_work(std::move(scan), [check = std::move(check)](Partition& self,
+                                                       std::unique_ptr<RetentionScan> found) mutable {
     const Offset active = self.log_->active_base();
     auto removal = self.log_->complete_retention(std::move(found), self.host_->lane.clock().wall_ms());
     if (!removal) {
+      self.retaining_ = false;
       self.broke(removal.error());
-      return done();
+      return check.done();
     }
-    self.remove_segments(std::move(*removal), again && self.log_->active_base() != active, std::move(done));
+    self.remove_segments(std::move(*removal), self.log_->active_base() != active, std::move(check));
   });
 }
 
-void Partition::remove_segments(std::unique_ptr<SegmentRemoval> removal, bool again, io::Task done) {
-  if (!removal) return again ? retain_rolled(std::move(done)) : done();
+void Partition::remove_segments(std::unique_ptr<SegmentRemoval> removal, bool rolled, Retention check) {
+  if (!removal) return continue_retention(rolled, std::move(check));
   ++works_;
+  ++host_->news;  // the log may start elsewhere
   auto* raw = removal.get();
   host_->pool.run(
       host_->lane, [raw] { raw->rename(); },
-      [self = shared_from_this(), removal = std::move(removal), again, done = std::move(done)]() mutable {
-        const Status renamed = self->log_->complete_removal(*removal);
-        ++self->host_->news;  // the log may start elsewhere
-        if (renamed)
-          self->host_->remove_later(std::move(removal), self->options_.log.file_delete_delay_ms);
-        else
+      [self = shared_from_this(), removal = std::move(removal), rolled, check = std::move(check)]() mutable {
+        if (const Status renamed = self->log_->complete_removal(*removal); renamed) {
+          const bool disk_full = check.unflushed == Log::Unflushed::kDelete || self->had_no_room_;
+          self->host_->remove_later(std::move(removal),
+                                    disk_full ? 0 : self->options_.log.file_delete_delay_ms);
+          self->continue_retention(rolled, std::move(check));
+        } else {
+          self->retaining_ = false;
           self->broke(renamed.error());
-        if (renamed && again)
-          self->retain_rolled(std::move(done));
-        else
-          done();
+          check.done();
+        }
         self->work_done();
       });
 }
 
-void Partition::retain_rolled(io::Task done) {
-  flush([self = shared_from_this(), done = std::move(done)](Status flushed) mutable {
-    if (!flushed) return done();
-    self->retain_once(false, std::move(done));
-  });
+// `rolled`: the active segment had expired. It goes with a second look.
+void Partition::continue_retention(bool rolled, Retention check) {
+  retaining_ = false;
+  if (log_->retention_postponed()) {
+    retain_later();
+    return check.done();
+  }
+  check.has_rolled |= rolled;
+  if (log_->has_dropped_segments()) return retain_once(std::move(check));
+  if (!check.has_rolled || std::exchange(check.looked_again, true)) return check.done();
+  flush_and_retain(std::move(check));
+}
+
+void Partition::retain_later() {
+  if (!retired_) retention_timer_ = host_->lane.after(kRetainAgainAfter, [this] { retain([] {}); });
 }
 
 // ---- compaction
@@ -84,7 +112,8 @@ void Partition::find_dirty(std::move_only_function<void(std::optional<CleaningCa
                               std::unique_ptr<DirtyScan> scanned) -> std::optional<CleaningCandidate> {
     const auto section = self.log_->complete_dirty_scan(std::move(scanned), now, self.high_watermark());
     if (!section) {
-      self.broke(section.error());
+      if (self.log_->shortage() == Shortage::kNone)
+        self.broke(section.error());  // else the next look may succeed
       return std::nullopt;
     }
     const LogOptions& log = self.options_.log;
@@ -136,8 +165,9 @@ bool Partition::cleaned(LogCleaning& over) {
                            s.segments_after, s.bytes_after, s.keys));
   if (status) return !over.stopped();
   uncleanable_ = status.error().code != ErrorCode::kKafkaStorageError;
-  host_->logger.error(
-      "log", status.error().message + (uncleanable_ ? "; it isn't tried again before the next start" : ""));
+  host_->logger.limited(
+      io::Level::kError, "log",
+      status.error().message + (uncleanable_ ? "; it isn't tried again before the next start" : ""));
   if (log_->fenced()) broke(status.error());
   return false;
 }

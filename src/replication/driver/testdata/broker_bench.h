@@ -49,6 +49,15 @@ class BrokerNode : public sim::Process {
       partitions_->lane(i).host()->on_no_room = [this](const TopicPartition& id, const Error& error) {
         lane().post([this, id, error] { assignment_->on_no_room(id, error); });
       };
+      PartitionHost& host = *partitions_->lane(i).host();
+      host.on_broken = [this](const TopicPartition& id, const Error& error) {
+        lane().post([this, id, error] { assignment_->on_broken(id, error); });
+      };
+      host.checkpoint = [this, &own = host.lane](io::Task done) {
+        lane().run([this, &own, done = std::move(done)]() mutable {
+          assignment_->checkpoint([&own, done = std::move(done)]() mutable { own.run(std::move(done)); });
+        });
+      };
       partitions_->lane(i).host()->on_room = [this](const TopicPartition& id) {
         lane().post([this, id] { assignment_->on_room(id); });
       };
@@ -104,9 +113,9 @@ class BrokerBench {
     }
     add(records);
   }
-  void add_broker(BrokerId id) {
+  void add_broker(BrokerId id, bool fenced = false) {
     RecordBuffer records;
-    records.add(protocol::RegisterBrokerRecord{.broker_id = id.value, .broker_epoch = next_, .fenced = false}, 1);
+    records.add(protocol::RegisterBrokerRecord{.broker_id = id.value, .broker_epoch = next_, .fenced = fenced}, 1);
     add(records);
   }
   void remove_topic(const std::string& name) {
@@ -195,6 +204,28 @@ class BrokerBench {
     const auto answer = begin_produce(topic, producer);
     wait([&] { return answer->has_value(); });
     return answer->value_or(ErrorCode::kRequestTimedOut);
+  }
+  void produce_many(const std::string& topic, int records) {
+    for (int i = 0; i < records; ++i) ASSERT_EQ(produce(topic), ErrorCode::kNone);
+  }
+  ports::DeleteAnswer delete_records(const std::string& topic, Offset to) {
+    std::optional<ports::DeleteAnswer> answer;
+    node_->post([&] {
+      process().partitions().delete_records(process().lane(), {{id(topic), to, 10'000}},
+                                            [&](std::vector<ports::DeleteAnswer> all) { answer = all.at(0); });
+    });
+    wait([&] { return answer.has_value(); });
+    return answer.value_or(ports::DeleteAnswer{ErrorCode::kUnknownServerError});
+  }
+  // Runs `call` on the partition's lane, and waits until it has called the task that it is given.
+  void on_partition(const std::string& topic, const std::function<void(Partition&, io::Task)>& call) {
+    bool done = false;
+    Partitions& all = process().partitions();
+    all.lane(all.lane_of(id(topic))).lane().post([&] { call(*partition(topic), [&] { done = true; }); });
+    wait([&] { return done; });
+  }
+  void retain(const std::string& topic) {
+    on_partition(topic, [](Partition& p, io::Task done) { p.retain(std::move(done)); });
   }
   // Of a partition that is online. A look from outside, between two of its tasks.
   std::shared_ptr<Partition> partition(const std::string& topic) {

@@ -1,0 +1,206 @@
+// Sequences of faults that could lose acknowledged records, or bring deleted ones back.
+#include <gtest/gtest.h>
+
+#include "replication/driver/checkpoint_schedule.h"
+#include "replication/driver/testdata/broker_bench.h"
+
+namespace moldau {
+namespace {
+
+using namespace std::chrono_literals;
+using sim::Crash;
+using test::BrokerBench;
+
+void refuse_checkpoints(BrokerBench& b) {
+  b.disk().inject(
+      {.path_part = "offset-checkpoint", .times = sim::kSticky, .error = io::IoError::Kind::kNoSpace});
+}
+
+void truncate_and_lead(BrokerBench& b, Offset to) {
+  b.on_partition("t", [to](Partition& p, io::Task done) {
+    p.follow(LeaderEpoch(1), BrokerId(2), to);
+    p.truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), to}, [](Partition::Followed) {});
+    p.when_back([&p, to, done = std::move(done)]() mutable {
+      p.lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, to);
+      done();
+    });
+  });
+}
+
+// Ten flushed records that the checkpoints know of.
+void fill_and_checkpoint(BrokerBench& b) {
+  b.add_topic("t");
+  b.apply();
+  b.produce_many("t", 10);
+  b.on_partition("t", [](Partition& p, io::Task done) {
+    p.flush([done = std::move(done)](const Status&) mutable { done(); });
+  });
+  b.checkpoint();
+  ASSERT_EQ(b.checkpointed(CheckpointKind::kRecoveryPoint, "t"), Offset(10));
+}
+
+TEST(Durability, a_truncated_log_takes_no_records_until_its_checkpoint_is_written) {
+  BrokerBench b(1);
+  fill_and_checkpoint(b);
+  refuse_checkpoints(b);
+  truncate_and_lead(b, Offset(4));
+  EXPECT_EQ(b.produce("t"), ErrorCode::kKafkaStorageError);
+  b.disk().clear_faults();
+  b.world().run_for(2s);
+  EXPECT_LE(b.checkpointed(CheckpointKind::kRecoveryPoint, "t"), Offset(4));
+  EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
+  EXPECT_TRUE(b.failures.empty());
+}
+
+TEST(Durability, a_kill_between_a_truncation_and_its_checkpoint_is_made_up_for_before_the_next_append) {
+  BrokerBench b(2);
+  fill_and_checkpoint(b);
+  refuse_checkpoints(b);
+  truncate_and_lead(b, Offset(4));
+  b.disk().clear_faults();
+  b.add_broker(test::kSelf);
+  b.restart(Crash::kProcessKill);
+  b.apply();
+  EXPECT_LE(b.checkpointed(CheckpointKind::kRecoveryPoint, "t"), Offset(4));
+  EXPECT_LE(b.checkpointed(CheckpointKind::kHighWatermark, "t"), Offset(4));
+  EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
+}
+
+TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unfenced_the_broker) {
+  for (const bool gone : {true, false}) {
+    BrokerBench b(3);
+    if (gone) {  // without a flush: only the high watermark tells
+      b.add_topic("t");
+      b.apply();
+      b.produce_many("t", 10);
+      b.checkpoint();
+      ASSERT_TRUE(b.disk().remove_all("/data/t-0"));
+    } else {
+      fill_and_checkpoint(b);
+      ASSERT_TRUE(b.disk().open("/data/t-0/00000000000000000000.log", io::OpenMode::kTruncate));
+    }
+    b.add_broker(test::kSelf, true);
+    for (int start = 0; start < 4; ++start) {
+      b.restart(Crash::kProcessKill);
+      b.apply();
+      EXPECT_EQ(b.process().assignment().incomplete().size(), 1u) << gone << ", start " << start;
+      EXPECT_EQ(b.produce("t"), ErrorCode::kKafkaStorageError);
+      if (start == 1) b.checkpoint();
+      if (start == 2) b.close();
+    }
+    b.add_broker(test::kSelf, false);
+    b.apply();
+    EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
+    b.restart(Crash::kProcessKill);
+    b.apply();
+    EXPECT_TRUE(b.process().assignment().incomplete().empty());
+  }
+}
+
+TEST(Durability, deleted_records_stay_deleted_after_a_crash) {
+  for (const Crash how : {Crash::kProcessKill, Crash::kPowerLoss}) {
+    BrokerBench b(4);
+    fill_and_checkpoint(b);
+    const ports::DeleteAnswer answer = b.delete_records("t", Offset(7));
+    ASSERT_EQ(answer.error, ErrorCode::kNone);
+    EXPECT_EQ(answer.low_watermark, Offset(7));
+    b.restart(how);
+    b.apply();
+    EXPECT_EQ(b.partition("t")->log().log_start(), Offset(7));
+  }
+}
+
+TEST(Durability, delete_records_is_not_acknowledged_without_its_checkpoint) {
+  BrokerBench b(5);
+  fill_and_checkpoint(b);
+  refuse_checkpoints(b);
+  EXPECT_EQ(b.delete_records("t", Offset(7)).error, ErrorCode::kRequestTimedOut);
+  b.disk().clear_faults();
+  EXPECT_EQ(b.delete_records("t", Offset(7)).error, ErrorCode::kNone);
+}
+
+TEST(Durability, a_follower_reports_a_log_start_offset_when_it_is_in_the_checkpoint) {
+  BrokerBench b(6);
+  fill_and_checkpoint(b);
+  b.on_partition("t", [&](Partition& p, io::Task done) {
+    p.follow(LeaderEpoch(1), BrokerId(2), Offset(10));
+    p.append_fetched({LeaderEpoch(1), Offset(10), {}, {}, Offset(10), Offset(7)},
+                     [&, done = std::move(done)](Partition::Followed followed) mutable {
+                       EXPECT_EQ(followed.error, ErrorCode::kNone);
+                       EXPECT_EQ(b.checkpointed(CheckpointKind::kLogStart, "t"), Offset(7));
+                       done();
+                     });
+  });
+}
+
+TEST(Durability, with_flush_messages_a_leader_on_a_full_disk_shows_what_it_has_recovered) {
+  BrokerBench b(7);
+  b.options.log.flush_messages = 1;
+  b.options.log.index_interval_bytes = 1;
+  b.add_topic("t");
+  b.apply();
+  b.produce_many("t", 5);
+  b.change_topic("t");
+  for (const char* file : {"leader-epoch-checkpoint", "index"})
+    b.disk().inject({.call = sim::DiskCall::kWrite,
+                     .path_part = file,
+                     .times = sim::kSticky,
+                     .error = io::IoError::Kind::kNoSpace});
+  b.restart(Crash::kProcessKill);
+  b.apply();
+  b.world().run_for(500ms);
+  ASSERT_TRUE(b.failures.empty()) << b.failures[0];
+  EXPECT_EQ(b.partition("t")->high_watermark(), Offset(5));
+}
+
+TEST(Durability, a_lower_flush_ms_applies_to_records_that_wait) {
+  BrokerBench b(8);
+  b.options.log.flush_ms = 3'600'000;
+  b.add_topic("t");
+  b.apply();
+  b.produce_many("t", 1);
+  b.options.log.flush_ms = 0;
+  b.on_partition("t", [&](Partition& p, io::Task done) { p.set_options(b.options), done(); });
+  b.world().run_for(1s);
+  EXPECT_EQ(b.partition("t")->log().unflushed(), 0);
+}
+
+struct Scheduled {
+  explicit Scheduled(const CheckpointIntervals& intervals)
+      : schedule(b.process().lane(), b.process().partitions(), b.process().assignment(), intervals) {
+    b.add_topic("t");
+    b.apply();
+    b.node().post([this] { schedule.start(); });
+    b.world().run_for(1s);
+    b.produce_many("t", 3);
+  }
+  BrokerBench b{9};
+  CheckpointSchedule schedule;
+};
+
+TEST(CheckpointSchedule, writes_high_watermarks_every_five_seconds_and_nothing_when_idle) {
+  Scheduled s({});
+  s.b.world().run_for(5s);
+  EXPECT_EQ(s.b.checkpointed(CheckpointKind::kHighWatermark, "t"), Offset(3));
+  EXPECT_EQ(s.b.checkpointed(CheckpointKind::kRecoveryPoint, "t"), std::nullopt);
+  s.b.world().run_for(60s);
+  EXPECT_EQ(s.b.checkpointed(CheckpointKind::kRecoveryPoint, "t"), Offset(0));
+  const int64_t calls = s.b.disk().calls();
+  s.b.world().run_for(600s);
+  EXPECT_EQ(s.b.disk().calls(), calls);
+}
+
+TEST(CheckpointSchedule, each_file_has_its_own_interval) {
+  Scheduled s({.log_start_ms = 0, .high_watermark_ms = INT64_MAX});
+  s.b.on_partition("t", [](Partition& p, io::Task done) {
+    EXPECT_TRUE(p.log().advance_log_start(Offset(2), Offset(3)));
+    done();
+  });
+  s.b.world().run_for(1s);
+  EXPECT_EQ(s.b.checkpointed(CheckpointKind::kLogStart, "t"), Offset(2));
+  s.b.world().run_for(70s);
+  EXPECT_NE(s.b.checkpointed(CheckpointKind::kHighWatermark, "t"), Offset(3));
+}
+
+}  // namespace
+}  // namespace moldau
