@@ -71,7 +71,7 @@ void ClusterFaults::strike() {
     case 7: return pause(node);
     case 8: return stop_cleanly(node);
     case 9: return dice_.chance(50) ? fail_sync(node) : fail_writes(node);
-    case 10: return fill_disk(node);
+    case 10: return dice_.chance(70) ? fill_disk(node) : use_up_descriptors(node);
     case 11:
     case 12:
     case 13: return cut(node);
@@ -174,14 +174,22 @@ void ClusterFaults::stop_cleanly(Node& node) {
 void ClusterFaults::fail_sync(Node& node) {
   if (!node.running() || c_.plan().peril != DiskPeril::kFlushed) return;
   c_.rare().met("fault: a sync fails");
-  node.must_lose_power = node.may_give_up = true;
-  c_.ill(node, 4s);
+  node.may_give_up = true;
+  c_.ill(node, 8s);
   node.machine->disk().inject({.call = DiskCall::kSync, .path_part = ".log"});
-  c_.world().after(ms(dice_.below(2000)), [this, &node] {
-    if (node.running() && node.must_lose_power) {
-      c_.crash(node, Crash::kPowerLoss);
+  // After a kill the page cache still shows what the disk has lost; the power goes when more has been acknowledged.
+  const Crash first = dice_.chance(50) ? Crash::kProcessKill : Crash::kPowerLoss;
+  c_.world().after(ms(dice_.below(2000)), [this, &node, first] {
+    if (node.running()) {
+      c_.crash(node, first);
       start_later(node);
     }
+    if (first == Crash::kPowerLoss) return;
+    c_.world().after(ms(3000 + dice_.below(2000)), [this, &node] {
+      if (!on_ || !node.running()) return;
+      c_.rare().met("fault: a failed sync, a kill, then a power loss");
+      lose_power(node);
+    });
   });
 }
 
@@ -208,6 +216,16 @@ void ClusterFaults::fill_disk(Node& node) {
   SimFileSystem& disk = node.machine->disk();
   disk.set_capacity(disk.used_bytes() + static_cast<int64_t>(dice_.below(20'000)));
   c_.world().after(how_long, [&node] { node.machine->disk().set_capacity(int64_t{1} << 40); });
+}
+
+// Not in the metadata log. No node may give up, and no directory may go offline.
+void ClusterFaults::use_up_descriptors(Node& node) {
+  if (!node.running() || !node.process().is_running() || is_lossy()) return;
+  c_.rare().met("fault: no file descriptors");
+  const Duration how_long = ms(200 + dice_.below(2500));
+  c_.ill(node, how_long + 3s);
+  node.machine->disk().set_out_of_descriptors("__cluster_metadata");
+  c_.world().after(how_long, [&node] { node.machine->disk().set_out_of_descriptors(std::nullopt); });
 }
 
 // ---- the network

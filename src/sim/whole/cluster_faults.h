@@ -28,6 +28,7 @@ class ClusterFaults {
   void fail_sync(Node& node);
   void fail_writes(Node& node);
   void fill_disk(Node& node);
+  void use_up_descriptors(Node& node);
   void cut(Node& node);
   void isolate(Node& node);
   void clog(Node& node);

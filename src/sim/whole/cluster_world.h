@@ -19,7 +19,7 @@ class ClusterWorld {
     SimNode* machine = nullptr;
     bool is_broker = false;
     bool is_controller = false;
-    bool must_lose_power = false;  // a sync failed: the page cache can't be believed
+    bool must_lose_power = false;  // a write failed: the page cache can't be believed
     bool may_give_up = false;      // its disk has failed, or is full
     Instant ill_until{};           // never well before
     bool ill = false;              // until well() is told
