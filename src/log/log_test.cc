@@ -95,6 +95,7 @@ TEST_F(LogTest, RollsBySizeAndKeepsEverythingReadable) {
 
 TEST_F(LogTest, ColdReadsAskForThePool) {
   for (int i = 0; i < 60; ++i) ASSERT_TRUE(append({.records = 2}));
+  ASSERT_TRUE(flush());
   log->detach();
   log->attach(*cache);  // nothing is open
   auto read = log->read({.offset = Offset(5), .max_bytes = 100, .upper_bound = log->log_end()});

@@ -174,7 +174,7 @@ class Node : public OneLog {
     removal->rename();
     TRY(log->complete_removal(*removal));
     model_.durable = std::max(model_.durable, log->recovery_point());
-    model_.front_low = model_.front_high;
+    if (!log->has_dropped_segments()) model_.front_low = model_.front_high;  // else a shortage has postponed it
     removal->remove();
     return {};
   }
