@@ -1,5 +1,7 @@
 #include "record/batch_walk.h"
 
+#include <isa-l/crc.h>
+
 namespace moldau {
 
 NextBatch next_batch(Bytes from) {
@@ -30,6 +32,12 @@ NextBatch next_batch(Bytes from) {
   return found;
 }
 
+bool stored_crc_matches(Bytes batch) {
+  if (!is_legacy(batch)) return crc_matches(batch);
+  const Bytes covered = batch.subspan(kMagicOffset);
+  return LegacyHeader(batch.data()).crc() == crc32_gzip_refl(0, covered.data(), covered.size());
+}
+
 std::string describe(const NextBatch& next) {
   switch (next.flaw) {
     case BatchFlaw::kLength:
@@ -38,6 +46,7 @@ std::string describe(const NextBatch& next) {
     case BatchFlaw::kMagic:
       return "its magic is " + std::to_string(next.magic) + ", and there are only 0, 1 and 2";
     case BatchFlaw::kCrc:
+      if (next.magic != kMagic2) return "its checksum does not match its bytes";
       return "its checksum is " + std::to_string(next.header().crc()) + ", and its bytes give " +
              std::to_string(batch_crc(next.bytes.first(next.size)));
     case BatchFlaw::kNone: break;

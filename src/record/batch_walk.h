@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "record/batch_header.h"
+#include "record/legacy_message.h"
 
 namespace moldau {
 
@@ -15,7 +16,7 @@ enum class BatchFound : uint8_t {
   kBatch,      // a whole batch of format 2
   kEnd,        // no byte is left
   kTruncated,  // the beginning of a batch: more bytes would make it whole
-  kOldMagic,   // a whole entry of formats 0 or 1: its size is known, nothing more is decoded (KIP-724)
+  kOldMagic,   // a whole message of formats 0 or 1 (record/legacy_message.h)
   kCorrupt,    // no batch can begin like this, or its checksum is wrong
 };
 
@@ -30,9 +31,14 @@ struct NextBatch {
       0;  // of the whole batch, also if it is truncated; 0 if its length field is missing too or is nonsense
 
   BatchHeader header() const { return BatchHeader(bytes.data()); }  // kBatch only
+  bool whole() const { return what == BatchFound::kBatch || what == BatchFound::kOldMagic; }
+  Offset last_offset() const {  // of a whole one
+    return what == BatchFound::kBatch ? header().last_offset() : LegacyHeader(bytes.data()).offset();
+  }
 };
 
-inline constexpr int32_t kMinOldLength = 14;  // the shortest length field that format 0 knows
+inline constexpr int32_t kMinOldLength =
+    min_legacy_length(0);  // the shortest length field that format 0 knows
 inline constexpr size_t kMinBatchSize = kBatchHeaderSize;
 
 // The batch that `from` begins with.
@@ -44,6 +50,9 @@ inline uint32_t batch_crc(Bytes batch) {
 inline bool crc_matches(Bytes batch) {
   return BatchHeader(batch.data()).crc() == batch_crc(batch);
 }
+
+// The same for a whole batch of any format.
+bool stored_crc_matches(Bytes batch);
 
 // What is wrong, for a person: "its length field is 3, …". Only for kTruncated, kOldMagic and kCorrupt.
 std::string describe(const NextBatch& next);
@@ -57,10 +66,10 @@ class BatchWalk {
   // The next batch; moves on only over kBatch and kOldMagic, so everything else repeats.
   NextBatch next() {
     NextBatch found = next_batch(rest_);
-    if (found.what == BatchFound::kBatch && crc_ == CrcCheck::kVerify && !crc_matches(found.bytes)) {
+    if (found.whole() && crc_ == CrcCheck::kVerify && !stored_crc_matches(found.bytes)) {
       found.what = BatchFound::kCorrupt;
       found.flaw = BatchFlaw::kCrc;
-    } else if (found.what == BatchFound::kBatch || found.what == BatchFound::kOldMagic) {
+    } else if (found.whole()) {
       position_ += found.size;
       rest_ = rest_.subspan(found.size);
     }

@@ -35,6 +35,7 @@ std::unique_ptr<Decoder> make_plain_decoder();
 std::unique_ptr<Decoder> make_gzip_decoder();
 std::unique_ptr<Decoder> make_snappy_decoder();
 std::unique_ptr<Decoder> make_lz4_decoder();
+std::unique_ptr<Decoder> make_format_0_lz4_decoder();
 std::unique_ptr<Decoder> make_zstd_decoder();
 
 std::unique_ptr<Encoder> make_plain_encoder();

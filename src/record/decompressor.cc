@@ -47,6 +47,12 @@ bool Decompressor::open(Codec codec, Bytes compressed) {
   return true;
 }
 
+void Decompressor::open_format_0_lz4(Bytes compressed) {
+  if (!format_0_lz4_) format_0_lz4_ = make_format_0_lz4_decoder();
+  current_ = format_0_lz4_.get();
+  current_->open(compressed);
+}
+
 Result<size_t> Decompressor::read(MutableBytes into) {
   ASSERT(current_ && !into.empty());
   return current_->read(into);

@@ -28,6 +28,8 @@ class Decompressor {
 
   // Begins with a block, which must outlive the reading. False: there is no such codec.
   bool open(Codec codec, Bytes compressed);
+  // The same for LZ4 in message format 0, whose frames have a wrong header checksum (KIP-57). It is not checked.
+  void open_format_0_lz4(Bytes compressed);
   // Fills `into` (not empty) as far as is convenient: at least one byte, or 0 at the end. Once it has failed
   // it isn't asked again. The error is UNKNOWN_SERVER_ERROR, Kafka's answer to a block that can't be
   // decompressed.
@@ -40,6 +42,7 @@ class Decompressor {
 
  private:
   std::array<std::unique_ptr<Decoder>, 5> decoders_;  // by codec; made when first met
+  std::unique_ptr<Decoder> format_0_lz4_;
   Decoder* current_ = nullptr;
 };
 

@@ -2,16 +2,17 @@
 
 namespace moldau {
 
-Result<Bytes> whole_batches(Bytes records, LeaderEpoch newest) {
+Result<Bytes> whole_batches(Bytes records, std::optional<LeaderEpoch> newest) {
   BatchWalk walk(records);
   for (;;) {
     const NextBatch next = walk.next();
     if (next.what == BatchFound::kEnd || next.what == BatchFound::kTruncated)
       return records.first(walk.position());
+    if (next.whole() && !newest) continue;
     if (next.what != BatchFound::kBatch) return fail(ErrorCode::kCorruptMessage, describe(next));
-    if (const LeaderEpoch epoch = next.header().leader_epoch(); epoch > newest)
+    if (const LeaderEpoch epoch = next.header().leader_epoch(); newest && epoch > *newest)
       return fail(ErrorCode::kCorruptMessage, "it is of epoch " + std::to_string(epoch.value) +
-                                                  ", its leader of epoch " + std::to_string(newest.value));
+                                                  ", its leader of epoch " + std::to_string(newest->value));
   }
 }
 

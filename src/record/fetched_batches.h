@@ -1,6 +1,6 @@
 // What a follower may append of an answer to its fetch.
 #pragma once
-#include <limits>
+#include <optional>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -9,8 +9,7 @@
 namespace moldau {
 
 // The whole batches at the front; a last one that is cut off comes whole next time. CORRUPT_MESSAGE: one is damaged, or of a
-// later leader epoch than `newest`.
-Result<Bytes> whole_batches(Bytes records,
-                            LeaderEpoch newest = LeaderEpoch(std::numeric_limits<int32_t>::max()));
+// later leader epoch than `newest`. With `newest`, formats 0 and 1 are refused too, because they have no leader epoch.
+Result<Bytes> whole_batches(Bytes records, std::optional<LeaderEpoch> newest = std::nullopt);
 
 }  // namespace moldau

@@ -17,6 +17,7 @@ constexpr size_t kShortestHeader = 7;
 constexpr uint8_t kFlagMask = 0b11100011;  // version, independence, reserved, dictionary
 constexpr uint8_t kFlagValue = 0b01100000;
 constexpr uint8_t kContentFlags = 0b00001100;
+constexpr uint8_t kContentSizeFlag = 0b00001000;
 constexpr uint8_t kSizeMask = 0b10001111;  // reserved
 constexpr uint8_t kSmallestCode = 4;       // block size codes: 4 is 64 KiB, 5 256 KiB, 6 1 MiB, 7 4 MiB
 constexpr uint8_t kLargestKeptCode = 5;
@@ -25,6 +26,7 @@ constexpr uint8_t kHeaderChecksums[2][4] = {{0x82, 0xfb, 0x51, 0x73}, {0xad, 0x8
 
 class Lz4Decoder final : public Decoder {
  public:
+  explicit Lz4Decoder(bool checks_header) : checks_header_(checks_header) {}
   ~Lz4Decoder() override {
     LZ4F_freeDecompressionContext(header_context_);
     LZ4F_freeDecompressionContext(context_);
@@ -40,7 +42,7 @@ class Lz4Decoder final : public Decoder {
     block_code_ = frame ? (rest_[5] >> 4) & 7 : 0;
     readable_ = frame && (rest_[4] & kFlagMask) == kFlagValue && (rest_[5] & kSizeMask) == 0 &&
                 block_code_ >= kSmallestCode;
-    if (readable_ && (rest_[4] & kContentFlags)) readable_ = replace_header();
+    if (readable_ && ((rest_[4] & kContentFlags) || !checks_header_)) readable_ = replace_header();
   }
 
   Result<size_t> read(MutableBytes into) override {
@@ -69,11 +71,8 @@ class Lz4Decoder final : public Decoder {
   // liblz4 insists on both. So it is given the same header without them, once the real one was found sound.
   // That needs a context of its own: resetting one doesn't make it forget a content size (liblz4 1.9.4).
   bool replace_header() {
-    if (!header_context_) create(header_context_);
-    LZ4F_resetDecompressionContext(header_context_);
-    LZ4F_frameInfo_t info;
-    size_t consumed = rest_.size();
-    if (LZ4F_isError(LZ4F_getFrameInfo(header_context_, &info, rest_.data(), &consumed))) return false;
+    const size_t consumed = kShortestHeader + (rest_[4] & kContentSizeFlag ? sizeof(int64_t) : 0);
+    if (rest_.size() < consumed || (checks_header_ && !header_is_sound())) return false;
     const auto flags = static_cast<uint8_t>(rest_[4] & ~kContentFlags);
     const uint8_t header[] = {kMagic[0],
                               kMagic[1],
@@ -88,10 +87,18 @@ class Lz4Decoder final : public Decoder {
     rest_ = rest_.subspan(consumed);
     return true;
   }
+  bool header_is_sound() {
+    if (!header_context_) create(header_context_);
+    LZ4F_resetDecompressionContext(header_context_);
+    LZ4F_frameInfo_t info;
+    size_t size = rest_.size();
+    return !LZ4F_isError(LZ4F_getFrameInfo(header_context_, &info, rest_.data(), &size));
+  }
   static void create(LZ4F_dctx*& context) {
     ASSERT(!LZ4F_isError(LZ4F_createDecompressionContext(&context, LZ4F_VERSION)), "out of memory");
   }
 
+  const bool checks_header_;
   LZ4F_dctx* header_context_ = nullptr;
   LZ4F_dctx* context_ = nullptr;
   Bytes rest_;
@@ -149,7 +156,10 @@ class Lz4Encoder final : public Encoder {
 }  // namespace
 
 std::unique_ptr<Decoder> make_lz4_decoder() {
-  return std::make_unique<Lz4Decoder>();
+  return std::make_unique<Lz4Decoder>(true);
+}
+std::unique_ptr<Decoder> make_format_0_lz4_decoder() {
+  return std::make_unique<Lz4Decoder>(false);
 }
 std::unique_ptr<Encoder> make_lz4_encoder() {
   return std::make_unique<Lz4Encoder>();

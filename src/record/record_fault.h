@@ -19,6 +19,8 @@ enum class RecordFault : uint8_t {
   kExpands,       // it decompresses to more than its budget
 };
 
+enum class Visit { kNext, kStop };  // what a callback for records returns
+
 struct RecordsOutcome {
   RecordFault fault = RecordFault::kNone;
   int32_t records = 0;   // handed out; with a fault: the index of the record it was met at

@@ -17,13 +17,13 @@
 #include <limits>
 
 #include "record/batch_header.h"
+#include "record/legacy_message.h"
+#include "record/legacy_reader.h"
 #include "record/record.h"
 #include "record/record_fault.h"
 #include "record/record_stream.h"
 
 namespace moldau {
-
-enum class Visit { kNext, kStop };
 
 class RecordReader {
  public:
@@ -35,6 +35,14 @@ class RecordReader {
   RecordsOutcome for_each(const BatchHeader& batch, Each&& each) {
     if (batch.codec() == Codec::kNone) return each_plain(batch, each);
     return each_streamed<RecordView>(batch, each, nullptr);
+  }
+
+  // The same for a whole batch out of a log, which may also be a message of formats 0 or 1. RecordLimits do not apply to
+  // those.
+  template <class Each>
+  RecordsOutcome for_each_stored(Bytes batch, Each&& each) {
+    if (is_legacy(batch)) return legacy_.for_each(batch, std::ref(each));
+    return for_each(BatchHeader(batch.data()), each);
   }
 
   // Every record without its contents: skips over them, in constant memory. `copy_to`, if given, receives the
@@ -106,6 +114,7 @@ class RecordReader {
 
   RecordLimits limits_;
   RecordStream stream_;
+  LegacyReader legacy_;
 };
 
 }  // namespace moldau
