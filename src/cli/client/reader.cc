@@ -165,12 +165,15 @@ Status Reader::take_partition(const TopicPartitionName& name, const Data& data, 
   AbortedFilter aborted(data);
   const std::string text = fmt::format("{}-{}", name.topic, name.partition);
   BatchWalk walk(data.records ? data.records->bytes() : Bytes{});
-  for (NextBatch next = walk.next(); next.what == BatchFound::kBatch && !stopped_; next = walk.next()) {
-    const BatchHeader batch = next.header();
-    if (batch.next_offset().value <= position.next) continue;
-    const bool dropped = options_.read_committed ? aborted.drops(batch) : batch.is_control();
+  for (NextBatch next = walk.next(); next.whole() && !stopped_; next = walk.next()) {
+    const int64_t last = next.last_offset().value;
+    if (last < position.next) continue;
+    // Formats 0 and 1 have neither transactions nor control records.
+    const bool dropped =
+        next.what == BatchFound::kBatch &&
+        (options_.read_committed ? aborted.drops(next.header()) : next.header().is_control());
     if (!dropped) {
-      const auto read = records_.for_each(batch, [&](const RecordView& record) {
+      const auto read = records_.for_each_stored(next.bytes, [&](const RecordView& record) {
         if (record.offset.value < position.next) return Visit::kNext;
         if (position.stop && record.offset.value >= *position.stop) return Visit::kStop;
         position.next = record.offset.value + 1;
@@ -180,12 +183,11 @@ Status Reader::take_partition(const TopicPartitionName& name, const Data& data, 
       if (!read.ok())
         return fail(ErrorCode::kCorruptMessage,
                     fmt::format("{}: the batch at offset {} can't be read: {}", text,
-                                batch.base_offset().value, to_error(read).message));
+                                load_be<int64_t>(next.bytes.data()), to_error(read).message));
     }
-    if (!stopped_) position.next = std::max(position.next, batch.next_offset().value);
+    if (!stopped_) position.next = std::max(position.next, last + 1);
   }
-  if (const NextBatch next = walk.next();
-      !stopped_ && (next.what == BatchFound::kCorrupt || next.what == BatchFound::kOldMagic))
+  if (const NextBatch next = walk.next(); !stopped_ && next.what == BatchFound::kCorrupt)
     return fail(ErrorCode::kCorruptMessage,
                 fmt::format("{} at offset {}: {}", text, position.next, describe(next)));
   if (position.stop && position.next >= *position.stop) positions_.erase(name);
