@@ -25,10 +25,13 @@ void Follower::start(LeaderEpoch epoch, LogPosition position) {
 Follower::Step Follower::on_answer(const Answer& answer, Instant now, Duration backoff) {
   if (state_ != State::kFetching || answer.asked_epoch != epoch_ || answer.asked_offset != position_.end)
     return Step::kNone;  // F1
+  if (answer.error == ErrorCode::kOffsetOutOfRange || (answer.error == ErrorCode::kNone && !answer.diverging))
+    probing_ = false;
   switch (answer.error) {
     case ErrorCode::kNone:
       state_ = State::kBusy;
       unknown_ = 0;
+      truncating_ = answer.diverging;
       return answer.diverging ? Step::kTruncate : Step::kAppend;
     case ErrorCode::kOffsetOutOfRange: state_ = State::kAsking; return Step::kAskRange;
     case ErrorCode::kFencedLeaderEpoch: state_ = State::kStopped; return Step::kNone;
@@ -65,6 +68,7 @@ void Follower::on_log(LeaderEpoch epoch, const LogPosition& position, ErrorCode 
     case ErrorCode::kNone:
       state_ = State::kFetching;
       position_ = position;
+      probing_ = probing_ && !std::exchange(truncating_, false);
       return;
     case ErrorCode::kNotLeaderOrFollower: state_ = State::kStopped; return;
     // Records that were damaged on the way may come whole next time, and a full disk may be cleaned up.

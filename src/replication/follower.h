@@ -17,6 +17,9 @@
 // Invariants
 //   F1  what was fetched from another place or in another leader epoch than the present ones changes nothing
 //   F2  the log is cut only where it diverges from the leader's, or lies beyond its end; never to a high watermark (KIP-101)
+//
+// A log of message formats 0 and 1 has records but no leader epoch, so its fetches could not find a divergence. Its first
+// fetch in each leader epoch claims epoch 0. The leader then reports where its own records before the first later epoch end.
 #pragma once
 #include <cstdint>
 #include <optional>
@@ -49,11 +52,15 @@ class Follower {
   enum class Step : uint8_t { kNone, kAppend, kTruncate, kAskRange, kRestart };
 
   Follower(LeaderEpoch epoch, LogPosition position)
-      : epoch_(epoch), position_(position), state_(position.durable ? State::kFetching : State::kBusy) {}
+      : epoch_(epoch),
+        position_(position),
+        state_(position.durable ? State::kFetching : State::kBusy),
+        probing_(position.last_epoch == kNoLeaderEpoch && position.end > position.start) {}
 
   State state() const { return state_; }
   LeaderEpoch epoch() const { return epoch_; }
   const LogPosition& position() const { return position_; }
+  LeaderEpoch last_fetched_epoch() const { return probing_ ? LeaderEpoch(0) : position_.last_epoch; }
   bool ready(Instant now) const { return state_ == State::kFetching && now >= not_before_; }
   Instant not_before() const { return not_before_; }  // of a partition that is fetching
 
@@ -85,6 +92,8 @@ class Follower {
   LeaderEpoch epoch_;
   LogPosition position_;
   State state_;
+  bool probing_;             // the log has no leader epoch, and the leader has not yet checked its end
+  bool truncating_ = false;  // the last response reported a divergence
   Instant not_before_ = Instant::min();
   int unknown_ = 0;  // answers one after the other that the leader doesn't know of this epoch
 };

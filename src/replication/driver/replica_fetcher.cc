@@ -105,7 +105,7 @@ void ReplicaFetcher::refresh(const TopicPartition& id) {
   const bool held_back = follower.ready(now) && is_held_back(id, *it, now);
   if (follower.ready(now) && !held_back) {
     const LogPosition& at = follower.position();
-    session_.want(id, {at.end, at.start, follower.epoch(), at.last_epoch});
+    session_.want(id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch()});
     if (!session_.asked(id)) wait_no_longer();
     return;
   }
@@ -277,9 +277,14 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
             partition->append_fetched({epoch, at, {}, {}, hw, Offset(0)}, [](const Partition::Followed&) {});
         });
       }
-      work_on(id, epoch, [epoch, diverging](Partition& partition, Partition::FollowDone done) {
-        partition.truncate_diverging(epoch, diverging, std::move(done));
-      });
+      work_on(id, epoch,
+              [epoch, diverging, has_epochs = it->follower.position().last_epoch != kNoLeaderEpoch](
+                  Partition& partition, Partition::FollowDone done) {
+                // Without epochs of its own the follower keeps at least what Kafka keeps: everything below its high watermark.
+                const Offset end =
+                    has_epochs ? diverging.end : std::max(diverging.end, partition.high_watermark());
+                partition.truncate_diverging(epoch, {diverging.epoch, end}, std::move(done));
+              });
       break;
     case Follower::Step::kAskRange: ask_range(id, epoch); break;
     default:
