@@ -44,7 +44,7 @@ Result<std::optional<BatchCursor::Found>> BatchCursor::next() {
   TRY(fill(frame->size));
   if (static_cast<int64_t>(at_hand().size()) < frame->size) return damaged("the batch isn't whole");
   const Bytes bytes = at_hand().first(static_cast<size_t>(frame->size));
-  if (frame->magic == kMagic2 && !crc_matches(bytes)) return damaged("the checksum is wrong");
+  if (!stored_crc_matches(bytes)) return damaged("the checksum is wrong");
   position_ += frame->size;
   return Found{*frame, bytes};
 }

@@ -20,7 +20,7 @@ class BatchCursor {
     BatchFrame frame;
     Bytes bytes;  // until the next call
   };
-  // The next one, of any format; nullopt at the end. CORRUPT_MESSAGE where none begins, where it isn't whole, or (format 2)
+  // The next one, of any format; nullopt at the end. CORRUPT_MESSAGE where none begins, where it isn't whole, or
   // where its checksum is wrong; KAFKA_STORAGE_ERROR if reading fails. An error repeats.
   Result<std::optional<Found>> next();
   int64_t position() const { return position_; }  // of the next one

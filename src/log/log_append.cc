@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "log/log.h"
 #include "log/segment.h"
+#include "log/state/batch_frame.h"
 #include "log/state/producer_snapshot.h"
 
 namespace moldau {
@@ -35,6 +36,14 @@ struct Log::Appending {
     max_timestamp = std::max(max_timestamp, batch.max_timestamp());
     return producers.add(batch);
   }
+  // Takes one message of formats 0 or 1, which has no producer. A wrapper hides its first offset: `next` is a lower bound.
+  void add_legacy(const BatchFrame& frame, Offset next) {
+    if (first.value < 0)
+      first = frame.wrapper ? std::max(next, frame.last_offset - int64_t{std::numeric_limits<int32_t>::max()})
+                            : frame.base_offset;
+    last = frame.last_offset;
+    max_timestamp = std::max(max_timestamp, frame.max_timestamp);
+  }
 };
 
 Result<AppendResult> Log::append_as_leader(MutableBytes batches, const AppendOptions& how) {
@@ -47,6 +56,8 @@ Result<AppendResult> Log::append_as_leader(MutableBytes batches, const AppendOpt
     if (!whole_batch(batches.subspan(at)))
       return fail(ErrorCode::kInvalidRecord, name() + ": the append contains something that isn't a batch");
     stamp_batch(batches.data() + at, next, how.leader_epoch);
+    if (!parse_batch_frame(batches.subspan(at)))
+      return fail(ErrorCode::kInvalidRecord, name() + ": the batch's offsets exceed the largest offset");
     const BatchHeader batch(batches.data() + at);
     TRY_ASSIGN(const auto duplicate, a.add(batch));
     if (duplicate)
@@ -67,26 +78,29 @@ Result<AppendResult> Log::append_as_follower(Bytes batches, const AppendOptions&
               .producers = ProducerAppend(producers_, {.origin = AppendOrigin::kReplication})};
   Offset next = log_end_;
   for (size_t at = 0; at < batches.size();) {
-    if (!whole_batch(batches.subspan(at)))
+    const auto batch = parse_batch_frame(batches.subspan(at));
+    if (!batch || static_cast<size_t>(batch->size) > batches.size() - at)
       return fail(ErrorCode::kInvalidRecord, name() + ": the append contains something that isn't a batch");
-    const BatchHeader batch(batches.data() + at);
-    if (how.leader_epoch.value >= 0 && batch.leader_epoch() > how.leader_epoch) {
+    if (how.leader_epoch.value >= 0 && batch->leader_epoch > how.leader_epoch) {
       // Of a leader that this replica doesn't follow yet: it will be fetched again when it does.
       a.bytes = batches.first(at);
       break;
     }
-    if (batch.base_offset() < next) {
+    if (batch->base_offset < next) {
       if (at == 0)
         return fail(ErrorCode::kOffsetOutOfRange, name() + ": offset " +
-                                                      std::to_string(batch.base_offset().value) +
+                                                      std::to_string(batch->base_offset.value) +
                                                       " is below log end " + std::to_string(next.value));
-      return fail(ErrorCode::kInvalidRecord, name() + ": offset " +
-                                                 std::to_string(batch.base_offset().value) + " comes after " +
-                                                 std::to_string(next.value - 1));
+      return fail(ErrorCode::kInvalidRecord, name() + ": offset " + std::to_string(batch->base_offset.value) +
+                                                 " comes after " + std::to_string(next.value - 1));
     }
-    TRY(a.add(batch));
-    next = batch.next_offset();
-    at += batch.size();
+    if (batch->magic == kMagic2) {
+      TRY(a.add(BatchHeader(batches.data() + at)));
+    } else {
+      a.add_legacy(*batch, next);
+    }
+    next = batch->next_offset();
+    at += static_cast<size_t>(batch->size);
   }
   return append(a, how);
 }
@@ -157,22 +171,24 @@ void Log::note_appended(Appending& a, WallMs now_ms) {
   Segment& segment = active();
   GrowingIndexes& growing = *segment.growing;
   for (size_t at = 0; at < a.bytes.size();) {
-    const BatchHeader batch(a.bytes.data() + at);
-    const int64_t size = static_cast<int64_t>(batch.size());
-    if (segment.size == 0) segment.first_timestamp = batch.max_timestamp();
-    if (batch.max_timestamp() > segment.max_timestamp)
-      segment.max_timestamp = batch.max_timestamp(), segment.max_timestamp_offset = batch.last_offset();
+    const auto frame = parse_batch_frame(a.bytes.subspan(at));
+    ASSERT(frame, "an append consists of batches");
+    const BatchFrame& batch = *frame;
+    const int64_t size = batch.size;
+    if (segment.size == 0) segment.first_timestamp = batch.max_timestamp;
+    if (batch.max_timestamp > segment.max_timestamp)
+      segment.max_timestamp = batch.max_timestamp, segment.max_timestamp_offset = batch.last_offset;
     if (growing.bytes_since_entry > options_.index_interval_bytes) {
       growing.offsets.append(
-          {static_cast<int32_t>(batch.last_offset() - segment.base), static_cast<int32_t>(segment.size)});
+          {static_cast<int32_t>(batch.last_offset - segment.base), static_cast<int32_t>(segment.size)});
       add_time_entry(growing, segment);
       growing.bytes_since_entry = 0;
     }
     growing.bytes_since_entry += size;
-    assign_epoch(batch.leader_epoch(), batch.base_offset());
-    recent_.add(batch.base_offset(), batch.next_offset(), segment.size, size);
+    assign_epoch(batch.leader_epoch, batch.base_offset);
+    recent_.add(batch.base_offset, batch.next_offset(), segment.size, size);
     segment.size += size;
-    at += batch.size();
+    at += static_cast<size_t>(size);
   }
   segment.touched_ms = now_ms;
   size_ += static_cast<int64_t>(a.bytes.size());

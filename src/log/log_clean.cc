@@ -108,6 +108,7 @@ std::unique_ptr<LogCleaning> Log::prepare_cleaning(const DirtySection& section, 
   cleaning->directory_ = directory_;
   cleaning->options_ = options_;
   cleaning->now_ms_ = now_ms;
+  cleaning->log_start_ = log_start_;
   cleaning->first_dirty_ = std::max(section.first_dirty, segments_.front()->base);
   cleaning->round_end_ = end_of(count - 1);
   cleaning->round_segments_ = count;
@@ -197,6 +198,10 @@ Status Log::complete_cleaning(LogCleaning& c) {
     return fail(c.status_.error().code, sentence);
   }
   if (c.stopped_) return {};
+  if (c.dirty_again_from_) {
+    cleaned_to_ = c.dirty_again_from_;
+    return {};
+  }
   c.summary_.to = c.map_end_;
   cleaned_to_ = c.map_end_;
   return {};

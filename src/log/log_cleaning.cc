@@ -2,6 +2,7 @@
 #include "log/log_cleaning.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/assert.h"
 #include "log/segment.h"
@@ -11,6 +12,8 @@ namespace moldau {
 namespace {
 
 constexpr size_t kWriteFrom = 1 << 20;
+// A small message more than doubles in format 2, and positions in a segment have 31 bits.
+constexpr int64_t kMaxConvertedBytes = std::numeric_limits<int32_t>::max() - (64 << 20);
 
 Error error_of(const Miss& miss) {
   if (!miss.error) return {ErrorCode::kKafkaStorageError, "a search in the pool asked for the pool"};
@@ -138,22 +141,25 @@ Status LogCleaning::map_some(int64_t bytes) {
 }
 
 Status LogCleaning::map_batch(const BatchCursor::Found& found, bool& full) {
+  bool has_keys = true;
   if (found.frame.magic == kMagic2) {
     const BatchHeader batch(found.bytes.data());
     const bool aborted = transactions_.on_batch(batch);
-    if (!aborted && !batch.is_control()) {
-      const RecordsOutcome outcome = reader_.for_each(batch, [&](const RecordView& record) {
-        if (!record.key || record.offset < first_dirty_) return Visit::kNext;
-        full = !map_->put(*record.key, record.offset);
-        if (full) return Visit::kStop;
-        map_end_ = std::max(map_end_, record.offset + 1);
-        return Visit::kNext;
-      });
-      if (!outcome.ok())
-        return fail(ErrorCode::kCorruptMessage, directory_ + ": the batch at offset " +
-                                                    std::to_string(batch.base_offset().value) +
-                                                    " can't be read: " + to_error(outcome).message);
-    }
+    has_keys = !aborted && !batch.is_control();
+  }
+  if (has_keys) {
+    const RecordsOutcome outcome = reader_.for_each_stored(found.bytes, [&](const RecordView& record) {
+      if (!record.key || record.offset < first_dirty_) return Visit::kNext;
+      if (record.offset > found.frame.last_offset) return Visit::kNext;  // writing reports it
+      full = !map_->put(*record.key, record.offset);
+      if (full) return Visit::kStop;
+      map_end_ = std::max(map_end_, record.offset + 1);
+      return Visit::kNext;
+    });
+    if (!outcome.ok())
+      return fail(ErrorCode::kCorruptMessage, directory_ + ": the batch at offset " +
+                                                  std::to_string(found.frame.base_offset.value) +
+                                                  " can't be read: " + to_error(outcome).message);
   }
   if (!full) map_end_ = std::max(map_end_, found.frame.next_offset());
   return {};
@@ -198,6 +204,7 @@ Status LogCleaning::begin_group() {
   if (!file) return check(std::unexpected(std::move(file).error()));
   out_.file = std::move(*file);
   source_ = group.first;
+  for (size_t i = 0; i < group.count; ++i) out_.unread += views_[group.first + i].size;
   return {};
 }
 
@@ -207,7 +214,22 @@ Status LogCleaning::open_source() {
   TRY_ASSIGN(const auto aborted, aborted_between(source_, view.base, view.end));
   transactions_.add_aborted(aborted);
   cursor_.emplace(std::move(file), 0, view.size);
+  source_next_ = view.base;
   return {};
+}
+
+// Earlier releases moved the cleaner's checkpoint past messages of formats 0 and 1 without mapping their keys. If a tombstone
+// there expired, the value before it would return. So the log is dirty again from the first such message.
+bool LogCleaning::is_unmapped_legacy(const BatchFrame& frame) const {
+  return frame.magic != kMagic2 && frame.last_offset >= log_start_ && frame.last_offset < first_dirty_;
+}
+
+Status LogCleaning::clean_batch(const BatchCursor::Found& found) {
+  const int64_t projected = out_.size + static_cast<int64_t>(out_.pending.size()) + out_.unread;
+  out_.unread -= found.frame.size;
+  const Offset floor = std::exchange(source_next_, found.frame.next_offset());
+  if (found.frame.magic == kMagic2) return cleaner_->clean(found.bytes, transactions_, out_.pending);
+  return cleaner_->clean_legacy(found.bytes, {floor, projected < kMaxConvertedBytes}, out_.pending);
 }
 
 Status LogCleaning::write_some(int64_t bytes) {
@@ -220,12 +242,14 @@ Status LogCleaning::write_some(int64_t bytes) {
       TRY_ASSIGN(const auto found, cursor_->next());
       if (!found) break;
       moved_ += found->frame.size;
-      const size_t before = out_.pending.size();
-      if (found->frame.magic == kMagic2) {
-        TRY(cleaner_->clean(found->bytes, transactions_, out_.pending));
-      } else {
-        out_.pending += as_text(found->bytes);
+      if (is_unmapped_legacy(found->frame)) {
+        dirty_again_from_ = std::max(source_next_, log_start_);
+        remove_output();
+        enter(Stage::kOver);
+        return {};
       }
+      const size_t before = out_.pending.size();
+      TRY(clean_batch(*found));
       if (out_.pending.size() > before) {
         const auto frame = parse_batch_frame(as_bytes(out_.pending).subspan(before));
         ASSERT(frame, "a cleaned batch is a batch");

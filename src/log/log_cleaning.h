@@ -91,7 +91,8 @@ class LogCleaning {
   // What the current group has become.
   struct Output {
     std::shared_ptr<io::File> file;
-    int64_t size = 0;  // written
+    int64_t size = 0;    // written
+    int64_t unread = 0;  // bytes of the group's segments
     std::string pending;
     IndexBuild indexes;
     std::vector<AbortedTransaction> aborted;
@@ -106,6 +107,8 @@ class LogCleaning {
   Status write_some(int64_t bytes);
   Status begin_group();
   Status open_source();
+  Status clean_batch(const BatchCursor::Found& found);
+  bool is_unmapped_legacy(const BatchFrame& frame) const;
   Status finish_group();
   Status flush_output();
   Status write_indexes();
@@ -123,6 +126,7 @@ class LogCleaning {
   std::string directory_;
   LogOptions options_;
   WallMs now_ms_ = 0;
+  Offset log_start_{0};
   Offset first_dirty_{0};
   Offset round_end_{0};
   size_t round_segments_ = 0;       // of views_: those that begin below round_end_
@@ -130,6 +134,7 @@ class LogCleaning {
   LastOfProducers producers_;
   std::unique_ptr<OffsetMap> map_;
   Offset map_end_{0};
+  std::optional<Offset> dirty_again_from_;  // set: the cleaning ended early, see is_unmapped_legacy
 
   Stage stage_ = Stage::kMap;
   Turn turn_ = Turn::kPool;
@@ -140,6 +145,7 @@ class LogCleaning {
   int64_t moved_ = 0;
   size_t source_ = 0;  // into views_
   std::optional<BatchCursor> cursor_;
+  Offset source_next_{0};  // while writing: after the last batch that was read, or the base of the source
   RecordReader reader_{RecordLimits::stored()};
   CleanedTransactions transactions_;
   std::optional<BatchCleaner> cleaner_;

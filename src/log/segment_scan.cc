@@ -82,6 +82,10 @@ struct Neighbours {
   bool jumped_epoch = false;
 };
 
+bool skips_offsets(const BatchFrame& frame, const Neighbours& n) {
+  return n.next.value >= 0 && !frame.wrapper && frame.base_offset != n.next;
+}
+
 struct Verdict {
   std::string problem;
   bool before_too = false;  // R2
@@ -95,7 +99,7 @@ Verdict judge(const BatchFrame& frame, const ScanRules& rules, const Neighbours&
     return {offsets + " are not above " + std::to_string(lowest.value - 1), n.jumped_offset};
   if (frame.last_offset - rules.base > std::numeric_limits<int32_t>::max())
     return {offsets + " are too far from the segment's", false};
-  if (n.next.value >= 0 && frame.base_offset != n.next && n.next >= rules.contiguous_from)
+  if (skips_offsets(frame, n) && n.next >= rules.contiguous_from)
     return {offsets + " don't follow " + std::to_string(n.next.value - 1), false};
   const bool both = frame.leader_epoch.value >= 0 && n.epoch.value >= 0;
   if (both && frame.leader_epoch < n.epoch && frame.base_offset >= rules.epochs_from)
@@ -158,7 +162,7 @@ io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t t
       return end;
     }
     release();
-    neighbours.jumped_offset = neighbours.next.value >= 0 && frame->base_offset != neighbours.next;
+    neighbours.jumped_offset = skips_offsets(*frame, neighbours);
     neighbours.jumped_epoch = neighbours.epoch.value >= 0 && frame->leader_epoch > neighbours.epoch;
     neighbours.next = frame->next_offset();
     if (frame->leader_epoch.value >= 0) neighbours.epoch = frame->leader_epoch;

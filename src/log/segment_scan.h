@@ -5,6 +5,7 @@
 // stamps them), so two more rules look at the neighbours:
 //   R1  from `contiguous_from` on, offsets have no gaps: true of what was appended to a log that isn't compacted
 //   R2  a batch that jumps ahead in offset or epoch and is contradicted by the next one is itself the wrong one
+// A wrapper of formats 0 or 1 does not show its first offset, so it never counts as a gap or a jump.
 #pragma once
 #include <functional>
 #include <limits>

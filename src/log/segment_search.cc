@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "log/state/segment_names.h"
+#include "record/legacy_reader.h"
 
 namespace moldau {
 namespace {
@@ -130,6 +131,22 @@ Search<SegmentSearch::Floor> SegmentSearch::floor_of(Offset target) {
   return Floor{view_.base + entry.relative_offset, entry.position, false};
 }
 
+// Truncation needs it: the log ends at the first offset of the batch that it removes.
+Search<Offset> SegmentSearch::first_offset_of(const BatchFrame& frame, int64_t position) {
+  Offset first = frame.base_offset;
+  if (!frame.wrapper || waiting_ == Waiting::kNever) return first;
+  std::vector<uint8_t> wrapper(static_cast<size_t>(frame.size));
+  const auto whole = read(*view_.log, position, wrapper);
+  if (!whole) return std::unexpected(whole.error());
+  if (!*whole) return first;
+  // A wrapper that cannot be decompressed is still served and truncated.
+  LegacyReader().for_each(wrapper, [&](const RecordView& record) {
+    first = std::min(first, record.offset);
+    return Visit::kStop;
+  });
+  return first;
+}
+
 // nullopt inside the expected: no such batch. An index that points to something else than it says gives kDamaged.
 Search<SegmentSearch::Scanned> SegmentSearch::scan(const Floor& from, Offset target) {
   const auto log = open(view_.log, kLogSuffix);
@@ -156,8 +173,11 @@ Search<SegmentSearch::Scanned> SegmentSearch::scan(const Floor& from, Offset tar
       if (!from.sure) return Scanned{{}, true};
       return no_batch(**log, position);
     }
-    if (frame->last_offset >= target)
-      return Scanned{Located{position, frame->size, frame->base_offset}, false};
+    if (frame->last_offset >= target) {
+      const auto first = first_offset_of(*frame, position);
+      if (!first) return std::unexpected(first.error());
+      return Scanned{Located{position, frame->size, std::max(*first, lowest)}, false};
+    }
     lowest = frame->next_offset();
     position += frame->size;
   }

@@ -37,6 +37,9 @@ struct SegmentView {
   std::vector<OffsetEntry> offset_tail;
   std::vector<TimeEntry> time_tail;
   std::vector<TxnEntry> txn_tail;
+
+  // A task that visits many segments calls this after each, so that it holds few descriptors. Needs `stem` to go on.
+  void close_files() { log.reset(), offsets.reset(), times.reset(), txns.reset(); }
 };
 
 // No answer: without an error, because it needs the disk.
@@ -54,7 +57,8 @@ class SegmentSearch {
   SegmentSearch(io::FileSystem* files, SegmentView& view, Waiting waiting)
       : files_(files), view_(view), waiting_(waiting) {}
 
-  // The first batch whose last offset is at or above `target`; nullopt: all end below.
+  // The first batch whose last offset is at or above `target`; nullopt: all end below. The base offset of a wrapper
+  // (formats 0 and 1) is its first offset only if waiting is allowed, otherwise its last.
   Search<std::optional<Located>> locate(Offset target);
   // An offset above all batches that begin before `position`; near it, or the segment's end.
   Search<Offset> offset_bound(int64_t position);
@@ -110,6 +114,7 @@ class SegmentSearch {
   Search<std::optional<BatchFrame>> plausible_frame_at(int64_t position);  // nullopt: no batch begins there
   Search<std::optional<TimedBatch>> batch_of(const TimeEntry& entry);
   Search<Floor> floor_of(Offset target);
+  Search<Offset> first_offset_of(const BatchFrame& frame, int64_t position);
   Search<Scanned> scan(const Floor& from, Offset target);
 
   io::FileSystem* files_;

@@ -23,7 +23,6 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::in_batch(const Se
                                                                         const BatchFrame& frame,
                                                                         int64_t position,
                                                                         bool largest) const {
-  if (frame.magic != kMagic2) return Found{frame.max_timestamp, frame.last_offset, frame.leader_epoch};
   const auto size = static_cast<size_t>(frame.size);
   const auto bytes = std::make_unique_for_overwrite<uint8_t[]>(size);
   const auto read = view.log->read_at(position, {bytes.get(), size});
@@ -31,12 +30,15 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::in_batch(const Se
   if (*read < size) return fail(ErrorCode::kKafkaStorageError, view.log->path() + " is shorter than the log");
 
   std::optional<Found> found;
-  const auto outcome = RecordReader().scan(BatchHeader(bytes.get()), [&](const RecordSummary& record) {
+  const auto visit = [&](const RecordSummary& record) {
     const bool counts = largest ? record.timestamp == frame.max_timestamp
                                 : record.timestamp >= timestamp_ && record.offset >= log_start_;
     if (counts) found = Found{record.timestamp, record.offset, frame.leader_epoch};
     return counts ? Visit::kStop : Visit::kNext;
-  });
+  };
+  RecordReader reader(RecordLimits::stored());
+  const auto outcome = frame.magic == kMagic2 ? reader.scan(BatchHeader(bytes.get()), visit)
+                                              : reader.for_each_stored({bytes.get(), size}, visit);
   if (!outcome.ok()) return std::unexpected(to_error(outcome));
   return found;
 }
@@ -50,7 +52,10 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::first_at_or_after
       if (!max) return as_error(max.error());
       candidate.max = *max;
     }
-    if (candidate.max->timestamp < timestamp_) continue;
+    if (candidate.max->timestamp < timestamp_) {
+      view.close_files();
+      continue;
+    }
     const auto from = search.position_for_timestamp(timestamp_);
     if (!from) return as_error(from.error());
     for (int64_t position = *from; position < view.size;) {
@@ -62,6 +67,7 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::first_at_or_after
       }
       position += (*frame)->size;
     }
+    view.close_files();
   }
   return std::nullopt;
 }
@@ -75,7 +81,9 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::largest() {
       if (!max) return as_error(max.error());
       candidate.max = *max;
     }
-    if (!best || candidate.max->timestamp > best->max->timestamp) best = &candidate;
+    Candidate* other = &candidate;
+    if (!best || candidate.max->timestamp > best->max->timestamp) std::swap(best, other);
+    if (other) other->view.close_files();
   }
   if (!best || best->max->timestamp < 0) return std::nullopt;
   SegmentSearch search(files_, best->view, SegmentSearch::Waiting::kAllowed);

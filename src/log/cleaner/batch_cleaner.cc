@@ -9,9 +9,12 @@ std::optional<WallMs> delete_horizon(const BatchHeader& batch) {
   return batch.has_delete_horizon() ? std::optional(batch.base_timestamp()) : std::nullopt;
 }
 
+std::unexpected<Error> unreadable(Offset at, const std::string& why) {
+  return fail(ErrorCode::kCorruptMessage,
+              "the batch at offset " + std::to_string(at.value) + " can't be cleaned: " + why);
+}
 std::unexpected<Error> unreadable(const BatchHeader& batch, const std::string& why) {
-  return fail(ErrorCode::kCorruptMessage, "the batch at offset " + std::to_string(batch.base_offset().value) +
-                                              " can't be cleaned: " + why);
+  return unreadable(batch.base_offset(), why);
 }
 
 BatchOptions options_of(const BatchHeader& batch) {
@@ -61,11 +64,16 @@ BatchCleaner::Verdict BatchCleaner::judge(const BatchHeader& batch, CleanedTrans
   return verdict;
 }
 
-bool BatchCleaner::keeps(const BatchHeader& batch, const RecordView& record) const {
-  if (batch.is_control() || record.offset >= round_.map_end) return true;
+// Whether the record has a key, and no later record of the map has the same.
+bool BatchCleaner::is_current(const RecordView& record) const {
   if (!record.key) return false;
   const auto latest = round_.latest->find(*record.key);
-  if (latest && record.offset < *latest) return false;
+  return !latest || record.offset >= *latest;
+}
+
+bool BatchCleaner::keeps(const BatchHeader& batch, const RecordView& record) const {
+  if (batch.is_control() || record.offset >= round_.map_end) return true;
+  if (!is_current(record)) return false;
   if (record.value) return true;
   const auto horizon = delete_horizon(batch);
   return !horizon || round_.now_ms < *horizon;
@@ -131,6 +139,57 @@ Status BatchCleaner::clean(Bytes bytes, CleanedTransactions& transactions, std::
     return {};
   }
   return rebuild(batch, begins_horizon ? round_.now_ms + round_.delete_retention_ms : horizon, out);
+}
+
+Status BatchCleaner::clean_legacy(Bytes message, const LegacyRules& rules, std::string& out) {
+  const LegacyHeader header(message.data());
+  const Offset last = header.offset();
+  const auto stays = [&](const RecordView& record) {
+    return record.offset >= rules.floor && (record.offset >= round_.map_end || is_current(record));
+  };
+  const bool append_time = header.timestamp_type() == TimestampType::kLogAppendTime;
+  BatchOptions options{.base_offset = last,
+                       .level = {},
+                       .timestamp_type = header.timestamp_type(),
+                       .append_time = append_time ? header.timestamp() : -1};
+  Kept kept;
+  Offset next = std::max(Offset(0), last - int64_t{std::numeric_limits<int32_t>::max()});
+  RecordsOutcome outcome = reader_.for_each_stored(message, [&](const RecordView& record) {
+    if (record.offset < next || record.offset > last) return Visit::kStop;
+    next = record.offset + 1;
+    if (!stays(record)) {
+      kept.all = false;
+      return Visit::kNext;
+    }
+    if (kept.records++ == 0) options.base_offset = record.offset;
+    kept.tombstone |= !record.value;
+    return Visit::kNext;
+  });
+  if (outcome.stopped) return unreadable(last, "its records' offsets don't rise within the batch");
+  if (!outcome.ok()) return unreadable(last, to_error(outcome).message);
+  counts_.records_read += outcome.records;
+  counts_.records_kept += kept.records;
+
+  const bool ends_round = last + 1 == round_.round_end;
+  if (kept.records == 0) {
+    if (ends_round) out += empty_batch(options, last, header.timestamp());
+    return {};
+  }
+  if (kept.all && !rules.may_grow) {
+    out += as_text(message);
+    return {};
+  }
+  options.codec = header.codec();
+  if (kept.tombstone) options.delete_horizon = round_.now_ms + round_.delete_retention_ms;
+  BatchBuilder builder(options);
+  outcome = reader_.for_each_stored(message, [&](const RecordView& record) {
+    if (stays(record)) builder.copy(record);
+    return Visit::kNext;
+  });
+  if (!outcome.ok()) return unreadable(last, to_error(outcome).message);
+  if (ends_round) builder.end_at(last);
+  out += builder.build(compressor_);
+  return {};
 }
 
 }  // namespace moldau

@@ -12,8 +12,10 @@
 //   any other                                                goes
 //
 // A batch that loses records keeps its offsets, codec, producer and last offset. One that loses none and needs no delete
-// horizon is copied as it is. Batches of formats 0 and 1 are copied as they are, and their keys aren't in any map: nothing
-// that only they supersede goes. (Kafka cleans those, too.)
+// horizon is copied as it is.
+//
+// A message of formats 0 or 1 becomes a batch of format 2 with the same codec and no leader epoch, as in Kafka 4 (KIP-724).
+// Its offsets reach from the first record that stays to the last.
 #pragma once
 #include <optional>
 #include <string>
@@ -54,6 +56,13 @@ class BatchCleaner {
   // A whole batch of format 2 with a valid checksum. Appends to `out` what is to be written, or nothing. CORRUPT_MESSAGE if
   // its records can't be read, or don't have rising offsets within the batch: nothing was appended then.
   Status clean(Bytes batch, CleanedTransactions& transactions, std::string& out);
+  struct LegacyRules {
+    // Lower offsets are removed. A follower whose log starts inside a wrapper has them below its segment's base offset.
+    Offset floor{0};
+    bool may_grow = true;  // false: a message that loses nothing keeps its format
+  };
+  // The same for a whole message of formats 0 or 1.
+  Status clean_legacy(Bytes message, const LegacyRules& rules, std::string& out);
   const Counts& counts() const { return counts_; }
 
  private:
@@ -70,6 +79,7 @@ class BatchCleaner {
   Verdict judge(const BatchHeader& batch, CleanedTransactions& transactions) const;
   bool is_last_of_producer(const BatchHeader& batch) const;
   bool keeps(const BatchHeader& batch, const RecordView& record) const;
+  bool is_current(const RecordView& record) const;
   Result<Kept> count_kept(const BatchHeader& batch);
   Status rebuild(const BatchHeader& batch, std::optional<WallMs> delete_horizon, std::string& out);
 

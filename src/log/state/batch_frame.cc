@@ -1,12 +1,8 @@
 #include "log/state/batch_frame.h"
 
+#include "record/legacy_message.h"
+
 namespace moldau {
-namespace {
-
-constexpr size_t kOverhead0 = 14;  // crc, magic, attributes, two lengths
-constexpr size_t kOverhead1 = 22;  // and a timestamp
-
-}  // namespace
 
 std::optional<BatchFrame> parse_batch_frame(Bytes bytes) {
   if (bytes.size() <= kMagicOffset) return std::nullopt;
@@ -29,11 +25,13 @@ std::optional<BatchFrame> parse_batch_frame(Bytes bytes) {
     return frame;
   }
   if (frame.magic < 0 || frame.magic > 1) return std::nullopt;
-  const size_t overhead = frame.magic == 0 ? kOverhead0 : kOverhead1;
+  const auto overhead = static_cast<size_t>(min_legacy_length(frame.magic));
   if (length < static_cast<int64_t>(overhead) || bytes.size() < kBatchOverhead + overhead ||
       frame.base_offset.value == INT64_MAX)
     return std::nullopt;
-  if (frame.magic == 1) frame.max_timestamp = load_be<int64_t>(bytes.data() + 18);
+  const LegacyHeader legacy(bytes.data());
+  frame.wrapper = legacy.is_wrapper();
+  frame.max_timestamp = legacy.timestamp();
   return frame;
 }
 

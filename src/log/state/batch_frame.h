@@ -1,8 +1,7 @@
 // BatchFrame: where a batch in a segment begins and ends, of any record format that a data directory may hold. Formats
-// 0 and 1 are no longer written (KIP-724), but old segments are kept and served as they are. Pure.
+// 0 and 1 are no longer written (KIP-724), but old segments hold them and followers copy them. Pure.
 //
-//   format 0, 1:  0 offset int64 (the last one)   8 length int32   12 crc32 of what follows   16 magic int8   17 attributes int8
-//                 18 timestamp int64 (format 1)
+//   format 0, 1:  record/legacy_message.h
 //   format 2:     record/batch_header.h
 #pragma once
 #include <optional>
@@ -16,7 +15,8 @@ namespace moldau {
 
 struct BatchFrame {
   int8_t magic = kMagic2;
-  Offset base_offset;  // formats 0 and 1: unknown, the last offset
+  bool wrapper = false;  // a compressed message of formats 0 or 1: its header has only its last offset
+  Offset base_offset;    // of a wrapper: the last offset
   Offset last_offset;
   int64_t size = 0;  // bytes, all of them
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
