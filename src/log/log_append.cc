@@ -108,7 +108,9 @@ Result<AppendResult> Log::append_as_follower(Bytes batches, const AppendOptions&
 Result<AppendResult> Log::append(Appending& a, const AppendOptions& how) {
   if (a.bytes.empty())
     return AppendResult{.first_offset = log_end_, .last_offset = log_end_ - 1, .log_start = log_start_};
-  if (static_cast<int64_t>(a.bytes.size()) > options_.segment_bytes)
+  // A follower takes what its leader wrote under a larger segment.bytes: the bytes get a segment of their own.
+  if (how.origin != AppendOrigin::kReplication &&
+      static_cast<int64_t>(a.bytes.size()) > options_.segment_bytes)
     return fail(ErrorCode::kRecordListTooLarge,
                 name() + ": " + std::to_string(a.bytes.size()) +
                     " bytes don't fit a segment of segment.bytes=" + std::to_string(options_.segment_bytes));
