@@ -137,7 +137,7 @@ bool Log::must_roll(const Appending& a, WallMs now_ms) const {
   if (segment.size > options_.segment_bytes - static_cast<int64_t>(a.bytes.size())) return true;
   const int64_t waited = segment.first_timestamp >= 0 ? ms_between(segment.first_timestamp, a.max_timestamp)
                                                       : ms_between(segment.touched_ms, now_ms);
-  if (waited > options_.roll_ms() - segment.jitter_ms) return true;
+  if (waited > ms_between(segment.jitter_ms, options_.roll_ms())) return true;
   const auto room = [&](size_t entry) {
     return static_cast<int64_t>(options_.segment_index_bytes) / static_cast<int64_t>(entry);
   };
@@ -220,7 +220,7 @@ void Log::write_index_tails(Segment& segment) {
 }
 
 int64_t Log::draw_jitter() {
-  if (options_.segment_jitter_ms <= 0) return 0;
+  if (options_.segment_jitter_ms <= 0 || options_.segment_ms <= 0) return 0;
   jitter_state_ = jitter_state_ * 6364136223846793005u + 1442695040888963407u;
   const int64_t most = std::min(options_.segment_jitter_ms, options_.segment_ms);
   return static_cast<int64_t>((jitter_state_ >> 33) % static_cast<uint64_t>(most));

@@ -5,8 +5,10 @@
 namespace moldau {
 namespace {
 
+// A negative horizon is none: earlier releases wrote one when delete.retention.ms overflowed.
 std::optional<WallMs> delete_horizon(const BatchHeader& batch) {
-  return batch.has_delete_horizon() ? std::optional(batch.base_timestamp()) : std::nullopt;
+  return batch.has_delete_horizon() && batch.base_timestamp() >= 0 ? std::optional(batch.base_timestamp())
+                                                                   : std::nullopt;
 }
 
 std::unexpected<Error> unreadable(Offset at, const std::string& why) {
@@ -62,6 +64,12 @@ BatchCleaner::Verdict BatchCleaner::judge(const BatchHeader& batch, CleanedTrans
   verdict.keep_empty = is_last_of_producer(batch) || batch.next_offset() == round_.round_end;
   verdict.gone_transaction = discardable && batch.is_control();
   return verdict;
+}
+
+std::optional<WallMs> BatchCleaner::new_delete_horizon() const {
+  const WallMs horizon = wall_after(round_.now_ms, round_.delete_retention_ms);
+  if (horizon == std::numeric_limits<WallMs>::max()) return std::nullopt;
+  return std::max<WallMs>(horizon, 0);
 }
 
 // Whether the record has a key, and no later record of the map has the same.
@@ -132,13 +140,14 @@ Status BatchCleaner::clean(Bytes bytes, CleanedTransactions& transactions, std::
     if (verdict.keep_empty) out += empty_batch(options, batch.last_offset(), batch.max_timestamp());
     return {};
   }
-  const auto horizon = delete_horizon(batch);
-  const bool begins_horizon = (kept.tombstone || verdict.gone_transaction) && !horizon;
-  if (kept.all && !begins_horizon) {
+  auto horizon = delete_horizon(batch);
+  if (!horizon && (kept.tombstone || verdict.gone_transaction)) horizon = new_delete_horizon();
+  const auto written = batch.has_delete_horizon() ? std::optional(batch.base_timestamp()) : std::nullopt;
+  if (kept.all && horizon == written) {
     out += as_text(bytes);
     return {};
   }
-  return rebuild(batch, begins_horizon ? round_.now_ms + round_.delete_retention_ms : horizon, out);
+  return rebuild(batch, horizon, out);
 }
 
 Status BatchCleaner::clean_legacy(Bytes message, const LegacyRules& rules, std::string& out) {
@@ -180,7 +189,7 @@ Status BatchCleaner::clean_legacy(Bytes message, const LegacyRules& rules, std::
     return {};
   }
   options.codec = header.codec();
-  if (kept.tombstone) options.delete_horizon = round_.now_ms + round_.delete_retention_ms;
+  if (kept.tombstone) options.delete_horizon = new_delete_horizon();
   BatchBuilder builder(options);
   outcome = reader_.for_each_stored(message, [&](const RecordView& record) {
     if (stays(record)) builder.copy(record);

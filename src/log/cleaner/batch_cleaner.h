@@ -3,7 +3,8 @@
 // A record stays if it is above the map's end, or if its key's latest offset is its own and it isn't a tombstone whose time
 // has come. Records without a key go, and those of aborted transactions. A tombstone, and a marker whose transaction has no
 // batches left, is given delete.retention.ms from the first cleaning that meets it: that moment, the delete horizon, is
-// written into its batch (attribute bit 6, in place of the base timestamp; KIP-534).
+// written into its batch (attribute bit 6, in place of the base timestamp; KIP-534). If that time overflows, the batch
+// gets no horizon, so a lower delete.retention.ms still applies to it later.
 //
 //   batch                                                    if none of its records stay
 //   the last of a producer that the log knows (or, if it     stays without records: the producer's sequence, epoch and
@@ -79,6 +80,7 @@ class BatchCleaner {
   Verdict judge(const BatchHeader& batch, CleanedTransactions& transactions) const;
   bool is_last_of_producer(const BatchHeader& batch) const;
   bool keeps(const BatchHeader& batch, const RecordView& record) const;
+  std::optional<WallMs> new_delete_horizon() const;
   bool is_current(const RecordView& record) const;
   Result<Kept> count_kept(const BatchHeader& batch);
   Status rebuild(const BatchHeader& batch, std::optional<WallMs> delete_horizon, std::string& out);
