@@ -28,6 +28,7 @@ std::unique_ptr<DirtyScan> Log::prepare_dirty_scan(WallMs now_ms) const {
   for (size_t i = 0; i < segments_.size(); ++i) {
     const Segment& segment = *segments_[i];
     SegmentFacts& facts = scan->segments_.emplace_back(segment.base, segment.size);
+    facts.modified_ms = segment.touched_ms;
     if (segment.max_timestamp_known) facts.max_timestamp = segment.max_timestamp;
     if (segment.first_timestamp_known) facts.first_timestamp = segment.first_timestamp;
     if (i < dirty || i + 1 == segments_.size() || segment.size == 0) continue;
@@ -169,7 +170,7 @@ void Log::install_cleaned(LogCleaning& c) {
     const Segment& old = *segments_[first + i];
     ASSERT(old.base == c.views_[group.first + i].base && !old.growing,
            "segments changed while they were cleaned");
-    fresh->touched_ms = std::max(fresh->touched_ms, old.touched_ms);
+    fresh->touched_ms = old.touched_ms;  // the last source's, as in Kafka
     size_ -= old.size;
     c.summary_.bytes_before += old.size;
     std::vector<std::string>& names = c.replaced_.emplace_back(file_names(old));

@@ -17,14 +17,17 @@ size_t floor_of(std::span<const SegmentFacts> segments, Offset offset) {
 size_t first_young(const LogFacts& log, size_t dirty, const CleaningRules& rules, WallMs now_ms) {
   const size_t active = log.segments.size() - 1;
   if (!rules.needs_max_timestamps()) return active;
-  for (size_t i = dirty; i < active; ++i)
-    if (log.segments[i].max_timestamp.value_or(-1) > now_ms - rules.min_compaction_lag_ms) return i;
+  for (size_t i = dirty; i < active; ++i) {
+    const WallMs largest = log.segments[i].max_timestamp.value_or(-1);
+    const WallMs newest = largest >= 0 ? largest : log.segments[i].modified_ms;
+    if (ms_between(newest, now_ms) < rules.min_compaction_lag_ms) return i;
+  }
   return active;
 }
 
 bool is_overdue(const LogFacts& log, size_t dirty, const CleaningRules& rules, WallMs now_ms) {
   if (!rules.needs_first_timestamps(now_ms)) return false;
-  const WallMs until = now_ms - rules.max_compaction_lag_ms;
+  const WallMs until = now_ms - std::max<int64_t>(rules.max_compaction_lag_ms, 0);
   for (size_t i = dirty; i + 1 < log.segments.size(); ++i) {
     const WallMs first = log.segments[i].first_timestamp.value_or(-1);
     if (first > 0 && first < until) return true;

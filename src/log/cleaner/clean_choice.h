@@ -6,7 +6,7 @@
 //   segments |------|------|-----------|---------|------------|------|---------|
 //
 // First uncleanable is the base of the first segment that reaches to the last stable offset, is active, or has a record
-// younger than min.compaction.lag.ms.
+// younger than min.compaction.lag.ms. A segment without timestamps is as old as its last modification, and never overdue.
 #pragma once
 #include <optional>
 #include <span>
@@ -22,6 +22,7 @@ struct SegmentFacts {
   int64_t size = 0;
   std::optional<WallMs> max_timestamp;    // nullopt: not asked for
   std::optional<WallMs> first_timestamp;  // of the first batch: its largest; nullopt: not asked for
+  WallMs modified_ms = -1;
 };
 
 struct CleaningRules {
