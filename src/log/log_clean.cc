@@ -62,11 +62,13 @@ void DirtyScan::run() {
       if (!first && failed(first.error())) return;
       facts.first_timestamp = first && *first ? (*first)->max_timestamp : -1;
     }
+    unknown.view.close_files();
   }
 }
 
 Result<DirtySection> Log::complete_dirty_scan(std::unique_ptr<DirtyScan> scan, WallMs now_ms,
                                               Offset high_watermark) {
+  if (scan->error_ && may_heal(*scan->error_)) return DirtySection{};  // nothing to clean until the next scan
   if (scan->error_) return storage_error("look for what to compact", *scan->error_, false);
   if (scan->layout_ == layout_) {
     for (const DirtyScan::Unknown& unknown : scan->unknown_) {
@@ -130,13 +132,15 @@ std::unique_ptr<LogCleaning> Log::prepare_cleaning(const DirtySection& section, 
 
 void Log::advance_cleaning(LogCleaning& c) {
   using Stage = LogCleaning::Stage;
+  if (c.stage_ == Stage::kInterrupted) return c.enter(Stage::kBackOff);
+  if (c.stage_ == Stage::kBackOff) return c.enter(c.interrupted_);
   if (c.stage_ == Stage::kInstall) {
     install_cleaned(c);
     c.enter(Stage::kReaders);
   }
   if (c.stage_ == Stage::kReaders && c.old_readers_.use_count() == 1) {
     c.old_readers_.reset();
-    return c.enter(Stage::kSwap);
+    return c.begin_swap();
   }
   if (c.stage_ != Stage::kInstalled) return;
   const Segment& cleaned = *segments_[segment_floor(c.base_of(c.groups_[c.group_]))];

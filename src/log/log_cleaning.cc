@@ -15,12 +15,6 @@ constexpr size_t kWriteFrom = 1 << 20;
 // A small message more than doubles in format 2, and positions in a segment have 31 bits.
 constexpr int64_t kMaxConvertedBytes = std::numeric_limits<int32_t>::max() - (64 << 20);
 
-Error error_of(const Miss& miss) {
-  if (!miss.error) return {ErrorCode::kKafkaStorageError, "a search in the pool asked for the pool"};
-  return io::IoError(*miss.error)
-      .to_error(miss.corrupt ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError);
-}
-
 }  // namespace
 
 void LogCleaning::enter(Stage stage) {
@@ -28,9 +22,12 @@ void LogCleaning::enter(Stage stage) {
   switch (stage) {
     case Stage::kMap:
     case Stage::kWrite:
+    case Stage::kCommit:
     case Stage::kSwap: turn_ = Turn::kPool; break;
     case Stage::kInstall:
+    case Stage::kInterrupted:
     case Stage::kInstalled: turn_ = Turn::kLane; break;
+    case Stage::kBackOff:
     case Stage::kReaders: turn_ = Turn::kWait; break;
     case Stage::kOver: turn_ = Turn::kOver; break;
   }
@@ -47,11 +44,12 @@ Status LogCleaning::check(const io::IoStatus& done) {
   return std::unexpected(io::IoError(done.error()).to_error());
 }
 
-// From the first name that changes on, an error isn't one that passes: the owner takes the directory offline, and the next
-// start finds out what is complete.
-Status LogCleaning::check_name(const io::IoStatus& done) {
-  if (done) return {};
-  return std::unexpected(io::IoError(done.error()).to_error());
+std::unexpected<Error> LogCleaning::search_failed(const Miss& miss) {
+  if (!miss.error) return fail(ErrorCode::kKafkaStorageError, "a search in the pool asked for the pool");
+  passes_ = may_heal(*miss.error);
+  return std::unexpected(
+      io::IoError(*miss.error)
+          .to_error(miss.corrupt ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError));
 }
 
 std::string LogCleaning::path(Offset base, std::string_view suffix, std::string_view last) const {
@@ -61,7 +59,7 @@ std::string LogCleaning::path(Offset base, std::string_view suffix, std::string_
 int64_t LogCleaning::run(int64_t bytes) {
   ASSERT(turn_ == Turn::kPool, "it isn't the pool's turn");
   moved_ = 0;
-  if (stopped_ && stage_ != Stage::kSwap) {
+  if (stopped_ && name_changes_.empty()) {
     if (out_.file) remove_output();
     enter(Stage::kOver);
     return 0;
@@ -70,7 +68,7 @@ int64_t LogCleaning::run(int64_t bytes) {
   switch (stage_) {
     case Stage::kMap: done = map_some(bytes); break;
     case Stage::kWrite: done = write_some(bytes); break;
-    default: done = swap(); break;
+    default: done = change_names(); break;
   }
   if (!done) {
     if (out_.file) remove_output();
@@ -98,7 +96,7 @@ Result<std::vector<AbortedTransaction>> LogCleaning::aborted_between(size_t segm
     SegmentSearch search(files_, views_[i], SegmentSearch::Waiting::kAllowed);
     const auto complete = search.collect_aborted(from, below, found);
     views_[i].txns.reset();
-    if (!complete) return std::unexpected(error_of(complete.error()));
+    if (!complete) return search_failed(complete.error());
     if (*complete) break;
   }
   return found;
@@ -106,8 +104,7 @@ Result<std::vector<AbortedTransaction>> LogCleaning::aborted_between(size_t segm
 
 void LogCleaning::next_source() {
   cursor_.reset();
-  SegmentView& view = views_[source_++];
-  view.log.reset(), view.offsets.reset(), view.times.reset();
+  views_[source_++].close_files();
 }
 
 // ---- map
@@ -121,7 +118,7 @@ Status LogCleaning::map_some(int64_t bytes) {
       TRY_ASSIGN(auto file, open_log(source_));
       if (first_dirty_ > view.base) {
         const auto at = SegmentSearch(files_, view, SegmentSearch::Waiting::kAllowed).locate(first_dirty_);
-        if (!at) return std::unexpected(error_of(at.error()));
+        if (!at) return search_failed(at.error());
         from = *at ? (*at)->position : view.size;
       }
       TRY_ASSIGN(const auto aborted, aborted_between(source_, std::max(first_dirty_, view.base), view.end));
@@ -297,17 +294,33 @@ Status LogCleaning::finish_group() {
   TRY(write_indexes());
   TRY(check(files_->sync_dir(directory_)));
   out_.file.reset();
-  TRY(rename_output(kCleanedSuffix, kSwapSuffix));
-  TRY(check_name(files_->sync_dir(directory_)));
-  enter(Stage::kInstall);
-  return {};
+  for (const std::string_view suffix : kSegmentSuffixes) plan_rename(suffix, kCleanedSuffix, kSwapSuffix);
+  name_changes_.emplace_back();
+  enter(Stage::kCommit);
+  return change_names();
 }
 
-Status LogCleaning::rename_output(std::string_view from, std::string_view to) {
+void LogCleaning::plan_rename(std::string_view suffix, std::string_view from, std::string_view to) {
+  if (suffix == kTxnIndexSuffix && out_.indexes.txns.empty()) return;
   const Offset base = base_of(groups_[group_]);
-  for (const std::string_view suffix : kSegmentSuffixes)
-    if (suffix != kTxnIndexSuffix || !out_.indexes.txns.empty())
-      TRY(check_name(files_->rename(path(base, suffix, from), path(base, suffix, to))));
+  name_changes_.push_back({path(base, suffix, from), path(base, suffix, to)});
+}
+
+// Syncing the directory needs a descriptor, so that step is repeated until there is one (C4). No other error passes from the
+// first rename on: the owner takes the directory offline, and the next start finds out what is complete.
+Status LogCleaning::change_names() {
+  for (; !name_changes_.empty(); name_changes_.pop_front()) {
+    const NameChange& change = name_changes_.front();
+    auto done = change.from.empty() ? files_->sync_dir(directory_) : files_->rename(change.from, change.to);
+    if (done || (change.may_be_missing && done.error().kind == io::IoError::Kind::kNotFound)) continue;
+    if (done.error().kind != io::IoError::Kind::kTooMany)
+      return std::unexpected(std::move(done).error().to_error());
+    interrupted_ = stage_;
+    enter(Stage::kInterrupted);
+    return {};
+  }
+  if (stage_ == Stage::kSwap) out_ = {};
+  enter(stage_ == Stage::kSwap ? Stage::kInstalled : Stage::kInstall);
   return {};
 }
 
@@ -322,24 +335,18 @@ void LogCleaning::remove_output() {
 
 // The old files are durably gone before a new one has its name, or a crash could bring back an old segment beside the one
 // that replaces it; and the .log has its name before its indexes do, as long as it is .swap, plain ones count as old.
-Status LogCleaning::swap() {
+void LogCleaning::begin_swap() {
   for (const auto& names : replaced_)
-    for (const std::string& name : names) {
-      const auto renamed =
-          files_->rename(directory_ + "/" + name, directory_ + "/" + name + std::string(kDeletedSuffix));
-      if (!renamed && renamed.error().kind != io::IoError::Kind::kNotFound) return check_name(renamed);
-    }
-  TRY(check_name(files_->sync_dir(directory_)));
-  const Offset base = base_of(groups_[group_]);
-  TRY(check_name(files_->rename(path(base, kLogSuffix, kSwapSuffix), path(base, kLogSuffix, ""))));
-  TRY(check_name(files_->sync_dir(directory_)));
+    for (const std::string& name : names)
+      name_changes_.push_back(
+          {directory_ + "/" + name, directory_ + "/" + name + std::string(kDeletedSuffix), true});
+  name_changes_.emplace_back();
+  plan_rename(kLogSuffix, kSwapSuffix, "");
+  name_changes_.emplace_back();
   for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
-    if (suffix != kTxnIndexSuffix || !out_.indexes.txns.empty())
-      TRY(check_name(files_->rename(path(base, suffix, kSwapSuffix), path(base, suffix, ""))));
-  TRY(check_name(files_->sync_dir(directory_)));
-  out_ = {};
-  enter(Stage::kInstalled);
-  return {};
+    plan_rename(suffix, kSwapSuffix, "");
+  name_changes_.emplace_back();
+  enter(Stage::kSwap);
 }
 
 }  // namespace moldau

@@ -14,7 +14,9 @@
 //   C1  at every moment the directory holds, for each offset, the old segments or all of the new one, whole and durable
 //   C2  a reader's view is served from the files that it was made of
 //   C3  stop() takes effect before the next group; a group whose files have .swap names is finished
+//   C4  a lack of descriptors ends a cleaning before its first rename; after that it only delays the cleaning (kWait)
 #pragma once
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -83,7 +85,22 @@ class LogCleaning {
 
  private:
   friend class Log;
-  enum class Stage { kMap, kWrite, kInstall, kReaders, kSwap, kInstalled, kOver };
+  enum class Stage {
+    kMap,
+    kWrite,
+    kCommit,
+    kInstall,
+    kReaders,
+    kSwap,
+    kInstalled,
+    kInterrupted,
+    kBackOff,
+    kOver
+  };
+  struct NameChange {  // a rename; without paths, a sync of the directory
+    std::string from{}, to{};
+    bool may_be_missing = false;
+  };
   struct Group {
     size_t first = 0;  // into views_
     size_t count = 0;
@@ -112,13 +129,14 @@ class LogCleaning {
   Status finish_group();
   Status flush_output();
   Status write_indexes();
-  Status swap();
+  void begin_swap();
+  Status change_names();
   void remove_output();
   Result<std::vector<AbortedTransaction>> aborted_between(size_t segment, Offset from, Offset below);
   Result<std::shared_ptr<const io::File>> open_log(size_t segment);
-  Status rename_output(std::string_view from, std::string_view to);
+  void plan_rename(std::string_view suffix, std::string_view from, std::string_view to);
+  std::unexpected<Error> search_failed(const Miss& miss);
   Status check(const io::IoStatus& done);
-  Status check_name(const io::IoStatus& done);
   std::string path(Offset base, std::string_view suffix, std::string_view last) const;
   Offset base_of(const Group& group) const { return views_[group.first].base; }
 
@@ -137,6 +155,8 @@ class LogCleaning {
   std::optional<Offset> dirty_again_from_;  // set: the cleaning ended early, see is_unmapped_legacy
 
   Stage stage_ = Stage::kMap;
+  Stage interrupted_ = Stage::kOver;     // what kBackOff returns to
+  std::deque<NameChange> name_changes_;  // left to do in kCommit or kSwap
   Turn turn_ = Turn::kPool;
   bool stopped_ = false;
   bool passes_ = false;
