@@ -286,6 +286,14 @@ Search<SegmentSearch::MaxTimestamp> SegmentSearch::max_timestamp() {
     index_damaged_ = true;
   } else if (*last) {
     index_damaged_ = true;
+  } else if (!index_damaged_) {
+    // Format 0 has no timestamps. If the segment begins with it and has none at its end, the empty index is right.
+    const auto first = frame_at(0);
+    if (!first) return std::unexpected(first.error());
+    if (*first && (*first)->magic == 0) {
+      auto newest = max_timestamp_from(*tail);
+      if (!newest || newest->timestamp < 0) return newest;
+    }
   }
   // No index, a wrong one, or a segment without timestamps: the batches know.
   if (waiting_ == Waiting::kNever) return needs_disk();
