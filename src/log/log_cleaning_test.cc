@@ -348,5 +348,37 @@ TEST_F(CleaningTest, LagsAreKnownAfterARestart) {
   EXPECT_EQ(log.log->complete_dirty_scan(std::move(scan), log.now, log.log->log_end())->cleanable_bytes, 0);
 }
 
+// Each open and each sync of the directory in turn finds no descriptor, three times in a row.
+TEST(CleaningWithoutDescriptors, NeverFencesTheLog) {
+  for (const DiskCall call : {DiskCall::kOpen, DiskCall::kSyncDir}) {
+    for (int64_t skip = 0;; ++skip) {
+      SCOPED_TRACE("call " + std::to_string(static_cast<int>(call)) + " number " + std::to_string(skip));
+      auto disk = fresh_disk(3);
+      KeyedModel model;
+      KeyedLog log(*disk, 3, model);
+      log.options.min_compaction_lag_ms = 1;  // the dirty scan reads the segments
+      ASSERT_TRUE(log.start());
+      for (int i = 0; i < 20; ++i) ASSERT_TRUE(log.append());
+      ASSERT_TRUE(log.end_transactions());
+      ASSERT_TRUE(log.stop());
+      ASSERT_TRUE(log.start());
+      const int64_t before = disk->calls(call);
+      disk->inject({.call = call, .skip = skip, .times = 3, .error = io::IoError::Kind::kTooMany});
+      auto scan = log.log->prepare_dirty_scan(log.now);
+      scan->run();
+      ASSERT_TRUE(log.log->complete_dirty_scan(std::move(scan), log.now, log.log->log_end()));
+      (void)log.clean();
+      const bool struck = disk->calls(call) - before > skip;
+      disk->clear_faults();
+      ASSERT_FALSE(log.log->fenced()) << log.log->fenced_reason();
+      ASSERT_TRUE(log.clean());
+      ASSERT_TRUE(log.log->cleaned_to());
+      log.check();
+      log.check_clean();
+      if (!struck) break;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace moldau

@@ -156,6 +156,19 @@ TEST(Golden, EntriesOfFormats0And1AreRecognised) {
       EXPECT_EQ(next.magic, number(expected, "magic"));
       EXPECT_EQ(static_cast<int64_t>(next.size), number(expected, "sizeInBytes"));
       EXPECT_EQ(next.bytes.size(), next.size);
+      EXPECT_EQ(next.last_offset().value, number(expected, "lastOffset"));
+      const auto& records = expected.at("records").as_array();
+      size_t i = 0;
+      const RecordsOutcome outcome = RecordReader().for_each_stored(next.bytes, [&](const RecordView& r) {
+        const Json& record = records.at(i++);
+        EXPECT_EQ(r.offset.value, number(record, "offset"));
+        EXPECT_EQ(r.timestamp, number(record, "timestamp"));
+        expect_content(r.key, record, "key");
+        expect_content(r.value, record, "value");
+        return Visit::kNext;
+      });
+      EXPECT_TRUE(outcome.ok()) << to_error(outcome).message;
+      EXPECT_EQ(i, records.size());
       ++entries;
     }
     EXPECT_EQ(static_cast<int64_t>(walk.position()), number(vector, "validBytes"));

@@ -115,6 +115,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const Bytes bytes(data + 1, size - 1);
   walk(reader, bytes);
   validate(validator, reader, bytes, data[0]);
+  if (const NextBatch old = next_batch(bytes); old.what == BatchFound::kOldMagic)
+    reader.for_each_stored(old.bytes, [](const RecordView& record) {
+      ASSERT(record.key_size + int64_t{record.value_size} < record.size);
+      return Visit::kNext;
+    });
   if (bytes.size() < kBatchHeaderSize) return 0;
   const std::string plausible = made_plausible(bytes);
   walk(reader, as_bytes(plausible));

@@ -160,5 +160,25 @@ TEST(Follower, ItsHighWatermarkIsTheLeadersWithinItsOwnLog) {
   EXPECT_EQ(follower_high_watermark(Offset(3), Offset(5), Offset(10)), Offset(5));
 }
 
+TEST(Follower, LogWithoutEpochsClaimsEpoch0UntilTheLeaderHasCheckedIt) {
+  EXPECT_EQ(Follower(e3, at(0, kNoLeaderEpoch)).last_fetched_epoch(), kNoLeaderEpoch) << "empty";
+  EXPECT_EQ(Follower(e3, at(10)).last_fetched_epoch(), e2);
+
+  Follower it(e3, at(10, kNoLeaderEpoch));
+  it.on_answer(answer(e3, 10, ErrorCode::kNotLeaderOrFollower), kAnsweredAt, kBackoff);
+  ASSERT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff), Step::kTruncate);
+  it.on_log(e3, {}, ErrorCode::kKafkaStorageError, kAnsweredAt, kBackoff);
+  EXPECT_EQ(it.last_fetched_epoch(), LeaderEpoch(0)) << "the truncation failed";
+  ASSERT_EQ(it.on_answer(answer(e3, 10, ErrorCode::kNone, true), kAnsweredAt, kBackoff), Step::kTruncate);
+  it.on_log(e3, at(8, kNoLeaderEpoch), ErrorCode::kNone, kAnsweredAt, kBackoff);
+  EXPECT_EQ(it.last_fetched_epoch(), kNoLeaderEpoch);
+
+  it.start(e4, at(8, kNoLeaderEpoch));
+  EXPECT_EQ(it.last_fetched_epoch(), LeaderEpoch(0));
+  ASSERT_EQ(it.on_answer(answer(e4, 8), kAnsweredAt, kBackoff), Step::kAppend);
+  it.on_log(e4, at(9, e4), ErrorCode::kNone, kAnsweredAt, kBackoff);
+  EXPECT_EQ(it.last_fetched_epoch(), e4);
+}
+
 }  // namespace
 }  // namespace moldau

@@ -5,6 +5,7 @@
 #include "log/state/testdata/batches.h"
 #include "record/batch_builder.h"
 #include "record/batch_walk.h"
+#include "record/testdata/legacy_messages.h"
 
 namespace moldau {
 namespace {
@@ -262,6 +263,37 @@ TEST_F(Transactions, OtherControlRecordsStay) {
   store_be<uint32_t>(batch.data() + 17, batch_crc(batch));
   ASSERT_TRUE(clean(std::string(as_text(batch))));
   EXPECT_FALSE(header->has_delete_horizon());
+}
+
+TEST_F(BatchCleanerTest, TombstoneGetsNoHorizonIfDeleteRetentionOverflows) {
+  const std::vector<Put> tombstone = {{Offset(5), "k", std::nullopt}};
+  const std::string batch = batch_of(tombstone);
+  round.delete_retention_ms = INT64_MAX;
+  ASSERT_TRUE(clean(batch));
+  EXPECT_EQ(out, batch);
+
+  BatchOptions overflowed;
+  overflowed.delete_horizon = INT64_MIN + kNow;
+  ASSERT_TRUE(clean(batch_of(tombstone, overflowed)));
+  EXPECT_EQ(out, batch);
+}
+
+TEST_F(BatchCleanerTest, LegacyMessageKeepsItsFormatIfTheSegmentMayNotGrow) {
+  const std::string message = test::legacy_message(0, {5, "k", "v"});
+  ASSERT_TRUE(BatchCleaner(round).clean_legacy(as_bytes(message), {.may_grow = false}, out));
+  EXPECT_EQ(out, message);
+  out.clear();
+  latest("k", 6);
+  ASSERT_TRUE(BatchCleaner(round).clean_legacy(as_bytes(message), {.may_grow = false}, out));
+  EXPECT_EQ(out, "");
+}
+
+TEST_F(BatchCleanerTest, LegacyWrapperWithFallingOffsetsIsRefused) {
+  const std::string wrapper =
+      test::legacy_wrapper(0, Codec::kGzip, {{6, "a", "1"}, {5, "b", "2"}, {7, "c", "3"}});
+  EXPECT_EQ(BatchCleaner(round).clean_legacy(as_bytes(wrapper), {}, out).error().code,
+            ErrorCode::kCorruptMessage);
+  EXPECT_EQ(out, "");
 }
 
 }  // namespace

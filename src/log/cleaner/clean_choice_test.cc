@@ -157,5 +157,16 @@ TEST(GroupSegments, WhatFitsOneSegment) {
             (Groups{2, 1}));
 }
 
+TEST(DirtySection, SegmentWithoutTimestampsIsAsOldAsItsLastModification) {
+  const std::vector<SegmentFacts> segments = {{Offset(0), 10, -1, -1, kChosenAt - 3000},
+                                              {Offset(100), 20, -1, -1, kChosenAt - 1000},
+                                              {Offset(200), 40, -1, -1, kChosenAt}};
+  const LogFacts log{segments, Offset(0), Offset(300), Offset(300), std::nullopt};
+  EXPECT_EQ(dirty_section(log, {0.5, 2000, 2000}, kChosenAt).end, Offset(100));
+  EXPECT_EQ(dirty_section(log, {0.5, 1000, 2000}, kChosenAt).end, Offset(200));
+  EXPECT_EQ(dirty_section(log, {0.5, INT64_MAX, INT64_MAX}, kChosenAt).end, Offset(0));
+  EXPECT_FALSE(dirty_section(log, {0.5, 0, 1}, kChosenAt).overdue);
+}
+
 }  // namespace
 }  // namespace moldau
