@@ -21,6 +21,12 @@ Uuid PartitionRegistration::directory_of(BrokerId id) const {
   return kUnassignedDirectory;
 }
 
+bool PartitionRegistration::has_directories() const {
+  for (size_t i = 0; i < directories.size(); ++i)
+    if (directories[i] != kMigratingDirectory) return true;
+  return false;
+}
+
 PartitionRegistration PartitionRegistration::from_record(const protocol::PartitionRecord& record) {
   PartitionRegistration p;
   p.replicas = ReplicaList(record.replicas);
@@ -39,7 +45,7 @@ PartitionRegistration PartitionRegistration::from_record(const protocol::Partiti
 
 void PartitionRegistration::apply(const protocol::PartitionChangeRecord& record) {
   if (record.replicas) replicas = ReplicaList(*record.replicas);
-  if (record.directories || directories.empty())
+  if (record.directories || !has_directories())
     directories = as_many(record.directories.value_or(std::vector<Uuid>()), replicas.size());
   if (record.isr) isr = ReplicaList(*record.isr);
   if (record.removing_replicas) removing_replicas = ReplicaList(*record.removing_replicas);

@@ -39,6 +39,8 @@ struct PartitionRegistration {
   bool is_reassigning() const { return !removing_replicas.empty() || !adding_replicas.empty(); }
   // Where the replica's log lies; kUnassignedDirectory if the broker isn't a replica.
   Uuid directory_of(BrokerId id) const;
+  // False until a record names directories. Records below metadata.version 3.7-IV2 never do.
+  bool has_directories() const;
 
   static PartitionRegistration from_record(const protocol::PartitionRecord& record);
   // Applies what the record names. `record` is of this partition.

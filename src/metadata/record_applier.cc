@@ -154,7 +154,7 @@ Status RecordApplier::on(const protocol::PartitionChangeRecord& record) {
   const PartitionId partition(record.partition_id);
   const PartitionRegistration* old =
       record.directories || record.replicas ? image_.partition({record.topic_id, partition}) : nullptr;
-  if (old) {
+  if (old && (record.directories || old->has_directories())) {
     const size_t replicas = record.replicas ? record.replicas->size() : old->replicas.size();
     const size_t directories = record.directories ? record.directories->size() : old->directories.size();
     if (directories && replicas != directories)
