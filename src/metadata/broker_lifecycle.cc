@@ -129,7 +129,9 @@ BrokerLifecycle::Output BrokerLifecycle::poll(Instant now, Offset metadata_end) 
   if (in_flight_ || !controller_known_ || !send_at_ || *send_at_ > now) return out;
   send_at_.reset();
   in_flight_ = true;
-  if (registered_)
+  const bool renews = outdated_ && last_sent_heartbeat_ && state_ == BrokerState::kRunning;  // L5
+  last_sent_heartbeat_ = registered_ && !renews;
+  if (last_sent_heartbeat_)
     out.heartbeat = heartbeat(metadata_end);
   else
     out.registration = registration();

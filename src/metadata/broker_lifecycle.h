@@ -15,6 +15,7 @@
 //   L2  after a failure the next request waits: 100 ms, doubled up to the session timeout
 //   L3  nothing is sent while no controller is known; a new one hears at once from who has been waiting
 //   L4  a broker whose registration isn't known any more (STALE_BROKER_EPOCH) registers again
+//   L5  a running broker renews an outdated registration, with a heartbeat between any two attempts
 #pragma once
 #include <optional>
 #include <string>
@@ -71,6 +72,8 @@ class BrokerLifecycle {
   void set_controller(Instant now, bool known);
   void begin_shutdown(Instant now);
   void set_offline_dirs(Instant now, std::vector<Uuid> offline);
+  // The registration lacks fields that the current metadata.version has.
+  void set_registration_outdated(bool outdated) { outdated_ = outdated; }
 
   void on_registered(Instant now, BrokerEpoch epoch);
   void on_heartbeat(Instant now, const protocol::BrokerHeartbeatResponse& response);
@@ -97,6 +100,8 @@ class BrokerLifecycle {
   BrokerEpoch epoch_{-1};
   bool registered_ = false;  // and not refused since
   bool ever_registered_ = false;
+  bool outdated_ = false;
+  bool last_sent_heartbeat_ = false;
   bool ready_ = false;
   bool controller_known_ = false;
   bool in_flight_ = false;

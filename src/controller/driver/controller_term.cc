@@ -72,9 +72,19 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   const MetadataVersion& version = image.empty() ? metadata_versions().front() : image.metadata_version();
   TRY_ASSIGN(const auto batches,
              batches_of(records, atomic, version, {kMaxRecordsPerPlan, kMaxRaftBatchBytes}));
+  const bool could_register = image.empty() || version.controller_registration;
   for (const std::vector<Bytes>& batch : batches) TRY(append(batch, cause));
+  if (!could_register) register_after_upgrade();
   for (const std::string& news : derived_.vacancies().take_news()) runtime_.logger().info(kComponent, news);
   return {};
+}
+
+// Standby controllers register when they see a metadata.version that has the record. The active one does it here.
+void ControllerTerm::register_after_upgrade() {
+  if (!replay_.image().metadata_version().controller_registration) return;
+  OwnPlan plan;
+  plan.records = plan_own_registration(replay_.image(), options_);
+  apply_own(plan, {Operation::kControllerRegistration, options_.node_id}, "registers this controller");
 }
 
 Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) {

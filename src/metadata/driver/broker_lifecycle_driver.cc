@@ -42,7 +42,18 @@ void BrokerLifecycleDriver::on_leader_change(const LeaderAndEpoch& leader) {
   poll();
 }
 
+// A registration from below metadata.version 3.7-IV2 has no directories. The controller needs them to move
+// leaderships away from a directory that fails (KIP-858).
+bool BrokerLifecycleDriver::is_registration_outdated() const {
+  const BrokerLifecycleOptions& own = broker_.options();
+  const ClusterImage& image = follower_.images().current(lane_);
+  const BrokerRegistration* registered = image.broker(own.id);
+  return registered && registered->incarnation == own.incarnation && registered->log_dirs.empty() &&
+         !own.log_dirs.empty() && image.metadata_version().directory_assignment;
+}
+
 void BrokerLifecycleDriver::poll() {
+  broker_.set_registration_outdated(is_registration_outdated());
   BrokerLifecycle::Output out = broker_.poll(now(), follower_.published_end());
   if (out.gave_up) runtime_.logger().error(kComponent, "could not register with the controller in time");
   if (out.registration) send(std::move(*out.registration));

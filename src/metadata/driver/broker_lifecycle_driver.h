@@ -34,6 +34,7 @@ class BrokerLifecycleDriver final : public RaftListener {
 
  private:
   void poll();
+  bool is_registration_outdated() const;
   void send(protocol::BrokerRegistrationRequest request);
   void send(protocol::BrokerHeartbeatRequest request);
   std::string why_refused(const Error& error) const;
