@@ -31,7 +31,11 @@ constexpr std::pair<std::string_view, std::string_view> kOnlyClass[] = {
 
 class Validation {
  public:
-  Validation(const BrokerChange& change, const BrokerValues& now) : change_(change), now_(now) {}
+  Validation(const BrokerChange& change, const BrokerValues& now)
+      : change_(change), now_(now), stored_(change.of_one_broker ? now.own : now.shared) {
+    for (const auto& [name, value] : change.values)
+      if (is_changed(name)) changed_.emplace_back(name, value);
+  }
 
   Status all() const {
     TRY(none("Cannot update these configs dynamically", [](std::string_view name, const Key* key) {
@@ -39,7 +43,7 @@ class Validation {
     }));
     TRY(none("These security configs can be dynamically updated only per-listener using the listener prefix",
              [](std::string_view name, const Key*) { return contains(kOfListenersOnly, name); }));
-    for (const auto& [name, value] : change_.values)
+    for (const auto& [name, value] : changed_)
       if (const Key* key = find_broker_key(name))
         if (Status valid = validate(*key, value); !valid) return invalid_request(valid.error().message);
     if (!change_.of_one_broker)
@@ -49,17 +53,24 @@ class Validation {
                  if (key->name != name) return !contains(kOfListenersOfAll, key->name);
                  return key->update == UpdateMode::kPerBroker && find(broker_keys(), name);
                }));
-    for (const auto& [name, value] : change_.values)
+    for (const auto& [name, value] : changed_)
       if (const Key* key = find_broker_key(name)) TRY(one(*key, value));
     return cleaner_memory();
   }
 
  private:
+  bool is_changed(std::string_view name) const {
+    const std::string* before = stored_ ? stored_->find(name) : nullptr;
+    const auto after = change_.values.find(name);
+    if (after == change_.values.end()) return before != nullptr;
+    return !before || *before != after->second;
+  }
+
   template <class Test>
   Status none(std::string_view complaint, Test&& test) const {
     std::vector<std::string_view> names;
-    for (const auto& [name, value] : change_.values)
-      if (test(std::string_view(name), find_broker_key(name))) names.push_back(name);
+    for (const auto& [name, value] : changed_)
+      if (test(name, find_broker_key(name))) names.push_back(name);
     if (names.empty()) return {};
     return invalid_request(fmt::format("{}: [{}]", complaint, fmt::join(names, ", ")));
   }
@@ -150,6 +161,7 @@ class Validation {
   }
 
   Status cleaner_memory() const {
+    if (!is_changed("log.cleaner.dedupe.buffer.size") && !is_changed("log.cleaner.threads")) return {};
     const int64_t bytes = number_after("log.cleaner.dedupe.buffer.size").value_or(0);
     const int64_t count = std::max<int64_t>(1, number_after("log.cleaner.threads").value_or(1));
     if (bytes / count > (1 << 20)) return {};
@@ -158,6 +170,8 @@ class Validation {
 
   const BrokerChange& change_;
   const BrokerValues& now_;
+  const Values* stored_;  // of the resource that is changed; may be null
+  std::vector<std::pair<std::string_view, std::string_view>> changed_;
 };
 
 }  // namespace

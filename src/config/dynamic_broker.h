@@ -18,6 +18,7 @@ struct BrokerChange {
 };
 
 // INVALID_REQUEST with a sentence, as in Kafka also for a value that isn't valid. `now`: what is in force.
+// Entries that stay as they are stored aren't checked: an older Kafka may have accepted them.
 Status validate_broker_change(const BrokerChange& change, const BrokerValues& now);
 
 }  // namespace moldau::config

@@ -1,6 +1,7 @@
 #include "controller/admin/config_planner.h"
 
 #include <algorithm>
+#include <set>
 
 #include "config/alteration.h"
 #include "config/resolution.h"
@@ -36,6 +37,21 @@ const config::Key* find_key(ConfigType type, std::string_view name) {
   return nullptr;
 }
 
+// Whether this release would refuse an entry that is stored: Kafka 4.0 removed keys and narrowed ranges. Brokers
+// check their own entries.
+bool is_obsolete(ConfigType type, std::string_view name, std::string_view value) {
+  std::span<const config::Key> keys;
+  switch (type) {
+    case ConfigType::kTopic: keys = config::topic_keys(); break;
+    case ConfigType::kGroup: keys = config::group_keys(); break;
+    case ConfigType::kClientMetrics: keys = config::client_metrics_keys(); break;
+    case ConfigType::kBroker:
+    case ConfigType::kBrokerLogger: return false;
+  }
+  const config::Key* key = config::find(keys, name);
+  return !key || !config::validate(*key, value);
+}
+
 bool lists_replicas(std::string_view key) {
   return key == "leader.replication.throttled.replicas" || key == "follower.replication.throttled.replicas";
 }
@@ -60,7 +76,10 @@ class Resource {
  public:
   Resource(const ControllerView& view, ConfigResourceView which)
       : view_(view), which_(which), now_(view.image.configs(which.type, which.name)) {
-    if (now_) now_->for_each([&](const std::string& k, const std::string& v) { after_[k] = v; });
+    if (!now_) return;
+    now_->for_each([&](const std::string& key, const std::string& value) {
+      if (!is_obsolete(which.type, key, value)) after_[key] = value;
+    });
   }
 
   const std::string* now(std::string_view key) const { return now_ ? now_->find(key) : nullptr; }
@@ -78,11 +97,10 @@ class Resource {
       changes_.emplace_back(key, std::move(value));
   }
 
-  void delete_all_but(const Changes& kept) {
+  void delete_all_but(const std::set<std::string_view>& kept) {
     if (!now_) return;
     now_->for_each([&](const std::string& key, const std::string&) {
-      for (const Change& c : kept)
-        if (c.first == key) return;
+      if (kept.contains(key)) return;
       after_.erase(key);
       changes_.emplace_back(key, std::nullopt);
     });
@@ -124,7 +142,7 @@ class Resource {
   const ControllerView& view_;
   const ConfigResourceView which_;
   const ConfigValues* now_;
-  TopicConfigs after_;
+  TopicConfigs after_;  // to validate: without obsolete entries that the request leaves alone
   Changes changes_;
 };
 
@@ -179,10 +197,10 @@ Result<Plan<protocol::AlterConfigsResponse>> plan_alter_configs(
     const ControllerView& view, const protocol::AlterConfigsRequest& request) {
   return plan<protocol::AlterConfigsResponse>(request, [&](const auto& wish, Records& records) -> Status {
     Resource resource(view, which(wish));
-    Changes kept;
+    std::set<std::string_view> kept;
     for (const auto& c : wish.configs) {
       resource.change(c.name, std::string(c.value.value_or(std::string_view{})));
-      kept.emplace_back(c.name, std::nullopt);
+      kept.insert(c.name);
     }
     resource.delete_all_but(kept);
     return resource.finish(records);
