@@ -10,6 +10,9 @@
 namespace moldau {
 namespace {
 
+// Kafka reads batches of up to 8 MiB.
+constexpr size_t kFlushAtBytes = 1 << 20;
+
 class Writing {
  public:
   explicit Writing(const std::function<void(const RecordBuffer&)>& take) : take_(take) {}
@@ -17,7 +20,7 @@ class Writing {
   template <class Record>
   void add(const Record& record, int16_t version = 0) {
     records_.add(record, version);
-    if (records_.size() == kSnapshotBatchRecords) flush();
+    if (records_.size() == kSnapshotBatchRecords || records_.bytes() >= kFlushAtBytes) flush();
   }
   void flush() {
     if (records_.empty()) return;

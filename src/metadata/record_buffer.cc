@@ -9,12 +9,21 @@ void RecordBuffer::add(const protocol::MessageInfo& info, const void* record, in
   ASSERT(info.versions.contains(version), "a record version that the schema doesn't have");
   protocol::Encoder out;
   protocol::encode_framed(info, record, version, out);
-  add_framed(out.view());
+  add_framed(out.ok() ? out.view() : Bytes());
 }
 
 void RecordBuffer::add_framed(Bytes record) {
   bytes_.append(as_text(record));
   ends_.push_back(bytes_.size());
+}
+
+Status RecordBuffer::check_encoded() const {
+  for (size_t i = 0; i < size(); ++i)
+    if ((*this)[i].empty())
+      return fail(ErrorCode::kUnknownServerError,
+                  "a metadata record can't be encoded: it has a string of more than " +
+                      std::to_string(kMaxRecordStringBytes) + " bytes");
+  return {};
 }
 
 void RecordBuffer::shrink_to(size_t size) {

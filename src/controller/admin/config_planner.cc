@@ -109,6 +109,7 @@ class Resource {
   Status finish(Records& records) const {
     const bool elr = view_.image.feature_level(kEligibleLeaderReplicasFeature) > 0;
     if (elr) TRY(check_min_isr());
+    TRY(check_sizes());
     TRY(validate_configs(view_, which_, after_));
     const auto clears = elr ? static_cast<size_t>(std::ranges::count(changes_, kMinIsr, &Change::first)) : 0;
     if (records.size() + changes_.size() + clears > kMaxRecordsPerPlan) return too_many_records();
@@ -125,6 +126,16 @@ class Resource {
   }
 
  private:
+  // APPEND can make a value longer than a record's string.
+  Status check_sizes() const {
+    for (const auto& [key, value] : changes_)
+      if (value && value->size() > kMaxRecordStringBytes)
+        return fail(ErrorCode::kInvalidConfig, "The value of " + key + " would have " +
+                                                   std::to_string(value->size()) + " bytes. The maximum is " +
+                                                   std::to_string(kMaxRecordStringBytes) + " bytes.");
+    return {};
+  }
+
   // One value for the whole cluster, so that all count alike who is eligible.
   Status check_min_isr() const {
     for (const auto& [key, value] : changes_) {

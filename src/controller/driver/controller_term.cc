@@ -9,6 +9,8 @@ namespace moldau {
 namespace {
 
 constexpr std::string_view kComponent = "controller";
+// The batch header and each record's framing. A whole batch must fit the smallest metadata.log.segment.bytes.
+constexpr size_t kMaxBatchOverhead = 128 + 24 * kMaxRecordsPerPlan;
 
 std::array<uint64_t, 4> seed_from(io::Random& random) {
   return {random.next(), random.next(), random.next(), random.next()};
@@ -70,8 +72,8 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   const ClusterImage& image = replay_.image();
   // An empty image has no version: its first records are not atomic.
   const MetadataVersion& version = image.empty() ? metadata_versions().front() : image.metadata_version();
-  TRY_ASSIGN(const auto batches,
-             batches_of(records, atomic, version, {kMaxRecordsPerPlan, kMaxRaftBatchBytes}));
+  TRY_ASSIGN(const auto batches, batches_of(records, atomic, version,
+                                            {kMaxRecordsPerPlan, kMaxRaftBatchBytes - kMaxBatchOverhead}));
   const bool could_register = image.empty() || version.controller_registration;
   for (const std::vector<Bytes>& batch : batches) TRY(append(batch, cause));
   if (!could_register) register_after_upgrade();
@@ -88,8 +90,12 @@ void ControllerTerm::register_after_upgrade() {
 }
 
 Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) {
-  TRY_ASSIGN(const Offset end, raft_.append(epoch_, batch));
-  Offset offset = end - static_cast<int64_t>(batch.size() - 1);
+  const Result<Offset> end = raft_.append(epoch_, batch);
+  if (!end) {
+    if (replay_.in_transaction()) resign_soon(end.error().message);  // the next epoch aborts the transaction
+    return std::unexpected(end.error());
+  }
+  Offset offset = *end - static_cast<int64_t>(batch.size() - 1);
   derived_.set_now(now());
   const WallMs at = runtime_.clock().wall_ms();
   for (Bytes record : batch) {
@@ -100,6 +106,14 @@ Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) 
   }
   applied_end_ = offset;
   return {};
+}
+
+// Posted, because resigning destroys this object.
+void ControllerTerm::resign_soon(std::string why) {
+  lane_.post([this, weak = weak_from_this(), why = std::move(why)] {
+    const std::shared_ptr<ControllerTerm> alive = weak.lock();
+    if (alive && !ended_) raft_.resign(epoch_, why);
+  });
 }
 
 bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, const std::string& what) {

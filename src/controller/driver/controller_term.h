@@ -81,6 +81,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
 
   Status append(std::span<const Bytes> batch, const Cause& cause);
   void register_after_upgrade();
+  void resign_soon(std::string why);
   void expect_shown();
   void fence_one_stale_broker();
   // One pass of it, and then the next one.

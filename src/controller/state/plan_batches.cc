@@ -24,6 +24,7 @@ Bytes mark(const Record& record) {
 
 Result<Batches> batches_of(const RecordBuffer& records, bool atomic, const MetadataVersion& version,
                            const BatchLimits& limits) {
+  TRY(records.check_encoded());
   Batches batches;
   size_t bytes = 0;
   for (size_t i = 0; i < records.size(); ++i) {

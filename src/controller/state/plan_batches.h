@@ -17,7 +17,7 @@ struct BatchLimits {
 
 // Each batch as views into `records`, in order; those that open and close a transaction are in it. None for no
 // records. RECORD_LIST_TOO_LARGE for a record that no batch can carry, or an atomic plan where the
-// metadata.version has no transactions.
+// metadata.version has no transactions. UNKNOWN_SERVER_ERROR for a record that couldn't be encoded.
 Result<std::vector<std::vector<Bytes>>> batches_of(const RecordBuffer& records, bool atomic,
                                                    const MetadataVersion& version, const BatchLimits& limits);
 

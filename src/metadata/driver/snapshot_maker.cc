@@ -9,6 +9,7 @@ namespace {
 Status write_snapshot(const ClusterImage& image, SnapshotWriter& writer) {
   Status status;
   write_image(image, [&](const RecordBuffer& records) {
+    if (status) status = records.check_encoded();
     if (!status) return;
     std::vector<Bytes> batch;
     for (size_t i = 0; i < records.size(); ++i) batch.push_back(records[i]);
