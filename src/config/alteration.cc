@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 namespace moldau::config {
@@ -31,6 +33,22 @@ std::vector<std::string_view> appended_parts(std::string_view list) {
   return parts;
 }
 
+void append_missing(std::vector<std::string_view>& parts, const std::vector<std::string_view>& added) {
+  std::unordered_set<std::string_view> present(parts.begin(), parts.end());
+  for (const std::string_view part : added)
+    if (present.insert(part).second) parts.push_back(part);
+}
+
+// Each element of `removed` takes away the first equal one.
+void subtract(std::vector<std::string_view>& parts, const std::vector<std::string_view>& removed) {
+  std::unordered_map<std::string_view, int64_t> counts;
+  for (const std::string_view part : removed) ++counts[part];
+  std::vector<std::string_view> left;
+  for (const std::string_view part : parts)
+    if (--counts[part] < 0) left.push_back(part);
+  parts = std::move(left);
+}
+
 }  // namespace
 
 Result<std::optional<std::string>> altered(const Key* key, std::string_view name, const std::string* now,
@@ -43,11 +61,10 @@ Result<std::optional<std::string>> altered(const Key* key, std::string_view name
                                                        append ? "APPEND" : "SUBTRACT", name));
   std::vector<std::string_view> parts =
       parts_of(now ? std::string_view(*now) : key->default_value.value_or(std::string_view{}));
-  for (std::string_view part : append ? appended_parts(value) : parts_of(value)) {
-    const auto at = std::ranges::find(parts, part);
-    if (append && at == parts.end()) parts.push_back(part);
-    if (!append && at != parts.end()) parts.erase(at);
-  }
+  if (append)
+    append_missing(parts, appended_parts(value));
+  else
+    subtract(parts, parts_of(value));
   return fmt::format("{}", fmt::join(parts, ","));
 }
 

@@ -73,9 +73,8 @@ class BrokerChanges {
   }
   // Directories that it has lost since its registration, or last said so.
   void lose_directories(const std::vector<Uuid>& offline) {
-    const auto is_lost = [&](const Uuid& directory) {
-      return std::ranges::find(offline, directory) != offline.end();
-    };
+    const std::set<Uuid> lost(offline.begin(), offline.end());
+    const auto is_lost = [&](const Uuid& directory) { return lost.contains(directory); };
     std::vector<Uuid> left = broker_.log_dirs;
     if (std::erase_if(left, is_lost) == 0) return;
     shift({.removed = broker_.id}, view_.index.carried_by(broker_.id), [&](const PartitionRegistration& p) {

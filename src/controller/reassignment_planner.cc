@@ -13,6 +13,8 @@ using protocol::AlterPartitionReassignmentsResponse;
 using ListRequest = protocol::ListPartitionReassignmentsRequest;
 using ListResponse = protocol::ListPartitionReassignmentsResponse;
 
+constexpr size_t kMaxQuotedName = 255;  // longer than any topic's name
+
 // What `a` has and `b` lacks: ascending, placeholders behind the brokers, -1 first.
 ReplicaList difference(std::span<const int32_t> a, std::span<const int32_t> b) {
   std::vector<int32_t> only;
@@ -61,9 +63,9 @@ class Reassignments {
  private:
   Status alter(std::string_view name, const AlterPartitionReassignmentsRequest::ReassignablePartition& wish) {
     const TopicImage* topic = view_.image.topic(name);
-    if (!topic)
+    if (!topic)  // the message is repeated for each partition, so the name in it is bounded
       return fail(ErrorCode::kUnknownTopicOrPartition,
-                  "Unable to find a topic named " + std::string(name) + ".");
+                  "Unable to find a topic named " + std::string(name.substr(0, kMaxQuotedName)) + ".");
     const PartitionId index(wish.partition_index);
     const PartitionRegistration* partition =
         topic->partition(index);  // as Kafka: not what an entry before makes of it

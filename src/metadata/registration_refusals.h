@@ -2,6 +2,7 @@
 // only the code: that one finds the cause in its own image.
 #pragma once
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,10 +15,12 @@ namespace moldau {
 inline Status check_own_directories(const ClusterImage& image, BrokerId broker,
                                     const std::vector<Uuid>& directories) {
   Status own;
+  const std::set<Uuid> wanted(directories.begin(), directories.end());
   image.brokers().for_each([&](BrokerId other, const BrokerRegistration& registered) {
     if (other == broker || !own) return;
-    const auto shared = std::ranges::find_first_of(directories, registered.log_dirs);
-    if (shared == directories.end()) return;
+    const auto shared =
+        std::ranges::find_if(registered.log_dirs, [&](const Uuid& id) { return wanted.contains(id); });
+    if (shared == registered.log_dirs.end()) return;
     own = fail(
         ErrorCode::kInvalidRegistration,
         "broker " + std::to_string(broker.value) + " has a directory with directory.id=" + shared->text() +

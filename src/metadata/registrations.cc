@@ -1,6 +1,7 @@
 #include "metadata/registrations.h"
 
 #include <algorithm>
+#include <set>
 
 #include "metadata/features.h"
 
@@ -63,8 +64,9 @@ bool BrokerRegistration::has_online_dir(Uuid directory) const {
 }
 
 bool BrokerRegistration::has_uncordoned_dir() const {
-  if (log_dirs.empty() || !cordoned_log_dirs) return true;
-  return std::ranges::any_of(log_dirs, [&](const Uuid& d) { return !contains(*cordoned_log_dirs, d); });
+  if (log_dirs.empty() || !cordoned_log_dirs || cordoned_log_dirs->empty()) return true;
+  const std::set<Uuid> cordoned(cordoned_log_dirs->begin(), cordoned_log_dirs->end());
+  return std::ranges::any_of(log_dirs, [&](const Uuid& d) { return !cordoned.contains(d); });
 }
 
 const RegisteredListener* BrokerRegistration::listener(std::string_view name) const {

@@ -166,11 +166,25 @@ std::string sentence(const UpdateFeaturesRequest::FeatureUpdateKey& update, cons
                         std::string(update.feature) + ". " + why;
 }
 
+// One update for each feature, in the order of first mention. The last one counts, as in Kafka.
+std::vector<UpdateFeaturesRequest::FeatureUpdateKey> distinct_updates(const UpdateFeaturesRequest& request) {
+  std::vector<UpdateFeaturesRequest::FeatureUpdateKey> updates;
+  std::map<std::string_view, size_t> positions;
+  for (const auto& update : request.feature_updates) {
+    const auto [at, is_new] = positions.try_emplace(update.feature, updates.size());
+    if (is_new)
+      updates.push_back(update);
+    else
+      updates[at->second] = update;
+  }
+  return updates;
+}
+
 }  // namespace
 
 std::optional<int16_t> wanted_kraft_version(const ControllerView& view,
                                             const UpdateFeaturesRequest& request) {
-  for (const auto& update : request.feature_updates)
+  for (const auto& update : distinct_updates(request))
     if (update.feature == kKraftFeature && update.max_version_level > view.kraft_version)
       return update.max_version_level;
   return std::nullopt;
@@ -190,11 +204,11 @@ Result<Plan<UpdateFeaturesResponse>> plan_update_features(const ControllerView& 
   plan.response.error_message = std::nullopt;
   Levels then;
   view.image.features().for_each([&](const std::string& name, int16_t level) { then[name] = level; });
-  for (const auto& update : request.feature_updates)
-    then[std::string(update.feature)] = update.max_version_level;
+  const auto updates = distinct_updates(request);
+  for (const auto& update : updates) then[std::string(update.feature)] = update.max_version_level;
   RecordBuffer levels;
   bool makes_eligible_leaders = false;
-  for (const auto& update : request.feature_updates) {
+  for (const auto& update : updates) {
     if (const Status checked = check_update(view, update, then); !checked)
       return refused_update({checked.error().code, sentence(update, checked.error().message)});
     if (update.feature == kKraftFeature)
