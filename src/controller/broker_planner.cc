@@ -159,6 +159,17 @@ Status check_features(const ClusterImage& image, const protocol::BrokerRegistrat
   return supported;
 }
 
+// Whether the registered incarnation may be alive, so that another one must wait.
+bool may_still_run(const ControllerView& view, const BrokerRegistration& existing,
+                   const protocol::BrokerRegistrationRequest& request, Instant now) {
+  if (!view.sessions.is_valid(existing.id, existing.epoch, now)) return false;
+  // A broker writes its epoch into its directories as the last step of a clean stop.
+  if (request.previous_broker_epoch == existing.epoch.value) return false;
+  // A failover must not make a crashed broker wait for a second session.
+  const bool same_directories = !existing.log_dirs.empty() && existing.log_dirs == request.log_dirs;
+  return !same_directories || !view.sessions.is_silent_since_failover(existing.id, now);
+}
+
 protocol::RegisterBrokerRecord registration_record(const protocol::BrokerRegistrationRequest& request,
                                                    const MetadataVersion& version) {
   protocol::RegisterBrokerRecord record;
@@ -192,7 +203,7 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   TRY(check_same_cluster(id, request.cluster_id, view.cluster_id()));
   const BrokerRegistration* existing = image.broker(id);
   const bool same = existing && existing->incarnation == request.incarnation_id;
-  if (existing && !same && view.sessions.is_valid(id, existing->epoch, now))
+  if (existing && !same && may_still_run(view, *existing, request, now))
     return fail(ErrorCode::kDuplicateBrokerRegistration,
                 "Another broker is registered with that broker id. If the broker was recently restarted this "
                 "should self-resolve "

@@ -15,7 +15,7 @@
 namespace moldau {
 
 // In this order: INCONSISTENT_CLUSTER_ID; DUPLICATE_BROKER_REGISTRATION while another incarnation's session
-// lives; BROKER_ID_NOT_REGISTERED for a broker with ZooKeeper; INVALID_REGISTRATION for directories;
+// lives, unless the request shows that it has ended (may_still_run); BROKER_ID_NOT_REGISTERED for a broker with ZooKeeper; INVALID_REGISTRATION for directories;
 // UNSUPPORTED_VERSION for a finalized feature level outside of its range; INVALID_REGISTRATION without a
 // metadata.version range. `next` is the offset of the next record.
 // As in all of these, a broker with more partitions than changes_per_pass takes several passes, the answer comes with

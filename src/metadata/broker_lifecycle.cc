@@ -8,6 +8,7 @@ namespace moldau {
 namespace {
 
 constexpr Duration kFirstRetry = std::chrono::milliseconds(100);
+constexpr Duration kMinHeartbeatInterval = std::chrono::milliseconds(10);  // the key may be zero or negative
 constexpr Duration kShutdownRetry =
     std::chrono::milliseconds(50);  // the first answer mostly needs only another round
 
@@ -84,7 +85,7 @@ void BrokerLifecycle::on_registered(Instant now, BrokerEpoch epoch) {
 void BrokerLifecycle::on_heartbeat(Instant now, const protocol::BrokerHeartbeatResponse& response) {
   in_flight_ = false;
   failures_ = 0;
-  Duration wait = options_.heartbeat_interval;
+  Duration wait = std::max(options_.heartbeat_interval, kMinHeartbeatInterval);
   if (state_ == BrokerState::kStarting && response.is_caught_up) enter(BrokerState::kRecovery);
   if (state_ == BrokerState::kRecovery && !response.is_fenced) enter(BrokerState::kRunning);
   if (state_ == BrokerState::kPendingControlledShutdown) {
@@ -100,10 +101,13 @@ void BrokerLifecycle::on_failure(Instant now, ErrorCode error) {
   in_flight_ = again_ = false;
   if (error == ErrorCode::kStaleBrokerEpoch) registered_ = false;
   Duration wait = kFirstRetry;
-  for (int i = 0; i < failures_ && wait < options_.session_timeout; ++i) wait *= 2;
+  const Duration longest = std::max(options_.session_timeout, kFirstRetry);
+  if (error == ErrorCode::kDuplicateBrokerRegistration)
+    failures_ = 0;  // the old session may end at any moment
+  for (int i = 0; i < failures_ && wait < longest; ++i) wait *= 2;
   ++failures_;
   send_at_.reset();
-  if (state_ != BrokerState::kShuttingDown) send_at_ = now + std::min(wait, options_.session_timeout);
+  if (state_ != BrokerState::kShuttingDown) send_at_ = now + std::min(wait, longest);
 }
 
 bool BrokerLifecycle::may_give_up() const {

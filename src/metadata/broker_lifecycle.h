@@ -12,7 +12,8 @@
 //
 // Invariants
 //   L1  at most one request is in flight
-//   L2  after a failure the next request waits: 100 ms, doubled up to the session timeout
+//   L2  after a failure the next request waits: 100 ms, doubled up to the session timeout; always 100 ms after
+//       DUPLICATE_BROKER_REGISTRATION
 //   L3  nothing is sent while no controller is known; a new one hears at once from who has been waiting
 //   L4  a broker whose registration isn't known any more (STALE_BROKER_EPOCH) registers again
 //   L5  a running broker renews an outdated registration, with a heartbeat between any two attempts

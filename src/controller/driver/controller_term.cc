@@ -49,7 +49,7 @@ Status ControllerTerm::activate(const RecordBuffer& bootstrap, std::string_view 
   const Instant now = lane_.clock().now();
   replay_.image().brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     // This node's own broker was in the process before this one: nobody has to wait until its session runs out.
-    if (!broker.fenced && id != options_.node_id) sessions_.touch(id, broker.epoch, now);
+    if (!broker.fenced && id != options_.node_id) sessions_.inherit(id, broker.epoch, now);
   });
   watch_sessions();
   work_.start();

@@ -14,7 +14,18 @@ void BrokerSessions::touch(BrokerId id, BrokerEpoch epoch, Instant now) {
   if (broker.heard) by_contact_.erase({*broker.heard, id});
   broker.heard = now;
   broker.epoch = epoch;
+  broker.inherited = false;
   by_contact_.insert({now, id});
+}
+
+void BrokerSessions::inherit(BrokerId id, BrokerEpoch epoch, Instant now) {
+  touch(id, epoch, now);
+  brokers_[id].inherited = true;
+}
+
+bool BrokerSessions::is_silent_since_failover(BrokerId id, Instant now) const {
+  const Broker* broker = find(id);
+  return broker && broker->inherited && broker->heard && now - *broker->heard >= timeout_ / 2;
 }
 
 void BrokerSessions::forget(BrokerId id) {

@@ -2,6 +2,7 @@
 // last heard, how far it has the metadata, from which offset on it may shut down. Pure. Begins anew with each
 // term. Owner: the controller's lane.
 #pragma once
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -15,10 +16,14 @@ namespace moldau {
 
 class BrokerSessions {
  public:
-  explicit BrokerSessions(Duration timeout) : timeout_(timeout) {}
+  explicit BrokerSessions(Duration timeout) : timeout_(std::max(timeout, kMinTimeout)) {}
 
   // The broker was heard: its session begins anew.
   void touch(BrokerId id, BrokerEpoch epoch, Instant now);
+  // A new controller gives a session to a broker that it hasn't heard yet.
+  void inherit(BrokerId id, BrokerEpoch epoch, Instant now);
+  // Half of an inherited session has passed without a heartbeat. A live broker finds a new controller sooner.
+  bool is_silent_since_failover(BrokerId id, Instant now) const;
   void forget(BrokerId id);
   bool is_valid(BrokerId id, BrokerEpoch epoch, Instant now) const;
 
@@ -50,12 +55,16 @@ class BrokerSessions {
   bool is_shutting_down(BrokerId id) const { return shutdown_offset(id).has_value(); }
 
  private:
+  // broker.session.timeout.ms may be zero or negative.
+  static constexpr Duration kMinTimeout = std::chrono::milliseconds(100);
+
   struct Broker {
     BrokerEpoch epoch{-1};
     std::optional<Instant> heard;
     Offset offset{-1};
     std::optional<Offset> shutdown_offset;
     bool leaving = false;
+    bool inherited = false;
   };
   const Broker* find(BrokerId id) const;
 

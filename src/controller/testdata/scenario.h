@@ -107,7 +107,7 @@ class Scenario : public PartitionCommands {
     if (!activation) return print_error(activation.error());
     apply(activation->records);
     image().brokers().for_each([&](BrokerId id, const BrokerRegistration& b) {
-      if (!b.fenced) sessions_.touch(id, b.epoch, now_);
+      if (!b.fenced) sessions_.inherit(id, b.epoch, now_);
     });
   }
   void brokers() {

@@ -84,11 +84,20 @@ void BrokerLifecycleDriver::send(protocol::BrokerRegistrationRequest request) {
             poll();
           });
         } else {
-          runtime_.logger().warn(kComponent, "not registered: " + why_refused(answer.error()));
+          log_refusal(answer.error());
           broker_.on_failure(now(), answer.error().code);
         }
         poll();
       });
+}
+
+// DUPLICATE_BROKER_REGISTRATION is retried ten times a second, and logged once in each session timeout.
+void BrokerLifecycleDriver::log_refusal(const Error& error) {
+  if (error.code == ErrorCode::kDuplicateBrokerRegistration) {
+    if (now() < log_duplicate_at_) return;
+    log_duplicate_at_ = now() + broker_.options().session_timeout;
+  }
+  runtime_.logger().limited(io::Level::kWarn, kComponent, "not registered: " + why_refused(error));
 }
 
 // Another node's controller says the code only; the cause is in the metadata log.
@@ -112,7 +121,8 @@ void BrokerLifecycleDriver::send(protocol::BrokerHeartbeatRequest request) {
         if (answer) {
           broker_.on_heartbeat(now(), answer->message);
         } else {
-          runtime_.logger().warn(kComponent, "a heartbeat failed: " + answer.error().message);
+          runtime_.logger().limited(io::Level::kWarn, kComponent,
+                                    "a heartbeat failed: " + answer.error().message);
           broker_.on_failure(now(), answer.error().code);
         }
         poll();

@@ -37,6 +37,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   bool is_registration_outdated() const;
   void send(protocol::BrokerRegistrationRequest request);
   void send(protocol::BrokerHeartbeatRequest request);
+  void log_refusal(const Error& error);
   std::string why_refused(const Error& error) const;
   Instant now() const { return lane_.clock().now(); }
 
@@ -47,6 +48,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   BrokerLifecycle broker_;
   OnState on_state_;
   BrokerState logged_ = BrokerState::kNotRunning;
+  Instant log_duplicate_at_{};
   io::Timer timer_;
   std::shared_ptr<char> life_ = std::make_shared<char>();
 };
