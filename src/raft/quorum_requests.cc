@@ -127,8 +127,10 @@ void Quorum::on_fetch(const ReplicaKey& from, Offset offset, bool valid, Instant
 void Quorum::hear(const EpochLeader& leader, const std::vector<VoterEndpoint>& endpoints, Instant now) {
   if (leader.epoch < epoch_) return;
   const bool somebody_else = leader.leader != kNoBroker && leader.leader != start_.self.id;
-  std::vector<VoterEndpoint> at =
-      endpoints.empty() && somebody_else ? known_endpoints(leader.leader) : endpoints;
+  // controller.quorum.voters decides where a static voter is reached, whatever endpoints it announces.
+  std::vector<VoterEndpoint> at;
+  if (somebody_else && (endpoints.empty() || !start_.dynamic_voters)) at = known_endpoints(leader.leader);
+  if (at.empty()) at = endpoints;
   const bool reachable = somebody_else && !at.empty();
   if (leader.epoch > epoch_) {
     if (reachable) return become_follower(leader, std::move(at), now);
