@@ -84,8 +84,9 @@ bool Quorum::step(Instant now) {
         // Several candidates: whoever waits longest lets the others through.
         pausing_ = true;
         const Duration longest = start_.times.election_backoff_max;
-        const Duration wait =
-            std::min(longest, start_.times.retry_backoff * (1L << std::min(refused_++, 20)));
+        const int64_t factor = int64_t{1} << std::min(refused_++, 20);
+        const Duration first = start_.times.retry_backoff;
+        const Duration wait = first > longest / factor ? longest : first * factor;
         deadline_ = now + wait / 2 + chance(wait / 2 + Duration(1));
       }
       if (now >= deadline_) return become_prospective(now), true;

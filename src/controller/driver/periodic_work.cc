@@ -1,5 +1,6 @@
 #include "controller/driver/periodic_work.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "controller/driver/controller_term.h"
@@ -12,6 +13,11 @@ namespace {
 
 constexpr Duration kSweepInterval = std::chrono::seconds(30);
 
+// Each pass walks over all partitions without a leader, and the key may be as low as 1 ms.
+Duration unclean_interval(const ControllerOptions& options) {
+  return std::max<Duration>(options.unclean_election_interval, std::chrono::milliseconds(100));
+}
+
 bool takes_replicas(const BrokerRegistration* broker) {
   return broker && broker->is_active() && broker->has_uncordoned_dir();
 }
@@ -23,7 +29,7 @@ void PeriodicWork::start() {
   sweep();
   if (options_.auto_leader_rebalance)
     balance_timer_ = lane_.after(options_.leader_imbalance_interval, [this] { balance(); });
-  unclean_timer_ = lane_.after(options_.unclean_election_interval, [this] { elect_uncleanly(); });
+  unclean_timer_ = lane_.after(unclean_interval(options_), [this] { elect_uncleanly(); });
 }
 
 void PeriodicWork::stop() {
@@ -59,7 +65,7 @@ void PeriodicWork::elect_uncleanly() {
       term_.apply_own(pass, {Operation::kUncleanElection}, "elects leaders from outside of the ISR") &&
       pass.more;
   if (again) return go_on(&PeriodicWork::elect_uncleanly);
-  unclean_timer_ = lane_.after(options_.unclean_election_interval, [this] { elect_uncleanly(); });
+  unclean_timer_ = lane_.after(unclean_interval(options_), [this] { elect_uncleanly(); });
 }
 
 void PeriodicWork::sweep() {

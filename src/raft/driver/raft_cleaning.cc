@@ -27,8 +27,8 @@ std::optional<OffsetAndEpoch> RaftDriver::first_snapshot_to_keep() const {
   const WallMs now = runtime_.clock().wall_ms();
   size_t keep = 0;
   for (; keep + 1 < snapshots_.size(); ++keep) {
-    const bool too_old =
-        options_.retention_ms >= 0 && now - snapshots_[keep].last_timestamp > options_.retention_ms;
+    const bool too_old = options_.retention_ms >= 0 &&
+                         ms_between(snapshots_[keep].last_timestamp, now) > options_.retention_ms;
     const bool too_much = options_.retention_bytes >= 0 && total > options_.retention_bytes;
     if (!too_old && !too_much) break;
     total -= snapshots_[keep].size;

@@ -20,6 +20,18 @@ LogOptions log_options(const RaftOptions& options) {
   return log;
 }
 
+// Kafka accepts 0 for these keys. With 0 no election could finish, and every retry would spin.
+RaftOptions with_minimum_times(RaftOptions options) {
+  constexpr Duration kMinTimeout = std::chrono::milliseconds(100);
+  constexpr Duration kMinBackoff = std::chrono::milliseconds(10);
+  for (Duration* timeout :
+       {&options.times.election_timeout, &options.times.fetch_timeout, &options.request_timeout})
+    *timeout = std::max(*timeout, kMinTimeout);
+  options.times.retry_backoff = std::max(options.times.retry_backoff, kMinBackoff);
+  options.segment_ms = std::max<int64_t>(options.segment_ms, 1);
+  return options;
+}
+
 // Where the log ends; the last record of an empty one is that of the snapshot before it.
 OffsetAndEpoch end_of(const Log& log, const std::vector<SnapshotInfo>& snapshots) {
   LeaderEpoch epoch{0};
@@ -67,7 +79,8 @@ Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& o
 
 struct RaftDriver::Life {};
 
-Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const RaftOptions& options) {
+Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const RaftOptions& configured) {
+  const RaftOptions options = with_minimum_times(configured);
   io::FileSystem& files = runtime.files();
   const std::string directory = raft_directory(options.metadata_log_dir);
   TRY(prepare_raft_directory(files, options.metadata_log_dir));

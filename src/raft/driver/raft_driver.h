@@ -63,7 +63,7 @@ struct RaftSender {
 class RaftDriver {
  public:
   // Blocking: reads quorum-state, recovers the log, lists the snapshots. The directory may be empty.
-  static Result<std::unique_ptr<RaftDriver>> open(io::Runtime& runtime, const RaftOptions& options);
+  static Result<std::unique_ptr<RaftDriver>> open(io::Runtime& runtime, const RaftOptions& configured);
   ~RaftDriver();
 
   // Listeners are called in this order. They outlive the driver; add all before start().

@@ -43,7 +43,8 @@ void RaftDriver::send_fetch(const FetchTarget& target) {
   protocol::FetchRequest& message = request.message;
   message.cluster_id = cluster_.own();
   message.replica_state.replica_id = options_.node_id.value;
-  message.max_wait_ms = static_cast<int32_t>(kMostWait / std::chrono::milliseconds(1));
+  // An idle leader must answer well within the fetch timeout.
+  message.max_wait_ms = static_cast<int32_t>(to_ms(std::min(kMostWait, options_.times.fetch_timeout / 2)));
   message.max_bytes = options_.fetch_bytes;
   auto& topic = message.topics.emplace_back();
   topic.topic_id = kClusterMetadataTopicId;
