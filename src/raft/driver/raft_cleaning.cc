@@ -4,6 +4,7 @@
 // metadata.max.retention.ms or all together is larger than metadata.max.retention.bytes. The newest one always stays.
 #include <algorithm>
 
+#include "raft/driver/raft_directory.h"
 #include "raft/driver/raft_driver.h"
 
 namespace moldau {
@@ -50,7 +51,7 @@ void RaftDriver::clean() {
 void RaftDriver::clean_log(Offset start) {
   if (cleaning_ || when_idle_) return;
   const Offset committed = delivered_;
-  if (auto moved = log_->advance_log_start(start, committed); !moved) return fault(std::move(moved).error());
+  if (auto moved = log_->advance_log_start(start, committed); !moved) return cleaning_failed(moved.error());
   auto scan = std::make_shared<std::unique_ptr<RetentionScan>>(
       log_->prepare_retention(runtime_.clock().wall_ms(), committed));
   if (!*scan) return;
@@ -59,9 +60,15 @@ void RaftDriver::clean_log(Offset start) {
           [this, scan] {
             auto removal = log_->complete_retention(std::move(*scan), runtime_.clock().wall_ms());
             cleaning_ = false;
-            if (!removal) return fault(std::move(removal).error());
+            if (!removal) return cleaning_failed(removal.error());
             if (*removal) remove_segments(std::move(*removal));
           });
+}
+
+void RaftDriver::cleaning_failed(const Error& error) {
+  if (!lacks_descriptors(error) || log_->fenced()) return fault(error);
+  runtime_.logger().limited(io::Level::kWarn, kComponent,
+                            "old metadata segments stay until the next snapshot: " + error.message);
 }
 
 void RaftDriver::remove_segments(std::shared_ptr<SegmentRemoval> removal) {
@@ -70,7 +77,7 @@ void RaftDriver::remove_segments(std::shared_ptr<SegmentRemoval> removal) {
           [this, removal] {
             cleaning_ = false;
             for (const std::string& reason : removal->reasons()) runtime_.logger().info(kComponent, reason);
-            if (Status done = log_->complete_removal(*removal); !done) return fault(std::move(done).error());
+            if (Status done = log_->complete_removal(*removal); !done) return cleaning_failed(done.error());
             in_pool([removal] { removal->remove(); }, [] {});
           });
 }

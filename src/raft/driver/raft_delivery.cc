@@ -30,7 +30,7 @@ void RaftDriver::load_snapshot() {
   in_pool([&files = runtime_.files(), dir = directory_, id = loading->id,
            reader] { *reader = SnapshotReader::open(files, dir, id); },
           [this, reader, loading] {
-            if (!*reader) return fault(std::move(*reader).error());
+            if (!*reader) return retry_or_fault(reader->error(), [this] { load_snapshot(); });
             if (!tell([&](RaftListener& l) { return l.on_snapshot_begin(loading->id); })) return;
             load_chunk(std::shared_ptr<SnapshotReader>(std::move(**reader)), loading);
           });
@@ -93,8 +93,13 @@ void RaftDriver::read_log(std::shared_ptr<ColdRead> answered) {
   request.min_one_message = true;
   request.upper_bound = committed_;
   auto read = log_->read(request, answered);
-  if (!read) return fault(std::move(read).error());
+  if (!read && log_->fenced()) return fault(std::move(read).error());
   reading_ = true;
+  if (!read)
+    return retry_or_fault(read.error(), [this] {
+      reading_ = false;
+      deliver();
+    });
   if (read->cold) {
     in_pool([cold = read->cold] { cold->run(); },
             [this, cold = read->cold] {

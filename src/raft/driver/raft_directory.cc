@@ -52,4 +52,8 @@ Status write_election_state(io::FileSystem& files, const std::string& metadata_l
                                  as_bytes(format_election_state(state))));
 }
 
+bool lacks_descriptors(const Error& error) {
+  return error.code == ErrorCode::kKafkaStorageError && error.message.contains("Too many open files");
+}
+
 }  // namespace moldau

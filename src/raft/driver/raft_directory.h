@@ -17,4 +17,7 @@ Result<std::optional<ElectionState>> read_election_state(io::FileSystem& files,
 Status write_election_state(io::FileSystem& files, const std::string& metadata_log_dir,
                             const ElectionState& state);  // durable
 
+// Whether a storage error was EMFILE or ENFILE. Errors of the log keep only the system's text of their cause.
+bool lacks_descriptors(const Error& error);
+
 }  // namespace moldau

@@ -10,6 +10,7 @@ namespace moldau {
 namespace {
 
 constexpr Duration kFlushAgainAfter = std::chrono::seconds(1);
+constexpr Duration kDescriptorRetry = std::chrono::milliseconds(100);
 
 LogOptions log_options(const RaftOptions& options) {
   LogOptions log;
@@ -45,15 +46,20 @@ Xoshiro::State seed_from(io::Random& random) {
   return {random.next() | 1, random.next(), random.next(), random.next()};
 }
 
-// Opens the log. What the newest snapshot contains was committed, thus synced: recovery begins behind it.
+// What the newest snapshot contains was committed, thus synced: recovery begins behind it.
+LogOpen how_to_open(const RaftOptions& options, const std::vector<SnapshotInfo>& snapshots, WallMs now) {
+  LogOpen how;
+  how.directory = raft_directory(options.metadata_log_dir);
+  how.options = log_options(options);
+  how.now_ms = now;
+  if (!snapshots.empty()) how.recovery_point = snapshots.back().id.offset;
+  return how;
+}
+
 Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& options,
                                       const std::string& directory,
                                       const std::vector<SnapshotInfo>& snapshots) {
-  LogOpen how;
-  how.directory = directory;
-  how.options = log_options(options);
-  how.now_ms = runtime.clock().wall_ms();
-  if (!snapshots.empty()) how.recovery_point = snapshots.back().id.offset;
+  const LogOpen how = how_to_open(options, snapshots, runtime.clock().wall_ms());
   TRY_ASSIGN(std::unique_ptr<Log> log, Log::open(runtime.files(), runtime.logger(), how));
   if (snapshots.empty()) {
     if (log->log_start() > Offset(0))
@@ -143,6 +149,32 @@ void RaftDriver::fault(Error error) {
   if (on_fault_) on_fault_(error);
 }
 
+bool RaftDriver::retry_later(const Error& error, io::Task again) {
+  if (!lacks_descriptors(error) || ended()) return false;
+  runtime_.logger().limited(io::Level::kWarn, kComponent,
+                            "out of file descriptors, retrying: " + error.message);
+  ++in_flight_;
+  retries_.push_back(std::move(again));
+  if (retry_timer_) return true;
+  retry_timer_ = lane_.after(kDescriptorRetry, [this] {
+    retry_timer_.cancel();
+    for (io::Task& retry : std::exchange(retries_, {})) {
+      --in_flight_;
+      retry();
+    }
+    run_when_idle();
+    if (stopping_) finish_stop();
+  });
+  return true;
+}
+
+void RaftDriver::retry_or_fault(const Error& error, io::Task again) {
+  if (!lacks_descriptors(error)) return fault(error);
+  retry_later(error, [this, again = std::move(again)]() mutable {
+    if (!ended()) again();
+  });
+}
+
 void RaftDriver::start(std::function<void(const Error&)> on_fault) {
   on_fault_ = std::move(on_fault);
   log_->attach(cache_);
@@ -176,11 +208,17 @@ void RaftDriver::perform() {
     perform_rest(std::move(out));
     return next_input();
   }
+  persist_and_perform(std::move(out));
+}
+
+void RaftDriver::persist_and_perform(QuorumOutput out) {
   auto outcome = std::make_shared<Status>();
-  in_pool([&files = runtime_.files(), dir = options_.metadata_log_dir, state = *out.persist,
+  const ElectionState state = *out.persist;
+  in_pool([&files = runtime_.files(), dir = options_.metadata_log_dir, state,
            outcome] { *outcome = write_election_state(files, dir, state); },
           [this, outcome, out = std::move(out)]() mutable {
-            if (!*outcome) return fault(outcome->error());  // R2: without it nothing of the epoch may be seen
+            if (!*outcome)  // R2: without it nothing of the epoch may be seen
+              return retry_or_fault(outcome->error(), [this, out] { persist_and_perform(out); });
             if (ended()) return;
             perform_rest(std::move(out));
             next_input();
@@ -350,8 +388,9 @@ void RaftDriver::flushed(std::unique_ptr<FlushWork> work) {
   if (Status done = log_->complete_flush(std::move(work)); !done) {
     if (log_->fenced()) return fault(std::move(done).error());
     if (stopping_) return;  // the closing tries once more
-    runtime_.logger().warn(kComponent,
-                           "will sync again in a second: " + done.error().message);  // a full disk may heal
+    runtime_.logger().limited(
+        io::Level::kWarn, kComponent,
+        "will sync again in a second: " + done.error().message);  // a full disk may heal
     flush_timer_ = lane_.after(kFlushAgainAfter, [this] { flush(); });
     return;
   }
@@ -361,6 +400,54 @@ void RaftDriver::flushed(std::unique_ptr<FlushWork> work) {
     quorum_.on_durable(durable_);
     followed();
   });
+}
+
+// ---- truncation
+
+struct RaftDriver::Truncation {
+  std::unique_ptr<Log> log;
+  std::function<Status(Log&, WallMs)> how;
+  io::Task then;
+  Status outcome;
+
+  // Blocking. A failed attempt may have fenced the log; it is then recovered from its files, as after a crash.
+  Status run(io::Runtime& runtime, const LogOpen& open) {
+    if (!outcome && log->fenced()) {
+      TRY_ASSIGN(log, Log::open(runtime.files(), runtime.logger(), open));
+    }
+    return how(*log, open.now_ms);
+  }
+};
+
+// An input that waits for the disk: the log is the pool's meanwhile, and other inputs wait as they do for quorum-state. Only when
+// idle. `then` belongs to the input, and finds the log cut.
+void RaftDriver::cut_log(std::function<Status(Log&, WallMs)> how, io::Task then) {
+  ASSERT(!performing_ && in_flight_ == 0, "the log is in use");
+  performing_ = true;
+  start_before_cut_ = log_->log_start();
+  log_->detach();
+  run_truncation(
+      std::make_shared<Truncation>(Truncation{std::move(log_), std::move(how), std::move(then), {}}));
+}
+
+void RaftDriver::run_truncation(const std::shared_ptr<Truncation>& truncation) {
+  in_pool(
+      [&runtime = runtime_, truncation,
+       open = how_to_open(options_, snapshots_, runtime_.clock().wall_ms())] {
+        truncation->outcome = truncation->run(runtime, open);
+      },
+      [this, truncation] {
+        const Status& outcome = truncation->outcome;
+        if (!outcome && retry_later(outcome.error(), [this, truncation] { run_truncation(truncation); }))
+          return;
+        log_ = std::move(truncation->log);
+        log_->attach(cache_);
+        if (!outcome && !lacks_descriptors(outcome.error())) return fault(outcome.error());
+        if (ended()) return;
+        truncation->then();
+        flush();  // whoever asked for it meanwhile found no log
+        perform();
+      });
 }
 
 // ---- followers

@@ -20,6 +20,7 @@
 //   D6  a voter asks for what follows a record only when that record is durable here
 //   D8  the voters are those of the newest VotersRecord in the log, committed or not; at most one change isn't committed
 //   D7  what is committed is never cut off: a leader that asks for it is a fault
+//   D9  a lack of file descriptors is no fault: the step is retried, and whatever depends on it waits
 //
 // The files: raft_driver.cc the epoch and the log; raft_following.cc what a follower fetches; raft_requests.cc votes and epochs;
 // raft_delivery.cc what listeners hear; raft_cleaning.cc snapshots; raft_voters.cc who has a vote.
@@ -175,6 +176,7 @@ class RaftDriver {
     bool cuts = false;  // the log has to be cut: what is in it says nothing of what the leader has committed
   };
   struct SnapshotFetching;
+  struct Truncation;
   struct Life;  // outlives the driver in tasks that are on their way
 
   struct VoterChange {  // that a leader makes
@@ -191,6 +193,10 @@ class RaftDriver {
   // Runs work in the pool, then `done` here unless the driver is gone.
   void in_pool(io::Task work, io::Task done);
   void fault(Error error);
+  // D9. True: the error is a lack of descriptors, and `again` runs soon. It counts as in flight until then.
+  bool retry_later(const Error& error, io::Task again);
+  // The same, but any other error is a fault, and nothing is retried once the driver has ended.
+  void retry_or_fault(const Error& error, io::Task again);
   template <class Call>
   bool tell(Call&& call);  // false: a listener found a fault
   bool ended() const { return faulted_ || stopping_; }
@@ -199,6 +205,7 @@ class RaftDriver {
   // queued behind it.
   void enter(io::Task input);
   void perform();
+  void persist_and_perform(QuorumOutput out);
   void perform_rest(QuorumOutput out);
   void next_input();
   void run_when_idle();
@@ -227,6 +234,7 @@ class RaftDriver {
   void take_fetched(LeaderEpoch asked_in, const protocol::FetchResponse& response);
   void truncate(const OffsetAndEpoch& diverging);
   void cut_log(std::function<Status(Log&, WallMs)> how, io::Task then);
+  void run_truncation(const std::shared_ptr<Truncation>& truncation);
   bool append_fetched(Bytes records, LeaderEpoch epoch);
   void not_appended(const Error& error);
   void followed();
@@ -271,6 +279,7 @@ class RaftDriver {
   void clean();
   std::optional<OffsetAndEpoch> first_snapshot_to_keep() const;
   void clean_log(Offset start);
+  void cleaning_failed(const Error& error);
   void remove_segments(std::shared_ptr<SegmentRemoval> removal);
   void remove_old_snapshots(const OffsetAndEpoch& keep);
   void finish_stop();
@@ -334,6 +343,8 @@ class RaftDriver {
   Offset epoch_start_{0};     // of the epoch that this node leads: where its leader-change record is
   LeaderAndEpoch announced_;  // what listeners believe
   io::Timer flush_timer_;
+  std::vector<io::Task> retries_;
+  io::Timer retry_timer_;
   bool stopping_ = false;
   io::Task on_stopped_;
 };

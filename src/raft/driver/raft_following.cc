@@ -5,7 +5,7 @@
 //     └─────► a snapshot ─► fetch it in pieces ─► the log begins behind it ───────► fetch …
 #include <algorithm>
 
-#include "base/assert.h"
+#include "raft/driver/raft_directory.h"
 #include "raft/driver/raft_driver.h"
 #include "raft/driver/raft_wire.h"
 #include "raft/driver/voter_records.h"
@@ -140,6 +140,9 @@ bool RaftDriver::append_fetched(Bytes records, LeaderEpoch epoch) {
 // It is fetched again within milliseconds: said once. Apache Kafka's nodes end at once.
 void RaftDriver::not_appended(const Error& error) {
   const Instant now = lane_.clock().now();
+  if (lacks_descriptors(error) && !log_->fenced())  // D9
+    return runtime_.logger().limited(io::Level::kWarn, kComponent,
+                                     "couldn't append to the metadata log, retrying: " + error.message);
   if (!without_room_since_) {
     without_room_since_ = now;
     runtime_.logger().error(kComponent, "couldn't append to the metadata log: " + error.message);
@@ -154,28 +157,6 @@ void RaftDriver::followed() {
   const Following done = *following_;
   following_.reset();
   quorum_.on_leader_high_watermark(done.epoch, done.high_watermark);
-}
-
-// An input that waits for the disk: the log is the pool's meanwhile, and other inputs wait as they do for quorum-state. Only when
-// idle. `then` belongs to the input, and finds the log cut.
-void RaftDriver::cut_log(std::function<Status(Log&, WallMs)> how, io::Task then) {
-  ASSERT(!performing_ && in_flight_ == 0, "the log is in use");
-  performing_ = true;
-  start_before_cut_ = log_->log_start();
-  log_->detach();
-  auto log = std::make_shared<std::unique_ptr<Log>>(std::move(log_));
-  auto outcome = std::make_shared<Status>();
-  in_pool(
-      [log, outcome, how = std::move(how), now = runtime_.clock().wall_ms()] { *outcome = how(**log, now); },
-      [this, log, outcome, then = std::move(then)]() mutable {
-        log_ = std::move(*log);
-        log_->attach(cache_);
-        if (!*outcome) return fault(outcome->error());
-        if (ended()) return;
-        then();
-        flush();  // whoever asked for it meanwhile found no log
-        perform();
-      });
 }
 
 void RaftDriver::truncate(const OffsetAndEpoch& diverging) {
