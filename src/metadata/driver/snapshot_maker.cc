@@ -1,10 +1,15 @@
 #include "metadata/driver/snapshot_maker.h"
 
+#include <algorithm>
+
 #include "base/planted_bug.h"
 #include "metadata/image_writer.h"
 
 namespace moldau {
 namespace {
+
+constexpr Duration kFirstRetry = std::chrono::seconds(1);
+constexpr Duration kMaxRetry = std::chrono::minutes(5);
 
 Status write_snapshot(const ClusterImage& image, SnapshotWriter& writer) {
   Status status;
@@ -47,7 +52,9 @@ Status SnapshotMaker::on_commits_delivered() {
 }
 
 void SnapshotMaker::consider() {
-  if (making_ || bytes_since_ == 0 || !follower_.replay().is_whole()) return;
+  if (making_ || retry_timer_ || (bytes_since_ == 0 && !failed_) || !follower_.replay().is_whole()) return;
+  if (failed_)
+    return make(std::make_shared<const ClusterImage>(follower_.replay().image()), "the last attempt failed");
   const Duration interval = from_ms(options_.max_interval_ms);
   const Instant now = lane_.clock().now();
   const bool enough = bytes_since_ >= options_.max_bytes_between;
@@ -68,6 +75,7 @@ void SnapshotMaker::consider() {
 void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::string& why) {
   last_ = lane_.clock().now();
   bytes_since_ = 0;
+  failed_ = false;
   OffsetAndEpoch end = image->end();
   if (is_planted(PlantedBug::kSnapshotOffByOne)) end.offset = end.offset + int64_t{-1};
   std::shared_ptr<SnapshotWriter> writer = raft_.begin_snapshot(end, image->last_timestamp());
@@ -80,12 +88,21 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
       [this, life = std::weak_ptr(life_), writer, outcome] {
         if (life.expired()) return;
         making_ = false;
-        if (*outcome)
-          raft_.complete_snapshot(writer->info());
-        else
-          runtime_.logger().error("metadata", "couldn't make snapshot " + snapshot_name(writer->id()) + ": " +
-                                                  outcome->error().message);
+        if (!*outcome) return retry_later(snapshot_name(writer->id()), outcome->error());
+        retry_after_ = {};
+        raft_.complete_snapshot(writer->info());
+        consider();  // for what was committed meanwhile
       });
+}
+
+void SnapshotMaker::retry_later(const std::string& name, const Error& error) {
+  runtime_.logger().error("metadata", "couldn't make snapshot " + name + ": " + error.message);
+  failed_ = true;
+  retry_after_ = std::clamp(2 * retry_after_, kFirstRetry, kMaxRetry);
+  retry_timer_ = lane_.after(retry_after_, [this] {
+    retry_timer_.cancel();
+    consider();
+  });
 }
 
 }  // namespace moldau

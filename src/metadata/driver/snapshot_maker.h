@@ -2,7 +2,8 @@
 // subscriber: what it sees is committed and applied. Owner: lane 0; the writing runs in the pool, on the immutable image.
 //
 // When: metadata.log.max.record.bytes.between.snapshots were committed since the last one, or
-// metadata.log.max.snapshot.interval.ms have passed and anything was committed.
+// metadata.log.max.snapshot.interval.ms have passed and anything was committed. A snapshot that
+// failed is retried after 1 s, doubled up to 5 minutes.
 #pragma once
 #include <memory>
 #include <string>
@@ -30,6 +31,7 @@ class SnapshotMaker final : public RaftListener {
  private:
   void consider();
   void make(std::shared_ptr<const ClusterImage> image, const std::string& why);
+  void retry_later(const std::string& name, const Error& error);
 
   io::Runtime& runtime_;
   io::Lane& lane_;
@@ -39,7 +41,10 @@ class SnapshotMaker final : public RaftListener {
   int64_t bytes_since_ = 0;
   Instant last_;
   bool making_ = false;
+  bool failed_ = false;
+  Duration retry_after_{};
   io::Timer timer_;
+  io::Timer retry_timer_;
   std::shared_ptr<char> life_ = std::make_shared<char>();
 };
 
