@@ -8,6 +8,9 @@
 //            long as each of those, and doesn't stand while a longer one is known, nor while a formatted voter is about whose log is
 //            as long: that one knows the cluster's id, and can win
 //   caught up  it has found a leader, and has all that is committed there: it is a voter like any other (Quorum drops this)
+//
+// The same holds for a formatted voter whose metadata log was removed. In a dynamic quorum it lost the list of voters
+// with the log, so only catching up ends its wait.
 #pragma once
 #include <map>
 #include <vector>
@@ -30,6 +33,13 @@ class FreshVoter {
       if (id != self) missing_.push_back(id);
   }
 
+  // For a node that doesn't know which voters it would have to hear.
+  static FreshVoter without_voters() {
+    FreshVoter voter({}, kNoBroker, {});
+    voter.knows_voters_ = false;
+    return voter;
+  }
+
   // A request of that voter says where its log ends, and whether it knows its cluster's id. True: it was the last one missing.
   bool hear(BrokerId voter, bool formatted, const OffsetAndEpoch& log_end, Instant now) {
     const bool last = std::erase(missing_, voter) > 0 && missing_.empty();
@@ -39,7 +49,7 @@ class FreshVoter {
   const std::vector<BrokerId>& missing() const { return missing_; }
 
   bool may_grant(const OffsetAndEpoch& candidate_end) const {
-    if (!missing_.empty()) return false;
+    if (!knows_voters_ || !missing_.empty()) return false;
     for (const auto& [id, heard] : heard_)
       if (!is_up_to_date(candidate_end, heard.log_end)) return false;
     return true;
@@ -60,6 +70,7 @@ class FreshVoter {
   };
 
   Duration silent_after_;
+  bool knows_voters_ = true;
   std::vector<BrokerId> missing_;  // other voters that haven't been heard
   std::map<BrokerId, Heard> heard_;
 };

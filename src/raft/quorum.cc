@@ -11,6 +11,16 @@ namespace {
 // Of a start that knows no leader: pre-votes make it harmless.
 constexpr Duration kFirstElectionWithin = std::chrono::milliseconds(100);
 
+// R7
+std::optional<FreshVoter> restriction(const Quorum::Start& start) {
+  const bool is_voter = start.voters.contains(start.self);
+  if (start.fresh && is_voter) return FreshVoter(start.voters, start.self.id, 2 * start.times.fetch_timeout);
+  if (!start.lost_log) return std::nullopt;
+  if (start.dynamic_voters || !is_voter) return FreshVoter::without_voters();
+  // It knows the cluster id, so it doesn't leave the election to other formatted voters.
+  return FreshVoter(start.voters, start.self.id, Duration(0));
+}
+
 }  // namespace
 
 Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& stored,
@@ -27,8 +37,7 @@ Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& 
   const LeaderEpoch stored_epoch = stored ? stored->epoch : LeaderEpoch(0);
   q.epoch_ = std::max(stored_epoch, log_end.epoch);
   const BrokerId self = q.start_.self.id;
-  if (q.start_.fresh && q.is_voter() && !is_planted(PlantedBug::kFreshVoterVotesAtOnce))
-    q.fresh_.emplace(q.start_.voters, self, 2 * q.start_.times.fetch_timeout);
+  if (!is_planted(PlantedBug::kFreshVoterVotesAtOnce)) q.fresh_ = restriction(q.start_);
   if (stored && stored_epoch == q.epoch_) {
     if (stored->voted_for != kNoBroker) q.voted_for_ = ReplicaKey{stored->voted_for, stored->voted_directory};
     if (stored->leader == self && q.may_stand()) {

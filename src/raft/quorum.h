@@ -23,7 +23,7 @@
 //   R2  Output::persist is durable before anything else of the output is done: records, requests, answers
 //   R5  a node votes for one replica in an epoch at most, across restarts too
 //   R6  nobody starts an election, which would depose a leader, before a majority has said that it would vote for it
-//   R7  a voter that was never formatted neither stands nor votes before it knows enough (fresh_voter.h)
+//   R7  a voter that was never formatted, or lost its log, neither stands nor votes before it knows enough (fresh_voter.h)
 //   (R3 and R4: leader_progress.h)
 #pragma once
 #include <optional>
@@ -63,6 +63,7 @@ class Quorum {
         bootstrap;         // controller.quorum.bootstrap.servers: where to ask who leads; may be empty
     std::string listener;  // whose endpoint of a voter this node uses: the first of controller.listener.names
     bool fresh = false;    // a voter that was never formatted; in a static quorum
+    bool lost_log = false;  // a formatted controller whose metadata log was removed
     QuorumTimes times;
     Xoshiro::State seed{1};
   };

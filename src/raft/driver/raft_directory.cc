@@ -1,8 +1,12 @@
 #include "raft/driver/raft_directory.h"
 
+#include <algorithm>
+
 #include "base/cluster_metadata.h"
 #include "base/planted_bug.h"
+#include "log/log_directory.h"
 #include "log/state/checkpoint_files.h"
+#include "raft/driver/snapshot_store.h"
 
 namespace moldau {
 namespace {
@@ -24,9 +28,31 @@ Status prepare_raft_directory(io::FileSystem& files, const std::string& metadata
   auto exists = files.exists(metadata);
   if (!exists) return std::unexpected(std::move(exists).error().to_error());
   if (*exists) return {};
-  TRY(as_status(files.create_directories(directory)));
-  TRY(as_status(files.sync_dir(metadata_log_dir)));
+  TRY(create_raft_directory(files, metadata_log_dir));
   return as_status(files.replace(metadata, as_bytes(format_partition_metadata(kClusterMetadataTopicId))));
+}
+
+Status create_raft_directory(io::FileSystem& files, const std::string& metadata_log_dir) {
+  TRY(as_status(files.create_directories(raft_directory(metadata_log_dir))));
+  return as_status(files.sync_dir(metadata_log_dir));
+}
+
+Result<bool> is_metadata_log_lost(io::FileSystem& files, const std::string& metadata_log_dir) {
+  for (const std::string& name : {std::string(kPartitionMetadataFile), snapshot_name(kBootstrapSnapshot)}) {
+    auto exists = files.exists(raft_directory(metadata_log_dir) + "/" + name);
+    if (!exists) return std::unexpected(std::move(exists).error().to_error());
+    if (*exists) return false;
+  }
+  // Kafka before 4.4 formats with bootstrap.checkpoint instead, and keeps that file. Then only the logs of other
+  // partitions show that the node has run before.
+  auto entries = files.list(metadata_log_dir);
+  if (!entries) return std::unexpected(std::move(entries).error().to_error());
+  const auto is_data_log = [](const io::DirectoryEntry& entry) {
+    return entry.is_directory && !entry.name.starts_with(kClusterMetadataTopic) &&
+           parse_partition_directory_name(entry.name);
+  };
+  return std::ranges::count(*entries, "bootstrap.checkpoint", &io::DirectoryEntry::name) == 0 ||
+         std::ranges::any_of(*entries, is_data_log);
 }
 
 Result<std::optional<ElectionState>> read_election_state(io::FileSystem& files,

@@ -12,6 +12,13 @@ std::string raft_directory(const std::string& metadata_log_dir);
 // Creates it, with partition.metadata, durably. Fine if it is there.
 Status prepare_raft_directory(io::FileSystem& files, const std::string& metadata_log_dir);
 
+// Creates the directory alone, durably.
+Status create_raft_directory(io::FileSystem& files, const std::string& metadata_log_dir);
+// For a controller whose meta.properties has a cluster id: whether its metadata log was removed. The directory of an
+// intact voter has partition.metadata, or the bootstrap snapshot that formatting leaves. A voter that lost its log
+// writes partition.metadata only when it has caught up, so the result holds across restarts.
+Result<bool> is_metadata_log_lost(io::FileSystem& files, const std::string& metadata_log_dir);
+
 Result<std::optional<ElectionState>> read_election_state(io::FileSystem& files,
                                                          const std::string& metadata_log_dir);
 Status write_election_state(io::FileSystem& files, const std::string& metadata_log_dir,

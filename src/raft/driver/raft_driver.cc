@@ -89,7 +89,11 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const
   const RaftOptions options = with_minimum_times(configured);
   io::FileSystem& files = runtime.files();
   const std::string directory = raft_directory(options.metadata_log_dir);
-  TRY(prepare_raft_directory(files, options.metadata_log_dir));
+  bool lost_log = false;
+  if (options.cluster_id && !options.own_endpoints.empty()) {
+    TRY_ASSIGN(lost_log, is_metadata_log_lost(files, options.metadata_log_dir));
+  }
+  TRY((lost_log ? create_raft_directory : prepare_raft_directory)(files, options.metadata_log_dir));
   TRY_ASSIGN(const std::optional<ElectionState> stored, read_election_state(files, options.metadata_log_dir));
   TRY_ASSIGN(std::vector<SnapshotInfo> snapshots, recover_snapshots(files, directory, Offset(0)));
   TRY_ASSIGN(std::unique_ptr<Log> log, open_log(runtime, options, directory, snapshots));
@@ -104,12 +108,15 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const
       .bootstrap = options.bootstrap,
       .listener = options.listener,
       .fresh = !options.cluster_id && !history.is_dynamic(),
+      .lost_log = lost_log,
       .times = options.times,
       .seed = seed_from(runtime.random())};
   TRY_ASSIGN(Quorum quorum,
              Quorum::restore(std::move(start), stored, end_of(*log, snapshots), runtime.clock().now()));
-  return std::unique_ptr<RaftDriver>(new RaftDriver(runtime, options, std::move(quorum), std::move(history),
+  std::unique_ptr<RaftDriver> driver(new RaftDriver(runtime, options, std::move(quorum), std::move(history),
                                                     std::move(log), std::move(snapshots)));
+  driver->lost_log_ = lost_log;
+  return driver;
 }
 
 RaftDriver::RaftDriver(io::Runtime& runtime, const RaftOptions& options, Quorum quorum, VoterHistory history,
@@ -182,6 +189,14 @@ void RaftDriver::start(std::function<void(const Error&)> on_fault) {
   delivered_ = committed_ = snapshots_.empty() ? log_->log_start() : snapshots_.back().id.offset;
   loading_snapshot_ = !snapshots_.empty();
   if (loading_snapshot_) load_snapshot();
+  if (lost_log_)
+    runtime_.logger().warn(kComponent,
+                           directory_ +
+                               " was removed, but meta.properties is still there. This controller "
+                               "doesn't vote until it has caught up with a leader, or has heard from every "
+                               "voter of controller.quorum.voters. "
+                               "If no leader can be elected, stop it and copy that directory from the voter "
+                               "with the longest log");
   enter([] {});
   flush();  // a killed process has left in the page cache what a power loss would take
 }
@@ -242,6 +257,7 @@ void RaftDriver::perform_rest(QuorumOutput out) {
     deliver();
   }
   if (ended()) return;
+  if (lost_log_ && !quorum_.fresh()) mark_log_restored();
   see_to_change();
   leave_if_removed();
   report_if_due();
@@ -250,6 +266,21 @@ void RaftDriver::perform_rest(QuorumOutput out) {
   if (report_at_) next = std::min(next, *report_at_);
   wake_at(next);
   fetch_more();
+}
+
+// If this fails, the next start only waits for a leader again.
+void RaftDriver::mark_log_restored() {
+  lost_log_ = false;
+  auto outcome = std::make_shared<Status>();
+  in_pool([&files = runtime_.files(), dir = options_.metadata_log_dir,
+           outcome] { *outcome = prepare_raft_directory(files, dir); },
+          [this, outcome] {
+            if (*outcome)
+              return runtime_.logger().info(kComponent,
+                                            "the metadata log has caught up: this controller votes again");
+            if (!retry_later(outcome->error(), [this] { mark_log_restored(); }))
+              runtime_.logger().warn(kComponent, outcome->error().message);
+          });
 }
 
 void RaftDriver::next_input() {

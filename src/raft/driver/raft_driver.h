@@ -207,6 +207,7 @@ class RaftDriver {
   void perform();
   void persist_and_perform(QuorumOutput out);
   void perform_rest(QuorumOutput out);
+  void mark_log_restored();
   void next_input();
   void run_when_idle();
   void wake_at(Instant when);
@@ -299,6 +300,7 @@ class RaftDriver {
   std::shared_ptr<Life> life_;
 
   bool attached_ = false;
+  bool lost_log_ = false;    // until it has caught up: is_metadata_log_lost()
   bool performing_ = false;  // the quorum's output; with it the queue of inputs waits
   std::deque<io::Task> inputs_;
   std::vector<io::Task> answers_;  // go out with the output

@@ -48,6 +48,7 @@ class CountingNode : public sim::Process, public RaftListener {
           [this, opened] {
             if (!runtime_.files().create_directories(options_.raft.metadata_log_dir)) return;
             if (!runtime_.files().sync_dir("/")) return;
+            if (!prepare_raft_directory(runtime_.files(), options_.raft.metadata_log_dir)) return;
             if (options_.first_voters && !format()) return;
             *opened = RaftDriver::open(runtime_, options_.raft);
           },
@@ -140,7 +141,6 @@ class CountingNode : public sim::Process, public RaftListener {
   bool format() {
     io::FileSystem& files = runtime_.files();
     const std::string directory = raft_directory(options_.raft.metadata_log_dir);
-    if (!prepare_raft_directory(files, options_.raft.metadata_log_dir)) return false;
     const auto known = bootstrap_snapshot(files, directory);
     if (!known || *known) return known.has_value();
     SnapshotWriter writer(files, directory, kBootstrapSnapshot, {kDynamicKraftVersion, options_.first_voters},
