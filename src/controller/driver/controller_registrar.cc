@@ -52,8 +52,8 @@ void ControllerRegistrar::answered(const Status& outcome) {
   in_flight_ = false;
   registered_ = outcome.has_value();
   if (registered_) return;
-  runtime_.logger().warn("controller",
-                         "not registered with the active controller: " + outcome.error().message);
+  runtime_.logger().limited(io::Level::kWarn, "controller",
+                            "not registered with the active controller: " + outcome.error().message);
   timer_ = lane_.after(retry_, [this] {
     timer_.cancel();
     register_if_due();

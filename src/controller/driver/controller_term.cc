@@ -77,7 +77,8 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   const bool could_register = image.empty() || version.controller_registration;
   for (const std::vector<Bytes>& batch : batches) TRY(append(batch, cause));
   if (!could_register) register_after_upgrade();
-  for (const std::string& news : derived_.vacancies().take_news()) runtime_.logger().info(kComponent, news);
+  for (const std::string& news : derived_.vacancies().take_news())
+    runtime_.logger().limited(io::Level::kInfo, kComponent, news);
   return {};
 }
 
@@ -122,7 +123,8 @@ bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, const st
   if (plan.records.empty()) return true;
   runtime_.logger().info(kComponent, what + ": " + std::to_string(plan.records.size()) + " record(s)");
   const Status applied = apply(plan.records, plan.atomic, cause);
-  if (!applied) runtime_.logger().error(kComponent, what + ": " + applied.error().message);
+  if (!applied)
+    runtime_.logger().limited(io::Level::kError, kComponent, what + ": " + applied.error().message);
   return applied.has_value();
 }
 
@@ -132,7 +134,7 @@ void ControllerTerm::warn(std::string_view line) {
 
 void ControllerTerm::report_refused(const std::vector<std::string>& refused) {
   for (const std::string& why : refused) {
-    runtime_.logger().error(kComponent, "refuses an illegal transition of " + why);
+    runtime_.logger().limited(io::Level::kError, kComponent, "refuses an illegal transition of " + why);
     if (last_refused_.size() == kMostRefusedShown) last_refused_.pop_front();
     last_refused_.push_back(why);
   }

@@ -232,6 +232,7 @@ class RaftDriver {
   void send_fetch(const FetchTarget& target);
   void on_fetched(uint64_t number, LeaderEpoch asked_in,
                   Result<ports::Replied<protocol::FetchRequest::Response>> reply);
+  void log_unreachable_leader(const Error& error);
   void take_fetched(LeaderEpoch asked_in, const protocol::FetchResponse& response);
   void truncate(const OffsetAndEpoch& diverging);
   void cut_log(std::function<Status(Log&, WallMs)> how, io::Task then);
@@ -327,6 +328,7 @@ class RaftDriver {
   std::unique_ptr<ports::Peer> fetch_peer_;
   ErrorCode refused_with_ = ErrorCode::kNone;  // the last fetch, as a whole
   uint64_t fetch_number_ = 0;                  // of the last one: answers to others come too late
+  Instant log_unreachable_at_{};
   std::optional<Following> following_;
   std::optional<Instant> without_room_since_;
   std::shared_ptr<SnapshotFetching> snapshot_fetch_;

@@ -17,6 +17,7 @@ namespace {
 constexpr Duration kMostWait = std::chrono::milliseconds(500);  // at the leader, as Kafka's
 // A full disk may be cleaned up; a node that learns nothing new is of no use, and holds up who counts on it.
 constexpr Duration kLongestWithoutRoom = std::chrono::seconds(10);
+constexpr Duration kLogUnreachableEvery = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -70,10 +71,22 @@ void RaftDriver::on_fetched(uint64_t number, LeaderEpoch asked_in,
   enter([this, number, asked_in, shared] {
     if (number != fetch_number_) return;
     if (*shared) return take_fetched(asked_in, (**shared).message);
+    log_unreachable_leader(shared->error());
     if (shared->error().code == ErrorCode::kNetworkException)
       return quorum_.on_fetch_disconnected(lane_.clock().now());
     quorum_.on_fetch_lost(lane_.clock().now());
   });
+}
+
+void RaftDriver::log_unreachable_leader(const Error& error) {
+  const LeaderAndEpoch known = leader();
+  const Instant now = lane_.clock().now();
+  if (known.endpoint != fetch_peer_->at() || now < log_unreachable_at_) return;
+  log_unreachable_at_ = now + kLogUnreachableEvery;
+  runtime_.logger().warn(kComponent, "can't fetch the metadata log from leader " +
+                                         std::to_string(known.leader.value) + " at " +
+                                         fetch_peer_->at().text() + ": " +
+                                         std::string(error_name(error.code)) + ": " + error.message);
 }
 
 void RaftDriver::take_fetched(LeaderEpoch asked_in, const protocol::FetchResponse& response) {
@@ -83,8 +96,9 @@ void RaftDriver::take_fetched(LeaderEpoch asked_in, const protocol::FetchRespons
   if (!whole) {
     const auto error = static_cast<ErrorCode>(response.error_code);
     if (std::exchange(refused_with_, error) != error)  // it is asked again every few milliseconds
-      runtime_.logger().warn(kComponent, fetch_peer_->at().text() + " refuses to send the metadata log: " +
-                                             std::string(error_name(error)));
+      runtime_.logger().limited(
+          io::Level::kWarn, kComponent,
+          fetch_peer_->at().text() + " refuses to send the metadata log: " + std::string(error_name(error)));
     if (error == ErrorCode::kInconsistentClusterId) ask_which_cluster(*fetch_peer_);
     return quorum_.on_fetch_lost(now);
   }
@@ -119,7 +133,8 @@ void RaftDriver::take_fetched(LeaderEpoch asked_in, const protocol::FetchRespons
 bool RaftDriver::append_fetched(Bytes records, LeaderEpoch epoch) {
   const Result<Bytes> batches = whole_batches(records, epoch);
   if (!batches) {
-    runtime_.logger().error(kComponent, "the leader sent a damaged batch: " + batches.error().message);
+    runtime_.logger().limited(io::Level::kError, kComponent,
+                              "the leader sent a damaged batch: " + batches.error().message);
     return quorum_.on_fetch_lost(lane_.clock().now()), false;
   }
   if (batches->empty()) return true;
@@ -195,7 +210,8 @@ void RaftDriver::fetch_snapshot(const OffsetAndEpoch& id) {
   following_.reset();
   if (id.offset <= committed_ && !snapshots_.empty() && snapshots_.back().id >= id)
     return quorum_.on_fetch_lost(lane_.clock().now());
-  runtime_.logger().info(kComponent, "fetches the leader's snapshot " + snapshot_name(id));
+  runtime_.logger().limited(io::Level::kInfo, kComponent,
+                            "fetches the leader's snapshot " + snapshot_name(id));
   auto fetching = std::make_shared<SnapshotFetching>(SnapshotFetching{id, quorum_.epoch(), nullptr});
   snapshot_fetch_ = fetching;
   auto opened = std::make_shared<Result<std::unique_ptr<SnapshotReceiver>>>();
@@ -203,7 +219,7 @@ void RaftDriver::fetch_snapshot(const OffsetAndEpoch& id) {
            opened] { *opened = SnapshotReceiver::open(files, dir, id); },
           [this, fetching, opened] {
             if (!*opened) {
-              runtime_.logger().error(kComponent, opened->error().message);
+              runtime_.logger().limited(io::Level::kError, kComponent, opened->error().message);
               return end_snapshot_fetch();
             }
             fetching->receiver = std::move(**opened);
@@ -260,7 +276,7 @@ void RaftDriver::take_snapshot_part(const protocol::FetchSnapshotResponse& respo
   in_pool([fetching, outcome, bytes = Buffer::copy_of(piece)] { *outcome = fetching->receiver->add(bytes); },
           [this, fetching, outcome, size = partition.size] {
             if (!*outcome) {
-              runtime_.logger().error(kComponent, outcome->error().message);
+              runtime_.logger().limited(io::Level::kError, kComponent, outcome->error().message);
               return end_snapshot_fetch();
             }
             if (fetching->receiver->size() < size) return fetch_snapshot_part();
@@ -274,7 +290,7 @@ void RaftDriver::snapshot_fetched() {
   in_pool([fetching, info] { *info = fetching->receiver->finish(); },
           [this, fetching, info] {
             if (!*info) {
-              runtime_.logger().error(kComponent, info->error().message);
+              runtime_.logger().limited(io::Level::kError, kComponent, info->error().message);
               return end_snapshot_fetch();
             }
             when_idle_ = [this, fetching, snapshot = **info] {

@@ -100,8 +100,9 @@ void RaftDriver::send_vote(BrokerId to, const VoteRequest& asked) {
               reply ? static_cast<ErrorCode>(reply->message.error_code) : ErrorCode::kNone;
           if (error != ErrorCode::kNone &&
               std::exchange(refused_votes_[to], error) != error)  // it is asked again and again
-            runtime_.logger().warn(kComponent, "node " + std::to_string(to.value) +
-                                                   " refuses to vote: " + std::string(error_name(error)));
+            runtime_.logger().limited(
+                io::Level::kWarn, kComponent,
+                "node " + std::to_string(to.value) + " refuses to vote: " + std::string(error_name(error)));
           if (error == ErrorCode::kInconsistentClusterId) ask_which_cluster(*voter_peers_[to]);
           return enter([this, to, asked] { quorum_.on_vote_lost(asked, to, lane_.clock().now()); });
         }

@@ -29,8 +29,9 @@ ErrorCode RaftDriver::hear(const RaftSender& sender) {
   if (error != ErrorCode::kNone) {
     if (strangers_.size() < kMostStrangers && strangers_.emplace(sender.id, *sender.cluster_id).second) {
       const std::string who = sender.id == kNoBroker ? "a node" : "node " + std::to_string(sender.id.value);
-      runtime_.logger().error(kComponent, apart(who, *sender.cluster_id, *cluster_.own()) +
-                                              ", which refuses it" + way_out(who + "'s", *cluster_.own()));
+      runtime_.logger().limited(io::Level::kError, kComponent,
+                                apart(who, *sender.cluster_id, *cluster_.own()) + ", which refuses it" +
+                                    way_out(who + "'s", *cluster_.own()));
     }
     return error;
   }

@@ -159,7 +159,7 @@ void RaftDriver::go_on_adding(const VoterNode& voter, bool ack_when_committed, c
     return end_change(
         fail(ErrorCode::kRequestTimedOut,
              "Aborted add voter operation for " + text_of(voter.key) + " since it is lagging behind"));
-  runtime_.logger().info(kComponent, "makes " + text_of(voter.key) + " a voter");
+  runtime_.logger().limited(io::Level::kInfo, kComponent, "makes " + text_of(voter.key) + " a voter");
   append_voters(*voters);
   if (ack_when_committed || !voter_change_) return;
   if (const auto done = std::exchange(voter_change_->done, nullptr)) done({});
@@ -172,7 +172,7 @@ void RaftDriver::remove_voter(const ReplicaKey& voter, VoterChangeDone done) {
       return done(fail(ErrorCode::kInvalidRequest, "Remove voter request didn't include a valid voter"));
     const auto voters = plan_remove_voter(change_view(), voter);
     if (!voters) return done(std::unexpected(voters.error()));
-    runtime_.logger().info(kComponent, text_of(voter) + " is to be a voter no longer");
+    runtime_.logger().limited(io::Level::kInfo, kComponent, text_of(voter) + " is to be a voter no longer");
     begin_change(std::move(done));
     append_voters(*voters);
   });
