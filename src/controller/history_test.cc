@@ -21,9 +21,11 @@ constexpr int32_t kBrokers = 5;
 
 class History {
  public:
-  History(uint64_t seed, test::RareEvents& events)
+  History(uint64_t seed, test::RareEvents& events, int16_t level = kLatestKafkaMetadataVersion)
       : chance_({seed, 7, 7, 7}),
-        cluster_([this, &events](const FakeCluster& c) { invariants_.check(c), events.note(c); }, seed) {
+        cluster_([this, &events](const FakeCluster& c) { invariants_.check(c), events.note(c); }, seed,
+                 level) {
+    invariants_.began_without_directories = !find_metadata_version(level)->directory_assignment;
     if (chance_.below(2)) cluster_.options.broker_configs["enable.under.replicated.topic.creation"] = "true";
     if (chance_.below(2)) cluster_.options.broker_configs["min.insync.replicas"] = "2";
     if (chance_.below(4) == 0) cluster_.options.broker_configs["unclean.leader.election.enable"] = "true";
@@ -35,8 +37,9 @@ class History {
     cluster_.settle();
   }
 
-  std::vector<std::string> run() {
+  std::vector<std::string> run(bool upgrades = false) {
     for (int i = 0; i < 60; ++i) {
+      if (upgrades && i == 30) upgrade();
       step();
       if (cluster_.crashed()) cluster_.failover();
     }
@@ -67,6 +70,14 @@ class History {
     return all;
   }
 
+  void upgrade() {
+    invariants_.check_replay(cluster_);
+    cluster_.count_steps();  // no crash
+    test::upgrade(cluster_, kMetadataVersionFeature, kLatestKafkaMetadataVersion);
+    if (cluster_.image().metadata_version().level != kLatestKafkaMetadataVersion)
+      cluster_.faults.emplace_back("the upgrade is refused");
+    if (chance_.below(2)) test::enable_eligible_leaders(cluster_);
+  }
   void step() {
     if (chance_.below(6) == 0)
       cluster_.crash_at(chance_.below(6), chance_.below(2) ? FakeCluster::Crash::kBeforeCommit
@@ -181,6 +192,23 @@ TEST(History, S65_S106_S108_S109_S110_invariants_hold_whatever_happens) {
     std::cout << "  " << events.counts[event] << " times: " << event << "\n";
   }
 }
+
+class HistoryAtLevel : public testing::TestWithParam<int16_t> {};
+
+// Even seeds upgrade to the latest level halfway.
+TEST_P(HistoryAtLevel, InvariantsHold) {
+  test::RareEvents events;
+  const uint64_t first = test::number_in("MOLDAU_SEED", 1 + 1000 * static_cast<uint64_t>(GetParam()));
+  const uint64_t count = test::number_in("MOLDAU_SEEDS", std::getenv("MOLDAU_SEED") ? 1 : 40);
+  for (uint64_t seed = first; seed < first + count; ++seed)
+    ASSERT_EQ(History(seed, events, GetParam()).run(seed % 2 == 0), std::vector<std::string>())
+        << "MOLDAU_SEED=" << seed;
+  if (count < 40) return;
+  EXPECT_GT(events.counts["a reassignment is completed"], 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Levels, HistoryAtLevel, testing::ValuesIn(test::older_levels()),
+                         testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace moldau

@@ -13,6 +13,9 @@
 namespace moldau::test {
 
 class AdminScenario : public Scenario {
+ public:
+  using Scenario::Scenario;
+
  protected:
   void run_more(const std::string& command) override {
     if (command == "grow")

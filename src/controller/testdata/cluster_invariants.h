@@ -73,6 +73,7 @@ class ClusterInvariants {
   }
 
   std::vector<std::string> faults;
+  bool began_without_directories = false;
 
  private:
   void check_new(const FakeCluster& cluster, const protocol::PartitionRecord& record) {
@@ -126,7 +127,8 @@ class ClusterInvariants {
       const int32_t id = p.replicas[i].value;
       if (id >= 0 && expected != -1) fault(topic, which, "I2: has a broker behind a placeholder");
       if (id < 0 && id != expected--) fault(topic, which, "I2: has placeholders out of order");
-      if (id < 0 && p.directories[i] != kUnassignedDirectory)
+      // Records below metadata.version 3.7-IV2 have no directories: replay says "migrating" for all replicas.
+      if (id < 0 && p.directories[i] != kUnassignedDirectory && !(began_without_directories && p.directories[i] == kMigratingDirectory))
         fault(topic, which, "I3: has a placeholder in a directory");
     }
     for (const ReplicaList* list : {&p.adding_replicas, &p.last_known_elr})

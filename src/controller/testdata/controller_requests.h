@@ -80,12 +80,14 @@ inline void allocate_producer_ids(FakeCluster& c, int32_t id) {
   if (const BrokerRegistration* b = c.image().broker(BrokerId(id))) request.broker_epoch = b->epoch.value;
   if (auto plan = plan_producer_ids(c.view(), request)) c.apply(*plan);
 }
+inline void upgrade(FakeCluster& c, std::string_view feature, int16_t level) {
+  protocol::UpdateFeaturesRequest request;
+  request.feature_updates.push_back({.feature = feature, .max_version_level = level, .upgrade_type = 1});
+  if (auto plan = plan_update_features(c.view(), request, 2)) c.apply(*plan);
+}
 // As formatting a cluster with it would.
 inline void enable_eligible_leaders(FakeCluster& c) {
-  protocol::UpdateFeaturesRequest request;
-  request.feature_updates.push_back(
-      {.feature = kEligibleLeaderReplicasFeature, .max_version_level = 1, .upgrade_type = 1});
-  if (auto plan = plan_update_features(c.view(), request, 2)) c.apply(*plan);
+  upgrade(c, kEligibleLeaderReplicasFeature, 1);
 }
 
 // ---- what came of them

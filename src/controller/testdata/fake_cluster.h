@@ -35,8 +35,9 @@ class FakeCluster {
  public:
   enum class Crash { kBeforeCommit, kAfterCommit };
 
-  explicit FakeCluster(std::function<void(const FakeCluster&)> after_batch = {}, uint64_t seed = 1)
-      : random({seed, 2, 3, 4}), after_batch_(std::move(after_batch)) {
+  explicit FakeCluster(std::function<void(const FakeCluster&)> after_batch = {}, uint64_t seed = 1,
+                       int16_t level = kLatestKafkaMetadataVersion)
+      : random({seed, 2, 3, 4}), after_batch_(std::move(after_batch)), first_level_(level) {
     options.node_id = BrokerId(100);
     options.cluster_id = "c";
     limits.records = 2;  // so that there is something in between
@@ -60,7 +61,9 @@ class FakeCluster {
   template <class AnyPlan>
   bool apply(const AnyPlan& plan) {
     if (!plan.refused.empty()) faults.push_back("refused: " + plan.refused.front());
-    const auto batches = batches_of(plan.records, plan.atomic, image().metadata_version(), limits);
+    const MetadataVersion& version = image().metadata_version();
+    const bool one_batch = plan.atomic && !version.transactions;
+    const auto batches = batches_of(plan.records, plan.atomic, version, one_batch ? BatchLimits{} : limits);
     if (!batches) {
       faults.push_back(batches.error().message);
       return true;
@@ -97,7 +100,7 @@ class FakeCluster {
     replay_ = ImageReplay(loaded_, derived_);
     next_ = loaded_next_;
     derived_.rebuild(image());  // once more where a transaction was left open
-    const auto activation = plan_activation(replay_, bootstrap_without_eligible_leaders(), options);
+    const auto activation = plan_activation(replay_, bootstrap_without_eligible_leaders(first_level_), options);
     std::vector<Bytes> records;
     for (size_t i = 0; i < activation->records.size(); ++i) records.push_back(activation->records[i]);
     if (!records.empty()) append(records);
@@ -276,6 +279,7 @@ class FakeCluster {
   }
 
   std::function<void(const FakeCluster&)> after_batch_;
+  int16_t first_level_;  // metadata.version
   std::vector<std::vector<std::string>> log_;
   // A standby's: what new controllers have read of the log so far, and nothing that was live.
   ImageReplay loaded_;

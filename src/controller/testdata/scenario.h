@@ -33,7 +33,7 @@ namespace moldau::test {
 
 class Scenario : public PartitionCommands {
  public:
-  Scenario() {
+  explicit Scenario(int16_t level = kLatestKafkaMetadataVersion) : first_level_(level) {
     options_.node_id = BrokerId(100);
     options_.cluster_id = "c";
     activate();
@@ -84,6 +84,8 @@ class Scenario : public PartitionCommands {
   virtual void run_more(const std::string& command) { out_ << "no such command: " << command << "\n"; }
 
  private:
+  int16_t first_level_;  // metadata.version
+
   // ---- commands
 
   void option() {
@@ -103,7 +105,7 @@ class Scenario : public PartitionCommands {
     sessions_ = BrokerSessions(options_.session_timeout);
     derived_.set_now(now_);
     derived_.rebuild(image());
-    auto activation = plan_activation(replay_, bootstrap_without_eligible_leaders(), options_);
+    auto activation = plan_activation(replay_, bootstrap_without_eligible_leaders(first_level_), options_);
     if (!activation) return print_error(activation.error());
     apply(activation->records);
     image().brokers().for_each([&](BrokerId id, const BrokerRegistration& b) {

@@ -1,0 +1,30 @@
+#include "config/dynamic_broker.h"
+
+#include <gtest/gtest.h>
+
+namespace moldau::config {
+namespace {
+
+TEST(DynamicBrokerTest, StoredEntriesOfKafka3BlockNoOtherChange) {
+  const DynamicValues of_kafka_3 = {{"advertised.listeners", "PLAINTEXT://a:9092"},
+                                    {"log.cleaner.dedupe.buffer.size", "1048576"},
+                                    {"log.message.format.version", "2.8"},
+                                    {"log.segment.bytes", "1000"},
+                                    {"metric.reporters", "com.example.Reporter"}};
+  const Properties given;
+  Values stored;
+  for (const auto& [name, value] : of_kafka_3) stored.set(name, value);
+  for (const bool of_one_broker : {true, false}) {
+    const BrokerValues now{given, of_one_broker ? &stored : nullptr, of_one_broker ? nullptr : &stored};
+    DynamicValues after = of_kafka_3;
+    after["log.retention.ms"] = "5";
+    EXPECT_TRUE(validate_broker_change({after, of_one_broker}, now));
+    after.erase("advertised.listeners");
+    EXPECT_TRUE(validate_broker_change({after, of_one_broker}, now));
+    after["log.segment.bytes"] = "2000";
+    EXPECT_FALSE(validate_broker_change({after, of_one_broker}, now));
+  }
+}
+
+}  // namespace
+}  // namespace moldau::config
