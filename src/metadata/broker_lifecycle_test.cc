@@ -105,6 +105,17 @@ TEST_F(BrokerLifecycleTest, failures_wait_longer_each_time_up_to_the_session_tim
   EXPECT_EQ(waits, (std::vector<int64_t>{100, 200, 400, 800, 1600, 3200, 6400, 9000, 9000}));
 }
 
+TEST_F(BrokerLifecycleTest, DuplicateRegistrationIsRetriedWithoutBackoff) {
+  broker_.start(now_);
+  poll();
+  for (int i = 0; i < 9; ++i) {
+    broker_.on_failure(now_, ErrorCode::kDuplicateBrokerRegistration);
+    Duration waited;
+    ASSERT_TRUE(wait(&waited).registration);
+    EXPECT_EQ(waited, milliseconds(100));
+  }
+}
+
 TEST_F(BrokerLifecycleTest, a_new_controller_hears_at_once_from_who_waits) {
   broker_.set_controller(now_, false);
   broker_.start(now_);

@@ -212,5 +212,18 @@ TEST_F(FreshQuorumTest, a_node_without_a_vote_is_never_fresh) {
   EXPECT_FALSE(observer->fresh());
 }
 
+TEST(StaticQuorumTest, LeaderIsReachedAtItsConfiguredEndpointWhateverItAnnounces) {
+  for (const bool dynamic : {false, true}) {
+    auto quorum = Quorum::restore(
+        {.self = {kA, {}}, .voters = static_voters(3), .dynamic_voters = dynamic, .listener = "C"},
+        std::nullopt, log(0), kFirstStart);
+    ASSERT_TRUE(quorum);
+    quorum->on_begin_epoch({kB, LeaderEpoch(1)}, {{"C", "localhost", 9093}}, kFirstStart);
+    const auto target = quorum->fetch_target(kFirstStart);
+    ASSERT_TRUE(target);
+    EXPECT_EQ(target.value_or(FetchTarget{}).at.host, dynamic ? "localhost" : "h");
+  }
+}
+
 }  // namespace
 }  // namespace moldau

@@ -166,6 +166,24 @@ TEST(RaftQuorumTest, another_leads_soon_after_the_leader_has_said_goodbye) {
       << "its successor stands at once, not after a timeout";
 }
 
+// Each open, listing or directory sync of the truncation fails in turn.
+TEST(RaftQuorumTest, TruncationOutlastsALackOfDescriptors) {
+  for (int64_t skip = 0; skip < 6; ++skip) {
+    for (const sim::DiskCall call : {sim::DiskCall::kOpen, sim::DiskCall::kList, sim::DiskCall::kSyncDir}) {
+      QuorumOfDrivers q(3, 3, 0, options());
+      ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 4; }, 10s));
+      const int first = q.leader();
+      q.world().network().isolate(q.node(first).host());  // with records that no other voter gets
+      ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40; }, 30s));
+      q.node(first).disk().inject(
+          {.call = call, .skip = skip, .times = 3, .error = io::IoError::Kind::kTooMany});
+      q.world().network().heal_all();
+      EXPECT_TRUE(q.world().run_until([&] { return q.all_have_all(); }, 30s)) << skip << q.state();
+      EXPECT_EQ(q.oracle.faults, std::vector<std::string>()) << skip;
+    }
+  }
+}
+
 // So many records that the first are in snapshots only.
 CountingOptions outgrowing_the_log() {
   CountingOptions o = options();

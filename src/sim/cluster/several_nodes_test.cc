@@ -1,10 +1,13 @@
 // Several whole nodes: they elect who leads, brokers ask the active controller wherever it is, and both survive each other.
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/metadata.h"
+#include "raft/driver/raft_driver.h"
 #include "sim/cluster/kafka_connection.h"
 #include "sim/cluster/node_process.h"
 
@@ -15,7 +18,11 @@ using namespace std::chrono_literals;
 
 class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
  protected:
-  SeveralNodes() : world_({.seed = GetParam()}), client_(world_.add_node("client")) {}
+  SeveralNodes() : world_({.seed = GetParam()}), client_(world_.add_node("client")) {
+    world_.on_log([this](SimNode&, io::Level, std::string_view, std::string_view line) {
+      log_.append(line).append("\n");
+    });
+  }
 
   // Nodes 1 to `voters` are controllers; with_brokers: brokers as well.
   void controllers(int voters, bool with_brokers) {
@@ -88,7 +95,32 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
     return reply->message.topics.at(0).partitions.at(0).leader_id;
   }
   static std::string name(int id) { return "node" + std::to_string(id); }
+  // Virtual time from a node's start until it serves.
+  Duration time_to_start(int id) {
+    const Instant began = world_.now();
+    world_.start(node(id));
+    EXPECT_TRUE(until([&] { return process(id).is_running(); })) << id;
+    return world_.now() - began;
+  }
+  void stop(int id) {
+    node(id).post([this, id] { process(id).stop(); });
+    ASSERT_TRUE(until([&] { return process(id).has_stopped(); }));
+    world_.crash(node(id), Crash::kProcessKill);
+  }
+  void run_out_of_descriptors(int id) {
+    for (const DiskCall call : {DiskCall::kOpen, DiskCall::kList, DiskCall::kSyncDir})
+      node(id).disk().inject({.call = call,
+                              .path_part = "__cluster_metadata",
+                              .times = kSticky,
+                              .error = io::IoError::Kind::kTooMany});
+  }
+  bool has_snapshot_of_everything(int id) {
+    const RaftDriver& raft = *process(id).inside().raft;
+    return !raft.snapshots().empty() && raft.snapshots().back().id.offset == raft.next_offset();
+  }
 
+  config::Properties more_;  // of nodes that are added afterwards
+  std::string log_;          // of all nodes
   SimWorld world_;
   SimNode& client_;
   std::map<int, SimNode*> nodes_;
@@ -104,6 +136,7 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
     properties["listeners"] = !broker ? others : controller ? clients + "," + others : clients;
     properties["broker.session.timeout.ms"] = "3000";
     properties["broker.heartbeat.interval.ms"] = "500";
+    for (const auto& [key, value] : more_) properties[key] = value;
     nodes_[id] = &world_.add_node(name(id), [properties](io::Runtime& runtime) {
       return std::make_unique<NodeProcess>(runtime, properties, "c2V2ZXJhbC1ub2Rlcy0wMQ");
     });
@@ -188,7 +221,110 @@ TEST_P(SeveralNodes, StopOneAfterTheOther) {
   }
 }
 
+TEST_P(SeveralNodes, ServeSoonAfterACleanStop) {
+  more_ = {{"broker.session.timeout.ms", "9000"}, {"broker.heartbeat.interval.ms", "2000"}};
+  controllers(3, true);
+  broker(10);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  ASSERT_EQ(create(10, "t"), ErrorCode::kNone);
+  for (const int id : {10, 1, 2, 3, leader(10)}) {
+    stop(id);
+    EXPECT_LT(time_to_start(id), 1500ms) << id;
+  }
+}
+
+TEST_P(SeveralNodes, ServeSoonAfterTheSessionOfAKilledProcess) {
+  more_ = {{"broker.session.timeout.ms", "9000"}, {"broker.heartbeat.interval.ms", "100"}};
+  controllers(3, true);
+  broker(10);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  const int active = leader(10);
+  for (const int id : {10, active % 3 + 1, active}) {
+    world_.crash(node(id), Crash::kProcessKill);
+    EXPECT_LT(time_to_start(id), 9500ms) << id;
+  }
+}
+
+TEST_P(SeveralNodes, FollowerNamesTheLeaderThatItCannotReach) {
+  controllers(3, false);
+  broker(10);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  const int active = leader(10);
+  world_.crash(node(active), Crash::kProcessKill);
+  world_.run_for(1s);
+  EXPECT_TRUE(log_.contains("from leader " + std::to_string(active) + " at " + name(active) +
+                            ":9093: NETWORK_EXCEPTION"))
+      << log_;
+}
+
+TEST_P(SeveralNodes, ElectionOutlastsALackOfDescriptors) {
+  controllers(3, true);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  const int first = leader(1), other = first % 3 + 1;
+  for (int id = 1; id <= 3; ++id) run_out_of_descriptors(id);
+  world_.network().isolate(node(first).host());
+  world_.run_for(20s);
+  ASSERT_TRUE(log_.contains("out of file descriptors"));
+  world_.network().heal_all();
+  for (int id = 1; id <= 3; ++id) node(id).disk().clear_faults();
+  world_.run_for(10s);
+  EXPECT_EQ(create(other, "after"), ErrorCode::kNone);
+  for (int id = 1; id <= 3; ++id) EXPECT_FALSE(process(id).failure()) << id;
+}
+
+TEST_P(SeveralNodes, FailedSnapshotIsRetried) {
+  more_ = {{"metadata.log.max.snapshot.interval.ms", "1000"}};
+  controllers(1, true);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  run_out_of_descriptors(1);
+  ASSERT_EQ(create(1, "t"), ErrorCode::kNone);
+  world_.run_for(5s);
+  ASSERT_FALSE(has_snapshot_of_everything(1));
+  node(1).disk().clear_faults();
+  EXPECT_TRUE(until([&] { return has_snapshot_of_everything(1); }));
+}
+
+// The broker's registration and unfencing are committed while the snapshot of the bootstrap records is written.
+TEST_P(SeveralNodes, RecordsCommittedDuringASnapshotGetTheNextOne) {
+  more_ = {{"metadata.log.max.record.bytes.between.snapshots", "1"}};
+  controllers(1, true);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  EXPECT_TRUE(until([&] { return has_snapshot_of_everything(1); }));
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, SeveralNodes, ::testing::Range<uint64_t>(1, 11));
+
+// One key at each end of its range, in a quorum of three.
+class QuorumKeyExtremes : public SeveralNodes {};
+
+TEST_P(QuorumKeyExtremes, ClusterStartsAndIdlesWithoutSpinning) {
+  const std::string int_min = "-2147483648", int_max = "2147483647";
+  const std::string long_min = "-9223372036854775808", long_max = "9223372036854775807";
+  const std::array<std::string, 3> keys[] = {{"controller.quorum.election.timeout.ms", "0", int_max},
+                                             {"controller.quorum.election.backoff.max.ms", "0", int_max},
+                                             {"controller.quorum.fetch.timeout.ms", "0", int_max},
+                                             {"controller.quorum.request.timeout.ms", "0", int_max},
+                                             {"controller.quorum.retry.backoff.ms", "0", int_max},
+                                             {"controller.quorum.fetch.max.bytes", "1", int_max},
+                                             {"metadata.log.max.snapshot.interval.ms", "1", long_max},
+                                             {"metadata.log.segment.ms", long_min, long_max},
+                                             {"metadata.max.retention.ms", "0", long_max},
+                                             {"broker.heartbeat.interval.ms", int_min, int_max},
+                                             {"leader.imbalance.check.interval.seconds", "1", long_max},
+                                             {"unclean.leader.election.interval.ms", "1", long_max}};
+  const auto& key = keys[GetParam() / 2];
+  SCOPED_TRACE(key[0]);
+  more_[key[0]] = key[1 + GetParam() % 2];
+  controllers(3, true);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  int64_t events = 0;
+  const Instant end = world_.now() + 1s;
+  until([&] { return ++events > 20'000 || world_.now() >= end; }, 1s);
+  EXPECT_LE(events, 20'000);
+  for (int id = 1; id <= 3; ++id) EXPECT_FALSE(process(id).failure()) << id;
+}
+
+INSTANTIATE_TEST_SUITE_P(Keys, QuorumKeyExtremes, ::testing::Range<uint64_t>(0, 24));
 
 }  // namespace
 }  // namespace moldau::sim

@@ -8,8 +8,10 @@
 
 #include "log/state/checkpoint_files.h"
 #include "metadata/driver/metadata_follower.h"
+#include "protocol/messages/update_features.h"
 #include "raft/driver/raft_driver.h"
 #include "server/format_storage.h"
+#include "sim/cluster/kafka_connection.h"
 #include "sim/cluster/node_process.h"
 #include "sim/prng.h"
 
@@ -110,6 +112,11 @@ class UnformattedNodes : public ::testing::TestWithParam<uint64_t> {
     ASSERT_FALSE(node(id).running());
     ASSERT_TRUE(node(id).disk().remove_all("/data"));
   }
+  void remove_metadata_log(int id) {
+    ASSERT_FALSE(node(id).running());
+    ASSERT_TRUE(node(id).disk().remove_all("/data/__cluster_metadata-0"));
+  }
+  const ClusterImage& image(int id) { return process(id).inside().follower->replay().image(); }
   int64_t times_said(int id, std::string_view text) {
     return std::ranges::count_if(lines_[&node(id)],
                                  [&](const std::string& line) { return line.find(text) != line.npos; });
@@ -531,6 +538,78 @@ TEST_P(UnformattedNodes, S41_a_single_one_begins_by_itself) {
   controllers(1);
   ASSERT_TRUE(until([&] { return all_running(); }));
   EXPECT_EQ(id_in_log(1), common_id());
+}
+
+TEST_P(UnformattedNodes, TwoOfThreeFormattedVotersStartWithoutTheThird) {
+  controllers(3, {{1, kX}, {2, kX}, {3, kX}});
+  kill(3);
+  EXPECT_TRUE(until([&] { return is_running(1) && is_running(2); }));
+}
+
+TEST_P(UnformattedNodes, VoterWhoseMetadataLogWasRemovedElectsNoStaleVoter) {
+  controllers(3, {{1, kX}, {2, kX}, {3, kX}});
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  kill(3);
+  broker(4);  // only voters 1 and 2 have its registration
+  ASSERT_TRUE(until([&] { return is_running(4); }));
+  for (const int n : {1, 2, 4}) kill(n);
+  remove_metadata_log(2);
+  start(3);
+  for (int starts = 0; starts < 2; ++starts) {
+    if (starts > 0) kill(2);
+    start(2);
+    EXPECT_FALSE(until([&] { return leader() != 0; }, 10s));
+  }
+  EXPECT_TRUE(said(2, "__cluster_metadata-0 was removed"));
+  start(1);
+  ASSERT_TRUE(until([&] { return is_running(1) && is_running(2) && is_running(3); }));
+  for (int n = 1; n <= 3; ++n) EXPECT_TRUE(image(n).broker(BrokerId(4))) << n;
+  // It has caught up, and votes like any other.
+  for (int n = 1; n <= 3; ++n) kill(n);
+  start(2), start(3);
+  EXPECT_TRUE(until([&] { return leader() != 0; }));
+}
+
+TEST_P(UnformattedNodes, DynamicVoterWhoseMetadataLogWasRemovedVotesOnlyAfterCatchingUp) {
+  dynamic_quorum();
+  more_["controller.quorum.auto.join.enable"] = "true";
+  observer(2), observer(3);
+  ASSERT_TRUE(
+      until([&] { return all_running() && process(3).inside().raft->quorum().voters().size() == 3; }));
+  world_.run_for(1s);
+  for (int n = 1; n <= 3; ++n) kill(n);
+  remove_metadata_log(2);
+  start(2), start(3);
+  EXPECT_FALSE(until([&] { return leader() != 0; }, 10s));
+  start(1);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  kill(1);
+  EXPECT_TRUE(until([&] { return leader() != 0; }));
+}
+
+TEST_P(UnformattedNodes, RegistrationsAreCompletedAfterAnUpgradeFromTheLowestLevel) {
+  controllers(1, {{1, kX}}, "3.3-IV3");
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  const BrokerEpoch epoch = image(1).broker(BrokerId(1))->epoch;
+  ASSERT_TRUE(image(1).broker(BrokerId(1))->log_dirs.empty());
+  protocol::UpdateFeaturesRequest request;
+  request.feature_updates.push_back({.feature = kMetadataVersionFeature,
+                                     .max_version_level = kLatestKafkaMetadataVersion,
+                                     .upgrade_type = 1});
+  SimNode& client = world_.add_node("client");
+  client.post([&] {
+    KafkaConnection::open(client.runtime(), *client.runtime().lanes().front(), {name(1), 9092},
+                          [&](const std::shared_ptr<KafkaConnection>& connection) {
+                            connection->call(request, 1, [connection](const auto&) {});
+                          });
+  });
+  ASSERT_TRUE(until([&] { return !image(1).broker(BrokerId(1))->log_dirs.empty(); }));
+  EXPECT_EQ(image(1).broker(BrokerId(1))->epoch, epoch);
+  EXPECT_TRUE(image(1).is_active(BrokerId(1)));
+  EXPECT_TRUE(image(1).controllers().contains(BrokerId(1)));
+  const Offset end = log_end(1);
+  world_.run_for(10s);
+  EXPECT_LE(log_end(1), end + int64_t{1}) << "at most the cordoned directories follow";
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, UnformattedNodes, ::testing::Range<uint64_t>(1, 6));

@@ -41,6 +41,7 @@ constexpr std::pair<const char*, const char*> kTold[] = {
     {"was formatted for cluster", "two voters disagreed"},
     {"format this node with it", "the log doesn't have the id"},
     {"not heard:", "a voter said whom it misses"},
+    {"but meta.properties is still there", "a voter lost only its metadata log"},
 };
 
 using ms = std::chrono::milliseconds;
@@ -402,7 +403,10 @@ void StartRun::wipe_all_but_one() {
   intact_ = whole[dice_.below(whole.size())];
   for (const auto& node : nodes_)
     if (node.get() != intact_ && dice_.chance(60)) {
-      ASSERT(node->machine->disk().remove_all("/data").has_value(), "its process is down");
+      // Some voters keep meta.properties and lose only the metadata log.
+      const bool only_log = node->given.controller && (longest.value + node->given.id) % 2 == 0;
+      const char* lost = only_log ? "/data/__cluster_metadata-0" : "/data";
+      ASSERT(node->machine->disk().remove_all(lost).has_value(), "its process is down");
       ++node->wipes;
     }
   for (const auto& node : nodes_) start_later(*node);
