@@ -1,6 +1,7 @@
 #include "protocol/codec.h"
 
 #include "base/assert.h"
+#include "protocol/request_limits.h"
 #include "protocol/table_codec.h"
 
 namespace moldau::protocol {
@@ -10,9 +11,7 @@ std::string title(const MessageInfo& info, int16_t version) {
   return std::string(info.name) + " version " + std::to_string(version);
 }
 
-}  // namespace
-
-Status decode(const MessageInfo& info, Decoder& in, int16_t version, void* message, CodecKind codec) {
+Status decode_fields(const MessageInfo& info, Decoder& in, int16_t version, void* message, CodecKind codec) {
   if (!info.versions.contains(version))
     return fail(ErrorCode::kUnsupportedVersion, title(info, version) + " isn't one of " +
                                                     std::to_string(info.versions.first) + "-" +
@@ -33,6 +32,15 @@ Status decode(const MessageInfo& info, Decoder& in, int16_t version, void* messa
       info.kind == MessageKind::kRequest ? ErrorCode::kInvalidRequest : ErrorCode::kCorruptMessage;
   return fail(code, title(info, version) + ", " + where + " of " +
                         std::to_string(start.position() + start.remaining()) + ": " + in.why());
+}
+
+}  // namespace
+
+Status decode(const MessageInfo& info, Decoder& in, int16_t version, void* message, CodecKind codec) {
+  const size_t begin = in.position();
+  TRY(decode_fields(info, in, version, message, codec));
+  if (info.kind != MessageKind::kRequest) return {};
+  return check_request_limits(*info.root, message, in.position() - begin);
 }
 
 void encode(const MessageInfo& info, const void* message, int16_t version, Encoder& out, CodecKind codec) {
