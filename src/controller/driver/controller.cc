@@ -15,6 +15,7 @@
 #include "controller/producer_id_planner.h"
 #include "controller/reassignment_planner.h"
 #include "controller/topic_planner.h"
+#include "ports/self_contained.h"
 
 namespace moldau {
 namespace {
@@ -154,8 +155,8 @@ Status Controller::on_commit(const CommittedBatch& batch) {
   return {};
 }
 
-// `plan(term, request)` returns a Result of a Plan and may have looked at everything; `Response`'s views stay good through the
-// plan's arena and the request's frame.
+// `plan(term, request)` returns a Result of a Plan and may have looked at everything. The response may point into the plan's
+// arena, the request or the image: it is copied before the records are applied.
 template <class Request, class Response, class PlanIt>
 void Controller::run(ports::Caller caller, ports::Kept<Request> request, ports::Answer<Response> answer,
                      PlanIt plan_it) {
@@ -179,6 +180,7 @@ void Controller::operate(ports::Caller caller, ports::Kept<Request> request, por
     return reply<Response>(*caller.lane, answer, std::unexpected(std::move(plan).error()));
   }
   term_->report_refused(plan->refused);
+  ports::Kept<Response> response = ports::self_contained(std::move(plan->response));
   const bool wait =
       !plan->records.empty() || !std::is_same_v<Request, protocol::BrokerHeartbeatRequest>;  // C4
   term_->note_pass(cause, plan->records.size(), plan->more);
@@ -192,7 +194,6 @@ void Controller::operate(ports::Caller caller, ports::Kept<Request> request, por
         operate<Request, Response>(std::move(caller), std::move(request), std::move(answer),
                                    std::move(plan_it));
     });
-  ports::Kept<Response> response{std::move(plan->response), std::move(request.frame), std::move(plan->arena)};
   if (!wait) return reply<Response>(*caller.lane, answer, std::move(response));
   ControllerTerm::Finish finish = [lane = caller.lane, answer = std::move(answer),
                                    response = std::move(response)](Status done) mutable {
@@ -290,9 +291,9 @@ void Controller::register_broker(ports::Caller caller,
         auto plan = plan_broker_registration(term.view(), message, term.next_offset(), term.now());
         // The answer has only the code. A former incarnation's session ends by itself.
         if (!plan && plan.error().code != ErrorCode::kDuplicateBrokerRegistration)
-          runtime_.logger().warn("controller", "refuses to register broker " +
-                                                   std::to_string(message.broker_id) + ": " +
-                                                   plan.error().message);
+          runtime_.logger().limited(io::Level::kWarn, "controller",
+                                    "refuses to register broker " + std::to_string(message.broker_id) + ": " +
+                                        plan.error().message);
         const BrokerRegistration* former = term.view().image.broker(BrokerId(message.broker_id));
         if (plan && former && former->incarnation != message.incarnation_id)
           term.sessions().forget(former->id);

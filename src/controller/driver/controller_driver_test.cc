@@ -41,6 +41,18 @@ TEST(ControllerDriver,
   EXPECT_TRUE(w.faults.empty());
 }
 
+TEST(ControllerDriver, a_response_does_not_point_into_the_request) {
+  ControllerWorld w(1);
+  ASSERT_TRUE(w.until_running());
+  std::string name = "orders";
+  protocol::CreateTopicsRequest request;
+  request.topics.push_back({.name = name, .num_partitions = 1, .replication_factor = 3});
+  const auto response = w.call(&ports::ControllerPort::create_topics, request);
+  std::ranges::fill(name, '?');
+  ASSERT_TRUE(response);
+  EXPECT_EQ(response->message.topics.at(0).name, "orders");
+}
+
 TEST(ControllerDriver, S63_S64_S66_a_topic_is_there_on_every_lane_when_its_creation_is_answered) {
   ControllerWorld w(2, {}, 4);
   ASSERT_TRUE(w.until_running());
