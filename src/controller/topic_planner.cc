@@ -6,6 +6,7 @@
 
 #include "controller/state/topic_configs.h"
 #include "controller/topic_assignment.h"
+#include "controller/under_replicated.h"
 #include "metadata/topic_names.h"
 #include "protocol/metadata/clear_elr_record.h"
 #include "protocol/metadata/config_record.h"
@@ -66,17 +67,24 @@ class Creation {
 
   // Before anything is placed: a count is a small number in a request, and a lot of work here.
   Status check_total() const {
-    int64_t total = 0;
+    int64_t total = 0, replicas = 0;
     for (const CreateTopicsRequest::CreatableTopic& topic : request_.topics) {
       if (is_out(topic)) continue;
-      if (!topic.assignments.empty())
+      if (!topic.assignments.empty()) {
         total += static_cast<int64_t>(topic.assignments.size());
-      else
-        total +=
+      } else {
+        const int64_t count =
             topic.num_partitions == -1 ? view_.options.default_partitions : std::max(topic.num_partitions, 0);
+        const int64_t factor = topic.replication_factor == -1
+                                   ? view_.options.default_replication_factor
+                                   : std::max<int64_t>(topic.replication_factor, 0);
+        total += count;
+        replicas += count * factor;
+      }
+      if (total > kMaxPartitionsPerRequest)
+        return fail(ErrorCode::kPolicyViolation, "Excessively large number of partitions per request.");
     }
-    if (total <= kMaxPartitionsPerRequest) return {};
-    return fail(ErrorCode::kPolicyViolation, "Excessively large number of partitions per request.");
+    return check_replica_total(view_, replicas);
   }
 
   Status check_name(std::string_view name) const {

@@ -46,6 +46,11 @@ bool creates_under_replicated(const ClusterImage& image, const ControllerOptions
   return config::broker_value(key, broker_values(image, options)) == "true";
 }
 
+Status check_replica_total(const ControllerView& view, int64_t replicas) {
+  if (replicas <= kMaxReplicasPerRequest || !creates_under_replicated(view.image, view.options)) return {};
+  return fail(ErrorCode::kPolicyViolation, "Excessively large number of replicas per request.");
+}
+
 Result<Placed> place_new_partitions(const ControllerView& view, int32_t count, int16_t replication_factor,
                                     int32_t min_isr, RandomStream& random) {
   const std::vector<UsableBroker> usable = usable_brokers(view);

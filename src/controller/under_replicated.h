@@ -20,6 +20,13 @@ namespace moldau {
 // server.properties, else false.
 bool creates_under_replicated(const ClusterImage& image, const ControllerOptions& options);
 
+// With placeholders the number of brokers does not bound the replication factor, so one request may create at most this
+// many replicas where creates_under_replicated().
+inline constexpr int64_t kMaxReplicasPerRequest = 1'000'000;
+
+// POLICY_VIOLATION if a request that creates this many replicas exceeds the limit.
+Status check_replica_total(const ControllerView& view, int64_t replicas);
+
 // For each of `count` partitions its replicas, the leader first. `min_isr` is the topic's min.insync.replicas.
 // Without the option, or with enough active brokers, exactly as placement.h. INVALID_REPLICATION_FACTOR with
 // too few brokers.

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "controller/topic_assignment.h"
+#include "controller/under_replicated.h"
 
 namespace moldau {
 namespace {
@@ -31,7 +32,7 @@ Result<int32_t> count_of_new(const TopicImage& topic,
 }
 
 Status create(const ControllerView& view, const CreatePartitionsRequest::CreatePartitionsTopic& wish,
-              const TopicAccess& access, RandomStream& random, RecordBuffer& records) {
+              const TopicAccess& access, RandomStream& random, RecordBuffer& records, int64_t& replicas) {
   if (!TopicAccess::allows(access.alter, wish.name))
     return fail(ErrorCode::kTopicAuthorizationFailed, "Topic authorization failed.");
   const TopicImage* topic = view.image.topic(wish.name);
@@ -40,6 +41,9 @@ Status create(const ControllerView& view, const CreatePartitionsRequest::CreateP
   TRY_ASSIGN(const int32_t count, count_of_new(*topic, wish));
   // Before anything is placed: a count is a small number in a request, and a lot of work here.
   if (records.size() + static_cast<size_t>(count) > kMaxRecordsPerPlan) return too_many_records();
+  if (const PartitionRegistration* first = topic->partition(PartitionId(0)))
+    replicas += count * static_cast<int64_t>(first->replicas.size());
+  TRY(check_replica_total(view, replicas));
   TRY_ASSIGN(const std::vector<PartitionRegistration> partitions,
              assign_more_partitions(view, *topic, wish, count, random));
   const int16_t version = view.image.metadata_version().partition_record;
@@ -56,6 +60,7 @@ Result<Plan<CreatePartitionsResponse>> plan_create_partitions(const ControllerVi
                                                               const TopicAccess& access,
                                                               RandomStream& random) {
   Plan<CreatePartitionsResponse> plan;
+  int64_t replicas = 0;
   std::map<std::string_view, int> times;
   for (const auto& topic : request.topics) ++times[topic.name];
   for (const auto& topic : request.topics) {
@@ -65,7 +70,7 @@ Result<Plan<CreatePartitionsResponse>> plan_create_partitions(const ControllerVi
       seen = 0;
     }
     if (seen == 0) continue;
-    const Status created = create(view, topic, access, random, plan.records);
+    const Status created = create(view, topic, access, random, plan.records, replicas);
     if (!created && created.error().code == ErrorCode::kPolicyViolation)
       return std::unexpected(created.error());
     answer(plan, topic.name, created);
