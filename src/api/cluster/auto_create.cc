@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "api/services.h"
+#include "metadata/topic_names.h"
 
 namespace moldau::api {
 namespace {
@@ -25,16 +26,34 @@ void add_topic(ports::Kept<CreateTopicsRequest>& request, const AutoCreateOption
     topic.configs.push_back({request.arena.keep(key), request.arena.keep(value)});
 }
 
+std::string_view replication_factor_key(std::string_view topic) {
+  if (topic == kConsumerOffsetsTopic) return "offsets.topic.replication.factor";
+  if (topic == kTransactionStateTopic) return "transaction.state.log.replication.factor";
+  if (topic == kShareGroupStateTopic) return "share.coordinator.state.topic.replication.factor";
+  return "default.replication.factor";
+}
+
+// What the operator can do about the error; empty if there is no advice.
+std::string advice_for(std::string_view topic, ErrorCode error) {
+  if (error != ErrorCode::kInvalidReplicationFactor) return {};
+  return fmt::format(" Start more brokers, or set {} to at most the number of brokers.{}",
+                     replication_factor_key(topic),
+                     topic == kConsumerOffsetsTopic ? " Consumer groups do not work until then." : "");
+}
+
 void log_failures(io::Logger& logger, const Result<ports::Kept<CreateTopicsResponse>>& answer) {
   if (!answer) {
-    return logger.warn("api", fmt::format("topics were not created automatically: {}: {}",
-                                          error_name(answer.error().code), answer.error().message));
+    return logger.limited(io::Level::kWarn, "api",
+                          fmt::format("topics were not created automatically: {}: {}",
+                                      error_name(answer.error().code), answer.error().message));
   }
   for (const auto& topic : answer->message.topics) {
     const auto error = static_cast<ErrorCode>(topic.error_code);
     if (error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists) continue;
-    logger.warn("api", fmt::format("topic {} was not created automatically: {}: {}", topic.name,
-                                   error_name(error), topic.error_message.value_or("")));
+    logger.limited(
+        io::Level::kWarn, "api",
+        fmt::format("topic {} was not created automatically: {}: {}{}", topic.name, error_name(error),
+                    topic.error_message.value_or(""), advice_for(topic.name, error)));
   }
 }
 
