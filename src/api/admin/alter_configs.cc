@@ -186,10 +186,19 @@ void handle(Services& services, Call call) {
   if (rest.resources.empty()) return reply<Response>(call, *outcomes);
 
   const auto succeed = [outcomes](Call& open, const Response& response) {
-    size_t next = 0;  // the controller answers in the order that it was asked in
+    // Kafka's controller responds in any order.
+    std::map<std::pair<int8_t, std::string_view>, size_t> rows;
+    for (size_t i = 0; i < response.responses.size(); ++i)
+      rows.try_emplace({response.responses[i].resource_type, response.responses[i].resource_name}, i);
     for (Outcome& outcome : *outcomes) {
       if (outcome.done) continue;
-      const auto& answer = response.responses[next++];
+      const auto row = rows.find({outcome.type, outcome.name});
+      if (row == rows.end()) {
+        outcome.done =
+            fail(ErrorCode::kUnknownServerError, "The controller returned no result for this resource.");
+        continue;
+      }
+      const auto& answer = response.responses[row->second];
       if (answer.error_code == 0)
         outcome.done = Status();
       else

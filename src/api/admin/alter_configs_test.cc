@@ -110,6 +110,22 @@ TEST(AlterConfigsTest, ABrokersValuesAreCheckedHere) {
   }
 }
 
+TEST(AlterConfigsTest, ControllerResultsAreMatchedByResource) {
+  TestBench bench;
+  IncrementalAlterConfigsRequest request;
+  for (const std::string_view name : {"a", "b", "c"})
+    add(request, kTopic, name, {{"retention.ms", kSet, "1"}});
+  const uint64_t ticket = bench.send(request, 1);
+  IncrementalAlterConfigsResponse response;
+  response.responses.push_back({3, std::nullopt, kTopic, "b"});
+  response.responses.push_back({0, std::nullopt, kTopic, "a"});
+  bench.controller.changes.at(0).succeed(response);
+  const auto got = bench.answer<IncrementalAlterConfigsResponse>(ticket, 1);
+  EXPECT_EQ(got.responses.at(0).error_code, 0);
+  EXPECT_EQ(got.responses.at(1).error_code, 3);
+  EXPECT_EQ(got.responses.at(2).error_code, -1);
+}
+
 TEST(AlterConfigsTest, LoggersAreRefusedAsAWhole) {
   TestBench bench;
   const auto code = [&](std::vector<IncrementalAlterConfigsRequest::AlterableConfig> configs,
