@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
+#include "api/repeats.h"
 #include "api/services.h"
 #include "base/arena.h"
 #include "config/resolution.h"
@@ -24,6 +26,10 @@ using protocol::DescribeConfigsResponse;
 using Resource = DescribeConfigsRequest::DescribeConfigsResource;
 using Answer = DescribeConfigsResponse::DescribeConfigsResult;
 using Entry = DescribeConfigsResponse::DescribeConfigsResourceResult;
+
+// Any name is a group or a client metrics subscription with default values, and many spellings name this broker. So the
+// cluster's size does not bound the entries of resources without a stored configuration; this limit does.
+constexpr size_t kMaxDefaultEntries = 250'000;
 
 // Whether a value may be shown: not of a password, nor of a key that nobody knows.
 bool is_sensitive(const Key* key) {
@@ -50,6 +56,18 @@ class Description {
         with_synonyms_(with_synonyms) {}
 
   Status describe(const Resource& resource, Answer& answer) {
+    const auto type = static_cast<ConfigType>(resource.resource_type);
+    if (type == ConfigType::kTopic || image_.configs(type, resource.resource_name))
+      return describe_keys(resource, answer);
+    if (default_entries_ >= kMaxDefaultEntries)
+      return invalid("The response is too large. Describe fewer resources in one request.");
+    TRY(describe_keys(resource, answer));
+    default_entries_ += answer.configs.size();
+    return {};
+  }
+
+ private:
+  Status describe_keys(const Resource& resource, Answer& answer) {
     answer_ = &answer;
     wanted_.clear();
     if (resource.configuration_keys)
@@ -65,7 +83,6 @@ class Description {
     return invalid("Unsupported resource type");
   }
 
- private:
   static std::unexpected<Error> invalid(std::string why) {
     return fail(ErrorCode::kInvalidRequest, std::move(why));
   }
@@ -206,12 +223,35 @@ class Description {
   BrokerValues broker_;
   bool with_synonyms_;
   Arena arena_;
+  size_t default_entries_ = 0;
   Answer* answer_ = nullptr;
   std::set<std::string_view> wanted_;  // keys; empty: all
 };
 
 bool is_known_type(int8_t type) {
   return type == 2 || type == 4 || type == 8 || type == 16 || type == 32;
+}
+
+// With more than kMaxRepeats repeats, keeps each resource once, with the keys of all its entries.
+void merge_excess_repeats(std::vector<Resource>& resources) {
+  std::map<std::pair<int8_t, std::string_view>, size_t> places;
+  for (const Resource& r : resources) places.try_emplace({r.resource_type, r.resource_name}, places.size());
+  if (resources.size() - places.size() <= kMaxRepeats) return;
+  const auto wants_all = [](const Resource& r) {
+    return !r.configuration_keys || r.configuration_keys->empty();
+  };
+  std::vector<Resource> merged;
+  for (Resource& r : resources) {
+    const size_t place = places.at({r.resource_type, r.resource_name});
+    if (place == merged.size()) {
+      merged.push_back(std::move(r));
+    } else if (auto& keys = merged[place].configuration_keys; wants_all(r) || wants_all(merged[place])) {
+      keys.reset();
+    } else {
+      keys->insert(keys->end(), r.configuration_keys->begin(), r.configuration_keys->end());
+    }
+  }
+  resources = std::move(merged);
 }
 
 void refuse(Answer& answer, Error error, Arena& arena) {
@@ -223,8 +263,9 @@ void refuse(Answer& answer, Error error, Arena& arena) {
 }  // namespace
 
 void handle_describe_configs(Services& services, Call call) {
-  const auto request = call.decode<DescribeConfigsRequest>();
+  auto request = call.decode<DescribeConfigsRequest>();
   if (!request) return;
+  merge_excess_repeats(request->resources);
   const auto stranger = std::ranges::find_if_not(request->resources, is_known_type, &Resource::resource_type);
   Description description(services, call.lane(), request->include_synonyms);
   DescribeConfigsResponse response;
@@ -235,9 +276,9 @@ void handle_describe_configs(Services& services, Call call) {
     answer.resource_name = resource.resource_name;
     Status described = {};
     if (stranger != request->resources.end())  // then Kafka refuses all
-      described =
-          fail(ErrorCode::kInvalidRequest, fmt::format("Unexpected resource type {} for resource {}",
-                                                       stranger->resource_type, stranger->resource_name));
+      described = fail(ErrorCode::kInvalidRequest,
+                       fmt::format("Unexpected resource type {} for resource {}", stranger->resource_type,
+                                   stranger->resource_name.substr(0, kLongestTopicName)));
     else
       described = description.describe(resource, answer);
     if (!described) refuse(answer, std::move(described).error(), errors);

@@ -68,19 +68,28 @@ namespace {
 // The replicas' wishes: for each partition the directory that comes last.
 using Moves = std::map<LogDirPartition, std::string>;
 
+// The partitions in each log directory, by its path.
+using HostedPartitions = std::map<std::string, std::set<LogDirPartition>>;
+
+HostedPartitions hosted_in(const std::vector<ports::LogDir>& dirs) {
+  HostedPartitions hosted;
+  for (const ports::LogDir& dir : dirs) {
+    auto& partitions = hosted[dir.path];
+    for (const ports::LogDirPartition& p : dir.partitions) partitions.emplace(p.topic, p.partition.value);
+  }
+  return hosted;
+}
+
 ErrorCode outcome_of(const Services& services, const io::Lane& lane, const LogDirPartition& which,
-                     const std::string& path, const std::vector<ports::LogDir>& dirs) {
+                     const std::string& path, const HostedPartitions& dirs) {
   // The copy's directory would be named TOPIC-INDEX.UUID-future: file names end at 255.
   if (which.first.size() + 1 + std::to_string(which.second).size() + 40 > 255)
     return ErrorCode::kInvalidTopicException;
-  const auto target = std::ranges::find(dirs, path, &ports::LogDir::path);
+  const auto target = dirs.find(path);
   if (target == dirs.end()) return ErrorCode::kLogDirNotFound;
   const TopicImage* topic = services.image(lane).topic(which.first);
   if (!topic || !topic->partition(PartitionId(which.second))) return ErrorCode::kUnknownTopicOrPartition;
-  const bool there = std::ranges::any_of(target->partitions, [&](const ports::LogDirPartition& p) {
-    return p.topic == which.first && p.partition.value == which.second;
-  });
-  return there ? ErrorCode::kNone : ErrorCode::kKafkaStorageError;
+  return target->second.contains(which) ? ErrorCode::kNone : ErrorCode::kKafkaStorageError;
 }
 
 }  // namespace
@@ -94,18 +103,19 @@ void handle_alter_replica_log_dirs(Services& services, Call call) {
       for (int32_t index : topic.partitions) moves[{std::string(topic.name), index}] = dir.path;
   io::Lane& lane = call.lane();
   auto open = std::make_shared<Call>(std::move(call));
-  services.broker->log_dirs.describe(
-      lane, [&services, open, moves = std::move(moves)](std::vector<ports::LogDir> dirs) {
-        protocol::AlterReplicaLogDirsResponse response;
-        for (const auto& [which, path] : moves) {
-          if (response.results.empty() || response.results.back().topic_name != which.first)
-            response.results.emplace_back().topic_name = which.first;
-          auto& partition = response.results.back().partitions.emplace_back();
-          partition.partition_index = which.second;
-          partition.error_code = static_cast<int16_t>(outcome_of(services, open->lane(), which, path, dirs));
-        }
-        open->reply(response);
-      });
+  services.broker->log_dirs.describe(lane, [&services, open,
+                                            moves = std::move(moves)](std::vector<ports::LogDir> dirs) {
+    protocol::AlterReplicaLogDirsResponse response;
+    const HostedPartitions hosted = hosted_in(dirs);
+    for (const auto& [which, path] : moves) {
+      if (response.results.empty() || response.results.back().topic_name != which.first)
+        response.results.emplace_back().topic_name = which.first;
+      auto& partition = response.results.back().partitions.emplace_back();
+      partition.partition_index = which.second;
+      partition.error_code = static_cast<int16_t>(outcome_of(services, open->lane(), which, path, hosted));
+    }
+    open->reply(response);
+  });
 }
 
 }  // namespace moldau::api

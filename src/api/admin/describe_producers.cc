@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "api/repeats.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/describe_producers.h"
@@ -43,8 +44,12 @@ void put(PartitionResponse& answer, const ports::ProducersAnswer& found) {
 }  // namespace
 
 void handle_describe_producers(Services& services, Call call) {
-  const auto request = call.decode<DescribeProducersRequest>();
+  auto request = call.decode<DescribeProducersRequest>();
   if (!request) return;
+  drop_excess_repeats<std::pair<int32_t, std::string_view>>([&](const auto& drop) {
+    for (auto& topic : request->topics)
+      std::erase_if(topic.partition_indexes, [&](int32_t index) { return drop({index, topic.name}); });
+  });
   io::Lane& lane = call.lane();
   const ClusterImage& image = services.image(lane);
   Buffer frame = call.take_frame();
@@ -54,12 +59,13 @@ void handle_describe_producers(Services& services, Call call) {
     auto& topic = pending->response.topics.emplace_back();
     topic.name = wish.name;
     const Status known = check_topic(image, wish.name);
+    const std::string_view why = known ? "" : pending->arena.keep(known.error().message);
     for (int32_t index : wish.partition_indexes) {
       PartitionResponse& answer = topic.partitions.emplace_back();
       answer.partition_index = index;
       if (!known) {
         answer.error_code = static_cast<int16_t>(known.error().code);
-        answer.error_message = pending->arena.keep(known.error().message);
+        answer.error_message = why;
       } else if (const TopicImage* found = image.topic(wish.name); !found->partition(PartitionId(index))) {
         answer.error_code = static_cast<int16_t>(ErrorCode::kUnknownTopicOrPartition);
       } else {

@@ -1,6 +1,7 @@
 #include "api/admin/reassignments.h"
 
 #include "api/forward.h"
+#include "api/repeats.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::api {
@@ -56,7 +57,7 @@ void add_moving(ListPartitionReassignmentsResponse& response, const TopicImage& 
 }  // namespace
 
 void handle_list_partition_reassignments(Services& services, Call call) {
-  const auto request = call.decode<ListPartitionReassignmentsRequest>();
+  auto request = call.decode<ListPartitionReassignmentsRequest>();
   if (!request) return;
   ListPartitionReassignmentsResponse response;
   response.error_message = std::nullopt;
@@ -66,6 +67,10 @@ void handle_list_partition_reassignments(Services& services, Call call) {
   }
   const ClusterImage& image = services.image(call.lane());
   if (request->topics) {
+    drop_excess_repeats<std::pair<int32_t, std::string_view>>([&](const auto& drop) {
+      for (auto& topic : *request->topics)
+        std::erase_if(topic.partition_indexes, [&](int32_t index) { return drop({index, topic.name}); });
+    });
     for (const auto& wish : *request->topics) {
       const TopicImage* topic = image.topic(wish.name);
       if (!topic) continue;

@@ -1,9 +1,11 @@
 #include "api/groups/group_admin.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/cluster/authorized_operations.h"
 #include "api/groups/group_call.h"
+#include "api/repeats.h"
 
 namespace moldau::api {
 namespace {
@@ -39,6 +41,7 @@ void handle_list_groups(Services& services, Call call) {
 void handle_describe_groups(Services& services, Call call) {
   auto request = call.decode<DescribeGroupsRequest>();
   if (!request) return;
+  drop_excess_repeats<std::string_view>([&](const auto& drop) { std::erase_if(request->groups, drop); });
   const bool operations = request->include_authorized_operations;
   ports::GroupCaller caller = group_caller(call);
   ports::Kept<DescribeGroupsRequest> kept{std::move(*request), call.take_frame(), {}};
@@ -55,10 +58,8 @@ void handle_describe_groups(Services& services, Call call) {
 void handle_delete_groups(Services& services, Call call) {
   auto request = call.decode<DeleteGroupsRequest>();
   if (!request) return;
-  std::vector<std::string_view> once;
-  for (const std::string_view group : request->groups_names)
-    if (std::ranges::find(once, group) == once.end()) once.push_back(group);
-  request->groups_names = std::move(once);
+  std::set<std::string_view> seen;
+  std::erase_if(request->groups_names, [&](std::string_view group) { return !seen.insert(group).second; });
   pass_on(services, &ports::GroupsPort::remove, std::move(call), std::move(*request),
           [](ErrorCode) { return DeleteGroupsResponse{}; });
 }

@@ -1,6 +1,5 @@
 #include "api/groups/offset_delete.h"
 
-#include <algorithm>
 #include <map>
 
 #include "api/groups/group_call.h"
@@ -46,13 +45,13 @@ void merge(OffsetDeleteResponse& into, const OffsetDeleteResponse& from) {
     into.topics = from.topics;
     return;
   }
+  std::map<std::string_view, size_t> rows;
+  for (size_t i = 0; i < into.topics.size(); ++i) rows.emplace(into.topics[i].name, i);
   for (const auto& topic : from.topics) {
-    const auto at =
-        std::ranges::find(into.topics, topic.name, &OffsetDeleteResponse::OffsetDeleteResponseTopic::name);
-    if (at == into.topics.end())
-      into.topics.push_back(topic);
-    else
-      at->partitions.insert(at->partitions.end(), topic.partitions.begin(), topic.partitions.end());
+    const auto [row, first] = rows.try_emplace(topic.name, into.topics.size());
+    if (first) into.topics.emplace_back().name = topic.name;
+    auto& partitions = into.topics[row->second].partitions;
+    partitions.insert(partitions.end(), topic.partitions.begin(), topic.partitions.end());
   }
 }
 

@@ -1,6 +1,9 @@
 #include "api/groups/offset_fetch.h"
 
+#include <tuple>
+
 #include "api/groups/group_call.h"
+#include "api/repeats.h"
 
 namespace moldau::api {
 namespace {
@@ -24,6 +27,24 @@ void make_group(OffsetFetchRequest& request) {
     t.name = topic.name;
     t.partition_indexes = topic.partition_indexes;
   }
+}
+
+// A repeat costs a few bytes, and returns all offsets of a group or one offset's metadata again.
+void drop_repeated_offsets(OffsetFetchRequest& request) {
+  drop_excess_repeats<std::string_view>([&](const auto& drop) {
+    std::erase_if(request.groups, [&](const Group& group) { return !group.topics && drop(group.group_id); });
+  });
+  using Key = std::tuple<int32_t, Uuid, std::string_view, std::string_view>;
+  drop_excess_repeats<Key>([&](const auto& drop) {
+    for (Group& group : request.groups) {
+      if (!group.topics) continue;
+      for (auto& topic : *group.topics) {
+        std::erase_if(topic.partition_indexes, [&](int32_t index) {
+          return drop(Key{index, topic.topic_id, topic.name, group.group_id});
+        });
+      }
+    }
+  });
 }
 
 // Names for ids. Topics without one are taken out and answered, by group.
@@ -114,6 +135,7 @@ void handle_offset_fetch(Services& services, Call call) {
   if (!request) return;
   const bool one = call.version() < kFirstWithGroups;
   if (one) make_group(*request);
+  drop_repeated_offsets(*request);
   ports::Kept<OffsetFetchRequest> kept{std::move(*request), call.take_frame(), {}};
   std::vector<AnsweredGroup> unknown;
   if (call.version() >= kFirstWithTopicIds) unknown = resolve_ids(services.image(call.lane()), kept);
