@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "api/test_asked.h"
+#include "base/java_text.h"
 #include "ports/groups.h"
 
 namespace moldau::api::testing {
@@ -11,6 +12,11 @@ class TestGroups final : public ports::GroupsPort {
  public:
   template <class Request, class Response>
   using Asked = testing::Asked<ports::GroupCaller, Request, Response>;
+
+  PartitionId partition_for(const io::Lane&, const TopicImage& offsets_topic,
+                            std::string_view group) const override {
+    return PartitionId(coordinator_partition(group, static_cast<int32_t>(offsets_topic.partitions.size())));
+  }
 
 #define MOLDAU_TEST_GROUP_CALL(method, name, list)                                     \
   void method(ports::GroupCaller caller, ports::Kept<protocol::name##Request> request, \

@@ -31,46 +31,44 @@ Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>> GroupShard::list
   return out;
 }
 
-Outcome<protocol::DescribeGroupsResponse::DescribedGroup> GroupShard::describe(std::string_view group,
-                                                                               int16_t version) const {
-  Outcome<protocol::DescribeGroupsResponse::DescribedGroup> out;
-  if (const ClassicGroup* found = find(group)) {
-    out.response = found->describe(out.arena);
-    return out;
-  }
-  out.response.group_id = group;
-  out.response.group_state = "Dead";
+protocol::DescribeGroupsResponse::DescribedGroup GroupShard::describe(std::string_view group, int16_t version,
+                                                                      Arena& arena) const {
+  if (const ClassicGroup* found = find(group)) return found->describe(arena);
+  protocol::DescribeGroupsResponse::DescribedGroup out;
+  out.group_id = group;
+  out.group_state = "Dead";
   if (version >= kFirstThatKnowsGroupIdNotFound) {
-    out.response.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
-    out.response.error_message = out.arena.keep("Group " + std::string(group) + " not found.");
+    out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
+    out.error_message = arena.keep("Group " + std::string(group) + " not found.");
   }
   return out;
 }
 
-Outcome<protocol::DeleteGroupsResponse::DeletableGroupResult> GroupShard::remove_group(
-    std::string_view group) const {
-  Outcome<protocol::DeleteGroupsResponse::DeletableGroupResult> out;
-  out.response.group_id = group;
+protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(std::string_view group,
+                                                                              Effects& out) const {
+  protocol::DeleteGroupsResponse::DeletableGroupResult result;
+  result.group_id = group;
   const ClassicGroup* found = find(group);
   ErrorCode error = ErrorCode::kNone;
   if (!found)
     error = ErrorCode::kGroupIdNotFound;
   else if (!found->is(GroupState::kEmpty))
     error = ErrorCode::kNonEmptyGroup;
-  out.response.error_code = static_cast<int16_t>(error);
-  if (error != ErrorCode::kNone) return out;
-  out.effects.replay = true;
+  result.error_code = static_cast<int16_t>(error);
+  if (error != ErrorCode::kNone) return result;
+  out.replay = true;
+  out.atomic = false;  // they may exceed one batch; a group's own tombstone follows those of its offsets
   if (const OffsetStore::Topics* committed = offsets_.of_group(group)) {
     for (const auto& [topic, partitions] : *committed)
       for (const auto& [partition, offset] : partitions)
-        out.effects.records.push_back(offset_tombstone(group, topic, partition));
+        out.records.push_back(offset_tombstone(group, topic, partition));
   }
   offsets_.each_pending(group, [&](std::string_view topic, int32_t partition) {
     if (!offsets_.find(group, topic, partition))
-      out.effects.records.push_back(offset_tombstone(group, topic, partition));
+      out.records.push_back(offset_tombstone(group, topic, partition));
   });
-  out.effects.records.push_back(group_tombstone(group));
-  return out;
+  out.records.push_back(group_tombstone(group));
+  return result;
 }
 
 }  // namespace moldau

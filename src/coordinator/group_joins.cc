@@ -1,5 +1,5 @@
 // JoinGroup: who comes in, under which id, and whether that begins a new generation.
-#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/java_text.h"
@@ -16,8 +16,9 @@ constexpr int16_t kFirstThatSkipsAssignment = 9;   // KIP-814
 std::vector<ClassicProtocol> protocols_of(const protocol::JoinGroupRequest& request) {
   std::vector<ClassicProtocol> out;
   out.reserve(request.protocols.size());
+  std::set<std::string_view> names;
   for (const auto& p : request.protocols) {
-    if (std::ranges::find(out, p.name, &ClassicProtocol::name) != out.end()) continue;
+    if (!names.insert(p.name).second) continue;
     out.push_back({std::string(p.name), std::string(as_text(p.metadata))});
   }
   return out;

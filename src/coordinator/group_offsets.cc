@@ -65,7 +65,8 @@ ErrorCode GroupShard::check_commit(const protocol::OffsetCommitRequest& request,
 }
 
 Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::OffsetCommitRequest& request,
-                                                           const GroupClient& client, Moment now) {
+                                                           const GroupClient& client, Moment now,
+                                                           const std::set<Uuid>& deleted_topics) {
   Outcome<protocol::OffsetCommitResponse> out;
   if (const ErrorCode error = check_commit(request, client, now); error != ErrorCode::kNone) {
     fail_all(request, error, out.response);
@@ -78,10 +79,11 @@ Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::Offse
     answered.topic_id = topic.topic_id;
     for (const auto& p : topic.partitions) {
       const std::string_view metadata = p.committed_metadata.value_or("");
-      const bool too_long = java_length(metadata) > static_cast<size_t>(options_.offset_metadata_max_length);
+      const bool too_long = p.committed_metadata &&
+                            std::cmp_greater(java_length(metadata), options_.offset_metadata_max_length);
       const ErrorCode error = too_long ? ErrorCode::kOffsetMetadataTooLarge : ErrorCode::kNone;
       answered.partitions.push_back({p.partition_index, static_cast<int16_t>(error)});
-      if (too_long) continue;
+      if (too_long || deleted_topics.contains(topic.topic_id)) continue;
       protocol::OffsetCommitValue value;
       value.offset = p.committed_offset;
       value.leader_epoch = p.committed_leader_epoch;
@@ -98,10 +100,11 @@ Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::Offse
 
 // ---- fetching
 
-Outcome<protocol::OffsetFetchResponse::OffsetFetchResponseGroup> GroupShard::fetch(
-    const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable) const {
-  Outcome<protocol::OffsetFetchResponse::OffsetFetchResponseGroup> out;
-  out.response.group_id = request.group_id;
+protocol::OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
+    const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable,
+    Arena& arena) const {
+  protocol::OffsetFetchResponse::OffsetFetchResponseGroup out;
+  out.group_id = request.group_id;
   const OffsetStore::Topics* committed =
       find(request.group_id) ? offsets_.of_group(request.group_id) : nullptr;
   const auto answer = [&](std::string_view topic, int32_t partition, const CommittedOffset* offset,
@@ -112,20 +115,20 @@ Outcome<protocol::OffsetFetchResponse::OffsetFetchResponseGroup> GroupShard::fet
     if (require_stable && offsets_.is_pending(request.group_id, topic, partition))
       p.error_code = static_cast<int16_t>(ErrorCode::kUnstableOffsetCommit);
     else if (offset)
-      fill(*offset, p, out.arena);
+      fill(*offset, p, arena);
   };
   if (!request.topics) {
     if (!committed) return out;
     for (const auto& [topic, partitions] : *committed) {
-      auto& answered = out.response.topics.emplace_back();
-      answered.name = out.arena.keep(topic);
+      auto& answered = out.topics.emplace_back();
+      answered.name = arena.keep(topic);
       for (const auto& [partition, offset] : partitions)
         answer(topic, partition, &offset, answered.partitions);
     }
     return out;
   }
   for (const auto& topic : *request.topics) {
-    auto& answered = out.response.topics.emplace_back();
+    auto& answered = out.topics.emplace_back();
     answered.name = topic.name;
     answered.topic_id = topic.topic_id;
     for (const int32_t partition : topic.partition_indexes) {
@@ -171,16 +174,15 @@ Outcome<protocol::OffsetDeleteResponse> GroupShard::delete_offsets(
   return out;
 }
 
-Effects GroupShard::forget_topics(const std::vector<std::string>& topics) const {
+Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
   Effects out;
   out.atomic = false;
   out.replay = true;
   for (const auto& [group, of_group] : offsets_.groups()) {
-    for (const std::string& topic : topics) {
-      const auto at = of_group.find(topic);
-      if (at == of_group.end()) continue;
-      for (const auto& [partition, offset] : at->second)
-        out.records.push_back(offset_tombstone(group, topic, partition));
+    for (const auto& [topic, partitions] : of_group) {
+      for (const auto& [partition, offset] : partitions)
+        if (is_deleted(topic, offset.topic_id))
+          out.records.push_back(offset_tombstone(group, topic, partition));
     }
   }
   return out;

@@ -6,6 +6,12 @@
 #include "coordinator/group_shard.h"
 
 namespace moldau {
+namespace {
+
+// A client may send a rebalance timeout of 0 or less. A timer that is set again with it would spin.
+constexpr int32_t kMinJoinRetryMs = 100;
+
+}  // namespace
 
 void GroupShard::rebalance_or_complete(ClassicGroup& group, Moment now, Effects& out) {
   if (group.is(GroupState::kPreparingRebalance)) return maybe_complete_join(group, now, out);
@@ -69,7 +75,7 @@ void GroupShard::complete_join(ClassicGroup& group, Moment now, Effects& out) {
   remove_absent(group);
   if (!group.elect_joined_leader() && group.size() > 0) {
     // Only silent static members are left: their sessions have to end first, or one of them comes back.
-    return expect(Timer::kJoin, group, group.rebalance_timeout_ms(), now);
+    return expect(Timer::kJoin, group, std::max(group.rebalance_timeout_ms(), kMinJoinRetryMs), now);
   }
   group.begin_generation(now.wall_ms);
   if (group.is(GroupState::kEmpty)) {

@@ -12,8 +12,10 @@
 //
 // Owner: the lane of the partition; while it is loaded, whoever loads it.
 #pragma once
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,6 +42,9 @@ struct GroupClient {
   int16_t version = 0;    // of the request
 };
 
+// Whether the topic of a committed offset no longer exists. The id is zero if the offset's record has none.
+using IsTopicDeleted = std::function<bool(std::string_view name, const Uuid& id)>;
+
 class GroupShard {
  public:
   explicit GroupShard(const GroupOptions& options) : options_(options) {}
@@ -60,22 +65,28 @@ class GroupShard {
   Outcome<protocol::LeaveGroupResponse> leave(const protocol::LeaveGroupRequest& request, Moment now);
 
   // ---- offsets. Topics are known to exist; commits have their names and ids filled in
+  // `deleted_topics` were deleted after the handler looked them up. Their commits succeed and store nothing, as if they had
+  // arrived before the deletion.
   Outcome<protocol::OffsetCommitResponse> commit(const protocol::OffsetCommitRequest& request,
-                                                 const GroupClient& client, Moment now);
-  // Topics with names, and ids where the client gave them.
-  Outcome<protocol::OffsetFetchResponse::OffsetFetchResponseGroup> fetch(
-      const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable) const;
+                                                 const GroupClient& client, Moment now,
+                                                 const std::set<Uuid>& deleted_topics = {});
+  // Topics with names, and ids where the client gave them. The result points into the request and `arena`.
+  protocol::OffsetFetchResponse::OffsetFetchResponseGroup fetch(
+      const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable,
+      Arena& arena) const;
   Outcome<protocol::OffsetDeleteResponse> delete_offsets(const protocol::OffsetDeleteRequest& request) const;
-  Effects forget_topics(const std::vector<std::string>& topics) const;  // they were deleted
+  Effects forget_topics(const IsTopicDeleted& is_deleted) const;
 
   // ---- administration
   // States in lower case; empty: all.
   Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>> list(
       const std::vector<std::string>& states) const;
   // Dead, if there is no such group; GROUP_ID_NOT_FOUND to those who know that (KIP-1043).
-  Outcome<protocol::DescribeGroupsResponse::DescribedGroup> describe(std::string_view group,
-                                                                     int16_t version) const;
-  Outcome<protocol::DeleteGroupsResponse::DeletableGroupResult> remove_group(std::string_view group) const;
+  protocol::DescribeGroupsResponse::DescribedGroup describe(std::string_view group, int16_t version,
+                                                            Arena& arena) const;
+  // Adds the tombstones to `out`, which may have those of other groups.
+  protocol::DeleteGroupsResponse::DeletableGroupResult remove_group(std::string_view group,
+                                                                    Effects& out) const;
 
   // ---- what happens by itself
   std::optional<Instant> next_deadline() const { return deadlines_.next(); }

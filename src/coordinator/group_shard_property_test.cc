@@ -46,8 +46,13 @@ class World {
       case 8: return commit();
       case 9: return leave();
       case 10:
-        if (chance_.percent(10)) perform(shard_->remove_group("g").effects);
-        if (chance_.percent(10)) perform(shard_->forget_topics({"u"}));
+        if (chance_.percent(10)) {
+          Effects removal;
+          shard_->remove_group("g", removal);
+          perform(std::move(removal));
+        }
+        if (chance_.percent(10))
+          perform(shard_->forget_topics([](std::string_view name, const Uuid&) { return name == "u"; }));
         return;
       default:
         if (chance_.percent(5)) restart();

@@ -6,6 +6,7 @@
 #pragma once
 #include <string>
 
+#include "metadata/cluster_image.h"
 #include "ports/controller.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/describe_groups.h"
@@ -30,6 +31,11 @@ struct GroupCaller {
 class GroupsPort {
  public:
   virtual ~GroupsPort() = default;
+
+  // The partition of __consumer_offsets that holds the group. Call it on `lane`, with the topic from that lane's image; the
+  // topic has at least one partition.
+  virtual PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
+                                    std::string_view group) const = 0;
 
   virtual void join(GroupCaller, Kept<protocol::JoinGroupRequest>, Answer<protocol::JoinGroupResponse>) = 0;
   virtual void sync(GroupCaller, Kept<protocol::SyncGroupRequest>, Answer<protocol::SyncGroupResponse>) = 0;

@@ -2,7 +2,6 @@
 
 #include "api/services.h"
 #include "api/waiting_call.h"
-#include "base/java_text.h"
 #include "protocol/messages/find_coordinator.h"
 
 namespace moldau::api {
@@ -23,21 +22,22 @@ struct Found {
   const RegisteredListener* at = nullptr;
 };
 
-Found find_group(const ClusterImage& image, std::string_view listener, std::string_view group) {
+Found find_group(const Services& services, const Call& call, std::string_view group) {
   const Found unavailable{ErrorCode::kCoordinatorNotAvailable};
+  const ClusterImage& image = services.image(call.lane());
   const TopicImage* topic = image.topic(kOffsetsTopic);
   if (!topic || topic->partitions.empty()) return unavailable;
-  const PartitionId index(coordinator_partition(group, static_cast<int32_t>(topic->partitions.size())));
+  const PartitionId index = services.broker->groups.partition_for(call.lane(), *topic, group);
   const PartitionRegistration* partition = topic->partition(index);
   const BrokerRegistration* broker = partition ? image.broker(partition->leader) : nullptr;
   if (!broker || broker->fenced) return unavailable;
-  const RegisteredListener* at = broker->listener(listener);
+  const RegisteredListener* at = broker->listener(call.peer().listener);
   return at ? Found{ErrorCode::kNone, partition->leader, at} : unavailable;
 }
 
-Found find(const ClusterImage& image, std::string_view listener, int8_t type, std::string_view key) {
+Found find(const Services& services, const Call& call, int8_t type, std::string_view key) {
   switch (static_cast<KeyType>(type)) {
-    case KeyType::kGroup: return find_group(image, listener, key);
+    case KeyType::kGroup: return find_group(services, call, key);
     case KeyType::kTransaction: return {ErrorCode::kCoordinatorNotAvailable};
     default: return {ErrorCode::kInvalidRequest};
   }
@@ -55,17 +55,15 @@ void fill(Place& place, const Found& found) {
 }
 
 void answer(Services& services, Call& call, int8_t type, const std::vector<std::string>& keys) {
-  const ClusterImage& image = services.image(call.lane());
-  const std::string& listener = call.peer().listener;
   FindCoordinatorResponse response;
   if (call.version() < kFirstWithSeveralKeys) {
-    fill(response, find(image, listener, type, keys.front()));
+    fill(response, find(services, call, type, keys.front()));
     response.error_message = error_name(static_cast<ErrorCode>(response.error_code));
   } else {
     for (const std::string& key : keys) {
       auto& place = response.coordinators.emplace_back();
       place.key = key;
-      fill(place, find(image, listener, type, key));
+      fill(place, find(services, call, type, key));
     }
   }
   call.reply(response);

@@ -1,9 +1,12 @@
 #include "coordinator/driver/group_coordinator.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/java_text.h"
+#include "ports/self_contained.h"
 
 namespace moldau {
 namespace {
@@ -26,27 +29,49 @@ struct Gathering {
   ErrorCode error = ErrorCode::kNone;  // of the whole request
 
   void finish() {
-    response.frame = request.frame;
-    response.arena.adopt(std::move(request.arena));
     if (error != ErrorCode::kNone) return answer(fail(error));
-    answer(std::move(response));
+    answer(ports::self_contained(std::move(response.message)));
   }
   void finish_one() {
     if (--missing == 0) finish();
   }
 };
 
-std::vector<std::string> lower_case(const std::vector<std::string_view>& names) {
-  std::vector<std::string> out;
+std::string lower_case(std::string_view name) {
+  std::string text(name);
+  std::ranges::transform(text, text.begin(),
+                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  return text;
+}
+
+bool is_state_name(std::string_view lower) {
+  constexpr GroupState kStates[] = {GroupState::kEmpty, GroupState::kPreparingRebalance,
+                                    GroupState::kCompletingRebalance, GroupState::kStable};
+  return std::ranges::any_of(kStates, [&](GroupState state) { return lower_case(name_of(state)) == lower; });
+}
+
+// The states of a ListGroups filter in lower case, each once. All names that are no state become "", which matches no group.
+std::vector<std::string> wanted_states(const std::vector<std::string_view>& names) {
+  std::set<std::string> out;
   for (std::string_view name : names) {
     while (!name.empty() && static_cast<unsigned char>(name.front()) <= ' ') name.remove_prefix(1);
     while (!name.empty() && static_cast<unsigned char>(name.back()) <= ' ') name.remove_suffix(1);
-    std::string& text = out.emplace_back(name);
-    std::ranges::transform(text, text.begin(),
-                           [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    std::string text = lower_case(name);
+    out.insert(is_state_name(text) ? std::move(text) : "");
   }
-  return out;
+  return {out.begin(), out.end()};
 }
+
+// Topics that one change of the metadata deleted.
+struct DeletedTopics {
+  std::set<Uuid> ids;
+  std::set<std::string, std::less<>> names;
+
+  // The id decides where there is one: a previous coordinator may have stored offsets of a new topic with the same name.
+  bool contains(std::string_view name, const Uuid& id) const {
+    return id.is_zero() ? names.contains(name) : ids.contains(id);
+  }
+};
 
 }  // namespace
 
@@ -60,17 +85,25 @@ GroupCoordinator::~GroupCoordinator() = default;
 
 // ---- where groups are
 
+PartitionId GroupCoordinator::partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
+                                            std::string_view group) const {
+  const Placement& placement = shards_[static_cast<size_t>(lane.index())].placement;
+  // The ids differ only while the lane's image still has a deleted __consumer_offsets.
+  const bool known = placement.topic_id == offsets_topic.id && placement.partitions > 0;
+  return PartitionId(coordinator_partition(
+      group, known ? placement.partitions : static_cast<int32_t>(offsets_topic.partitions.size())));
+}
+
 std::optional<GroupCoordinator::Place> GroupCoordinator::place_of(const io::Lane& from,
                                                                   std::string_view group) const {
   const TopicImage* topic = images_.current(from).topic(kOffsetsTopic);
   if (!topic || topic->partitions.empty()) return std::nullopt;
-  const PartitionId partition(coordinator_partition(group, static_cast<int32_t>(topic->partitions.size())));
+  const PartitionId partition = partition_for(from, *topic, group);
   return Place{partitions_.lane_of({topic->id, partition}), partition};
 }
 
 template <class Visit>
-void GroupCoordinator::at_shard(const io::Lane& from, std::string_view group, Visit visit) {
-  const auto place = place_of(from, group);
+void GroupCoordinator::at_shard(std::optional<Place> place, Visit visit) {
   if (!place) return visit(static_cast<ShardHost*>(nullptr));
   runtime_.lanes()[place->lane]->run([this, place = *place, visit = std::move(visit)]() mutable {
     const auto& hosts = shards_[place.lane].hosts;
@@ -84,11 +117,17 @@ void GroupCoordinator::at_shard(const io::Lane& from, std::string_view group, Vi
 
 void GroupCoordinator::apply(ImageChange change, io::Task done) {
   const TopicImage* topic = change.image->topic(kOffsetsTopic);
-  if (!topic || topic->id != topic_id_) {
+  if (!topic || topic->id != placement_.topic_id) {
     for (const auto& [partition, epoch] : std::exchange(led_, {})) end(partition);
-    topic_id_ = topic ? topic->id : Uuid{};
+    placement_ = {topic ? topic->id : Uuid{}, 0};
   }
+  if (topic && placement_.partitions == 0) {
+    seen_partitions_ = topic->partitions.size();
+    placement_.partitions = static_cast<int32_t>(seen_partitions_);
+  }
+  update_lanes(change);
   if (topic) {
+    warn_if_grown(*topic);
     topic->partitions.for_each([&](PartitionId id, const PartitionRegistration& registration) {
       const auto led = led_.find(id);
       const bool ours = registration.leader == self_;
@@ -97,11 +136,37 @@ void GroupCoordinator::apply(ImageChange change, io::Task done) {
       if (ours) begin({topic->id, id}), led_.emplace(id, registration.leader_epoch);
     });
   }
-  std::vector<std::string> deleted;
-  change.delta->each_topic(TopicChange::Kind::kDeleted,
-                           [&](const Uuid&, const TopicChange& gone) { deleted.push_back(gone.name); });
-  if (!deleted.empty()) forget_topics(std::move(deleted));
   done();
+}
+
+void GroupCoordinator::warn_if_grown(const TopicImage& topic) {
+  if (std::exchange(seen_partitions_, topic.partitions.size()) == topic.partitions.size()) return;
+  runtime_.logger().warn(
+      "coordinator",
+      fmt::format("{} now has {} partitions. This broker keeps groups on the first {} until it restarts. "
+                  "After the restart most groups map to another partition and lose their committed offsets: "
+                  "save the offsets first, and restart all brokers together",
+                  topic.name, seen_partitions_, placement_.partitions));
+}
+
+void GroupCoordinator::update_lanes(const ImageChange& change) {
+  const auto deleted = std::make_shared<DeletedTopics>();
+  change.delta->each_topic(TopicChange::Kind::kDeleted, [&](const Uuid& id, const TopicChange& gone) {
+    deleted->ids.insert(id);
+    deleted->names.insert(gone.name);
+  });
+  for (size_t lane = 0; lane < shards_.size(); ++lane) {
+    runtime_.lanes()[lane]->run([this, lane, deleted, placement = placement_, image = change.image] {
+      Shards& shards = shards_[lane];
+      shards.placement = placement;
+      shards.image = image;
+      if (deleted->ids.empty()) return;
+      shards.deleted_topics = deleted->ids;
+      for (const auto& [partition, host] : shards.hosts)
+        host->forget_topics(
+            [deleted](std::string_view name, const Uuid& id) { return deleted->contains(name, id); });
+    });
+  }
 }
 
 void GroupCoordinator::begin(const TopicPartition& id) {
@@ -121,24 +186,20 @@ void GroupCoordinator::host(size_t lane, TopicPartition id) {
   shards_[lane].waiting.erase(id.partition);
   shards_[lane].hosts.insert_or_assign(id.partition, shard);
   shard->load();
+  // Topics may have been deleted while the partition had no coordinator. The image knows every topic in the log: an earlier
+  // coordinator stopped before it saw the change of leadership that this image has.
+  shard->forget_topics([image = shards_[lane].image](std::string_view name, const Uuid& topic_id) {
+    return !(topic_id.is_zero() ? image->topic(name) : image->topic(topic_id));
+  });
 }
 
 void GroupCoordinator::end(PartitionId partition) {
-  const size_t lane = partitions_.lane_of({topic_id_, partition});
+  const size_t lane = partitions_.lane_of({placement_.topic_id, partition});
   runtime_.lanes()[lane]->run([this, lane, partition] {
     shards_[lane].waiting.erase(partition);
     auto host = shards_[lane].hosts.extract(partition);
     if (!host.empty()) host.mapped()->unload();
   });
-}
-
-void GroupCoordinator::forget_topics(std::vector<std::string> topics) {
-  auto shared = std::make_shared<const std::vector<std::string>>(std::move(topics));
-  for (size_t lane = 0; lane < shards_.size(); ++lane) {
-    runtime_.lanes()[lane]->run([this, lane, shared] {
-      for (const auto& [partition, host] : shards_[lane].hosts) host->forget_topics(*shared);
-    });
-  }
 }
 
 void GroupCoordinator::close(io::Task done) {
@@ -164,42 +225,38 @@ void GroupCoordinator::operate(ports::GroupCaller caller, std::string_view group
                                ports::Kept<Request> request, ports::Answer<Response> answer, Plan plan) {
   const io::Lane& from = *caller.lane;
   auto kept = std::make_shared<ports::Kept<Request>>(std::move(request));
-  at_shard(
-      from, group,
-      [caller = std::move(caller), kept, answer = std::move(answer), plan](ShardHost* host) mutable {
-        typename ShardHost::Answer<Response> finish =
-            [lane = caller.lane, kept, answer = std::move(answer)](Result<Outcome<Response>> got) mutable {
-              lane->run([kept, answer = std::move(answer), got = std::move(got)]() mutable {
-                if (!got) return answer(std::unexpected(got.error()));
-                ports::Kept<Response> response{std::move(got->response), kept->frame, std::move(got->arena)};
-                response.arena.adopt(std::move(kept->arena));
-                answer(std::move(response));
-              });
-            };
-        if (!host) return finish(fail(ErrorCode::kNotCoordinator));
-        host->operate<Response>(
-            [&](GroupShard& shard, Moment now) { return plan(shard, kept->message, caller, now); },
-            std::move(finish));
-      });
+  at_shard(place_of(from, group), [caller = std::move(caller), kept, answer = std::move(answer),
+                                   plan](ShardHost* host) mutable {
+    typename ShardHost::Answer<Response> finish =
+        [lane = caller.lane, kept, answer = std::move(answer)](Result<Outcome<Response>> got) mutable {
+          lane->run([kept, answer = std::move(answer), got = std::move(got)]() mutable {
+            if (!got) return answer(std::unexpected(got.error()));
+            answer(ports::self_contained(std::move(got->response)));
+          });
+        };
+    if (!host) return finish(fail(ErrorCode::kNotCoordinator));
+    host->operate<Response>(
+        [&](GroupShard& shard, Moment now) { return plan(shard, kept->message, caller, now); },
+        std::move(finish));
+  });
 }
 
 template <class Response, class Request, class Park>
 void GroupCoordinator::park(ports::GroupCaller caller, std::string_view group, ports::Kept<Request> request,
                             ports::Answer<Response> answer, Park park) {
   const io::Lane& from = *caller.lane;
-  at_shard(from, group,
-           [caller = std::move(caller), kept = std::move(request), answer = std::move(answer),
-            park](ShardHost* host) mutable {
-             typename ShardHost::Answer<Response> finish =
-                 [lane = caller.lane, answer = std::move(answer)](Result<Outcome<Response>> got) mutable {
-                   lane->run([answer = std::move(answer), got = std::move(got)]() mutable {
-                     if (!got) return answer(std::unexpected(got.error()));
-                     answer(ports::Kept<Response>{std::move(got->response), {}, std::move(got->arena)});
-                   });
-                 };
-             if (!host) return finish(fail(ErrorCode::kNotCoordinator));
-             park(*host, kept.message, caller, std::move(finish));
-           });
+  at_shard(place_of(from, group), [caller = std::move(caller), kept = std::move(request),
+                                   answer = std::move(answer), park](ShardHost* host) mutable {
+    typename ShardHost::Answer<Response> finish =
+        [lane = caller.lane, answer = std::move(answer)](Result<Outcome<Response>> got) mutable {
+          lane->run([answer = std::move(answer), got = std::move(got)]() mutable {
+            if (!got) return answer(std::unexpected(got.error()));
+            answer(ports::self_contained(std::move(got->response)));
+          });
+        };
+    if (!host) return finish(fail(ErrorCode::kNotCoordinator));
+    park(*host, kept.message, caller, std::move(finish));
+  });
 }
 
 namespace {
@@ -258,9 +315,10 @@ void GroupCoordinator::leave(ports::GroupCaller caller, ports::Kept<protocol::Le
 void GroupCoordinator::commit(ports::GroupCaller caller, ports::Kept<protocol::OffsetCommitRequest> request,
                               ports::Answer<protocol::OffsetCommitResponse> answer) {
   const std::string_view group = request.message.group_id;
+  const size_t lane = place_of(*caller.lane, group).value_or(Place{}).lane;
   operate(std::move(caller), group, std::move(request), std::move(answer),
-          [](GroupShard& shard, const auto& message, const auto& who, Moment now) {
-            return shard.commit(message, client_of(who), now);
+          [this, lane](GroupShard& shard, const auto& message, const auto& who, Moment now) {
+            return shard.commit(message, client_of(who), now, shards_[lane].deleted_topics);
           });
 }
 
@@ -276,24 +334,37 @@ void GroupCoordinator::delete_offsets(ports::GroupCaller caller,
 
 // ---- requests about several groups
 
-// plan(shard, index) -> Outcome<Piece>; gather->take(index, Result<Outcome<Piece>>) on the caller's lane.
+// One operation for each shard. plan(shard, index, arena, effects) -> Piece; gather->take(index, Result<Piece>) runs on the
+// caller's lane.
 template <class Gather, class Plan>
 void GroupCoordinator::each_group(std::shared_ptr<Gather> gather, const std::vector<std::string_view>& groups,
                                   Plan plan) {
-  using Piece = decltype(plan(std::declval<GroupShard&>(), size_t{}).response);
-  gather->missing = groups.size() + 1;
-  const io::Lane& from = *gather->caller.lane;
-  for (size_t i = 0; i < groups.size(); ++i) {
-    at_shard(from, groups[i], [gather, i, plan](ShardHost* host) mutable {
-      typename ShardHost::Answer<Piece> finish = [gather, i](Result<Outcome<Piece>> got) mutable {
-        gather->caller.lane->run([gather, i, got = std::move(got)]() mutable {
+  using Piece = std::invoke_result_t<Plan, GroupShard&, size_t, Arena&, Effects&>;
+  using Pieces = std::vector<Piece>;
+  std::map<std::optional<Place>, std::vector<size_t>> by_shard;
+  for (size_t i = 0; i < groups.size(); ++i) by_shard[place_of(*gather->caller.lane, groups[i])].push_back(i);
+  gather->missing = by_shard.size() + 1;
+  for (auto& [place, of_shard] : by_shard) {
+    const auto indexes = std::make_shared<const std::vector<size_t>>(std::move(of_shard));
+    at_shard(place, [gather, indexes, plan](ShardHost* host) {
+      typename ShardHost::Answer<Pieces> finish = [gather, indexes](Result<Outcome<Pieces>> got) {
+        gather->caller.lane->run([gather, indexes, got = std::move(got)]() mutable {
           if (got) gather->response.arena.adopt(std::move(got->arena));
-          gather->take(i, got ? Result<Piece>(std::move(got->response)) : std::unexpected(got.error()));
+          for (size_t i = 0; i < indexes->size(); ++i)
+            gather->take((*indexes)[i],
+                         got ? Result<Piece>(std::move(got->response[i])) : std::unexpected(got.error()));
           gather->finish_one();
         });
       };
       if (!host) return finish(fail(ErrorCode::kNotCoordinator));
-      host->operate<Piece>([&](GroupShard& shard, Moment) { return plan(shard, i); }, std::move(finish));
+      host->operate<Pieces>(
+          [&](GroupShard& shard, Moment) {
+            Outcome<Pieces> out;
+            out.response.reserve(indexes->size());
+            for (const size_t i : *indexes) out.response.push_back(plan(shard, i, out.arena, out.effects));
+            return out;
+          },
+          std::move(finish));
     });
   }
   gather->finish_one();
@@ -359,8 +430,8 @@ void GroupCoordinator::fetch(ports::GroupCaller caller, ports::Kept<protocol::Of
   std::vector<std::string_view> groups;
   for (const auto& group : message.groups) groups.push_back(group.group_id);
   gather->response.message.groups.resize(groups.size());
-  each_group(gather, groups, [&message](GroupShard& shard, size_t i) {
-    return shard.fetch(message.groups[i], message.require_stable);
+  each_group(gather, groups, [&message](GroupShard& shard, size_t i, Arena& arena, Effects&) {
+    return shard.fetch(message.groups[i], message.require_stable, arena);
   });
 }
 
@@ -370,9 +441,11 @@ void GroupCoordinator::describe(ports::GroupCaller caller,
   auto gather = gathering<Describing>(std::move(caller), std::move(request), std::move(answer));
   const auto& groups = gather->request.message.groups;
   gather->response.message.groups.resize(groups.size());
-  each_group(gather, groups, [&groups, version = gather->caller.version](GroupShard& shard, size_t i) {
-    return shard.describe(groups[i], version);
-  });
+  each_group(
+      gather, groups,
+      [&groups, version = gather->caller.version](GroupShard& shard, size_t i, Arena& arena, Effects&) {
+        return shard.describe(groups[i], version, arena);
+      });
 }
 
 void GroupCoordinator::remove(ports::GroupCaller caller, ports::Kept<protocol::DeleteGroupsRequest> request,
@@ -380,8 +453,9 @@ void GroupCoordinator::remove(ports::GroupCaller caller, ports::Kept<protocol::D
   auto gather = gathering<Removing>(std::move(caller), std::move(request), std::move(answer));
   const auto& groups = gather->request.message.groups_names;
   gather->response.message.results.resize(groups.size());
-  each_group(gather, groups,
-             [&groups](GroupShard& shard, size_t i) { return shard.remove_group(groups[i]); });
+  each_group(gather, groups, [&groups](GroupShard& shard, size_t i, Arena&, Effects& effects) {
+    return shard.remove_group(groups[i], effects);
+  });
 }
 
 void GroupCoordinator::list(ports::GroupCaller caller, ports::Kept<protocol::ListGroupsRequest> request,
@@ -389,7 +463,7 @@ void GroupCoordinator::list(ports::GroupCaller caller, ports::Kept<protocol::Lis
   auto gather = gathering<Listing>(std::move(caller), std::move(request), std::move(answer));
   gather->missing = shards_.size();
   const auto states =
-      std::make_shared<const std::vector<std::string>>(lower_case(gather->request.message.states_filter));
+      std::make_shared<const std::vector<std::string>>(wanted_states(gather->request.message.states_filter));
   for (size_t lane = 0; lane < shards_.size(); ++lane) {
     runtime_.lanes()[lane]->run([this, gather, states, lane] {
       // One answer a lane; the shards of a lane may answer at different times.

@@ -4,6 +4,7 @@
 #pragma once
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "coordinator/driver/shard_host.h"
@@ -26,6 +27,8 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   void close(io::Task done);
 
   // ports::GroupsPort
+  PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
+                            std::string_view group) const override;
   void join(ports::GroupCaller, ports::Kept<protocol::JoinGroupRequest>,
             ports::Answer<protocol::JoinGroupResponse>) override;
   void sync(ports::GroupCaller, ports::Kept<protocol::SyncGroupRequest>,
@@ -52,19 +55,29 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   void apply(ImageChange change, io::Task done) override;
 
  private:
+  // Groups are hashed over the partitions that __consumer_offsets had when this process first saw it, as in Kafka. With
+  // the current number, added partitions would separate running groups from their offsets.
+  struct Placement {
+    Uuid topic_id;
+    int32_t partitions = 0;
+  };
   struct alignas(64) Shards {  // of one lane; touched there only
     std::map<PartitionId, std::shared_ptr<ShardHost>> hosts;
     std::map<PartitionId, io::Timer> waiting;  // for their logs, which can't be made just now
+    Placement placement;
+    std::shared_ptr<const ClusterImage> image;  // the newest; request handlers see it later
+    std::set<Uuid> deleted_topics;              // by the last change that deleted topics
   };
   struct Place {  // where a group is
     size_t lane = 0;
     PartitionId partition;
+    auto operator<=>(const Place&) const = default;
   };
 
   std::optional<Place> place_of(const io::Lane& from, std::string_view group) const;
   // Runs visit(host) on the group's lane; host is null if this broker isn't its coordinator.
   template <class Visit>
-  void at_shard(const io::Lane& from, std::string_view group, Visit visit);
+  void at_shard(std::optional<Place> place, Visit visit);
   template <class Response, class Request, class Plan>
   void operate(ports::GroupCaller caller, std::string_view group, ports::Kept<Request> request,
                ports::Answer<Response> answer, Plan plan);
@@ -77,7 +90,8 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   void begin(const TopicPartition& id);
   void host(size_t lane, TopicPartition id);
   void end(PartitionId partition);
-  void forget_topics(std::vector<std::string> topics);
+  void update_lanes(const ImageChange& change);
+  void warn_if_grown(const TopicImage& topic);
 
   io::Runtime& runtime_;
   Partitions& partitions_;
@@ -86,7 +100,8 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   const CoordinatorOptions options_;
   std::vector<Shards> shards_;  // by lane
   // Lane 0: what is led, and since when.
-  Uuid topic_id_;
+  Placement placement_;
+  size_t seen_partitions_ = 0;
   std::map<PartitionId, LeaderEpoch> led_;
 };
 

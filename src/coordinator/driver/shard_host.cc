@@ -62,7 +62,7 @@ void ShardHost::on_loaded(Status loaded) {
                                    groups, shard_->offsets().size()));
   }
   perform(shard_->loaded(moment()));
-  for (const auto& topics : std::exchange(deleted_topics_, {})) perform(shard_->forget_topics(topics));
+  for (const IsTopicDeleted& is_deleted : std::exchange(deleted_topics_, {})) remove_offsets(is_deleted);
   settle();
 }
 
@@ -77,11 +77,21 @@ void ShardHost::unload() {
   for (auto& [call, answer] : std::exchange(syncs_, {})) answer(fail(ErrorCode::kNotCoordinator));
 }
 
-void ShardHost::forget_topics(const std::vector<std::string>& topics) {
-  if (state_ == State::kLoading) return deleted_topics_.push_back(topics);
+void ShardHost::forget_topics(IsTopicDeleted is_deleted) {
+  if (state_ == State::kLoading) return deleted_topics_.push_back(std::move(is_deleted));
   if (state_ != State::kActive) return;
-  perform(shard_->forget_topics(topics));
+  remove_offsets(is_deleted);
   settle();
+}
+
+// The tombstones may be refused, for example below min.insync.replicas. The offsets must not be served even then, so they
+// are removed from memory. The next load finds them again and writes the tombstones.
+void ShardHost::remove_offsets(const IsTopicDeleted& is_deleted) {
+  if (perform(shard_->forget_topics(is_deleted)) == ErrorCode::kNone) return;
+  for (const GroupRecord& tombstone : shard_->forget_topics(is_deleted).records) {
+    const Status done = shard_->replay(as_bytes(tombstone.key), std::nullopt, appended_end_);
+    ASSERT(done, "what was planned can be replayed");
+  }
 }
 
 // ---- effects
@@ -143,9 +153,10 @@ ErrorCode ShardHost::append_batch(const std::vector<GroupRecord>& records, size_
   const auto end = partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()});
   if (!end) {
     if (end.error().code != ErrorCode::kNotLeaderOrFollower) {
-      runtime_.logger().warn("coordinator", fmt::format("{}: {} records could not be stored: {} {}",
-                                                        partition_->identity().text(), count,
-                                                        error_name(end.error().code), end.error().message));
+      runtime_.logger().limited(
+          io::Level::kWarn, "coordinator",
+          fmt::format("{}: {} records could not be stored: {} {}", partition_->identity().text(), count,
+                      error_name(end.error().code), end.error().message));
     }
     return end.error().code;
   }

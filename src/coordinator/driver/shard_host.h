@@ -73,7 +73,8 @@ class ShardHost final : public GrowthListener, public std::enable_shared_from_th
   void sync(Plan plan, Answer<protocol::SyncGroupResponse> answer) {
     park(syncs_, std::move(plan), std::move(answer));
   }
-  void forget_topics(const std::vector<std::string>& topics);
+  // Removes the offsets of deleted topics, now or when the shard is loaded.
+  void forget_topics(IsTopicDeleted is_deleted);
 
   // GrowthListener
   void on_growth(int64_t bytes) override;
@@ -91,6 +92,7 @@ class ShardHost final : public GrowthListener, public std::enable_shared_from_th
 
   Moment moment() const { return {lane_.clock().now(), lane_.clock().wall_ms()}; }
   void on_loaded(Status loaded);
+  void remove_offsets(const IsTopicDeleted& is_deleted);
   ErrorCode perform(Effects effects);
   ErrorCode append(const Effects& effects);
   ErrorCode append_batch(const std::vector<GroupRecord>& records, size_t first, size_t count, bool replay);
@@ -134,8 +136,8 @@ class ShardHost final : public GrowthListener, public std::enable_shared_from_th
   CallId next_call_ = 1;
   Parked<protocol::JoinGroupResponse> joins_;
   Parked<protocol::SyncGroupResponse> syncs_;
-  std::deque<Waiting> waiting_;                          // by end, and by deadline
-  std::deque<std::vector<std::string>> deleted_topics_;  // while loading
+  std::deque<Waiting> waiting_;                 // by end, and by deadline
+  std::vector<IsTopicDeleted> deleted_topics_;  // while loading
   bool operating_ = false;
   bool releasing_ = false;
   io::Timer deadline_timer_;

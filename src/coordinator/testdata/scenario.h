@@ -137,10 +137,12 @@ class GroupScenario {
     const auto record = decode_group_record(as_bytes(r.key), bytes);
     if (!record) return void(out_ << "undecodable: " << record.error().message << "\n");
     if (const auto* o = std::get_if<OffsetRecordView>(&*record)) {
-      out_ << (o->value ? "Offset " : "Tombstone of Offset ") << o->key.group << " " << o->key.topic << "-" << o->key.partition;
+      out_ << (o->value ? "Offset " : "Tombstone of Offset ") << o->key.group << " " << o->key.topic << "-"
+           << o->key.partition;
       if (o->value) out_ << " " << o->value->offset;
       if (o->value && !o->value->metadata.empty()) out_ << " '" << o->value->metadata << "'";
-      if (o->value && o->value->expire_timestamp != -1) out_ << " expires=" << o->value->expire_timestamp / 1000;
+      if (o->value && o->value->expire_timestamp != -1)
+        out_ << " expires=" << o->value->expire_timestamp / 1000;
     } else if (const auto* g = std::get_if<GroupRecordView>(&*record)) {
       out_ << (g->value ? "Group " : "Tombstone of Group ") << g->key.group;
       if (g->value) {
@@ -154,11 +156,14 @@ class GroupScenario {
   void print_join(const JoinReply& j) {
     const auto& r = j.response;
     const std::string member(r.member_id);
-    const bool given = r.error_code == 0 || static_cast<ErrorCode>(r.error_code) == ErrorCode::kMemberIdRequired;
+    const bool given =
+        r.error_code == 0 || static_cast<ErrorCode>(r.error_code) == ErrorCode::kMemberIdRequired;
     if (given && std::ranges::find(ids_, member) == ids_.end()) ids_.push_back(member);
     out_ << "=> " << calls_[j.call] << ": " << error_name(static_cast<ErrorCode>(r.error_code));
     if (!member.empty()) out_ << " member=" << member;
-    if (r.generation_id != -1) out_ << " generation=" << r.generation_id << " protocol=" << text(r.protocol_name) << " leader=" << r.leader;
+    if (r.generation_id != -1)
+      out_ << " generation=" << r.generation_id << " protocol=" << text(r.protocol_name)
+           << " leader=" << r.leader;
     if (r.skip_assignment) out_ << " skips the assignment";
     for (const auto& m : r.members) out_ << " " << m.member_id;
     out_ << "\n";
@@ -184,7 +189,7 @@ class GroupScenario {
     if (command == "delete") return remove();
     if (command == "describe") return describe();
     if (command == "list") return list();
-    if (command == "topic-deleted") return void(perform(shard_->forget_topics(words_)));
+    if (command == "topic-deleted") return delete_topics();
     if (command == "wait") return wait();
     if (command == "fail") return fail_next();
     if (command == "txn") return transaction();
@@ -205,8 +210,8 @@ class GroupScenario {
     return next_call_;
   }
   void join() {
-    const std::string name = group(), member = value("member").value_or(""), type = value("type").value_or("consumer"),
-                      client = value("client").value_or("c");
+    const std::string name = group(), member = value("member").value_or(""),
+                      type = value("type").value_or("consumer"), client = value("client").value_or("c");
     const auto instance = value("instance");
     const auto protocols = split(value("protocols").value_or("range"), ',');
     const auto topics = value("topics");
@@ -291,7 +296,8 @@ class GroupScenario {
       if (dash == w.npos || equals == w.npos || dash > equals) continue;
       const std::string rest = w.substr(equals + 1);
       const size_t colon = rest.find(':');
-      offsets.push_back({w.substr(0, equals), rest.substr(0, colon), colon == rest.npos ? "" : rest.substr(colon + 1)});
+      offsets.push_back(
+          {w.substr(0, equals), rest.substr(0, colon), colon == rest.npos ? "" : rest.substr(colon + 1)});
     }
     std::vector<std::string> topics;
     for (const auto& o : offsets) topics.push_back(partition_of(o[0]).first);
@@ -308,7 +314,9 @@ class GroupScenario {
     const ErrorCode stored = perform(std::move(committed.effects));
     if (stored != ErrorCode::kNone) return print_error(storing_error(stored));
     for (const auto& t : committed.response.topics)
-      for (const auto& p : t.partitions) out_ << "=> " << t.name << "-" << p.partition_index << " " << error_name(static_cast<ErrorCode>(p.error_code)) << "\n";
+      for (const auto& p : t.partitions)
+        out_ << "=> " << t.name << "-" << p.partition_index << " "
+             << error_name(static_cast<ErrorCode>(p.error_code)) << "\n";
   }
   void fetch() {
     const std::string name = group();
@@ -322,8 +330,9 @@ class GroupScenario {
     if (topics.empty()) request.topics.reset();
     for (size_t i = 0; i < topics.size(); ++i)
       request.topics->push_back({names[i], {}, {partition_of(topics[i]).second}});
-    const auto fetched = shard_->fetch(request, has("stable"));
-    for (const auto& t : fetched.response.topics) {
+    Arena arena;
+    const auto fetched = shard_->fetch(request, has("stable"), arena);
+    for (const auto& t : fetched.topics) {
       for (const auto& p : t.partitions) {
         out_ << "=> " << t.name << "-" << p.partition_index << " " << p.committed_offset;
         if (!p.metadata.value_or("").empty()) out_ << " '" << *p.metadata << "'";
@@ -344,18 +353,27 @@ class GroupScenario {
       if (w.find('-') != w.npos) request.topics.push_back({topics[i++], {{partition_of(w).second}}});
     auto forgotten = shard_->delete_offsets(request);
     perform(std::move(forgotten.effects));
-    if (forgotten.response.error_code) return print_error(static_cast<ErrorCode>(forgotten.response.error_code));
+    if (forgotten.response.error_code)
+      return print_error(static_cast<ErrorCode>(forgotten.response.error_code));
     for (const auto& t : forgotten.response.topics)
-      for (const auto& p : t.partitions) out_ << "=> " << t.name << "-" << p.partition_index << " " << error_name(static_cast<ErrorCode>(p.error_code)) << "\n";
+      for (const auto& p : t.partitions)
+        out_ << "=> " << t.name << "-" << p.partition_index << " "
+             << error_name(static_cast<ErrorCode>(p.error_code)) << "\n";
   }
   void remove() {
-    auto removed = shard_->remove_group(words_.at(0));
-    perform(std::move(removed.effects));
-    print_error(static_cast<ErrorCode>(removed.response.error_code));
+    Effects effects;
+    const auto removed = shard_->remove_group(words_.at(0), effects);
+    perform(std::move(effects));
+    print_error(static_cast<ErrorCode>(removed.error_code));
+  }
+  void delete_topics() {
+    perform(shard_->forget_topics([this](std::string_view name, const Uuid&) {
+      return std::ranges::find(words_, name) != words_.end();
+    }));
   }
   void describe() {
-    const auto described = shard_->describe(words_.empty() ? "g" : words_[0], 6);
-    const auto& g = described.response;
+    Arena arena;
+    const auto g = shard_->describe(words_.empty() ? "g" : words_[0], 6, arena);
     out_ << "=> " << g.group_id << " " << g.group_state;
     if (g.error_code) out_ << " " << error_name(static_cast<ErrorCode>(g.error_code));
     if (!g.protocol_type.empty()) out_ << " type=" << g.protocol_type << " protocol=" << g.protocol_data;
@@ -367,7 +385,8 @@ class GroupScenario {
   }
   void list() {
     const auto listed = shard_->list(words_);
-    for (const auto& g : listed.response) out_ << "=> " << g.group_id << " " << g.group_state << " " << g.protocol_type << "\n";
+    for (const auto& g : listed.response)
+      out_ << "=> " << g.group_id << " " << g.group_state << " " << g.protocol_type << "\n";
   }
   void wait() {
     const Instant until = now_.now + std::chrono::seconds(std::stoi(words_.at(0)));
