@@ -249,7 +249,8 @@ TEST_F(AutoCreateTest, WhatCantBeCreatedStaysUnknownAndTheLogSaysWhy) {
   EXPECT_EQ(summary(bench.ask(request({"new"}), 12)), (Summary{{"new", 3}}));
   ASSERT_EQ(bench.runtime.logger().lines.size(), 1u);
   EXPECT_EQ(bench.runtime.logger().lines[0],
-            "topic new was not created automatically: INVALID_REPLICATION_FACTOR: too many replicas");
+            "topic new was not created automatically: INVALID_REPLICATION_FACTOR: too many replicas "
+            "Start more brokers, or set default.replication.factor to at most the number of brokers.");
 }
 
 TEST_F(AutoCreateTest, ATopicThatAnotherBrokerCreatedMeanwhileIsFine) {
