@@ -2,7 +2,7 @@
 //
 // Ownership. A protocol message's strings are views. Kept carries a message together with what they point to:
 // the frame that it was decoded from, an arena for what was made. Whoever has the Kept may move it to any
-// lane. A response's views may point into the request's frame: the response's Kept shares it.
+// lane. A response's Kept owns everything that it points to: see self_contained.h.
 #pragma once
 #include <functional>
 #include <memory>

@@ -13,7 +13,7 @@
 // Limits
 //   L1  a length or count needs its bytes in the input: count * least bytes of an element <= what remains
 //   L2  a string has at most 32767 bytes, an array at most 1,000,000 elements, a tagged part at most 10,000 fields
-//   L3  everything allocated while decoding is at most 64 x input + 1 MiB
+//   L3  everything allocated while decoding is at most 64 x input + 1 MiB, and at most 256 MiB
 //   L4  a known tag occurs once, and its value has exactly the size that it says
 #pragma once
 #include <optional>
