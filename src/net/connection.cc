@@ -4,11 +4,21 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 
 #include "base/assert.h"
 #include "base/endian.h"
 
 namespace moldau::net {
+namespace {
+
+size_t size_of(const api::Response& response) {
+  size_t size = response.bytes.size();
+  for (const auto& splice : response.splices) size += static_cast<size_t>(splice.range.length);
+  return size;
+}
+
+}  // namespace
 
 Connection::Connection(ConnectionHost& host, std::unique_ptr<io::Socket> socket,
                        std::shared_ptr<api::Peer> peer)
@@ -38,12 +48,12 @@ void Connection::end(std::string_view reason) {
 // ---- reading ----
 
 size_t Connection::readable_bytes() const {
-  if (!socket_ || slots_.size() >= kMaxInFlight || full()) return 0;
+  if (!socket_ || input_ended_ || slots_.size() >= kMaxInFlight || full()) return 0;
   return host_.budget().may_read(this, charged_.total());
 }
 
 void Connection::wait_readable() {
-  if (reading_ || !socket_) return;
+  if (reading_ || !socket_ || input_ended_) return;
   if (slots_.size() >= kMaxInFlight || full()) return;  // an answer that leaves comes back here
   reading_ = true;
   auto again = [weak = weak_from_this()] {
@@ -58,6 +68,7 @@ void Connection::wait_readable() {
 void Connection::on_readable() {
   reading_ = in_line_ = false;
   if (!socket_) return;
+  if (input_ended_) return account();  // the budget may have let it go ahead
   last_activity_ = host_.lane().clock().now();
   host_.touched(*this);
   const bool more = may_read() && read_once();
@@ -86,17 +97,25 @@ bool Connection::read_once() {
   reader_.received(count.value_or(0));
   take_frames();
   if (!count) {
-    end(count.error().kind == io::IoError::Kind::kClosed ? std::string_view{}
-                                                         : std::string_view(count.error().message));
-    return false;
-  }
-  if (const auto& length = reader_.bad_length()) {
+    peer_->gone->store(true, std::memory_order_relaxed);
+    end_input(count.error().kind == io::IoError::Kind::kClosed ? std::string() : count.error().message);
+  } else if (const auto& length = reader_.bad_length()) {
     refuse_length(*length);
-    return false;
   }
   handle_ready();
   detach_waiting();
-  return *count == room;  // a short read has drained the socket
+  return !input_ended_ && *count == room;  // a short read has drained the socket
+}
+
+void Connection::end_input(std::string reason) {
+  input_ended_ = true;
+  end_reason_ = std::move(reason);
+  reader_.discard();
+  account();
+}
+
+bool Connection::finished() const {
+  return input_ended_ && (output_failed_ ? next_to_handle_ == slots_.size() : slots_.empty());
 }
 
 void Connection::take_frames() {
@@ -131,8 +150,8 @@ void Connection::refuse_length(int32_t length) {
     looks_like = "; this looks like TLS, and the listener speaks plain text";
   else if (std::ranges::all_of(bytes, [](char c) { return c >= ' ' && c < 127; }))
     looks_like = "; this looks like HTTP or another text protocol";
-  end(fmt::format("a request of {} bytes, more than socket.request.max.bytes={} allows{}", length,
-                  host_.max_frame_size(), looks_like));
+  end_input(fmt::format("a request of {} bytes, more than socket.request.max.bytes={} allows{}", length,
+                        host_.max_frame_size(), looks_like));
 }
 
 // ---- handling ----
@@ -169,6 +188,7 @@ void Connection::answered(uint64_t ticket, api::Response response) {
   if (!slot->may_overlap) --exclusive_;
   frames_bytes_ -= slot->frame_size;
   unsent_bytes_ += response.bytes.size();
+  slot->response_size = size_of(response);
   slot->response = std::move(response);
   account();
   schedule_flush();
@@ -177,8 +197,9 @@ void Connection::answered(uint64_t ticket, api::Response response) {
 
 void Connection::send(uint64_t ticket, api::Response response) {
   ASSERT(response.bytes.size() >= 4);
-  int64_t size = static_cast<int64_t>(response.bytes.size()) - 4;
-  for (const auto& splice : response.splices) size += splice.range.length;
+  const size_t size = size_of(response) - 4;
+  if (size > static_cast<size_t>(std::numeric_limits<int32_t>::max()))
+    return close(ticket, fmt::format("a response of {} bytes is too large for a frame", size));
   store_be<int32_t>(response.bytes.data(), static_cast<int32_t>(size));
   answered(ticket, std::move(response));
 }
@@ -188,7 +209,12 @@ void Connection::send_nothing(uint64_t ticket) {
 }
 
 void Connection::close(uint64_t ticket, std::string reason) {
-  if (slot(ticket)) end(reason);
+  Slot* refused = slot(ticket);
+  if (!refused) return;
+  refused->closes = true;
+  for (; slots_.size() > next_to_handle_; slots_.pop_back()) frames_bytes_ -= slots_.back().frame_size;
+  end_input(std::move(reason));
+  answered(ticket, api::Response{});
 }
 
 // ---- sending ----
@@ -210,6 +236,7 @@ void Connection::flush() {
     if (socket_) handle_ready(), account();
     if (!going_on) return;
   }
+  if (socket_ && finished()) return end(end_reason_);
   if (socket_) wait_readable();
 }
 
@@ -222,38 +249,36 @@ void Connection::pop_front() {
   slots_.pop_front();
   ++first_ticket_;
   --next_to_handle_;
-  sent_of_front_ = 0;
+  sent_of_front_ = next_splice_ = spliced_bytes_ = 0;
 }
 
-namespace {
-
-// The next piece of a response after `sent` bytes of it: bytes, or a range of a file.
-struct Piece {
+// What is sent next of the front response: bytes, or a range of a file. Neither: all has been sent.
+struct Connection::Piece {
   Bytes bytes;
   const io::FileRange* range = nullptr;
   int64_t skip = 0;  // of the range
 };
 
-Piece piece_at(const api::Response& response, size_t sent) {
-  size_t from = 0;  // of response.bytes
-  size_t at = 0;    // of the stream
-  for (const auto& splice : response.splices) {
-    const size_t text = splice.at - from;
-    if (sent < at + text) return {Bytes(response.bytes).subspan(from + (sent - at), text - (sent - at))};
-    at += text;
-    from = splice.at;
+// Continues where the last call stopped, so that a response with many ranges is sent in linear time.
+Connection::Piece Connection::next_piece() {
+  const api::Response& response = slots_.front().response;
+  for (; next_splice_ < response.splices.size(); ++next_splice_) {
+    const auto& splice = response.splices[next_splice_];
+    const size_t at = sent_of_front_ - spliced_bytes_;
+    if (at < splice.at) return {Bytes(response.bytes).subspan(at, splice.at - at)};
     const auto length = static_cast<size_t>(splice.range.length);
-    if (sent < at + length) return {{}, &splice.range, static_cast<int64_t>(sent - at)};
-    at += length;
+    if (at - splice.at < length) return {{}, &splice.range, static_cast<int64_t>(at - splice.at)};
+    spliced_bytes_ += length;
   }
-  if (sent < at + response.bytes.size() - from) return {Bytes(response.bytes).subspan(from + (sent - at))};
-  return {};
+  return {Bytes(response.bytes).subspan(sent_of_front_ - spliced_bytes_)};
 }
 
-}  // namespace
-
 bool Connection::send_front() {
-  const Piece piece = piece_at(slots_.front().response, sent_of_front_);
+  if (slots_.front().closes) {
+    end(end_reason_);
+    return false;
+  }
+  const Piece piece = output_failed_ ? Piece{} : next_piece();
   io::IoResult<size_t> sent = size_t{0};
   if (piece.range) {
     sent = socket_->send_file(*piece.range->file, piece.range->position + piece.skip,
@@ -270,7 +295,7 @@ bool Connection::send_front() {
     if (slots_.front().response.splices.empty()) {
       for (size_t i = 1; i < slots_.size() && count < parts.size() && slots_[i].answered; ++i) {
         const api::Response& next = slots_[i].response;
-        if (!next.splices.empty()) break;
+        if (!next.splices.empty() || slots_[i].closes) break;
         if (!next.bytes.empty()) parts[count++] = Bytes(next.bytes);
       }
     } else {
@@ -280,9 +305,13 @@ bool Connection::send_front() {
     }
     sent = socket_->write_some(std::span<const Bytes>(parts.data(), count), file_follows);
   }
+  if (!sent && sent.error().kind == io::IoError::Kind::kClosed) {
+    output_failed_ = true;  // requests may still wait here or in the socket (N5)
+    peer_->gone->store(true, std::memory_order_relaxed);
+    return true;
+  }
   if (!sent) {
-    end(sent.error().kind == io::IoError::Kind::kClosed ? std::string_view{}
-                                                        : std::string_view(sent.error().message));
+    end(sent.error().message);
     return false;
   }
   if (*sent == 0) {
@@ -306,7 +335,7 @@ void Connection::on_writable() {
     }
   };
   if (socket_ && host_.lane().clock().now() - last_activity_ >= kPagesStay) {
-    const Piece piece = piece_at(slots_.front().response, sent_of_front_);
+    const Piece piece = next_piece();
     if (piece.range) {
       io::FileRange rest = *piece.range;
       rest.position += piece.skip, rest.length -= piece.skip;
@@ -320,10 +349,9 @@ void Connection::on_writable() {
 
 void Connection::sent(size_t bytes) {
   last_activity_ = host_.lane().clock().now();
+  host_.touched(*this);
   while (bytes > 0) {
-    const api::Response& response = slots_.front().response;
-    size_t size = response.bytes.size();
-    for (const auto& splice : response.splices) size += static_cast<size_t>(splice.range.length);
+    const size_t size = slots_.front().response_size;
     const size_t step = std::min(bytes, size - sent_of_front_);
     sent_of_front_ += step;
     bytes -= step;

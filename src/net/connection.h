@@ -10,6 +10,11 @@
 //   N3  above kMaxInFlight requests that wait for an answer, or kMaxUnsent bytes of answers, nothing more is handled or read
 //
 //   N4  what it holds of the budget is returned when it ends, whichever way
+//
+//   N5  every request that arrived whole before the client closed, reset or half-closed the connection is handled. Responses
+//       are sent until a write fails
+//
+//   N6  a malformed request closes the connection after the responses to earlier requests have been sent
 // Owner: its lane. Kept alive by its table and by answers under way.
 #pragma once
 #include <deque>
@@ -52,10 +57,11 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   ~Connection() override;
 
   void start() { wait_readable(); }
-  void end(std::string_view reason);
+  void end(std::string_view reason);  // at once: drops waiting requests and unsent responses
 
   const api::Peer& peer() const { return *peer_; }
-  bool busy() const { return unanswered_ > 0; }  // a request is being handled
+  // A request is being handled, or waits for memory.
+  bool busy() const { return unanswered_ > 0 || in_line_; }
   // Bytes that only the client can free, by sending the rest of a request or reading its answers.
   size_t held_by_client() const { return in_line_ ? 0 : reader_.held() + unsent_bytes_; }
   Instant last_activity() const { return last_activity_; }
@@ -76,7 +82,9 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
     bool may_overlap = false;
     bool handled = false;  // given to the handler
     bool answered = false;
+    bool closes = false;  // the handler refused the request: the connection ends here (N6)
     api::Response response;
+    size_t response_size = 0;  // with its file ranges
   };
 
   void wait_readable();
@@ -85,6 +93,8 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   bool may_read() const { return readable_bytes() > 0; }
   size_t readable_bytes() const;  // how many the limits allow
   void take_frames();
+  void end_input(std::string reason);
+  bool finished() const;
   void handle_ready();
   bool full() const { return unanswered_ >= kMaxInFlight || unsent_bytes_ >= kMaxUnsent; }  // N3
   void detach_waiting();
@@ -95,6 +105,8 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   bool send_front();  // false: the socket would block, or the connection ended
   void sent(size_t bytes);
   void on_writable();
+  struct Piece;
+  Piece next_piece();
   void pop_front();
   void account();
   void refuse_length(int32_t length);
@@ -112,7 +124,12 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   MemoryBudget::Held charged_;
   size_t frames_bytes_ = 0;   // of slots whose answer isn't there yet
   size_t sent_of_front_ = 0;  // bytes of the front answer that left, splices included
+  size_t next_splice_ = 0;    // of the front response: the first that hasn't been sent whole
+  size_t spliced_bytes_ = 0;  // in the splices before that one
   Instant last_activity_;
+  bool input_ended_ = false;    // nothing more is read; the connection ends when its requests are done
+  bool output_failed_ = false;  // the client is gone: responses are dropped
+  std::string end_reason_;
   bool reading_ = false;  // a readable notice is outstanding, or a continuation is posted
   bool writing_ = false;  // a writable notice is outstanding
   bool in_line_ = false;  // for memory

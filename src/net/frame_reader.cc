@@ -81,6 +81,11 @@ std::optional<Buffer> FrameReader::next() {
   return std::nullopt;
 }
 
+void FrameReader::discard() {
+  chunk_ = partial_ = Buffer{};
+  at_ = end_ = head_bytes_ = have_ = frame_size_ = 0;
+}
+
 void FrameReader::start_partial(Bytes bytes, size_t frame_size) {
   partial_ = Buffer::allocate(std::min(frame_size, std::max(kFirstStep, bytes.size())));
   std::copy(bytes.begin(), bytes.end(), partial_.data());

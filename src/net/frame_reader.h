@@ -44,6 +44,9 @@ class FrameReader {
   // The next whole frame, if there is one. Call until it gives none; then what is left has been put aside.
   std::optional<Buffer> next();
 
+  // The stream has ended: frees the unfinished frame.
+  void discard();
+
   size_t held() const { return have_ + head_bytes_; }
   // Set once a length was negative or above the maximum; the stream can't be read further.
   const std::optional<int32_t>& bad_length() const { return bad_length_; }
