@@ -122,6 +122,7 @@ void Connection::take_frames() {
   while (auto frame = reader_.next()) {
     Slot& slot = slots_.emplace_back();
     slot.frame_size = frame->size();
+    slot.in_chunk = frame->shares() > 1;  // with the reader
     slot.arrived = last_activity_;
     if (frame->size() >= 2) slot.api_key = load_be<int16_t>(frame->data());
     slot.may_overlap = host_.handler().may_overlap(*frame);
@@ -137,10 +138,14 @@ void Connection::account() {
   if (now.unfinished == 0) host_.budget().step_back(this);
 }
 
-// A small frame that must wait would keep the whole chunk that it came in.
+// A frame that waits would keep its whole receive chunk, and the budget counts only the frame.
+void Connection::detach(Slot& slot) {
+  if (std::exchange(slot.in_chunk, false) && slot.frame_size < ChunkPool::kChunkSize / 2)
+    slot.frame = Buffer::copy_of(slot.frame);
+}
+
 void Connection::detach_waiting() {
-  for (size_t i = next_to_handle_; i < slots_.size(); ++i)
-    if (slots_[i].frame_size < ChunkPool::kChunkSize / 8) slots_[i].frame = Buffer::copy_of(slots_[i].frame);
+  for (size_t i = next_to_handle_; i < slots_.size(); ++i) detach(slots_[i]);
 }
 
 void Connection::refuse_length(int32_t length) {
@@ -165,7 +170,8 @@ void Connection::handle_ready() {
     const uint64_t ticket = first_ticket_ + next_to_handle_++;
     slot.handled = true;
     ++unanswered_;
-    if (!slot.may_overlap) ++exclusive_;
+    // The handler may keep the frame for minutes. Only a produce is known to release it before it waits.
+    if (!slot.may_overlap) ++exclusive_, detach(slot);
     host_.handler().handle(api::Request{std::move(slot.frame), peer_, &host_.lane(), last_activity_},
                            api::Responder(shared_from_this(), ticket, host_.lane()));
   }

@@ -77,6 +77,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   struct Slot {    // one request, from its arrival to the last byte of its answer
     Buffer frame;  // until it is handled
     size_t frame_size = 0;
+    bool in_chunk = false;  // `frame` is a window into a receive chunk
     Instant arrived;
     int16_t api_key = -1;
     bool may_overlap = false;
@@ -97,6 +98,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   bool finished() const;
   void handle_ready();
   bool full() const { return unanswered_ >= kMaxInFlight || unsent_bytes_ >= kMaxUnsent; }  // N3
+  static void detach(Slot& slot);
   void detach_waiting();
   Slot* slot(uint64_t ticket);
   void answered(uint64_t ticket, api::Response response);

@@ -1,5 +1,7 @@
 #include "replication/partition/partitions.h"
 
+#include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "replication/partition/fetch_wait.h"
@@ -16,11 +18,15 @@ size_t Partitions::lane_of(const TopicPartition& id) const {
 void Partitions::append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done) {
   auto by_lane = split(request.parts, *this);
   const size_t count = request.parts.size();
+  auto lanes = std::ranges::count_if(by_lane, [](const auto& parts) { return !parts.empty(); });
   scatter<ports::AppendOutcome>(
       from, *this, std::move(by_lane), count, std::move(done),
-      [request = std::move(request)](PartitionLane& lane, const PartitionLane::Indexes& parts,
-                                     ports::AppendDone lane_done) {
+      [request = std::move(request), lanes_left = lanes](
+          PartitionLane& lane, const PartitionLane::Indexes& parts, ports::AppendDone lane_done) mutable {
         lane.append(request, parts, std::move(lane_done));
+        // The batches are in the logs. A wait for acknowledgements must not keep the receive chunk.
+        if (std::atomic_ref(lanes_left).fetch_sub(1, std::memory_order_acq_rel) == 1)
+          request.frame = Buffer{};
       });
 }
 
