@@ -37,6 +37,7 @@ void Connection::end(std::string_view reason) {
   const auto self = shared_from_this();
   socket_.reset();
   peer_->gone->store(true, std::memory_order_relaxed);
+  for (const Slot& slot : slots_) host_.responses().remove(slot.api_key, slot.response.bytes.size());
   slots_.clear();
   unanswered_ = unsent_bytes_ = 0;
   host_.ended(*this, reason);
@@ -161,12 +162,34 @@ void Connection::refuse_length(int32_t length) {
 
 // ---- handling ----
 
+bool Connection::full() const {
+  const size_t max_unsent = host_.budget().exhausted() ? MemoryBudget::kAlways : kMaxUnsent;
+  return unanswered_ >= kMaxInFlight || unsent_bytes_ >= max_unsent;
+}
+
+// True if the request has to wait until other clients have read their responses. A produce's response grows only with its
+// request.
+bool Connection::hold_back(const Slot& slot) {
+  if (held_back_) return true;
+  if (slot.may_overlap || !host_.responses().must_wait(slot.api_key)) return false;
+  held_back_ = true;
+  host_.wait_for_responses(slot.api_key, [weak = weak_from_this()] {
+    if (auto self = weak.lock()) {
+      self->held_back_ = false;
+      self->handle_ready();
+      self->flush();
+    }
+  });
+  return true;
+}
+
 void Connection::handle_ready() {
   if (handling_) return;  // an answer that came at once: the loop below goes on
   handling_ = true;
   while (socket_ && next_to_handle_ < slots_.size() && !full()) {
     Slot& slot = slots_[next_to_handle_];
     if (unanswered_ > 0 && (exclusive_ > 0 || !slot.may_overlap)) break;  // N2
+    if (hold_back(slot)) break;
     const uint64_t ticket = first_ticket_ + next_to_handle_++;
     slot.handled = true;
     ++unanswered_;
@@ -194,6 +217,7 @@ void Connection::answered(uint64_t ticket, api::Response response) {
   if (!slot->may_overlap) --exclusive_;
   frames_bytes_ -= slot->frame_size;
   unsent_bytes_ += response.bytes.size();
+  host_.responses().add(slot->api_key, response.bytes.size());
   slot->response_size = size_of(response);
   slot->response = std::move(response);
   account();
@@ -252,6 +276,7 @@ void Connection::pop_front() {
   const auto took = std::chrono::duration_cast<std::chrono::microseconds>(last_activity_ - slot.arrived);
   host_.metrics().answered(slot.api_key, slot.frame_size + 4, sent_of_front_, took.count());
   unsent_bytes_ -= slot.response.bytes.size();
+  host_.responses().remove(slot.api_key, slot.response.bytes.size());
   slots_.pop_front();
   ++first_ticket_;
   --next_to_handle_;

@@ -7,7 +7,8 @@
 //
 //   N2  a request is handled only when all before it are answered, unless it and all of them may overlap (produces do)
 //
-//   N3  above kMaxInFlight requests that wait for an answer, or kMaxUnsent bytes of answers, nothing more is handled or read
+//   N3  above kMaxInFlight requests that wait for an answer, or kMaxUnsent bytes of answers, nothing more is handled or read;
+//       while the lane's budget is used up, the bound on answers is MemoryBudget::kAlways
 //
 //   N4  what it holds of the budget is returned when it ends, whichever way
 //
@@ -26,6 +27,7 @@
 #include "metrics/request_metrics.h"
 #include "net/frame_reader.h"
 #include "net/memory_budget.h"
+#include "net/response_budget.h"
 
 namespace moldau::net {
 
@@ -38,6 +40,8 @@ class ConnectionHost {
   virtual io::Lane& lane() = 0;
   virtual ChunkPool& chunks() = 0;
   virtual MemoryBudget& budget() = 0;
+  virtual ResponseBudget& responses() = 0;
+  virtual void wait_for_responses(int16_t api_key, io::Task resume) = 0;  // see ResponseBudget::wait
   virtual metrics::RequestMetrics& metrics() = 0;
   virtual api::RequestHandler& handler() = 0;
   virtual io::BlockingPool& pool() = 0;
@@ -61,9 +65,10 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
 
   const api::Peer& peer() const { return *peer_; }
   // A request is being handled, or waits for memory.
-  bool busy() const { return unanswered_ > 0 || in_line_; }
+  bool busy() const { return unanswered_ > 0 || in_line_ || held_back_; }
   // Bytes that only the client can free, by sending the rest of a request or reading its answers.
   size_t held_by_client() const { return in_line_ ? 0 : reader_.held() + unsent_bytes_; }
+  size_t unsent_bytes() const { return unsent_bytes_; }
   Instant last_activity() const { return last_activity_; }
 
   void send(uint64_t ticket, api::Response response) override;
@@ -97,7 +102,8 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   void end_input(std::string reason);
   bool finished() const;
   void handle_ready();
-  bool full() const { return unanswered_ >= kMaxInFlight || unsent_bytes_ >= kMaxUnsent; }  // N3
+  bool full() const;  // N3
+  bool hold_back(const Slot& slot);
   static void detach(Slot& slot);
   void detach_waiting();
   Slot* slot(uint64_t ticket);
@@ -132,9 +138,10 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   bool input_ended_ = false;    // nothing more is read; the connection ends when its requests are done
   bool output_failed_ = false;  // the client is gone: responses are dropped
   std::string end_reason_;
-  bool reading_ = false;  // a readable notice is outstanding, or a continuation is posted
-  bool writing_ = false;  // a writable notice is outstanding
-  bool in_line_ = false;  // for memory
+  bool reading_ = false;    // a readable notice is outstanding, or a continuation is posted
+  bool writing_ = false;    // a writable notice is outstanding
+  bool in_line_ = false;    // for memory
+  bool held_back_ = false;  // by the ResponseBudget
   bool flush_posted_ = false;
   bool handling_ = false;
 };

@@ -17,7 +17,8 @@ ConnectionTable::ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Log
       options_(options),
       limits_(std::move(limits)),
       handler_(handler),
-      budget_(options.memory_limit) {}
+      budget_(options.memory_limit),
+      responses_(lane, std::max(options.memory_limit / 2, Connection::kMaxUnsent)) {}
 
 ConnectionTable::~ConnectionTable() {
   close_all();
@@ -41,7 +42,13 @@ void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string&
 
 void ConnectionTable::close_all() {
   while (!connections_.empty()) connections_.front()->end({});
+  responses_.drop_waiters();
   sweep_timer_.cancel();
+}
+
+void ConnectionTable::wait_for_responses(int16_t api_key, io::Task resume) {
+  responses_.wait(api_key, std::move(resume));
+  if (sweep_at_ > lane_.clock().now() + std::chrono::seconds(1)) schedule_sweep();
 }
 
 void ConnectionTable::touched(Connection& connection) {
@@ -62,13 +69,14 @@ void ConnectionTable::ended(Connection& connection, std::string_view reason) {
 // Wakes only when something may be due: an idle node with idle clients sleeps.
 void ConnectionTable::schedule_sweep() {
   if (connections_.empty()) return sweep_timer_.cancel();
-  Duration wait =
-      budget_.anyone_waits() ? Duration(std::chrono::seconds(1)) : Duration(std::chrono::seconds(10));
-  if (options_.max_idle >= Duration::zero() && !budget_.anyone_waits()) {
+  const bool short_of_memory = budget_.anyone_waits() || responses_.anyone_waits();
+  Duration wait = short_of_memory ? Duration(std::chrono::seconds(1)) : Duration(std::chrono::seconds(10));
+  if (options_.max_idle >= Duration::zero() && !short_of_memory) {
     const Duration age = lane_.clock().now() - connections_.front()->last_activity();
     wait = std::max(Duration(std::chrono::seconds(1)), options_.max_idle - age);
   }
-  sweep_timer_ = lane_.after(std::min<Duration>(wait, std::chrono::seconds(10)), [this] { sweep(); });
+  sweep_at_ = lane_.clock().now() + std::min<Duration>(wait, std::chrono::seconds(10));
+  sweep_timer_ = lane_.at(sweep_at_, [this] { sweep(); });
 }
 
 void ConnectionTable::sweep() {
@@ -83,7 +91,23 @@ void ConnectionTable::sweep() {
   }
   while (budget_.anyone_waits() && budget_.exhausted() && give_up_stalled()) continue;
   end_long_turn();
+  if (responses_.anyone_waits()) close_unread();
   schedule_sweep();
+}
+
+void ConnectionTable::close_unread() {
+  const Instant now = lane_.clock().now();
+  std::vector<std::shared_ptr<Connection>> stalled;
+  for (const auto& connection : connections_) {
+    if (now - connection->last_activity() < kUnreadLimit) break;
+    if (connection->unsent_bytes() >= ResponseBudget::kLarge) stalled.push_back(connection);
+  }
+  for (const auto& connection : stalled) {
+    connection->end(
+        fmt::format("it left {} bytes of responses unread for {} ms while other requests wait for memory "
+                    "(queued.max.request.bytes)",
+                    connection->unsent_bytes(), to_ms(now - connection->last_activity())));
+  }
 }
 
 bool ConnectionTable::give_up_stalled() {

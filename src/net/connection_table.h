@@ -1,5 +1,6 @@
 // ConnectionTable: the connections of one lane. Closes those that were idle for connections.max.idle.ms; while others wait for
 // memory, also the one that holds most of it without moving, and the one that goes ahead (MemoryBudget M3) but takes too long.
+// While requests wait for the ResponseBudget, it closes the connections that don't read their large responses.
 // Owner: its lane.
 #pragma once
 #include <list>
@@ -23,6 +24,7 @@ class ConnectionTable final : public ConnectionHost {
  public:
   static constexpr Duration kStallLimit = std::chrono::seconds(10);
   static constexpr Duration kTurn = std::chrono::seconds(30);  // to go ahead and finish
+  static constexpr Duration kUnreadLimit = std::chrono::seconds(3);
 
   ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger, ConnectionOptions options,
                   std::shared_ptr<ConnectionLimits> limits, api::RequestHandler& handler);
@@ -38,6 +40,8 @@ class ConnectionTable final : public ConnectionHost {
   ChunkPool& chunks() override { return chunks_; }
   MemoryBudget& budget() override { return budget_; }
   const MemoryBudget& budget() const { return budget_; }
+  ResponseBudget& responses() override { return responses_; }
+  void wait_for_responses(int16_t api_key, io::Task resume) override;
   metrics::RequestMetrics& metrics() override { return metrics_; }
   const metrics::RequestMetrics& metrics() const { return metrics_; }
   api::RequestHandler& handler() override { return handler_; }
@@ -51,6 +55,7 @@ class ConnectionTable final : public ConnectionHost {
   void sweep();
   bool give_up_stalled();  // false: nobody stalls
   void end_long_turn();
+  void close_unread();
 
   io::Lane& lane_;
   io::BlockingPool& pool_;
@@ -60,10 +65,12 @@ class ConnectionTable final : public ConnectionHost {
   api::RequestHandler& handler_;
   ChunkPool chunks_;
   MemoryBudget budget_;
+  ResponseBudget responses_;
   metrics::RequestMetrics metrics_;
   std::map<std::string, int64_t> by_listener_;          // open connections
   std::list<std::shared_ptr<Connection>> connections_;  // least recently active first
   io::Timer sweep_timer_;
+  Instant sweep_at_;
   const void* ahead_ = nullptr;  // who went ahead at the last sweep ...
   Instant ahead_since_;          // ... and when that was seen first
 };
