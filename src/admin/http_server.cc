@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
@@ -155,7 +156,8 @@ void HttpServer::Connection::write() {
   });
 }
 
-HttpServer::HttpServer(io::Lane& lane, HttpHandler& handler) : lane_(lane), handler_(handler) {}
+HttpServer::HttpServer(io::Lane& lane, HttpHandler& handler, size_t descriptors)
+    : lane_(lane), handler_(handler), max_connections_(std::min(descriptors, kMostConnections)) {}
 
 HttpServer::~HttpServer() {
   close();
@@ -165,7 +167,7 @@ io::IoResult<io::Endpoint> HttpServer::listen(io::Transport& transport, const io
   io::Lane* lane = &lane_;
   auto listener = transport.listen(at, std::span<io::Lane* const>(&lane, 1),
                                    [this](io::Lane&, std::unique_ptr<io::Socket> socket) {
-                                     if (!listener_ || connections_.size() >= kMostConnections)
+                                     if (!listener_ || connections_.size() >= max_connections_)
                                        return;  // closes it
                                      auto connection = std::make_shared<Connection>(*this, std::move(socket));
                                      connections_.push_back(connection);

@@ -34,7 +34,8 @@ class HttpServer {
   static constexpr size_t kLongestHead = 8 << 10;
   static constexpr Duration kMostIdle = std::chrono::seconds(75);
 
-  HttpServer(io::Lane& lane, HttpHandler& handler);
+  // `descriptors`: lowers the number of connections below kMostConnections.
+  HttpServer(io::Lane& lane, HttpHandler& handler, size_t descriptors = kMostConnections);
   ~HttpServer();
 
   io::IoResult<io::Endpoint> listen(io::Transport& transport, const io::Endpoint& at);
@@ -44,6 +45,7 @@ class HttpServer {
   class Connection;
   io::Lane& lane_;
   HttpHandler& handler_;
+  size_t max_connections_;
   std::unique_ptr<io::Listener> listener_;
   std::list<std::shared_ptr<Connection>> connections_;
 };

@@ -97,6 +97,9 @@ bool Connection::read_once() {
   const auto count = socket_->read_some(std::span(space.data(), parts));
   reader_.received(count.value_or(0));
   take_frames();
+  if (socket_ && !slots_.empty() && !std::exchange(has_requested_, true))
+    host_.first_request(*this, slots_.front().frame);
+  if (!socket_) return false;
   if (!count) {
     peer_->gone->store(true, std::memory_order_relaxed);
     end_input(count.error().kind == io::IoError::Kind::kClosed ? std::string() : count.error().message);
@@ -134,6 +137,7 @@ void Connection::take_frames() {
 }
 
 void Connection::account() {
+  if (!socket_) return;  // N4: another connection may have ended this one
   const MemoryBudget::Held now{.unfinished = reader_.held(), .whole = frames_bytes_ + unsent_bytes_};
   host_.budget().change(std::exchange(charged_, now), now);
   if (now.unfinished == 0) host_.budget().step_back(this);
@@ -168,10 +172,12 @@ bool Connection::full() const {
 }
 
 // True if the request has to wait until other clients have read their responses. A produce's response grows only with its
-// request.
+// request, and other nodes don't wait for clients.
 bool Connection::hold_back(const Slot& slot) {
   if (held_back_) return true;
-  if (slot.may_overlap || !host_.responses().must_wait(slot.api_key)) return false;
+  if (slot.may_overlap || entry.kind == ConnectionLimits::Kind::kNode ||
+      !host_.responses().must_wait(slot.api_key))
+    return false;
   held_back_ = true;
   host_.wait_for_responses(slot.api_key, [weak = weak_from_this()] {
     if (auto self = weak.lock()) {

@@ -25,6 +25,7 @@
 #include "api/exchange.h"
 #include "io/blocking_pool.h"
 #include "metrics/request_metrics.h"
+#include "net/connection_limits.h"
 #include "net/frame_reader.h"
 #include "net/memory_budget.h"
 #include "net/response_budget.h"
@@ -46,6 +47,8 @@ class ConnectionHost {
   virtual api::RequestHandler& handler() = 0;
   virtual io::BlockingPool& pool() = 0;
   virtual size_t max_frame_size() const = 0;
+  // Before the request is handled; may end the connection.
+  virtual void first_request(Connection& connection, Bytes frame) = 0;
   virtual void touched(Connection& connection) = 0;  // there was activity: it isn't idle
   virtual void ended(Connection& connection, std::string_view reason) = 0;  // empty reason: the client left
 };
@@ -77,6 +80,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
 
   // The table's links: where it stands in the order of last activity.
   std::list<std::shared_ptr<Connection>>::iterator place;
+  ConnectionLimits::Entry entry;  // the table's too
 
  private:
   struct Slot {    // one request, from its arrival to the last byte of its answer
@@ -142,6 +146,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   bool writing_ = false;    // a writable notice is outstanding
   bool in_line_ = false;    // for memory
   bool held_back_ = false;  // by the ResponseBudget
+  bool has_requested_ = false;
   bool flush_posted_ = false;
   bool handling_ = false;
 };

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "net/node_client_id.h"
+
 namespace moldau::net {
 
 ConnectionTable::ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger,
@@ -14,11 +16,11 @@ ConnectionTable::ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Log
     : lane_(lane),
       pool_(pool),
       logger_(logger),
-      options_(options),
+      options_(std::move(options)),
       limits_(std::move(limits)),
       handler_(handler),
-      budget_(options.memory_limit),
-      responses_(lane, std::max(options.memory_limit / 2, Connection::kMaxUnsent)) {}
+      budget_(options_.memory_limit),
+      responses_(lane, std::max(options_.memory_limit / 2, Connection::kMaxUnsent)) {}
 
 ConnectionTable::~ConnectionTable() {
   close_all();
@@ -28,16 +30,67 @@ void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string&
   auto peer = std::make_shared<api::Peer>();
   peer->address = socket->peer();
   peer->listener = listener;
-  if (auto refusal = limits_->admit(peer->address.host)) {
-    logger_.warn("net", fmt::format("closed a new connection from {}: {}", peer->address.text(), *refusal));
+  ConnectionLimits::Entry entry{peer->address.host, listener};
+  auto refusal = limits_->admit(entry);
+  if (refusal && refusal->crowded && !provisional_.empty()) {
+    // A node sends its first request at once, so the oldest of these is the least likely to be one.
+    provisional_.front().connection->end(refusal->reason);
+    refusal = limits_->admit(entry);
+  }
+  if (refusal) {
+    logger_.limited(
+        io::Level::kWarn, "net",
+        fmt::format("closed a new connection from {}: {}", peer->address.text(), refusal->reason));
     return;
   }
   auto connection = std::make_shared<Connection>(*this, std::move(socket), std::move(peer));
+  connection->entry = std::move(entry);
+  if (connection->entry.kind == ConnectionLimits::Kind::kProvisional) {
+    provisional_.push_back(
+        {connection.get(), lane_.after(kIdentifyLimit, [this, weak = std::weak_ptr(connection)] {
+           if (const auto silent = weak.lock()) identify(*silent, false);
+         })});
+  }
   connections_.push_back(connection);
   ++by_listener_[listener];
   connection->place = std::prev(connections_.end());
   connection->start();
   if (!sweep_timer_) schedule_sweep();
+  if (connection->entry.kind == ConnectionLimits::Kind::kClient) make_room();
+}
+
+void ConnectionTable::first_request(Connection& connection, Bytes frame) {
+  identify(connection, is_from_node(frame, options_.kind));
+}
+
+void ConnectionTable::identify(Connection& connection, bool is_node) {
+  const bool provisional = connection.entry.kind == ConnectionLimits::Kind::kProvisional;
+  if (const auto refusal = limits_->identify(connection.entry, is_node))
+    return connection.end(refusal->reason);
+  if (!provisional) return;
+  forget_provisional(connection);
+  make_room();
+}
+
+void ConnectionTable::forget_provisional(const Connection& connection) {
+  provisional_.remove_if([&](const Provisional& one) { return one.connection == &connection; });
+}
+
+void ConnectionTable::make_room() {
+  if (!limits_->has_excess()) return;
+  close_excess();
+  if (options_.on_excess && limits_->has_excess()) options_.on_excess();
+}
+
+void ConnectionTable::close_excess() {
+  std::vector<std::shared_ptr<Connection>> excess;  // ending one may end others
+  for (const auto& connection : connections_) {
+    if (!limits_->has_excess()) break;
+    if (limits_->leave_if_excess(connection->entry)) excess.push_back(connection);
+  }
+  for (const auto& connection : excess)
+    connection->end(
+        "it was the least recently used, and the node has more connections than max.connections allows");
 }
 
 void ConnectionTable::close_all() {
@@ -56,12 +109,13 @@ void ConnectionTable::touched(Connection& connection) {
 }
 
 void ConnectionTable::ended(Connection& connection, std::string_view reason) {
-  const std::string& address = connection.peer().address.host;
   if (!reason.empty()) {
-    logger_.warn("net", fmt::format("closed the connection of {} on listener {}: {}",
-                                    connection.peer().address.text(), connection.peer().listener, reason));
+    logger_.limited(io::Level::kWarn, "net",
+                    fmt::format("closed the connection of {} on listener {}: {}",
+                                connection.peer().address.text(), connection.peer().listener, reason));
   }
-  limits_->leave(address);
+  forget_provisional(connection);
+  limits_->leave(connection.entry);
   --by_listener_[connection.peer().listener];
   connections_.erase(connection.place);
 }

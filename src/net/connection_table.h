@@ -3,6 +3,7 @@
 // While requests wait for the ResponseBudget, it closes the connections that don't read their large responses.
 // Owner: its lane.
 #pragma once
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -18,12 +19,17 @@ struct ConnectionOptions {
   size_t max_frame_size = 104857600;             // socket.request.max.bytes
   size_t memory_limit = 256 << 20;               // bytes of requests and unsent answers, per lane
   Duration max_idle = std::chrono::minutes(10);  // connections.max.idle.ms; negative: for ever
+  protocol::ListenerKind kind = protocol::ListenerKind::kBroker;
+  // This lane has no more clients to close for max.connections: the others have to call close_excess(). May be empty.
+  std::function<void()> on_excess;
 };
 
 class ConnectionTable final : public ConnectionHost {
  public:
   static constexpr Duration kStallLimit = std::chrono::seconds(10);
   static constexpr Duration kTurn = std::chrono::seconds(30);  // to go ahead and finish
+  // How long a provisional connection (ConnectionLimits L4) has for its first request.
+  static constexpr Duration kIdentifyLimit = std::chrono::seconds(1);
   static constexpr Duration kUnreadLimit = std::chrono::seconds(3);
 
   ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger, ConnectionOptions options,
@@ -33,6 +39,8 @@ class ConnectionTable final : public ConnectionHost {
   // Takes over a socket that was accepted on the listener of that name.
   void add(std::unique_ptr<io::Socket> socket, const std::string& listener);
   void close_all();
+  // Closes the least recently active clients while the node has more connections than max.connections.
+  void close_excess();
   size_t size() const { return connections_.size(); }
   const std::map<std::string, int64_t>& by_listener() const { return by_listener_; }
 
@@ -47,10 +55,18 @@ class ConnectionTable final : public ConnectionHost {
   api::RequestHandler& handler() override { return handler_; }
   io::BlockingPool& pool() override { return pool_; }
   size_t max_frame_size() const override { return options_.max_frame_size; }
+  void first_request(Connection& connection, Bytes frame) override;
   void touched(Connection& connection) override;
   void ended(Connection& connection, std::string_view reason) override;
 
  private:
+  struct Provisional {
+    Connection* connection;
+    io::Timer timer;
+  };
+  void identify(Connection& connection, bool is_node);
+  void forget_provisional(const Connection& connection);
+  void make_room();
   void schedule_sweep();
   void sweep();
   bool give_up_stalled();  // false: nobody stalls
@@ -69,6 +85,7 @@ class ConnectionTable final : public ConnectionHost {
   metrics::RequestMetrics metrics_;
   std::map<std::string, int64_t> by_listener_;          // open connections
   std::list<std::shared_ptr<Connection>> connections_;  // least recently active first
+  std::list<Provisional> provisional_;                  // oldest first
   io::Timer sweep_timer_;
   Instant sweep_at_;
   const void* ahead_ = nullptr;  // who went ahead at the last sweep ...

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <climits>
 #include <utility>
 
@@ -17,58 +18,70 @@ struct ClientSide::Lane {
     std::unique_ptr<io::Socket> socket;
   };
   std::vector<Waiting> waiting;
+  int64_t waiting_for_broker = 0, waiting_for_controller = 0;
   Table clients, controllers;  // null until they are opened
   bool closed = false;
 };
 
 namespace {
 
-net::ConnectionLimits::Options limit_options(const config::BrokerValues& values) {
-  const auto text = [&](std::string_view key) {
-    return config::broker_value(*config::find(config::broker_keys(), key), values).value_or("");
-  };
-  const auto number = [&](std::string_view key) {
-    return static_cast<int>(config::parse_integer(text(key)).value_or(INT_MAX));
-  };
-  net::ConnectionLimits::Options limits;
-  limits.max_connections = number("max.connections");
-  limits.max_per_address = number("max.connections.per.ip");
-  const std::string overrides = text("max.connections.per.ip.overrides");
-  for (std::string_view entry : config::split_list(overrides)) {
+int connection_count(std::string_view text) {
+  return static_cast<int>(
+      std::clamp<int64_t>(config::parse_integer(config::trim(text)).value_or(INT_MAX), 0, INT_MAX));
+}
+
+// May wait for a name server.
+net::AddressOverrides look_up_overrides(io::Transport& transport, std::string_view text) {
+  std::vector<net::HostLimit> hosts;
+  for (std::string_view entry : config::split_list(text)) {
     const size_t colon = entry.rfind(':');
-    const auto count = colon == entry.npos ? std::nullopt : config::parse_integer(entry.substr(colon + 1));
-    if (count) limits.per_address[std::string(entry.substr(0, colon))] = static_cast<int>(*count);
+    if (colon == entry.npos) continue;
+    hosts.push_back(
+        {std::string(config::trim(entry.substr(0, colon))), connection_count(entry.substr(colon + 1))});
   }
-  return limits;
+  return net::resolve_overrides(hosts, [&](const std::string& host) { return transport.addresses_of(host); });
+}
+
+std::string listener_limit_key(std::string listener) {
+  for (char& c : listener) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return "listener.name." + listener + ".max.connections";
 }
 
 constexpr size_t kRequestMemory = 256 << 20;  // of all lanes, unless queued.max.request.bytes says otherwise
 constexpr size_t kLeastOfLane = 16 << 20;
-constexpr size_t kMostWaiting = 1000;  // sockets of one lane
+constexpr int64_t kMostWaiting = 1000;  // sockets of one lane
 
 net::ConnectionOptions connection_options(const NodeOptions& options, size_t lanes) {
   net::ConnectionOptions connections;
   connections.max_frame_size = static_cast<size_t>(options.integer("socket.request.max.bytes"));
   const int64_t memory = options.integer("queued.max.request.bytes");
-  connections.memory_limit =
-      memory > 0 ? static_cast<size_t>(memory) / lanes : std::max(kRequestMemory / lanes, kLeastOfLane);
+  connections.memory_limit = memory > 0
+                                 ? std::max(static_cast<size_t>(memory) / lanes, net::MemoryBudget::kAlways)
+                                 : std::max(kRequestMemory / lanes, kLeastOfLane);
   connections.max_idle = from_ms(options.integer("connections.max.idle.ms"));
   return connections;
 }
 
 }  // namespace
 
-ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options)
+ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options,
+                       const net::DescriptorShares& descriptors)
     : runtime_(runtime),
       options_(options),
-      limits_(std::make_shared<net::ConnectionLimits>(limit_options({options.given}))),
+      descriptors_(descriptors),
+      broker_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
+      controller_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       connection_options_(connection_options(options, runtime.lanes().size())) {
   for (size_t i = 0; i < runtime.lanes().size(); ++i) lanes_.push_back(std::make_unique<Lane>());
+  connection_options_.on_excess = [this] { close_excess(); };
 }
 
 ClientSide::~ClientSide() = default;
 
 Status ClientSide::listen() {
+  settings_ = settings_of({options_.given});
+  use_overrides(settings_.overrides, look_up_overrides(runtime_.transport(), settings_.overrides));
+  apply_limits();
   for (size_t i = 0; i < options_.listeners.size(); ++i) {
     const Listener& listener = options_.listeners[i];
     auto bound = runtime_.transport().listen(listener.address, runtime_.lanes(),
@@ -87,8 +100,82 @@ Status ClientSide::listen() {
   return {};
 }
 
+ClientSide::Settings ClientSide::settings_of(const config::BrokerValues& values) const {
+  const auto text = [&](std::string_view key) {
+    return config::broker_value(*config::find(config::broker_keys(), key), values).value_or("");
+  };
+  Settings settings;
+  settings.limits.max_connections = connection_count(text("max.connections"));
+  settings.limits.max_per_address = connection_count(text("max.connections.per.ip"));
+  settings.overrides = text("max.connections.per.ip.overrides");
+  const auto prefixed = config::other_broker_values(values);
+  size_t broker_listeners = 0;
+  for (size_t i = 0; i < options_.listeners.size(); ++i) {
+    const std::string& name = options_.listeners[i].name;
+    if (const auto own = prefixed.find(listener_limit_key(name)); own != prefixed.end())
+      settings.limits.per_listener[name] = connection_count(own->second);
+    if (is_of_controllers(i) || name == options_.inter_broker_listener_name)
+      settings.limits.node_listeners.insert(name);
+    if (!is_of_controllers(i)) ++broker_listeners;
+  }
+  if (broker_listeners > 1) settings.limits.protected_listener = options_.inter_broker_listener_name;
+  return settings;
+}
+
 void ClientSide::set_limits(const config::BrokerValues& values) {
-  limits_->set_options(limit_options(values));
+  if (!open_) return;
+  settings_ = settings_of(values);
+  if (!resolving_) resolve_overrides();
+}
+
+// The limits change together: max.connections.per.ip=0 without its overrides would refuse every client.
+void ClientSide::resolve_overrides() {
+  resolving_ = settings_.overrides != resolved_text_;
+  if (!resolving_) {
+    apply_limits();
+    return close_excess();
+  }
+  auto resolved = std::make_shared<net::AddressOverrides>();
+  runtime_.pool().run(
+      *runtime_.lanes().front(),
+      [&transport = runtime_.transport(), text = settings_.overrides, resolved] {
+        *resolved = look_up_overrides(transport, text);
+      },
+      [this, open = std::weak_ptr(open_), text = settings_.overrides, resolved] {
+        if (open.expired()) return;
+        use_overrides(text, std::move(*resolved));
+        resolve_overrides();  // the value may have changed again
+      });
+}
+
+void ClientSide::use_overrides(std::string text, net::AddressOverrides resolved) {
+  for (const std::string& host : resolved.unknown_hosts) {
+    runtime_.logger().limited(
+        io::Level::kWarn, "net",
+        fmt::format("ignoring {} in max.connections.per.ip.overrides: the name cannot be resolved", host));
+  }
+  resolved_text_ = std::move(text);
+  per_address_ = std::move(resolved.per_address);
+}
+
+void ClientSide::apply_limits() {
+  net::ConnectionLimits::Options limits = settings_.limits;
+  limits.per_address = per_address_;
+  limits.sockets = descriptors_.broker;
+  broker_limits_->set_options(limits);
+  limits.sockets = descriptors_.controller;
+  controller_limits_->set_options(std::move(limits));
+}
+
+// On any lane.
+void ClientSide::close_excess() {
+  if (!broker_limits_->has_excess() && !controller_limits_->has_excess()) return;
+  for (io::Lane* at : runtime_.lanes()) {
+    at->post([&lane = *lanes_[static_cast<size_t>(at->index())]] {
+      if (lane.clients) lane.clients->close_excess();
+      if (lane.controllers) lane.controllers->close_excess();
+    });
+  }
 }
 
 std::vector<io::Endpoint> ClientSide::bound() const {
@@ -107,7 +194,13 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
   if (lane.closed) return;
   const Table& table = is_of_controllers(listener) ? lane.controllers : lane.clients;
   if (table) return table->add(std::move(socket), options_.listeners[listener].name);
-  if (lane.waiting.size() >= kMostWaiting) return;  // closes it: the client comes again
+  // These use the descriptors that the listener's connections will use.
+  const bool of_controllers = is_of_controllers(listener);
+  const net::SocketShare& share = of_controllers ? descriptors_.controller : descriptors_.broker;
+  const int64_t of_lane = (share.descriptors + share.reserve) / static_cast<int64_t>(lanes_.size());
+  int64_t& waiting = of_controllers ? lane.waiting_for_controller : lane.waiting_for_broker;
+  if (waiting >= std::min(of_lane, kMostWaiting)) return;  // closes it: the client comes again
+  ++waiting;
   lane.waiting.push_back({listener, std::move(socket)});
 }
 
@@ -125,8 +218,13 @@ void ClientSide::open(Table Lane::*table, api::Dispatcher& handlers) {
   for (io::Lane* at : runtime_.lanes()) {
     at->run([this, at, table, &handlers] {
       Lane& lane = *lanes_[static_cast<size_t>(at->index())];
-      lane.*table = std::make_unique<net::ConnectionTable>(*at, runtime_.pool(), runtime_.logger(),
-                                                           connection_options_, limits_, handlers);
+      const bool controllers = table == &Lane::controllers;
+      net::ConnectionOptions options = connection_options_;
+      if (controllers) options.kind = protocol::ListenerKind::kController;
+      lane.waiting_for_broker = lane.waiting_for_controller = 0;
+      lane.*table =
+          std::make_unique<net::ConnectionTable>(*at, runtime_.pool(), runtime_.logger(), std::move(options),
+                                                 controllers ? controller_limits_ : broker_limits_, handlers);
       for (auto& [listener, socket] : std::exchange(lane.waiting, {}))
         accepted(*at, listener, std::move(socket));
     });
@@ -146,6 +244,7 @@ void ClientSide::sample(size_t lane, admin::LaneSample& into) const {
 
 void ClientSide::close(io::Task done) {
   listeners_.clear();
+  open_.reset();
   auto left = std::make_shared<size_t>(lanes_.size());
   auto finished = std::make_shared<io::Task>(std::move(done));
   io::Lane& home = *runtime_.lanes().front();

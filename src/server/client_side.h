@@ -10,6 +10,7 @@
 #include "api/dispatcher.h"
 #include "api/services.h"
 #include "config/resolution.h"
+#include "net/address_overrides.h"
 #include "net/connection_table.h"
 #include "server/node_options.h"
 
@@ -17,7 +18,7 @@ namespace moldau::server {
 
 class ClientSide {
  public:
-  explicit ClientSide(io::Runtime& runtime, const NodeOptions& options);
+  ClientSide(io::Runtime& runtime, const NodeOptions& options, const net::DescriptorShares& descriptors = {});
   ~ClientSide();
 
   // Binds every listener. A refusal names the address and the way out.
@@ -26,7 +27,8 @@ class ClientSide {
   // From now on requests are handled. Services outlive this.
   void open_controllers(api::Services& services);
   void open_brokers();  // after the other
-  // The connections' limits as the broker's values have them now; callable on lane 0.
+  // The connections' limits as the broker's values have them now; callable on lane 0. If the overrides by host have
+  // changed, the limits apply when the pool has resolved the names.
   void set_limits(const config::BrokerValues& values);
   // What a lane's connections did; call it on that lane.
   void sample(size_t lane, admin::LaneSample& into) const;
@@ -37,13 +39,28 @@ class ClientSide {
   struct Lane;
 
   bool is_of_controllers(size_t listener) const;
+  struct Settings {
+    net::ConnectionLimits::Options limits;  // per_address is filled from `overrides`
+    std::string overrides;
+  };
+  Settings settings_of(const config::BrokerValues& values) const;
+  void resolve_overrides();
+  void use_overrides(std::string text, net::AddressOverrides resolved);
+  void apply_limits();
+  void close_excess();
   using Table = std::unique_ptr<net::ConnectionTable>;
   void open(Table Lane::*table, api::Dispatcher& handlers);
   void accepted(io::Lane& lane, size_t listener, std::unique_ptr<io::Socket> socket);
 
   io::Runtime& runtime_;
   const NodeOptions& options_;
-  std::shared_ptr<net::ConnectionLimits> limits_;
+  const net::DescriptorShares descriptors_;
+  Settings settings_;
+  std::string resolved_text_;  // the value of max.connections.per.ip.overrides that per_address_ comes from
+  net::ConnectionLimits::Counts per_address_;
+  bool resolving_ = false;
+  std::shared_ptr<bool> open_ = std::make_shared<bool>();  // until close()
+  std::shared_ptr<net::ConnectionLimits> broker_limits_, controller_limits_;
   net::ConnectionOptions connection_options_;
   std::unique_ptr<api::Dispatcher> broker_handlers_, controller_handlers_;  // null until they are opened
   std::vector<std::unique_ptr<Lane>> lanes_;

@@ -1,0 +1,34 @@
+#include "net/node_client_id.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+
+#include "protocol/codec.h"
+
+namespace moldau::net {
+namespace {
+
+// Removes `prefix` and the digits behind it from the front of `text`. False if they aren't there.
+bool take_numbered(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  const size_t end = std::min(text.find_first_not_of("0123456789", prefix.size()), text.size());
+  text.remove_prefix(end);
+  return end > prefix.size();
+}
+
+}  // namespace
+
+bool is_from_node(Bytes frame, protocol::ListenerKind kind) {
+  protocol::Decoder in(frame);
+  in.i16(), in.i16(), in.i32();  // API key, version, correlation id
+  std::optional<std::string_view> client_id;
+  in.string(false, true, client_id);
+  if (!in.ok() || !client_id) return false;
+  std::string_view id = *client_id;
+  if (kind == protocol::ListenerKind::kBroker)
+    return take_numbered(id, "broker-") && take_numbered(id, "-fetcher-") && id.empty();
+  return take_numbered(id, id.starts_with('r') ? "raft-client-" : "") && id.empty();
+}
+
+}  // namespace moldau::net

@@ -1,0 +1,12 @@
+// Recognises another node of the cluster by the client id in a request header. Moldau and Apache Kafka use the same ids. The id
+// is not authenticated, just as a Fetch request's replica id is not.
+#pragma once
+#include "base/bytes.h"
+#include "protocol/api_info.h"
+
+namespace moldau::net {
+
+// On a broker's listener: broker-N-fetcher-M. On a controller's listener: raft-client-N, or N.
+bool is_from_node(Bytes frame, protocol::ListenerKind kind);
+
+}  // namespace moldau::net
