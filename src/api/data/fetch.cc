@@ -263,6 +263,7 @@ void keep_session(Fetch& fetch, FetchResponse& response) {
     response.session_id = session.id;
   } else if (fetch.request.session_epoch == 0 && fetch.call.version() >= 7 && !*fetch.call.peer().gone) {
     FetchSessions& sessions = fetch.services.fetch_sessions[static_cast<size_t>(fetch.lane.index())];
+    session.of_follower = is_from_replica(fetch.request);
     if (sessions.add(fetch.session, fetch.lane.clock().now(), fetch.services.runtime.random().next()))
       response.session_id = session.id;
   }

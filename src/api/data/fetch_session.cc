@@ -28,22 +28,25 @@ std::shared_ptr<FetchSession> FetchSessions::find(int32_t id) const {
   return at == sessions_.end() ? nullptr : at->second;
 }
 
-bool FetchSessions::make_room(size_t for_partitions, Instant now) {
+bool FetchSessions::make_room(const FetchSession& added, Instant now) {
   if (sessions_.size() < slots_) return true;
-  int32_t idle = 0, small = 0;
+  const auto value = [](const FetchSession& session) {
+    return std::pair(session.of_follower, session.size());
+  };
+  int32_t idle = 0, cheapest = 0;
   Instant idle_since = now - kEvictIdle;
-  size_t smallest = for_partitions;
+  auto least = value(added);
   for (const auto& [id, session] : sessions_) {
     if (session->last_used < idle_since) idle = id, idle_since = session->last_used;
-    if (session->size() < smallest && now - session->created >= kEvictIdle)
-      small = id, smallest = session->size();
+    const bool old = session->last_used - session->created > kEvictIdle;
+    const bool outranked = added.of_follower && !session->of_follower;
+    if ((old || outranked) && value(*session) < least) cheapest = id, least = value(*session);
   }
-  if (idle == 0) idle = small;
-  return idle != 0 && sessions_.erase(idle) == 1;
+  return sessions_.erase(idle != 0 ? idle : cheapest) == 1;
 }
 
 bool FetchSessions::add(const std::shared_ptr<FetchSession>& session, Instant now, uint64_t random) {
-  if (!make_room(session->size(), now)) return false;
+  if (!make_room(*session, now)) return false;
   // A positive id that tells the lane and isn't taken.
   do {
     const auto free_bits = static_cast<int32_t>(random % (2147483647 / lanes_ - 1)) + 1;

@@ -4,8 +4,10 @@
 // Owner: one lane; a session lives on the lane whose index its id tells.
 // Invariants
 //
-//   F1  at most `slots` sessions; a new one replaces one that was idle for kEvictIdle, or a smaller one older
-//       than that
+//   F1  at most `slots` sessions; a new one replaces the session that has been idle longest, if that is more than
+//       kEvictIdle. Otherwise it replaces the least valuable session, if it is more valuable itself: a follower's is worth
+//       more than a consumer's, then a larger one more than a smaller one. A session that was no older than kEvictIdle at its
+//       last use is replaced only if it is a consumer's and the new one is a follower's
 //
 //   F2  a session's epoch is the number of the request that it expects next; 0 never comes again
 #pragma once
@@ -63,6 +65,7 @@ class FetchSession {
   int32_t id = 0;
   int32_t epoch = 1;
   bool by_topic_id = false;
+  bool of_follower = false;
   Instant created{};
   Instant last_used{};
   bool in_use = false;  // by a request that waits; a second one meanwhile is refused by its epoch
@@ -94,7 +97,7 @@ class FetchSessions {
   size_t size() const { return sessions_.size(); }
 
  private:
-  bool make_room(size_t for_partitions, Instant now);
+  bool make_room(const FetchSession& added, Instant now);
 
   size_t slots_;
   int lane_, lanes_;

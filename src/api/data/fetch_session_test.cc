@@ -90,5 +90,46 @@ TEST(FetchSessionsTest, OrOfASmallerOneThatIsOldEnough) {
   EXPECT_EQ(sessions.find(larger->id), larger);
 }
 
+std::shared_ptr<FetchSession> follower_session(int partitions) {
+  auto s = session(partitions);
+  s->of_follower = true;
+  return s;
+}
+
+TEST(FetchSessionsTest, FollowerEvictsTheSmallestConsumerHoweverYoung) {
+  FetchSessions sessions(2, 0, 1);
+  const auto small = session(2), large = session(5);
+  ASSERT_TRUE(sessions.add(large, at(seconds(10)), 1));
+  ASSERT_TRUE(sessions.add(small, at(seconds(10)), 2));
+  EXPECT_TRUE(sessions.add(follower_session(1), at(seconds(11)), 3));
+  EXPECT_EQ(sessions.find(small->id), nullptr);
+  EXPECT_EQ(sessions.find(large->id), large);
+  EXPECT_TRUE(sessions.add(follower_session(1), at(seconds(11)), 4));
+  EXPECT_FALSE(sessions.add(follower_session(9), at(seconds(11)), 5)) << "young followers stay";
+}
+
+TEST(FetchSessionsTest, OnlyALargerFollowerEvictsAnActiveFollower) {
+  FetchSessions sessions(1, 0, 1);
+  const auto follower = follower_session(2);
+  ASSERT_TRUE(sessions.add(follower, at(seconds(10)), 1));
+  follower->last_used = at(seconds(200));
+  EXPECT_FALSE(sessions.add(session(9), at(seconds(200)), 2));
+  EXPECT_FALSE(sessions.add(follower_session(2), at(seconds(200)), 3));
+  EXPECT_TRUE(sessions.add(follower_session(3), at(seconds(200)), 4));
+  EXPECT_TRUE(sessions.add(session(1), at(seconds(321)), 5)) << "any session evicts an idle one";
+}
+
+TEST(FetchSessionsTest, AgeCountsUpToTheLastUse) {
+  FetchSessions sessions(1, 0, 1);
+  const auto small = session(1);
+  ASSERT_TRUE(sessions.add(small, at(seconds(10)), 1));
+  small->last_used = at(seconds(100));
+  EXPECT_FALSE(sessions.add(session(9), at(seconds(200)), 2));
+}
+
+TEST(FetchSessionsTest, NoSlotsMeansNoSessions) {
+  EXPECT_FALSE(FetchSessions(0, 0, 1).add(follower_session(1), at(seconds(1)), 1));
+}
+
 }  // namespace
 }  // namespace moldau::api
