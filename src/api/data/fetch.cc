@@ -7,6 +7,7 @@
 
 #include "api/data/current_leader.h"
 #include "api/services.h"
+#include "metadata/topic_names.h"
 #include "protocol/messages/fetch.h"
 
 namespace moldau::api {
@@ -18,6 +19,7 @@ using protocol::FetchResponse;
 constexpr int8_t kReadUncommitted = 0, kReadCommitted = 1;
 // Of one answer: what else it says, and one batch that is larger by itself, must fit its 32-bit length too.
 constexpr int32_t kMostRecords = std::numeric_limits<int32_t>::max() - (64 << 20);
+constexpr size_t kMaxUnknownInSession = 1000;  // partitions
 
 // One fetch between its request and its answer.
 struct Fetch {
@@ -74,11 +76,23 @@ void refuse(Call& call, const FetchRequest& request, ErrorCode error) {
   call.reply(response);
 }
 
-void put_positions(const FetchRequest& request, FetchSession& session) {
+// Equal names of one request share their text, so that comparing them costs nothing.
+class TopicNames {
+ public:
+  FetchTopicName of(std::string_view name) {
+    return name.empty() ? FetchTopicName() : names_.try_emplace(name, name).first->second;
+  }
+
+ private:
+  absl::flat_hash_map<std::string_view, FetchTopicName> names_;
+};
+
+void put_positions(const FetchRequest& request, TopicNames& names, FetchSession& session) {
   for (const auto& topic : request.topics) {
+    const FetchTopicName name = names.of(topic.topic);
     for (const auto& p : topic.partitions) {
       FetchPosition position;
-      position.key = {std::string(topic.topic), topic.topic_id, p.partition};
+      position.key = {name, topic.topic_id, p.partition};
       position.offset = p.fetch_offset;
       position.max_bytes = p.partition_max_bytes;
       position.current_leader_epoch = p.current_leader_epoch;
@@ -93,7 +107,8 @@ void put_positions(const FetchRequest& request, FetchSession& session) {
 std::shared_ptr<FetchSession> new_session(const Fetch& fetch) {
   auto session = std::make_shared<FetchSession>();
   session->by_topic_id = by_id(fetch.call);
-  put_positions(fetch.request, *session);
+  TopicNames names;
+  put_positions(fetch.request, names, *session);
   return session;
 }
 
@@ -104,10 +119,11 @@ ErrorCode continue_session(Fetch& fetch, FetchSessions& sessions) {
   if (!session) return ErrorCode::kFetchSessionIdNotFound;
   if (session->epoch != request.session_epoch || session->in_use) return ErrorCode::kInvalidFetchSessionEpoch;
   if (session->by_topic_id != by_id(fetch.call)) return ErrorCode::kFetchSessionTopicIdError;
-  put_positions(request, *session);
+  TopicNames names;
+  put_positions(request, names, *session);
   for (const auto& topic : request.forgotten_topics_data) {
-    for (int32_t partition : topic.partitions)
-      session->forget({std::string(topic.topic), topic.topic_id, partition});
+    const FetchTopicName name = names.of(topic.topic);
+    for (int32_t partition : topic.partitions) session->forget({name, topic.topic_id, partition});
   }
   if (session->size() == 0) {  // the end of it: what the request names is answered for the last time
     sessions.remove(session->id);
@@ -137,7 +153,7 @@ ErrorCode open_session(Fetch& fetch) {
 Result<const TopicImage*> find_topic(const ClusterImage& image, FetchPosition& position, bool by_topic_id) {
   const FetchKey& key = position.key;
   const bool named = !by_topic_id;
-  const TopicImage* topic = named ? image.topic(key.topic) : image.topic(key.topic_id);
+  const TopicImage* topic = named ? image.topic(key.topic.text()) : image.topic(key.topic_id);
   if (topic && topic->partition(PartitionId(key.partition))) {
     if (!named && position.known_as.empty()) position.known_as = topic->name;
     return topic;
@@ -256,13 +272,23 @@ FetchResponse::PartitionData to_data(const Fetch& fetch, int32_t partition, port
   return data;
 }
 
+// Partitions that exist bound a session's size. Others would let a client grow it without end, and get a huge response to
+// each empty request.
+bool is_worth_keeping(const Fetch& fetch) {
+  return fetch.refused.size() <= kMaxUnknownInSession && std::ranges::all_of(fetch.refused, [&](uint32_t i) {
+           return fetch.asked[i]->key.topic.text().size() <= kLongestTopicName;
+         });
+}
+
 void keep_session(Fetch& fetch, FetchResponse& response) {
   FetchSession& session = *fetch.session;
+  FetchSessions& sessions = fetch.services.fetch_sessions[static_cast<size_t>(fetch.lane.index())];
   session.in_use = false;
-  if (fetch.incremental) {
+  if (!is_worth_keeping(fetch)) {
+    if (fetch.incremental) sessions.remove(session.id);  // session id 0 tells the client
+  } else if (fetch.incremental) {
     response.session_id = session.id;
   } else if (fetch.request.session_epoch == 0 && fetch.call.version() >= 7 && !*fetch.call.peer().gone) {
-    FetchSessions& sessions = fetch.services.fetch_sessions[static_cast<size_t>(fetch.lane.index())];
     session.of_follower = is_from_replica(fetch.request);
     if (sessions.add(fetch.session, fetch.lane.clock().now(), fetch.services.runtime.random().next()))
       response.session_id = session.id;
@@ -284,8 +310,10 @@ void add_leaders(const Fetch& fetch, const ClusterImage& image, FetchResponse& r
 
 void add_partition(FetchResponse& response, const FetchKey& key, FetchResponse::PartitionData data) {
   auto& topics = response.responses;
-  if (topics.empty() || topics.back().topic != key.topic || topics.back().topic_id != key.topic_id)
-    topics.push_back({key.topic, key.topic_id, {}});
+  const std::string_view name = key.topic.text();
+  const bool same_name =
+      !topics.empty() && (topics.back().topic.data() == name.data() || topics.back().topic == name);
+  if (!same_name || topics.back().topic_id != key.topic_id) topics.push_back({name, key.topic_id, {}});
   topics.back().partitions.push_back(std::move(data));
 }
 

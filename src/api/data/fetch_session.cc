@@ -1,6 +1,14 @@
 #include "api/data/fetch_session.h"
 
+#include <absl/hash/hash.h>
+
 namespace moldau::api {
+
+FetchTopicName::FetchTopicName(std::string_view name) {
+  if (name.empty()) return;
+  text_ = std::make_shared<const std::string>(name);
+  hash_ = absl::HashOf(name);
+}
 
 void FetchSession::put(FetchPosition position) {
   if (const auto at = index_.find(position.key); at != index_.end()) {

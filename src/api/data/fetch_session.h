@@ -18,6 +18,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -27,8 +28,29 @@
 
 namespace moldau::api {
 
+// A topic's name as a request gave it. Copies share the text and its hash: a name may have 32 KB, and a request may list a
+// million partitions under it.
+class FetchTopicName {
+ public:
+  FetchTopicName() = default;
+  explicit FetchTopicName(std::string_view name);
+
+  std::string_view text() const { return text_ ? std::string_view(*text_) : std::string_view(); }
+  bool operator==(const FetchTopicName& other) const {
+    return text_ == other.text_ || (hash_ == other.hash_ && text() == other.text());
+  }
+  template <class H>
+  friend H AbslHashValue(H h, const FetchTopicName& name) {
+    return H::combine(std::move(h), name.hash_);
+  }
+
+ private:
+  std::shared_ptr<const std::string> text_;  // null: empty
+  size_t hash_ = 0;
+};
+
 struct FetchKey {  // by name up to version 12, by id from 13; the other is empty
-  std::string topic;
+  FetchTopicName topic;
   Uuid topic_id;
   int32_t partition = 0;
   bool operator==(const FetchKey&) const = default;

@@ -5,9 +5,9 @@
 namespace moldau::api {
 namespace {
 
-FetchPosition position(std::string topic, int32_t partition, int64_t offset = 0) {
+FetchPosition position(std::string_view topic, int32_t partition, int64_t offset = 0) {
   FetchPosition p;
-  p.key = {std::move(topic), {}, partition};
+  p.key = {FetchTopicName(topic), {}, partition};
   p.offset = offset;
   return p;
 }
@@ -39,8 +39,8 @@ TEST(FetchSessionTest, APositionKeepsItsPlaceWhenItChanges) {
   EXPECT_EQ(order(s), "10");
   s.put(position("t", 0, 6));
   EXPECT_EQ(s.positions().back().offset, 6);
-  s.forget({"t", {}, 1});
-  s.forget({"u", {}, 0});
+  s.forget({FetchTopicName("t"), {}, 1});
+  s.forget({FetchTopicName("u"), {}, 0});
   EXPECT_EQ(order(s), "0");
 }
 

@@ -30,14 +30,30 @@ bool timestamp_is_supported(WallMs timestamp, int16_t version) {
 // A partition's place in an answer: topic and partition index in it.
 using Place = std::pair<uint32_t, uint32_t>;
 
+// A partition of a ListOffsets request: its topic's row in the response, and its index. A name may be too long to compare for
+// each partition.
+using RowAndIndex = std::pair<uint32_t, int32_t>;
+
+// Gives each topic one row of the response, as Kafka does. The result has the row of each of the request's topics.
+std::vector<uint32_t> add_rows(const ListOffsetsRequest& request, ListOffsetsResponse& response) {
+  std::vector<uint32_t> rows(request.topics.size());
+  std::map<std::string_view, uint32_t> by_name;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const auto& topic = request.topics[i];
+    if (topic.partitions.empty()) continue;
+    const auto [row, first] = by_name.try_emplace(topic.name, static_cast<uint32_t>(response.topics.size()));
+    if (first) response.topics.emplace_back().name = topic.name;
+    rows[i] = row->second;
+  }
+  return rows;
+}
+
 // Partitions that stand in a request more than once; each is answered INVALID_REQUEST, once.
-template <class Topics, class NameOf, class IndexOf>
-std::set<std::pair<std::string_view, int32_t>> duplicates(const Topics& topics, NameOf name_of,
-                                                          IndexOf index_of) {
-  std::set<std::pair<std::string_view, int32_t>> seen, twice;
-  for (const auto& topic : topics) {
-    for (const auto& partition : topic.partitions) {
-      const std::pair key(name_of(topic), index_of(partition));
+std::set<RowAndIndex> duplicates(const ListOffsetsRequest& request, const std::vector<uint32_t>& rows) {
+  std::set<RowAndIndex> seen, twice;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    for (const auto& partition : request.topics[i].partitions) {
+      const RowAndIndex key(rows[i], partition.partition_index);
       if (!seen.insert(key).second) twice.insert(key);
     }
   }
@@ -63,19 +79,16 @@ struct PendingOffsets {
 std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const ListOffsetsRequest& request,
                                      int16_t version, PendingOffsets& pending) {
   std::vector<ports::OffsetQuery> queries;
-  const auto twice = duplicates(
-      request.topics, [](const auto& t) { return t.name; }, [](const auto& p) { return p.partition_index; });
-  std::set<std::pair<std::string_view, int32_t>> told;  // of those that come more than once
-  std::map<std::string_view, uint32_t> rows;            // a topic is answered once, as by Kafka
-  for (const auto& topic : request.topics) {
+  const std::vector<uint32_t> rows = add_rows(request, pending.response);
+  const std::set<RowAndIndex> twice = duplicates(request, rows);
+  std::set<RowAndIndex> told;  // of those that come more than once
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const auto& topic = request.topics[i];
     if (topic.partitions.empty()) continue;
     const TopicImage* known = image.topic(topic.name);
-    const auto [row, first] =
-        rows.try_emplace(topic.name, static_cast<uint32_t>(pending.response.topics.size()));
-    if (first) pending.response.topics.emplace_back().name = topic.name;
-    auto& answered = pending.response.topics[row->second];
+    auto& answered = pending.response.topics[rows[i]];
     for (const auto& partition : topic.partitions) {
-      const std::pair key(std::string_view(topic.name), partition.partition_index);
+      const RowAndIndex key(rows[i], partition.partition_index);
       const bool repeated = twice.contains(key);
       if (repeated && !told.insert(key).second) continue;
       auto& answer = answered.partitions.emplace_back();
@@ -87,7 +100,7 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const ListOffset
         answer.error_code = static_cast<int16_t>(error);
         continue;
       }
-      pending.places.emplace_back(row->second, answered.partitions.size() - 1);
+      pending.places.emplace_back(rows[i], answered.partitions.size() - 1);
       queries.push_back({{known->id, PartitionId(partition.partition_index)},
                          partition.timestamp,
                          LeaderEpoch(partition.current_leader_epoch),

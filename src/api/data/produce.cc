@@ -82,8 +82,8 @@ ErrorCode check(const TopicImage* topic, int32_t partition, const Call& call, in
 void take_repeated_once(std::vector<ProduceRequest::TopicProduceData>& topics) {
   if (topics.size() == 1 && topics.front().partition_data.size() == 1) return;
   using Topic = std::pair<std::string_view, Uuid>;
-  std::map<Topic, size_t> at;  // in `topics`
-  std::map<std::pair<Topic, int32_t>, size_t> partition_at;
+  std::map<Topic, size_t> at;                                 // in `topics`
+  std::map<std::pair<size_t, int32_t>, size_t> partition_at;  // by the topic's place: its name may be long
   size_t kept = 0;
   for (size_t i = 0; i < topics.size(); ++i) {
     auto data = std::move(topics[i].partition_data);
@@ -95,7 +95,8 @@ void take_repeated_once(std::vector<ProduceRequest::TopicProduceData>& topics) {
     }
     auto& partitions = topics[topic->second].partition_data;
     for (auto& partition : data) {
-      const auto [place, is_new] = partition_at.try_emplace({name, partition.index}, partitions.size());
+      const auto [place, is_new] =
+          partition_at.try_emplace({topic->second, partition.index}, partitions.size());
       if (is_new)
         partitions.push_back(std::move(partition));
       else
