@@ -1,7 +1,9 @@
 // PartitionsPort: what request handlers ask of the replicas that this broker hosts. Values in, values out; a
 // call may be made on any lane, `done` runs there, once.
 #pragma once
+#include <atomic>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -81,6 +83,9 @@ class FetchRest {
   virtual void wait(Duration max_wait, std::move_only_function<void(std::shared_ptr<FetchRest>)> done) = 0;
 };
 
+// How often a fetch that waits checks whether its client has closed the connection.
+inline constexpr Duration kClientCheckInterval = std::chrono::seconds(1);
+
 struct FetchRequest {
   std::vector<FetchPart> parts;
   int32_t max_bytes = 0;  // over all parts; one batch is returned even if it is larger
@@ -91,6 +96,8 @@ struct FetchRequest {
       std::nullopt;          // a follower: reads to the log's end; leaders count it
   bool any_replica = false;  // a consumer that may be served by a follower, too (KIP-392)
   std::string rack = {};     // where the consumer is, if its leader should send it to a follower near it
+  // Once it is true, the fetch waits no longer. May be null.
+  std::shared_ptr<const std::atomic<bool>> client_gone = nullptr;
   // Given back before `done`, where there is one.
   mutable std::shared_ptr<FetchRest> rest = nullptr;
 };

@@ -187,6 +187,7 @@ std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
   plan->max_bytes = std::min({request.max_bytes, fetch.services.fetch_limits.max_bytes, kMostRecords});
   plan->min_bytes = std::min(request.min_bytes, plan->max_bytes);
   plan->max_wait = from_ms(std::max(request.max_wait_ms, 0));
+  plan->client_gone = fetch.call.peer().gone;
   if (is_from_replica(request)) {
     plan->replica = fetching_replica(request);
   } else {
@@ -371,21 +372,27 @@ void fetch_all(std::unique_ptr<Fetch> fetch) {
 }
 
 // Thousands of partitions that nothing has happened to aren't looked at one by one, twice a second.
-void rest(std::unique_ptr<Fetch> fetch, FetchSession::Rest rest) {
+void wait_idle(std::unique_ptr<Fetch> fetch, FetchSession::Rest rest) {
   const auto port = std::move(rest.port);
   const Instant began = fetch->lane.clock().now();
   const auto max_wait = from_ms(std::max(fetch->request.max_wait_ms, 0));
-  port->wait(max_wait, [fetch = std::move(fetch), rest = std::move(rest), began,
-                        max_wait](auto still) mutable {
+  const Duration step =
+      *fetch->call.peer().gone ? Duration::zero() : std::min(max_wait, ports::kClientCheckInterval);
+  port->wait(step, [fetch = std::move(fetch), rest = std::move(rest), began, max_wait,
+                    step](auto still) mutable {
     if (!still) {
       if (*fetch->call.peer().gone) return answer(*fetch);  // its offsets may be out of date
       const Duration waited = fetch->lane.clock().now() - began;
       fetch->request.max_wait_ms = static_cast<int32_t>((max_wait - waited) / std::chrono::milliseconds(1));
       return fetch_all(std::move(fetch));
     }
+    rest.port = std::move(still);
+    if (step < max_wait && !*fetch->call.peer().gone) {
+      fetch->request.max_wait_ms = static_cast<int32_t>(to_ms(max_wait - step));
+      return wait_idle(std::move(fetch), std::move(rest));
+    }
     auto& counters = fetch->services.fetch_counters[static_cast<size_t>(fetch->lane.index())];
     for (const auto& [topic, partitions] : rest.topics) counters.answered_nothing(topic, partitions);
-    rest.port = std::move(still);
     fetch->session->rest = std::move(rest);
     answer(*fetch);
   });
@@ -403,7 +410,7 @@ void run(Services& services, io::Lane& lane, Call call, FetchRequest request) {
                     wanted.min_bytes > 0 &&
                     known->read_committed == (wanted.isolation_level == kReadCommitted);
   if (!same) return fetch_all(std::move(fetch));
-  rest(std::move(fetch), std::move(*known));
+  wait_idle(std::move(fetch), std::move(*known));
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ bool FetchWait::must_answer(const std::vector<ports::FetchOutcome>& outcomes) co
     if (outcome.records.length > 0 && outcome.more) return true;
     bytes += outcome.records.length;
   }
-  return bytes >= request_->min_bytes || outcomes.empty() || from_.clock().now() >= deadline_;
+  return bytes >= request_->min_bytes || outcomes.empty() || !may_wait();
 }
 
 void FetchWait::on_read(std::vector<ports::FetchOutcome> outcomes) {
@@ -93,13 +93,7 @@ void FetchWait::wait(std::vector<ports::FetchOutcome> outcomes) {
     seen[i] = outcomes[i].readable_end;
   }
   waiting_ = true;
-  if (!timer_) {
-    timer_ = from_.at(deadline_, [self = shared_from_this()] {
-      if (!std::exchange(self->waiting_, false))
-        return;  // a read is under way and will see that the time is up
-      self->look_again();
-    });
-  }
+  if (!timer_) arm_timer();
   const bool nothing = missing_ == request_->min_bytes;
   last_ = nothing ? std::move(outcomes) : std::vector<ports::FetchOutcome>();
   watches_.clear();
@@ -122,6 +116,22 @@ void FetchWait::wait(std::vector<ports::FetchOutcome> outcomes) {
       }
     });
   }
+}
+
+bool FetchWait::may_wait() const {
+  return from_.clock().now() < deadline_ && !(request_->client_gone && *request_->client_gone);
+}
+
+void FetchWait::arm_timer() {
+  timer_ = from_.at(std::min(deadline_, from_.clock().now() + ports::kClientCheckInterval),
+                    [self = shared_from_this()] { self->on_timer(); });
+}
+
+void FetchWait::on_timer() {
+  const auto self = shared_from_this();  // the timer that holds it is replaced
+  if (may_wait()) return arm_timer();
+  if (std::exchange(waiting_, false))
+    look_again();  // otherwise a read is under way and will see that the time is up
 }
 
 // The time is up. Thousands of partitions that nothing has happened to aren't read again for the same answer.

@@ -28,6 +28,9 @@ class FetchWait final : public FetchWaiter, public std::enable_shared_from_this<
   bool must_answer(const std::vector<ports::FetchOutcome>& outcomes) const;
   void count_throttled(const std::vector<ports::FetchOutcome>& outcomes) const;
   void wait(std::vector<ports::FetchOutcome> outcomes);
+  bool may_wait() const;
+  void arm_timer();
+  void on_timer();
   void look_again();
 
   Partitions& partitions_;
