@@ -14,6 +14,7 @@
 #include "base/time.h"
 #include "io/file_system.h"
 #include "io/lane.h"
+#include "ports/response_files.h"
 
 namespace moldau::ports {
 
@@ -98,6 +99,8 @@ struct FetchRequest {
   std::string rack = {};     // where the consumer is, if its leader should send it to a follower near it
   // Once it is true, the fetch waits no longer. May be null.
   std::shared_ptr<const std::atomic<bool>> client_gone = nullptr;
+  // While it has no room, records are copied into memory (FetchOutcome::copy). Null: no limit.
+  std::shared_ptr<ResponseFiles> files = nullptr;
   // Given back before `done`, where there is one.
   mutable std::shared_ptr<FetchRest> rest = nullptr;
 };
@@ -122,7 +125,8 @@ struct FetchOutcome {
   std::optional<KnownLeader> leader = std::nullopt;          // as in AppendOutcome
   bool more = false;  // records follow that the range has no place for: waiting wouldn't make it longer
   bool settled =
-      false;  // read to the end, and neither time nor what is known of brokers can change the answer
+      false;         // read to the end, and neither time nor what is known of brokers can change the answer
+  Buffer copy = {};  // if `records` has a length but no file: the records are the first bytes of this
 };
 using FetchDone = std::move_only_function<void(std::vector<FetchOutcome>)>;
 

@@ -268,8 +268,12 @@ FetchResponse::PartitionData to_data(const Fetch& fetch, int32_t partition, port
     data.aborted_transactions.reset();
   }
   const auto length = static_cast<uint32_t>(outcome.records.length);
-  data.records = length == 0 ? protocol::Records{} : protocol::Records::external(ranges.size(), length);
-  if (length > 0) ranges.push_back(std::move(outcome.records));
+  if (length > 0 && outcome.copy.empty()) {
+    data.records = protocol::Records::external(ranges.size(), length);
+    ranges.push_back(std::move(outcome.records));
+  } else {
+    data.records = protocol::Records(Bytes(outcome.copy).first(length));
+  }
   return data;
 }
 

@@ -45,6 +45,7 @@ void FetchWait::limit_bytes(std::vector<ports::FetchOutcome>& outcomes) const {
     const int64_t allowed = std::min<int64_t>(left, request_->parts[i].max_bytes);
     if (found && outcome.first_batch_bytes > allowed) {  // less than a batch is of no use to the client
       outcome.records = {};
+      outcome.copy = {};
       outcome.aborted.clear();
     } else if (found && outcome.records.length > allowed) {
       outcome.records.length = allowed;

@@ -2,8 +2,23 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace moldau {
+namespace {
+
+// Reads the outcome's records into memory and releases their file.
+void copy_records(ports::FetchOutcome& outcome) {
+  outcome.copy = Buffer::allocate(static_cast<size_t>(outcome.records.length));
+  const auto read =
+      std::exchange(outcome.records.file, nullptr)->read_at(outcome.records.position, outcome.copy.span());
+  if (!read)
+    outcome = {.error = ErrorCode::kKafkaStorageError};
+  else if (*read < outcome.copy.size())  // the log was truncated, which only a follower does
+    outcome = {.error = ErrorCode::kNotLeaderOrFollower};
+}
+
+}  // namespace
 
 void LaneFetch::start(PartitionLane& lane, std::shared_ptr<const ports::FetchRequest> request,
                       PartitionLane::Indexes parts, bool first, ports::FetchDone done) {
@@ -37,9 +52,11 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
     outcomes_.push_back({.error = lane_.error_of_missing(part.partition)});
     return true;
   }
+  const bool copies = request_->files && !request_->files->has_room();
+  const int64_t left = copies ? std::min(left_, left_to_copy_) : left_;
   auto read = partition->read(
-      *request_, part,
-      {.max_bytes = std::max<int64_t>(left_, 0), .min_one_message = !found_, .first = first_}, answered);
+      *request_, part, {.max_bytes = std::max<int64_t>(left, 0), .min_one_message = !found_, .first = first_},
+      answered);
   if (read.cold) {
     lane_.host()->pool.run(
         lane_.lane(), [cold = read.cold] { cold->run(); },
@@ -50,8 +67,26 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
   }
   found_ = found_ || read.outcome.records.length > 0;
   left_ -= read.outcome.records.length;
-  outcomes_.push_back(std::move(read.outcome));
+  io::FileRange& records = outcomes_.emplace_back(std::move(read.outcome)).records;
+  if (records.length == 0) records.file = nullptr;
+  if (!records.file || !request_->files) return true;
+  if (copies) return copy_last();
+  records.file = request_->files->count(std::move(records.file));
   return true;
+}
+
+bool LaneFetch::copy_last() {
+  ports::FetchOutcome& outcome = outcomes_.back();
+  left_to_copy_ -= outcome.records.length;
+  if (outcome.records.file->cached(outcome.records.position, outcome.records.length)) {
+    copy_records(outcome);
+    return true;
+  }
+  // The lane doesn't touch outcomes_ until the pool is done.
+  lane_.host()->pool.run(
+      lane_.lane(), [self = shared_from_this()] { copy_records(self->outcomes_.back()); },
+      [self = shared_from_this()] { self->run(); });
+  return false;
 }
 
 // sendfile of a page that isn't in memory would hold up every connection of the lane: the pool reads it
@@ -59,7 +94,7 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
 void LaneFetch::warm(size_t from) {
   for (size_t i = from; i < outcomes_.size(); ++i) {
     const io::FileRange& range = outcomes_[i].records;
-    if (range.length == 0 || range.file->cached(range.position, range.length)) continue;
+    if (!range.file || range.file->cached(range.position, range.length)) continue;
     lane_.host()->pool.run(
         lane_.lane(), [range] { io::read_into_cache(range); },
         [self = shared_from_this(), i] { self->warm(i + 1); });

@@ -10,6 +10,9 @@ namespace moldau {
 
 class LaneFetch : public std::enable_shared_from_this<LaneFetch> {
  public:
+  // When responses may keep no more files open, this many bytes of records are copied. The rest is left for the next fetch.
+  static constexpr int64_t kMaxCopied = 4 << 20;
+
   // `first`: it hasn't waited yet.
   static void start(PartitionLane& lane, std::shared_ptr<const ports::FetchRequest> request,
                     PartitionLane::Indexes parts, bool first, ports::FetchDone done);
@@ -21,6 +24,7 @@ class LaneFetch : public std::enable_shared_from_this<LaneFetch> {
   void run();
   bool read_next(const std::shared_ptr<Partition>& partition,
                  const std::shared_ptr<ColdRead>& answered);  // false: continues later
+  bool copy_last();                                           // false: continues later
   void warm(size_t from);
 
   PartitionLane& lane_;
@@ -29,7 +33,8 @@ class LaneFetch : public std::enable_shared_from_this<LaneFetch> {
   bool first_;
   ports::FetchDone done_;
   std::vector<ports::FetchOutcome> outcomes_;
-  int64_t left_;        // bytes that may still be returned
+  int64_t left_;  // bytes that may still be returned
+  int64_t left_to_copy_ = kMaxCopied;
   bool found_ = false;  // some partition had records: the one-batch exception is used up
 };
 
