@@ -120,12 +120,12 @@ void PeerLink::expire() {
 }
 
 Duration PeerLink::backoff() {
-  const int doublings = std::min(failures_ - 1, 20);
-  const Duration typical =
-      std::min(options_.reconnect_backoff_max, options_.reconnect_backoff * (1 << doublings));
+  Duration typical = options_.reconnect_backoff;
+  for (int i = 1; i < std::min(failures_, 21) && typical < options_.reconnect_backoff_max; ++i) typical *= 2;
+  typical = std::min(typical, options_.reconnect_backoff_max);
   const auto permille =
       static_cast<int64_t>(800 + runtime_.random().below(401));  // so that nodes don't come all at once
-  return std::min(options_.reconnect_backoff_max, typical * permille / 1000);
+  return std::min(options_.reconnect_backoff_max, typical / 1000 * permille);
 }
 
 // Leaves the connection, or the attempt, and what waits for it.
