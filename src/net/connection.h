@@ -67,8 +67,12 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   void end(std::string_view reason);  // at once: drops waiting requests and unsent responses
 
   const api::Peer& peer() const { return *peer_; }
-  // A request is being handled, or waits for memory.
-  bool busy() const { return unanswered_ > 0 || in_line_ || held_back_; }
+  // A request is being handled, or waits for memory. A client that has closed is waited for only until all its requests have
+  // reached the handler.
+  bool busy() const {
+    if (input_ended_) return unanswered_ > 0 ? next_to_handle_ < slots_.size() : held_back_;
+    return unanswered_ > 0 || in_line_ || held_back_;
+  }
   // Bytes that only the client can free, by sending the rest of a request or reading its answers.
   size_t held_by_client() const { return in_line_ ? 0 : reader_.held() + unsent_bytes_; }
   size_t unsent_bytes() const { return unsent_bytes_; }
