@@ -409,6 +409,100 @@ TEST_P(ConnectionTest, AClientThatLeavesTakesNothingWithIt) {
   ASSERT_TRUE(until([&] { return next.answers().size() == 1; }));
 }
 
+TEST_P(ConnectionTest, N5_RequestsBehindAWaitingOneAreHandledAfterTheClientHasClosed) {
+  start();
+  TestClient& c = client();
+  std::string requests = framed("x0");
+  for (int i = 0; i < 300; ++i) requests += framed("p" + std::to_string(i));  // more than kMaxInFlight
+  c.send(requests + framed("unfinished").substr(0, 8));
+  ASSERT_TRUE(until([&] { return handler.pending.size() == 1; }));
+  c.disconnect();
+  world.run_for(std::chrono::seconds(5));
+  handler.at_once = true;
+  on_server([this] { handler.answer_nth(0); });
+  ASSERT_TRUE(until([&] { return table().size() == 0; }));
+  EXPECT_EQ(handler.seen.size(), 301u);
+  EXPECT_EQ(table().budget().used(), 0u);
+}
+
+TEST_P(ConnectionTest, N5_AConnectionThatWaitsForMemoryIsReadAfterTheClientHasClosed) {
+  options.memory_limit = 50'000;
+  options.max_idle = std::chrono::seconds(3);
+  start();
+  client().send(framed("x" + std::string(60'000, '.')));
+  ASSERT_TRUE(until([&] { return handler.pending.size() == 1; }));
+  TestClient& c = client();
+  c.send(framed("p" + std::string(30'000, '.')));
+  ASSERT_TRUE(until([&] { return table().budget().anyone_waits() && c.unsent() == 0; }));
+  c.disconnect();
+  world.run_for(std::chrono::seconds(8));
+  on_server([this] { handler.answer_nth(0); });
+  EXPECT_TRUE(until([&] { return handler.seen.size() == 2; }));
+}
+
+TEST_P(ConnectionTest, N5_AClosedConnectionWhoseLastRequestWaitsCountsAsIdle) {
+  options.max_idle = std::chrono::seconds(3);
+  start();
+  TestClient& c = client();
+  c.send(framed("x1"));
+  ASSERT_TRUE(until([&] { return handler.pending.size() == 1; }));
+  c.disconnect();
+  EXPECT_TRUE(until([&] { return table().size() == 0; }));
+}
+
+TEST_P(ConnectionTest, N6_ResponsesBeforeAMalformedRequestAreSent) {
+  start();
+  for (const std::string& malformed : {framed("close") + framed("x2"), std::string("GET / HTTP/1.1")}) {
+    handler.at_once = true;
+    handler.seen.clear();
+    TestClient& c = client();
+    c.send(framed("x1") + malformed);
+    ASSERT_TRUE(until([&] { return c.closed(); }));
+    EXPECT_EQ(c.answers(), std::vector<std::string>{"x1"});
+    EXPECT_EQ(std::ranges::count(handler.seen, "x2"), 0);
+  }
+}
+
+TEST_P(ConnectionTest, UnreadResponsesStayWithinTheBudgetAndDelayNoOtherApi) {
+  options.memory_limit = 8 << 20;
+  handler.at_once = true;
+  handler.answer_bytes = 2 << 20;
+  start();
+  for (int i = 0; i < 12; ++i) {
+    TestClient& c = client();
+    c.stop_reading();
+    c.send(framed("x1"));
+  }
+  size_t most = 0;
+  world.after_each_event([&] { most = std::max(most, table().budget().used()); });
+  ASSERT_TRUE(until([&] { return table().responses().anyone_waits(); }));
+  TestClient& other = client();
+  other.send(framed("y1"));
+  ASSERT_TRUE(until([&] { return std::ranges::count(handler.seen, "y1") == 1; }, std::chrono::seconds(1)));
+  ASSERT_TRUE(until([&] { return handler.seen.size() == 13; }));
+  EXPECT_LE(most, options.memory_limit + 1000);
+  EXPECT_NE(log.back().find("unread"), std::string::npos);
+  world.after_each_event({});
+}
+
+TEST_P(ConnectionTest, AFollowerGetsInWhenClientsHoldEveryConnection) {
+  limits.sockets = {.descriptors = 2, .reserve = 2};
+  limits.node_listeners = {"PLAINTEXT"};
+  handler.at_once = true;
+  start();
+  for (int i = 0; i < 6; ++i) client();
+  TestClient& follower = client();
+  follower.send(framed(std::string("x1......\0\x12", 10) + "broker-2-fetcher-0"));
+  ASSERT_TRUE(until([&] { return follower.answers().size() == 1; }));
+  TestClient& late = client();
+  late.send(framed("x2"));
+  world.run_for(std::chrono::seconds(5));
+  EXPECT_TRUE(late.closed());
+  EXPECT_EQ(handler.seen.size(), 1u);
+  EXPECT_FALSE(follower.closed() || clients[0]->closed() || clients[1]->closed());
+  EXPECT_EQ(table().size(), 3u);
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, ConnectionTest, testing::Range<uint64_t>(1, 9));
 
 }  // namespace
