@@ -84,8 +84,7 @@ bool LaneFetch::copy_last() {
   }
   // The lane doesn't touch outcomes_ until the pool is done.
   lane_.host()->pool.run(
-      lane_.lane(), [self = shared_from_this()] { copy_records(self->outcomes_.back()); },
-      [self = shared_from_this()] { self->run(); });
+      lane_.lane(), [&outcome] { copy_records(outcome); }, [self = shared_from_this()] { self->run(); });
   return false;
 }
 
