@@ -126,6 +126,40 @@ HOW = {"read-only": "no", "per-broker": "one broker", "cluster-wide": "yes"}
 DOES = {"force": "", "start": "", "none": "no effect: ", "refuse": "other values are refused: "}
 
 
+READING = """\
+## How the configuration is read
+
+`moldau start` and `moldau storage` read it the same way and print the same warnings.
+
+* A file may be UTF-8, UTF-16 or UTF-32, with a byte-order mark, and with LF, CR LF or CR. A line that is not UTF-8 is
+  Latin-1, as in Kafka. Values are trimmed, also in the environment.
+* As in Kafka, these are taken literally: quotes, a comment after a value, `$NAME`, `~`, and a placeholder that no provider
+  resolves. Of a repeated key the last value counts. Each case gets a warning.
+* `broker.id` stands in for `node.id`, and `log.dir` for `log.dirs`. `KAFKA_KRAFT_CLUSTER_ID` and `KAFKA_CLUSTER_ID` stand in
+  for `CLUSTER_ID`, which `moldau storage format` uses if `--cluster-id` is not given.
+* Kafka's rules between keys apply. For example, `replica.fetch.wait.max.ms` may not exceed `replica.lag.time.max.ms`, and
+  `socket.request.max.bytes` may not exceed a positive `queued.max.request.bytes`. The error names both keys.
+
+## Config providers
+
+```
+config.providers=env
+config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
+broker.rack=${env:RACK}
+```
+
+| class | placeholder | `config.providers.NAME.param.…` |
+| --- | --- | --- |
+| `EnvVarConfigProvider` | `${NAME:VARIABLE}` | `allowlist.pattern`: a regular expression (ECMAScript syntax) for the variable's whole name |
+| `FileConfigProvider` | `${NAME:/path/of.properties:key}` | `allowed.paths`: absolute paths, compared after resolving symbolic links |
+| `DirectoryConfigProvider` | `${NAME:/directory:file}` | `allowed.paths`, likewise |
+
+Placeholders are resolved once, at the start; those in dynamic configurations are not resolved. Other classes are refused.
+Warnings and errors about the configuration show the placeholder instead of the value. As in Kafka, DescribeConfigs shows the
+value unless the key is a password, and the log names the addresses and directories that the node uses.
+"""
+
+
 def document(folder, effects):
     """docs/CONFIG.md."""
     out = ["# Configuration", "",
@@ -133,6 +167,7 @@ def document(folder, effects):
            "Keys, types, defaults and valid values are Apache Kafka 4.4's. A value counts from the first place that has it: set for",
            "this broker while it runs, set for all brokers while they run, `--override`, the environment (`KAFKA_LOG_DIRS` is",
            "`log.dirs`; `KAFKA_CFG_…` means the same), the file, the default. An unknown key is a line in the log at the start.", "",
+           *READING.splitlines(), "",
            "## Brokers and controllers", "",
            "*While it runs*: whether kafka-configs can change it. A key without effect is named once at the start, if it is set.", "",
            "| key | type | default | valid | while it runs | in Moldau |", "| --- | --- | --- | --- | --- | --- |"]

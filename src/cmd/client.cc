@@ -2,30 +2,15 @@
 
 #include <unistd.h>
 
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 #include <iostream>
-#include <iterator>
 
 #include "cli/client/socket_wire.h"
+#include "cmd/read_file.h"
 #include "cmd/version.h"
 #include "io/posix/posix_runtime.h"
 
 namespace moldau::cmd {
-namespace {
-
-Result<std::string> read_file(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  std::string text{std::istreambuf_iterator<char>(in), {}};
-  if (!in) return fail(ErrorCode::kInvalidRequest, path + ": " + std::strerror(errno));
-  return text;
-}
-
-}  // namespace
-
 int run_client(const cli::ClientCommand& command, std::span<const std::string> args) {
-  std::ios::sync_with_stdio(false);
   std::cin.tie(nullptr);
   std::unique_ptr<io::PosixRuntime> runtime;  // outlives what `connect` makes
   const auto world = [&runtime]() -> io::PosixRuntime& {

@@ -2,56 +2,129 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
-#include <iterator>
+#include <filesystem>
 
+#include "base/escape.h"
+#include "base/text_decoder.h"
+#include "base/utf8.h"
 #include "cmd/machine_options.h"
+#include "cmd/read_file.h"
 #include "config/environment.h"
+#include "config/odd_values.h"
+#include "config/providers.h"
 #include "config/value.h"
 
 namespace moldau::cmd {
 namespace {
 
-// The file, or what one node needs, then the environment, then the command line. An environment that says what
-// the node's roles are stands for a whole file, as in Kafka's container.
-Result<config::Properties> read_properties(const NodeConfiguration& command,
-                                           const config::Environment& environment) {
-  config::Properties properties;
-  const bool one_node = command.file.empty() && !environment.properties.contains("process.roles");
-  if (!command.file.empty()) {
-    std::ifstream in(command.file);
-    in.peek();  // a directory opens, but can't be read
-    if (!in && !in.eof()) {
-      return fail(ErrorCode::kInvalidConfig,
-                  fmt::format("{} can't be read. Give the path of a server.properties file, or none for one "
-                              "node with defaults.",
-                              command.file));
-    }
-    properties = config::parse_properties(std::string(std::istreambuf_iterator<char>(in), {}));
-  }
-  for (const auto& [key, value] : environment.properties) properties.insert_or_assign(key, value);
-  for (const std::string& override : command.overrides) {
-    const size_t equals = override.find('=');
-    if (equals == std::string::npos || equals == 0) {
-      return fail(ErrorCode::kInvalidConfig,
-                  fmt::format("--override {}: must be of the form key=value", override));
-    }
-    properties.insert_or_assign(std::string(config::trim(override.substr(0, equals))),
-                                std::string(config::trim(override.substr(equals + 1))));
-  }
-  return one_node ? server::default_properties(std::move(properties)) : properties;
+std::optional<std::string> real_path(const std::string& path) {
+  std::error_code error;
+  const auto real = std::filesystem::canonical(path, error);
+  return error ? std::nullopt : std::optional(real.string());
 }
+
+// Earlier releases used the bytes of a Latin-1 path undecoded. Such a node must not start empty next to its data.
+Status check_latin1_directory(const std::string& path) {
+  std::string latin1;
+  for (std::string_view rest = path; !rest.empty();) {
+    const auto point = take_code_point(rest);
+    if (!point || *point > 0xff) return {};
+    latin1 += static_cast<char>(*point);
+  }
+  if (latin1 == path || real_path(path + "/meta.properties") || !real_path(latin1 + "/meta.properties"))
+    return {};
+  return invalid_config(
+      fmt::format("the data is in {}, whose name is encoded in Latin-1. Rename the directory to {} in UTF-8.",
+                  latin1, path));
+}
+
+class NodeOptionsReader {
+ public:
+  explicit NodeOptionsReader(const NodeConfiguration& command) : command_(command) {}
+
+  Result<server::NodeOptions> read() {
+    auto options = parse();
+    if (!options) {
+      // The node logs no warnings if it does not start, and they often name the cause.
+      std::string message = printable(options.error().message);
+      for (const std::string& warning : warnings_) message += "\n  note: " + escape_controls(warning);
+      return invalid_config(std::move(message));
+    }
+    for (std::string& warning : warnings_) warning = escape_controls(warning);
+    for (const std::string& warning : options->warnings) warnings_.push_back(printable(warning));
+    options->warnings = std::move(warnings_);
+    return options;
+  }
+
+ private:
+  Result<server::NodeOptions> parse() {
+    TRY_ASSIGN(const config::Environment environment, config::read_environment(command_.environment));
+    add_warnings(environment.warnings);
+    TRY_ASSIGN(const config::Properties given, merge(environment));
+    add_warnings(config::odd_value_warnings(given));
+    TRY_ASSIGN(auto resolved, config::resolve_providers(given, {command_.environment, real_path, read_file}));
+    add_warnings(resolved.warnings);
+    provided_ = std::move(resolved.provided);
+    // An environment that says what the node's roles are stands for a whole file, as in Kafka's container.
+    if (command_.file.empty() && !environment.properties.contains("process.roles"))
+      resolved.properties = server::default_properties(std::move(resolved.properties));
+    TRY_ASSIGN(server::NodeOptions options, server::parse_node_options(std::move(resolved.properties)));
+    for (const std::string& directory : options.log_dirs) TRY(check_latin1_directory(directory));
+    TRY(check_latin1_directory(options.metadata_log_dir));
+    TRY(adapt_to_machine(options));
+    options.cluster_id = environment.cluster_id;
+    options.log_levels = environment.log_levels;
+    return options;
+  }
+
+  // The file, then the environment, then the command line.
+  Result<config::Properties> merge(const config::Environment& environment) {
+    TRY_ASSIGN(config::Properties properties, file_properties());
+    for (const auto& [key, value] : environment.properties) properties.insert_or_assign(key, value);
+    for (const std::string& argument : command_.overrides) {
+      const std::string override = decode_text_line(argument);
+      const size_t equals = override.find('=');
+      if (equals == std::string::npos || equals == 0)
+        return invalid_config(fmt::format("--override {}: must be of the form key=value", override));
+      properties.insert_or_assign(std::string(config::trim(override.substr(0, equals))),
+                                  std::string(config::trim(override.substr(equals + 1))));
+    }
+    return properties;
+  }
+
+  Result<config::Properties> file_properties() {
+    if (command_.file.empty()) return config::Properties();
+    const auto bytes = read_file(command_.file);
+    if (!bytes) {
+      return invalid_config(fmt::format(
+          "{} can't be read. Give the path of a server.properties file, or none for one node with "
+          "defaults. ({})",
+          command_.file, bytes.error().message));
+    }
+    auto file = config::read_properties_file(*bytes);
+    if (!file) return invalid_config(fmt::format("{}: {}", command_.file, file.error().message));
+    for (const std::string& warning : file->warnings)
+      warnings_.push_back(fmt::format("{}: {}", command_.file, warning));
+    return std::move(file->properties);
+  }
+
+  void add_warnings(const std::vector<std::string>& more) {
+    warnings_.insert(warnings_.end(), more.begin(), more.end());
+  }
+
+  std::string printable(std::string_view message) const {
+    return escape_controls(config::hide_provided_values(message, provided_));
+  }
+
+  const NodeConfiguration& command_;
+  std::vector<std::string> warnings_;  // from reading; they contain no provided value
+  std::vector<config::ProvidedValue> provided_;
+};
 
 }  // namespace
 
 Result<server::NodeOptions> read_node_options(const NodeConfiguration& configuration) {
-  TRY_ASSIGN(const config::Environment environment, config::read_environment(configuration.environment));
-  TRY_ASSIGN(config::Properties properties, read_properties(configuration, environment));
-  TRY_ASSIGN(server::NodeOptions options, server::parse_node_options(std::move(properties)));
-  TRY(adapt_to_machine(options));
-  options.cluster_id = environment.cluster_id;
-  options.log_levels = environment.log_levels;
-  return options;
+  return NodeOptionsReader(configuration).read();
 }
 
 }  // namespace moldau::cmd

@@ -97,9 +97,12 @@ TEST(Alteration, AppendsEmptyElementsExceptTheLastOnes) {
 }
 
 TEST(Properties, ReadsWhatJavaReads) {
-  const auto p = parse_properties(
-      "# a comment\n! another\n  key = value with  blanks  \r\nother:1\nthird 3\nempty=\nlong=a,\\\n   b\n"
-      "esc\\=aped=\\u00e9\\t!\nkey=later\nbackslash=C\\:\\\\dir\\\\\nlast");
+  const auto p = read_properties_file(
+                     "# a comment\n! another\n  key = value with  blanks  \r\nother:1\nthird "
+                     "3\nempty=\nlong=a,\\\n   b\n"
+                     "esc\\=aped=\\u00e9\\t!\nkey=later\nbackslash=C\\:\\\\dir\\\\\nlast")
+                     .value()
+                     .properties;
   EXPECT_EQ(p.at("key"), "later");
   EXPECT_EQ(p.at("other"), "1");
   EXPECT_EQ(p.at("third"), "3");

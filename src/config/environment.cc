@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text_decoder.h"
 #include "config/value.h"
 
 namespace moldau::config {
@@ -9,6 +10,8 @@ namespace {
 
 constexpr std::string_view kPrefix = "KAFKA_";
 constexpr std::string_view kLongPrefix = "KAFKA_CFG_";
+// Other names of CLUSTER_ID, from Bitnami's image.
+constexpr std::string_view kClusterIdAliases[] = {"KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"};
 constexpr std::string_view kRootLevel = "KAFKA_LOG4J_ROOT_LOGLEVEL";
 constexpr std::string_view kLoggers = "KAFKA_LOG4J_LOGGERS";
 // Of the JVM, and what the image's scripts turn into other variables.
@@ -57,6 +60,19 @@ std::string on_all_addresses(std::string_view advertised) {
   return out;
 }
 
+// CLUSTER_ID counts before its aliases.
+void take_cluster_id(std::string_view name, std::string_view value, Environment& out) {
+  if (value.empty()) return;
+  if (value.find_first_of("\"' #") != value.npos)
+    out.warnings.push_back(
+        std::string(name) +
+        " contains quotes, blanks or a comment. They are part of the cluster id; remove them.");
+  if (out.cluster_id && out.cluster_id != value)
+    out.warnings.emplace_back(
+        "the environment gives two different cluster ids. Set only CLUSTER_ID, which counts first.");
+  if (!out.cluster_id || name == "CLUSTER_ID") out.cluster_id = value;
+}
+
 Status finish_listeners(Environment& out) {
   const auto text = [&](std::string_view key) {
     const auto at = out.properties.find(key);
@@ -80,11 +96,16 @@ Status finish_listeners(Environment& out) {
 Result<Environment> read_environment(std::span<const std::string_view> variables) {
   Environment out;
   Properties preferred;
-  for (std::string_view variable : variables) {
+  for (std::string_view bytes : variables) {
+    const std::string line = decode_text_line(bytes);
+    const std::string_view variable = line;
     const size_t equals = variable.find('=');
     if (equals == variable.npos) continue;
-    const std::string_view name = variable.substr(0, equals), value = variable.substr(equals + 1);
-    if (name == "CLUSTER_ID" && !value.empty()) out.cluster_id = value;
+    const std::string_view name = trim(variable.substr(0, equals)), value = trim(variable.substr(equals + 1));
+    if (name == "CLUSTER_ID" || contains(kClusterIdAliases, name)) {
+      take_cluster_id(name, value, out);
+      continue;
+    }
     if (name == kRootLevel && !value.empty()) out.log_levels.emplace_back("root", value);
     if (name == kLoggers) add_log_levels(value, out);
     if (!name.starts_with(kPrefix) || std::ranges::find(kNotKeys, name) != std::end(kNotKeys)) continue;

@@ -1,6 +1,6 @@
 // Configuration from environment variables, by the rules of Apache Kafka's container image: KAFKA_LOG_RETENTION_MS
 // is log.retention.ms; of several underscores, two stand for one, three for a dash. KAFKA_CFG_… means the same and
-// counts before KAFKA_….
+// counts before KAFKA_…. Names and values are decoded like the lines of a file, and trimmed.
 #pragma once
 #include <optional>
 #include <span>
@@ -17,6 +17,7 @@ namespace moldau::config {
 struct Environment {
   Properties properties;
   std::optional<std::string> cluster_id;  // CLUSTER_ID: of a cluster that doesn't exist yet
+  std::vector<std::string> warnings;
   // KAFKA_LOG4J_ROOT_LOGLEVEL and KAFKA_LOG4J_LOGGERS: logger and level, as written; the root's name is "root".
   std::vector<std::pair<std::string, std::string>> log_levels;
 };

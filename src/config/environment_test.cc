@@ -39,6 +39,24 @@ TEST(Environment, WhatIsOfTheJvmIsNoKey) {
   EXPECT_EQ(env->log_levels, levels);
 }
 
+TEST(Environment, AWindowsEnvFileGivesTheCleanValues) {
+  const auto env =
+      read({"\xef\xbb\xbfKAFKA_NODE_ID=1\r", "KAFKA_BROKER_RACK =z\xfcrich \r", "CLUSTER_ID=abc\r"});
+  ASSERT_TRUE(env);
+  EXPECT_EQ(env->properties, (Properties{{"node.id", "1"}, {"broker.rack", "zürich"}}));
+  EXPECT_EQ(env->cluster_id, "abc");
+  EXPECT_TRUE(env->warnings.empty());
+}
+
+TEST(Environment, TakesBitnamisNameForTheClusterId) {
+  auto env = read({"KAFKA_KRAFT_CLUSTER_ID=abc"});
+  EXPECT_EQ(env->cluster_id, "abc");
+  EXPECT_TRUE(env->properties.empty());
+  env = read({"CLUSTER_ID=first", "KAFKA_KRAFT_CLUSTER_ID=second"});
+  EXPECT_EQ(env->cluster_id, "first");
+  EXPECT_EQ(env->warnings.size(), 1u);
+}
+
 TEST(Environment, ListenersFollowTheAdvertisedOnes) {
   auto env = read({"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://broker:9092,X://[::1]:9093"});
   ASSERT_TRUE(env);

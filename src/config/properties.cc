@@ -1,6 +1,13 @@
 #include "config/properties.h"
 
+#include <fmt/format.h>
+
+#include <charconv>
+#include <optional>
 #include <vector>
+
+#include "base/text_decoder.h"
+#include "base/utf8.h"
 
 namespace moldau::config {
 namespace {
@@ -9,11 +16,16 @@ bool is_blank(char c) {
   return c == ' ' || c == '\t' || c == '\f';
 }
 
+struct LogicalLine {
+  std::string text;
+  size_t number;  // of its first natural line
+};
+
 // Natural lines joined to logical ones; comments and empty lines are gone.
-std::vector<std::string> logical_lines(std::string_view text) {
-  std::vector<std::string> lines;
+std::vector<LogicalLine> logical_lines(std::string_view text) {
+  std::vector<LogicalLine> lines;
   bool continues = false;
-  while (!text.empty()) {
+  for (size_t number = 1; !text.empty(); ++number) {
     const size_t end = text.find_first_of("\r\n");
     std::string_view line = text.substr(0, end);
     const bool crlf = end != text.npos && text.substr(end).starts_with("\r\n");
@@ -25,51 +37,66 @@ std::vector<std::string> logical_lines(std::string_view text) {
     const bool more = slashes % 2 == 1;
     if (more) line.remove_suffix(1);
     if (continues)
-      lines.back() += line;
+      lines.back().text += line;
     else
-      lines.emplace_back(line);
+      lines.push_back({std::string(line), number});
     continues = more;
   }
   return lines;
 }
 
-void append_utf8(std::string& out, unsigned code) {
-  if (code < 0x80)
-    out += static_cast<char>(code);
-  else if (code < 0x800)
-    out += {static_cast<char>(0xc0 | code >> 6), static_cast<char>(0x80 | (code & 63))};
-  else
-    out += {static_cast<char>(0xe0 | code >> 12), static_cast<char>(0x80 | (code >> 6 & 63)),
-            static_cast<char>(0x80 | (code & 63))};
+// Removes \uXXXX from the front of `text`.
+std::optional<char32_t> take_unicode_escape(std::string_view& text) {
+  if (!text.starts_with("\\u") || text.size() < 6) return std::nullopt;
+  uint16_t unit = 0;
+  if (std::from_chars(text.data() + 2, text.data() + 6, unit, 16).ptr != text.data() + 6) return std::nullopt;
+  text.remove_prefix(6);
+  return unit;
 }
 
-std::string unescape(std::string_view text) {
+// nullopt: a \u escape is malformed.
+std::optional<std::string> unescape(std::string_view text) {
   std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '\\' || i + 1 == text.size()) {
-      out += text[i];
-      continue;
-    }
-    const char c = text[++i];
-    if (c == 'u' && i + 4 < text.size()) {
-      unsigned code = 0;
-      for (int k = 0; k < 4; ++k) {
-        const char h = text[++i];
-        code = code * 16 + static_cast<unsigned>(h <= '9' ? h - '0' : (h | 32) - 'a' + 10);
+  while (!text.empty()) {
+    if (text.starts_with("\\u")) {
+      auto point = take_unicode_escape(text);
+      if (!point) return std::nullopt;
+      std::string_view rest = text;
+      if (const auto low = take_unicode_escape(rest);
+          low && is_high_surrogate(*point) && is_low_surrogate(*low)) {
+        point = join_surrogates(*point, *low);
+        text = rest;
       }
-      append_utf8(out, code & 0xffff);
-    } else {
+      // Java encodes an unpaired surrogate as a question mark.
+      append_code_point(out, is_high_surrogate(*point) || is_low_surrogate(*point) ? U'?' : *point);
+    } else if (text.starts_with('\\') && text.size() > 1) {
+      const char c = text[1];
       out += c == 't' ? '\t' : c == 'n' ? '\n' : c == 'r' ? '\r' : c == 'f' ? '\f' : c;
+      text.remove_prefix(2);
+    } else {
+      out += text.front();
+      text.remove_prefix(1);
     }
   }
   return out;
 }
 
+// A backslash that escapes nothing, as in C:\data, or one that was meant to continue the line but has blanks after it.
+bool has_stray_backslash(std::string_view value) {
+  constexpr std::string_view kEscaped = "tnrfu\\=:#!\"' ";
+  for (size_t at = value.find('\\'); at != value.npos && at + 1 < value.size(); at = value.find('\\', at + 2))
+    if (kEscaped.find(value[at + 1]) == kEscaped.npos || value.find_first_not_of(" \t", at + 1) == value.npos)
+      return true;
+  return false;
+}
+
 }  // namespace
 
-Properties parse_properties(std::string_view text) {
-  Properties out;
-  for (const std::string& line : logical_lines(text)) {
+Result<PropertiesFile> read_properties_file(std::string_view bytes) {
+  TRY_ASSIGN(const std::string text, decode_text(bytes));
+  PropertiesFile out;
+  std::map<std::string, size_t> line_of_key;
+  for (const auto& [line, number] : logical_lines(text)) {
     size_t end = 0;
     while (end < line.size() && !is_blank(line[end]) && line[end] != '=' && line[end] != ':')
       end += line[end] == '\\' ? 2 : 1;
@@ -78,10 +105,27 @@ Properties parse_properties(std::string_view text) {
     while (value < line.size() && is_blank(line[value])) ++value;
     if (value < line.size() && (line[value] == '=' || line[value] == ':')) ++value;
     while (value < line.size() && is_blank(line[value])) ++value;
-    std::string text_value = unescape(std::string_view(line).substr(value));
-    while (!text_value.empty() && is_blank(text_value.back()))
-      text_value.pop_back();  // a blank at the end is never meant
-    out.insert_or_assign(unescape(std::string_view(line).substr(0, end)), std::move(text_value));
+    const std::string_view raw_value = std::string_view(line).substr(value);
+    const auto key = unescape(std::string_view(line).substr(0, end));
+    auto text_value = unescape(raw_value);
+    if (!key || !text_value)
+      return invalid_config(fmt::format(
+          "line {}: \\u must be followed by four hex digits. Write a literal backslash as \\\\.", number));
+    while (!text_value->empty() && is_blank(text_value->back()))
+      text_value->pop_back();  // a blank at the end is never meant
+    if (has_stray_backslash(raw_value))
+      out.warnings.push_back(
+          fmt::format("line {}: a backslash in the value of {} is dropped, as in Kafka. Write a literal "
+                      "backslash as \\\\; a "
+                      "backslash that continues the line must be its last character.",
+                      number, *key));
+    if (const auto before = out.properties.find(*key);
+        before != out.properties.end() && before->second != *text_value)
+      out.warnings.push_back(
+          fmt::format("{} is set twice, on lines {} and {}. The last value counts, as in Kafka.", *key,
+                      line_of_key[*key], number));
+    line_of_key[*key] = number;
+    out.properties.insert_or_assign(*key, std::move(*text_value));
   }
   return out;
 }

@@ -5,11 +5,20 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "base/result.h"
 
 namespace moldau::config {
 
 using Properties = std::map<std::string, std::string, std::less<>>;
 
-Properties parse_properties(std::string_view text);
+struct PropertiesFile {
+  Properties properties;
+  std::vector<std::string> warnings;  // repeated keys and dropped backslashes; they show no value
+};
+
+// `bytes` may have any encoding that decode_text() knows. Errors name the cause and, for a bad escape, the line.
+Result<PropertiesFile> read_properties_file(std::string_view bytes);
 
 }  // namespace moldau::config

@@ -48,11 +48,6 @@ Status check_range(const Key& key, std::string_view text, double v) {
   return {};
 }
 
-bool equal_any_case(std::string_view a, std::string_view b) {
-  return std::ranges::equal(
-      a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
-}
-
 Status check_choice(const Key& key, std::string_view text) {
   const bool any_case = key.check == Check::kOneOfAnyCase;
   for (std::string_view choice : key.choices) {
@@ -104,7 +99,8 @@ Status check_addresses(const Key& key, std::string_view text) {
     if (key.check == Check::kQuorumVoters) {
       const size_t at = entry.find('@');
       const auto id = at == entry.npos ? std::nullopt : parse_integer(entry.substr(0, at));
-      if (!id || *id < 0) return invalid(key, text, fmt::format("{} is not of the form id@host:port", entry));
+      if (!id || *id < 0 || *id > INT32_MAX)
+        return invalid(key, text, fmt::format("{} is not of the form id@host:port", entry));
       address = entry.substr(at + 1);
     }
     if (!is_host_and_port(address))
@@ -120,6 +116,11 @@ Status check_offset_reset(const Key& key, std::string_view text) {
 }
 
 }  // namespace
+
+bool equal_any_case(std::string_view a, std::string_view b) {
+  return std::ranges::equal(
+      a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
+}
 
 std::string_view trim(std::string_view text) {
   const auto blank = [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); };
@@ -141,7 +142,7 @@ std::vector<std::string_view> split_list(std::string_view text) {
 
 std::optional<int64_t> parse_integer(std::string_view text) {
   text = trim(text);
-  if (text.starts_with('+')) text.remove_prefix(1);
+  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
   int64_t v = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), v);
   if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
@@ -150,7 +151,12 @@ std::optional<int64_t> parse_integer(std::string_view text) {
 
 std::optional<double> parse_number(std::string_view text) {
   text = trim(text);
-  if (text.starts_with('+')) text.remove_prefix(1);
+  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
+  // Java's spellings: only NaN and Infinity are words, and a number may end in d or f.
+  if (text != "NaN" && text != "Infinity" && text != "-Infinity") {
+    if (text.find_first_of("nN") != text.npos) return std::nullopt;
+    if (!text.empty() && text.find_last_of("dDfF") == text.size() - 1) text.remove_suffix(1);
+  }
   double v = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), v);
   if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;

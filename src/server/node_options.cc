@@ -7,7 +7,9 @@
 #include <iterator>
 
 #include "base/assert.h"
+#include "config/broker_rules.h"
 #include "config/keys.h"
+#include "config/providers.h"
 #include "config/resolution.h"
 #include "config/value.h"
 
@@ -40,8 +42,15 @@ std::string_view without_listener_prefix(std::string_view key) {
   return dot == key.npos ? key : key.substr(dot + 1);
 }
 
+// The known key that a mistyped one probably means, with the same listener prefix; empty if there is none.
+std::string suggestion_for(std::string_view key) {
+  const std::string_view rest = without_listener_prefix(key);
+  const std::string_view meant = config::nearest(config::broker_keys(), rest);
+  return meant.empty() ? "" : fmt::format("{}{}", key.substr(0, key.size() - rest.size()), meant);
+}
+
 void warn_unknown(NodeOptions& options, const std::string& key) {
-  const std::string_view meant = config::nearest(config::broker_keys(), key);
+  const std::string meant = suggestion_for(key);
   options.warnings.push_back(
       meant.empty() ? fmt::format("the key {} is not known and has no effect", key)
                     : fmt::format("the key {} is not known and has no effect; did you mean {}?", key, meant));
@@ -73,21 +82,62 @@ Status check_values(NodeOptions& options) {
       if (auto valid = config::validate(*key, value); !valid) return valid;
       TRY(check_effect(options, *key, value));
       TRY(check_selector(name, value));
-    } else if (without_listener_prefix(name) == name && name != kAdminListenerKey) {
+    } else if (without_listener_prefix(name) != name) {
+      if (!config::find_broker_key(name)) warn_unknown(options, name);
+    } else if (name != kAdminListenerKey && !config::is_provider_key(name, options.given)) {
       warn_unknown(options, name);
+    }
+  }
+  return config::check_broker_rules(options.given);
+}
+
+// A key with a listener prefix counts only if the prefix names a listener, in lower case.
+Status check_listener_keys(NodeOptions& options) {
+  constexpr size_t kNameBegin = std::string_view("listener.name.").size();
+  for (const auto& [name, value] : options.given) {
+    const std::string_view rest = without_listener_prefix(name);
+    const config::Key* key = rest == name ? nullptr : config::find_broker_key(name);
+    if (!key) continue;
+    const std::string listener = name.substr(kNameBegin, name.size() - rest.size() - 1 - kNameBegin);
+    const bool exists = contains(options.listeners, upper(listener), &Listener::name) ||
+                        contains(options.controller_listener_names, upper(listener));
+    if (!exists || std::ranges::any_of(listener, [](unsigned char c) { return std::isupper(c) != 0; })) {
+      options.warnings.push_back(
+          fmt::format("the key {} has no effect: {} is not the lower-case name of a listener of this node",
+                      name, listener));
+    } else if (auto valid = config::validate(*key, value); !valid) {
+      return invalid_config(fmt::format("{}: {}", name, valid.error().message));
     }
   }
   return {};
 }
 
+Status refuse_zookeeper_mode(const NodeOptions& options) {
+  if (!options.is_set("zookeeper.connect") || !options.text("process.roles").empty()) return {};
+  return invalid_config(
+      "zookeeper.connect is set and process.roles is not: this configuration is for ZooKeeper mode. Like "
+      "Kafka 4, "
+      "Moldau runs only in KRaft mode. Migrate the cluster to KRaft with Kafka 3.9 first.");
+}
+
+// Points to a mistyped key, because a refused start logs no warnings.
+std::unexpected<Error> missing_key(const NodeOptions& options, std::string_view key,
+                                   std::string_view advice) {
+  std::string message = fmt::format("{} is missing. {}", key, advice);
+  for (const auto& [name, value] : options.given)
+    if (!config::find_broker_key(name) &&
+        (suggestion_for(name) == key || upper(name).ends_with(upper(std::string(key)))))
+      message += fmt::format(" The key {} is not known; did you mean {}?", name, key);
+  return invalid_config(std::move(message));
+}
+
 Status read_identity(NodeOptions& options) {
-  if (!options.is_set("process.roles")) {
-    return invalid_config(
-        "process.roles is missing. Set it to broker, controller, or broker,controller for both in one "
-        "process.");
-  }
+  if (!options.is_set("process.roles"))
+    return missing_key(options, "process.roles",
+                       "Set it to broker, controller, or broker,controller for both in one process.");
+  if (options.is_set("broker.id")) options.given.try_emplace("node.id", options.text("broker.id"));
   if (!options.is_set("node.id"))
-    return invalid_config("node.id is missing. Give each node of the cluster a number of its own, from 0.");
+    return missing_key(options, "node.id", "Give each node of the cluster a number of its own, from 0.");
   const int64_t id = options.integer("node.id");
   if (options.is_set("broker.id") && options.integer("broker.id") != id)
     return invalid_config(
@@ -194,9 +244,8 @@ Status read_listeners(NodeOptions& options) {
       map.try_emplace(name, SecurityProtocol::kPlaintext);
   }
   if (options.controller_listener_names.empty()) {
-    return invalid_config(
-        "controller.listener.names is missing. Name the listener on which controllers speak, as in "
-        "CONTROLLER.");
+    return missing_key(options, "controller.listener.names",
+                       "Name the listener on which controllers speak, as in CONTROLLER.");
   }
   TRY_ASSIGN(options.listeners, parse_listeners("listeners", options.text("listeners"), map, false));
   if (options.listeners.empty())
@@ -276,14 +325,28 @@ Status refuse_what_is_missing(const NodeOptions& options) {
   return {};
 }
 
-// Kafka's table has no range for it; its start fails on others as well.
-Status check_offsets_codec(const NodeOptions& options) {
-  const int64_t codec = options.integer("offsets.topic.compression.codec");
-  if (codec >= 0 && codec <= 4) return {};
-  return invalid_config(
-      fmt::format("offsets.topic.compression.codec={} names no codec. It is 0 (none), 1 (gzip), 2 (snappy), "
-                  "3 (lz4) or 4 (zstd).",
-                  codec));
+Status read_directories(NodeOptions& options) {
+  options.log_dirs = strings(options.is_set("log.dirs") ? options.text("log.dirs") : options.text("log.dir"));
+  if (options.log_dirs.empty()) return invalid_config("log.dirs is empty. Name a directory for the data.");
+  if (options.is_set("log.dir") && strings(options.text("log.dir")) != options.log_dirs)
+    options.warnings.emplace_back("log.dir has no effect because log.dirs is set");
+  options.metadata_log_dir =
+      options.is_set("metadata.log.dir") ? options.text("metadata.log.dir") : options.log_dirs.front();
+  if (options.metadata_log_dir.empty())
+    return invalid_config(
+        "metadata.log.dir is empty. Name a directory, or remove the key to use the first of log.dirs.");
+  return {};
+}
+
+// Kafka logs this too, and starts. Only a controller knows the session timeout that counts.
+void warn_of_rare_heartbeats(NodeOptions& options) {
+  const int64_t interval = options.integer("broker.heartbeat.interval.ms");
+  const int64_t session = options.integer("broker.session.timeout.ms");
+  if (!options.is_broker || !options.is_controller || interval * 2 <= session) return;
+  options.warnings.push_back(fmt::format(
+      "broker.heartbeat.interval.ms={} is more than half of broker.session.timeout.ms={}: one late "
+      "heartbeat fences the broker",
+      interval, session));
 }
 
 }  // namespace
@@ -325,6 +388,7 @@ config::Properties default_properties(config::Properties given) {
       {"share.coordinator.state.topic.min.isr", "1"},
   };
   if (const auto id = given.find("broker.id"); id != given.end()) given.try_emplace("node.id", id->second);
+  if (const auto dir = given.find("log.dir"); dir != given.end()) given.try_emplace("log.dirs", dir->second);
   for (const auto& [key, value] : defaults) given.try_emplace(key, value);
   std::string address = "127.0.0.1:9093";
   const std::string controllers = given.find("controller.listener.names")->second + "://";
@@ -332,24 +396,25 @@ config::Properties default_properties(config::Properties given) {
     if (entry.starts_with(controllers) && entry.size() > controllers.size() && !entry.ends_with(":0"))
       address = entry.substr(controllers.size());
   if (address.starts_with(':')) address.insert(0, "127.0.0.1");
-  given.try_emplace("controller.quorum.voters", given.find("node.id")->second + "@" + address);
+  given.try_emplace("controller.quorum.voters",
+                    std::string(config::trim(given.find("node.id")->second)) + "@" + address);
   return given;
 }
 
 Result<NodeOptions> parse_node_options(config::Properties given) {
   NodeOptions options;
   options.given = std::move(given);
+  for (auto& [key, value] : options.given) value = std::string(config::trim(value));
+  TRY(refuse_zookeeper_mode(options));
   TRY(check_values(options));
   TRY(read_identity(options));
   TRY(read_voters(options));
   TRY(read_listeners(options));
   TRY(read_inter_broker_listener(options));
   TRY(read_admin_listener(options));
-  options.log_dirs = strings(options.is_set("log.dirs") ? options.text("log.dirs") : options.text("log.dir"));
-  if (options.log_dirs.empty()) return invalid_config("log.dirs is empty. Name a directory for the data.");
-  options.metadata_log_dir =
-      options.is_set("metadata.log.dir") ? options.text("metadata.log.dir") : options.log_dirs.front();
-  TRY(check_offsets_codec(options));
+  TRY(check_listener_keys(options));
+  TRY(read_directories(options));
+  warn_of_rare_heartbeats(options);
   TRY(refuse_what_is_missing(options));
   return options;
 }

@@ -47,6 +47,25 @@ TEST(NodeOptions, AnUnknownKeyIsOneWarningWithASuggestion) {
   EXPECT_NE(options->warnings[0].find("did you mean num.partitions?"), std::string::npos);
 }
 
+TEST(NodeOptions, ListenerKeysWithoutEffectAreWarnings) {
+  const auto options = parse_node_options(
+      with({{"listener.name.other.max.connections", "5"}, {"listener.name.plaintext.max.conections", "5"}}));
+  ASSERT_TRUE(options);
+  ASSERT_EQ(options->warnings.size(), 2u);
+  EXPECT_TRUE(options->warnings[0].ends_with("did you mean listener.name.plaintext.max.connections?"));
+  EXPECT_NE(options->warnings[1].find("other is not the lower-case name"), std::string::npos);
+}
+
+TEST(NodeOptions, BrokerIdAndLogDirStandInForTheirNewerKeys) {
+  config::Properties given = default_properties({{"broker.id", "3"}, {"log.dir", "disk"}});
+  given.erase("node.id");
+  const auto options = parse_node_options(given);
+  ASSERT_TRUE(options) << options.error().message;
+  EXPECT_EQ(options->node_id, BrokerId(3));
+  EXPECT_EQ(options->log_dirs, std::vector<std::string>{"disk"});
+  EXPECT_TRUE(options->warnings.empty());
+}
+
 TEST(NodeOptions, AKeyWithoutEffectIsOneWarningWithTheReason) {
   const auto options = parse_node_options(with({{"num.io.threads", "16"},      // no effect
                                                 {"num.network.threads", "3"},  // its default
@@ -132,7 +151,12 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
        "asks for SASL_PLAINTEXT, which is not supported yet"},
       {with({{"listeners", "PLAINTEXT://::1:9092,CONTROLLER://h:1"}}), "an IPv6 address stands in brackets"},
       {with({{"remote.log.storage.system.enable", "true"}}), "tiered storage is not supported"},
-      {with({{"config.providers", "file"}}), "providers can't be loaded"},
+      {with({{"metadata.log.dir", ""}}), "metadata.log.dir is empty"},
+      {with({{"log.retention.hours", "0"}}), "log.retention.hours=0 must be at least 1"},
+      {with({{"listener.name.plaintext.max.connections", "many"}}),
+       "listener.name.plaintext.max.connections"},
+      {{{"broker.id", "0"}, {"zookeeper.connect", "zk:2181"}}, "ZooKeeper mode"},
+      {{{"proces.roles", "broker"}}, "did you mean process.roles?"},
       {with({{"listeners", "PLAINTEXT://0.0.0.0:9092,CONTROLLER://h:1"}}),
        "advertised.listeners can't be 0.0.0.0:9092"},
       {with({{"controller.quorum.voters", "2@h:1"}}), "node.id=1 is not in controller.quorum.voters"},
