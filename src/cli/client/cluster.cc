@@ -17,13 +17,24 @@ double seconds(Duration d) {
   return std::chrono::duration<double>(d).count();
 }
 
+// A broker that is silent for this long gets the rest of the timeout only after the others were tried.
+constexpr Duration kProbeTimeout = std::chrono::seconds(2);
+
+// Requests for any broker that do no harm if they arrive twice.
+bool is_repeatable(int16_t key) {
+  using protocol::ApiKey;
+  constexpr ApiKey kRepeatable[] = {ApiKey::kMetadata,        ApiKey::kFindCoordinator,
+                                    ApiKey::kInitProducerId,  ApiKey::kDescribeCluster,
+                                    ApiKey::kDescribeConfigs, ApiKey::kListPartitionReassignments};
+  return std::ranges::find(kRepeatable, static_cast<ApiKey>(key)) != std::end(kRepeatable);
+}
+
 }  // namespace
 
 Cluster::Cluster(Wire& wire, ClusterOptions options) : wire_(wire), options_(std::move(options)) {}
 
 int32_t Cluster::timeout_ms() const {
-  return static_cast<int32_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(options_.timeout).count());
+  return static_cast<int32_t>(std::min<int64_t>(to_ms(options_.timeout), INT32_MAX));
 }
 
 std::optional<io::Endpoint> Cluster::address(BrokerId id) const {
@@ -76,10 +87,12 @@ Status Cluster::take_versions(const io::Endpoint& from, Buffer frame, int16_t as
     return malformed({{}, &protocol::api_info(protocol::ApiKey::kApiVersions), asked, from},
                      versions.error().message);
   versions_.insert_or_assign(from.text(), std::move(*versions));
+  lost_.erase(from.text());
   return {};
 }
 
-void Cluster::ask_versions(const std::vector<io::Endpoint>& with, int16_t version, Failures& failures) {
+void Cluster::ask_versions(const std::vector<io::Endpoint>& with, int16_t version, Duration limit,
+                           Failures& failures) {
   protocol::ApiVersionsRequest request;
   request.client_software_name = "moldau-cli";
   request.client_software_version = options_.software_version;
@@ -88,32 +101,35 @@ void Cluster::ask_versions(const std::vector<io::Endpoint>& with, int16_t versio
     const Question question{at, &protocol::ApiVersionsRequest::kInfo, &request, {}};
     batch.push_back({at, encode(question, version)});
   }
-  auto answers = wire_.exchange(std::move(batch), options_.timeout);
+  auto answers = wire_.exchange(std::move(batch), limit);
   for (size_t i = 0; i < answers.size(); ++i) {
+    if (!answers[i]) mark_lost(with[i], answers[i].error());
     Status taken = answers[i] ? take_versions(with[i], std::move(*answers[i]), version)
                               : Status(unreachable(with[i], answers[i].error()));
     if (!taken) failures.insert_or_assign(with[i].text(), std::move(taken.error()));
   }
 }
 
-Cluster::Failures Cluster::negotiate(std::vector<io::Endpoint> with) {
+Cluster::Failures Cluster::negotiate(std::vector<io::Endpoint> with, Duration limit) {
   Failures failures;
-  std::erase_if(with, [this](const io::Endpoint& at) { return versions_.contains(at.text()); });
+  std::erase_if(with, [this](const io::Endpoint& at) {
+    return versions_.contains(at.text()) && !lost_.contains(at.text());
+  });
   if (with.empty()) return failures;
-  ask_versions(with, net::kFirstApiVersions, failures);
+  ask_versions(with, net::kFirstApiVersions, limit, failures);
   // Those that are older are asked again in the newest version that they have: it may have features.
   std::map<int16_t, std::vector<io::Endpoint>> older;
   for (const io::Endpoint& at : with) {
     const auto versions = versions_.find(at.text());
-    if (versions == versions_.end()) continue;
+    if (versions == versions_.end() || failures.contains(at.text())) continue;
     if (const auto version = net::older_api_versions(versions->second.message)) older[*version].push_back(at);
   }
-  for (const auto& [version, at] : older) ask_versions(at, version, failures);
+  for (const auto& [version, at] : older) ask_versions(at, version, limit, failures);
   return failures;
 }
 
 Result<const BrokerVersions*> Cluster::versions_of(const io::Endpoint& at) {
-  Failures failures = negotiate({at});
+  Failures failures = negotiate({at}, options_.timeout);
   if (!failures.empty()) return std::unexpected(std::move(failures.begin()->second));
   return &versions_.at(at.text());
 }
@@ -133,7 +149,7 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
   std::vector<io::Endpoint> with;
   for (const Question& q : questions)
     if (q.to && std::ranges::find(with, *q.to) == with.end()) with.push_back(*q.to);
-  const Failures failures = negotiate(std::move(with));
+  const Failures failures = negotiate(std::move(with), options_.timeout);
   std::vector<Outgoing> batch;
   std::vector<size_t> index;  // of out, by batch
   for (size_t i = 0; i < questions.size(); ++i) {
@@ -165,6 +181,7 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
       continue;
     }
     const io::Endpoint from = result->from;
+    mark_lost(from, answers[k].error());
     if (answers[k].error().kind == io::IoError::Kind::kFailed) {
       result = fail(ErrorCode::kRequestTimedOut,
                     fmt::format("{} ({}, {:g} s). Look at that broker's log, or raise --timeout.",
@@ -176,18 +193,63 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
   return out;
 }
 
+void Cluster::mark_lost(const io::Endpoint& at, const io::IoError& why) {
+  lost_.insert_or_assign(at.text(), why.kind);
+  if (reachable_ == at) reachable_.reset();
+}
+
+// The bootstrap servers, then the other known brokers. Those whose last request failed come last.
+std::vector<io::Endpoint> Cluster::candidates() const {
+  std::vector<io::Endpoint> out = options_.bootstrap;
+  for (const auto& [id, broker] : brokers_)
+    if (std::ranges::find(out, broker.address) == out.end()) out.push_back(broker.address);
+  std::ranges::stable_partition(out, [this](const io::Endpoint& at) { return !lost_.contains(at.text()); });
+  return out;
+}
+
+void Cluster::add_other_addresses(const io::Endpoint& at, std::vector<io::Endpoint>& endpoints) {
+  const std::vector<std::string> addresses = wire_.addresses_of(at.host);
+  if (addresses.size() < 2) return;
+  for (const std::string& address : addresses) {
+    io::Endpoint other{address, at.port};
+    if (std::ranges::find(endpoints, other) == endpoints.end()) endpoints.push_back(std::move(other));
+  }
+}
+
 Result<io::Endpoint> Cluster::reachable() {
   if (reachable_) return *reachable_;
-  std::optional<Error> first;
-  for (const io::Endpoint& at : options_.bootstrap) {
-    if (auto versions = versions_of(at); !versions) {
-      if (!first) first = std::move(versions.error());
-      continue;
-    }
-    reachable_ = at;
-    return at;
+  const Duration probe = std::min(kProbeTimeout, options_.timeout / 4);
+  std::vector<io::Endpoint> all = candidates(), silent;
+  Failures failures;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const io::Endpoint at = all[i];
+    Failures failed = negotiate({at}, probe);
+    if (failed.empty()) return reachable_.emplace(at);
+    failures.merge(failed);
+    const auto lost = lost_.find(at.text());
+    if (lost == lost_.end() || lost->second == io::IoError::Kind::kNotFound) continue;
+    if (lost->second == io::IoError::Kind::kFailed) silent.push_back(at);
+    add_other_addresses(at, all);  // a connection to a name stops at the first address that accepts it
   }
-  return std::unexpected(std::move(*first));
+  const Failures still_failing = negotiate(silent, options_.timeout - probe);
+  for (const io::Endpoint& at : silent)
+    if (!still_failing.contains(at.text())) return reachable_.emplace(at);
+  return std::unexpected(std::move(failures.at(all.front().text())));
+}
+
+Result<Cluster::Answer> Cluster::send_to_any(Question question) {
+  for (std::optional<Retry> retry;;) {
+    const Result<io::Endpoint> at = reachable();
+    if (at) question.to = *at;
+    Result<Answer> answer = at ? std::move(send({question}).front()) : std::unexpected(at.error());
+    // A command that has never reached a broker fails at once: its address is probably wrong.
+    if (answer || versions_.empty()) return answer;
+    const ErrorCode code = answer.error().code;
+    if (code != ErrorCode::kBrokerNotAvailable && code != ErrorCode::kRequestTimedOut) return answer;
+    if (at && !is_repeatable(question.info->key)) return answer;
+    if (!retry) retry.emplace(*this);
+    if (!retry->again(ErrorCode::kNetworkException)) return answer;
+  }
 }
 
 Result<Reply<protocol::MetadataResponse>> Cluster::metadata(protocol::MetadataRequest request) {

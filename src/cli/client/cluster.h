@@ -46,18 +46,12 @@ class Cluster {
  public:
   Cluster(Wire& wire, ClusterOptions options);
 
-  // Any broker: the first of the bootstrap servers that answers. `versions`: those that the caller understands.
+  // Any broker: the first of the bootstrap servers, or of the brokers learnt since, that answers. If that broker is lost, a
+  // request that changes nothing goes to another one, for up to the timeout. `versions`: those that the caller understands.
   template <protocol::Message Request>
   Result<Reply<typename Request::Response>> ask(const Request& request,
                                                 protocol::VersionRange versions = Request::kVersions) {
-    TRY_ASSIGN(const io::Endpoint at, reachable());
-    return ask_at(at, request, versions);
-  }
-  template <protocol::Message Request>
-  Result<Reply<typename Request::Response>> ask_at(const io::Endpoint& at, const Request& request,
-                                                   protocol::VersionRange versions = Request::kVersions) {
-    auto answers = send(std::vector<Question>{{at, &Request::kInfo, &request, versions}});
-    return read<typename Request::Response>(std::move(answers.front()));
+    return read<typename Request::Response>(send_to_any({{}, &Request::kInfo, &request, versions}));
   }
   // Several brokers at once, one request each.
   template <protocol::Message Request>
@@ -87,6 +81,8 @@ class Cluster {
   Result<BrokerId> coordinator(std::string_view group);
   Result<io::Endpoint> reachable();
   Result<const BrokerVersions*> versions_of(const io::Endpoint& at);
+  // If the host of `at` has several addresses, appends those that `endpoints` lacks.
+  void add_other_addresses(const io::Endpoint& at, std::vector<io::Endpoint>& endpoints);
 
   Wire& wire() { return wire_; }
   Duration timeout() const { return options_.timeout; }
@@ -108,12 +104,16 @@ class Cluster {
   };
 
   std::vector<Result<Answer>> send(std::vector<Question> questions);
+  Result<Answer> send_to_any(Question question);
+  std::vector<io::Endpoint> candidates() const;
+  void mark_lost(const io::Endpoint& at, const io::IoError& why);
   Result<int16_t> choose_version(const io::Endpoint& at, const protocol::ApiInfo& api,
                                  protocol::VersionRange ours);
-  // Learns the versions of those that aren't known yet.
+  // Learns the versions of those that aren't known yet or were lost.
   using Failures = std::map<std::string, Error>;  // by endpoint
-  Failures negotiate(std::vector<io::Endpoint> with);
-  void ask_versions(const std::vector<io::Endpoint>& with, int16_t version, Failures& failures);
+  Failures negotiate(std::vector<io::Endpoint> with, Duration limit);
+  void ask_versions(const std::vector<io::Endpoint>& with, int16_t version, Duration limit,
+                    Failures& failures);
   Status take_versions(const io::Endpoint& from, Buffer frame, int16_t asked);
   Buffer encode(const Question& question, int16_t version);
   std::optional<io::Endpoint> address(BrokerId id) const;
@@ -138,6 +138,7 @@ class Cluster {
   ClusterOptions options_;
   std::optional<io::Endpoint> reachable_;
   std::map<std::string, BrokerVersions> versions_;  // by endpoint
+  std::map<std::string, io::IoError::Kind> lost_;   // by endpoint: why its last request failed
   std::map<BrokerId, Broker> brokers_;
   BrokerId controller_ = kNoBroker;
   int32_t correlation_ = 0;

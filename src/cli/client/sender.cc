@@ -75,11 +75,12 @@ Status Sender::flush() {
     batch.bytes = batch.builder->build(compressor_);
     batch.builder.reset();
   }
-  for (Retry retry(cluster_); !batches.empty();) {
+  for (std::optional<Retry> retry; !batches.empty();) {
     ErrorCode passes = ErrorCode::kNone;
     TRY(send_round(batches, passes));
     if (batches.empty()) break;
-    if (!retry.again(passes))
+    if (!retry) retry.emplace(cluster_);  // the first round may have used up a whole timeout
+    if (!retry->again(passes))
       return std::unexpected(answer_error(fmt::format("{}-{}", topic_.name, batches.begin()->first),
                                           static_cast<int16_t>(passes),
                                           "and it didn't pass within --timeout"));
@@ -112,6 +113,11 @@ Status Sender::send_round(std::map<int32_t, Batch>& batches, ErrorCode& passes) 
   for (size_t i = 0; i < replies.size(); ++i) {
     if (!replies[i]) {
       const Error& error = replies[i].error();
+      // A silent leader may have appended the batch. Only an idempotent producer can safely send it again.
+      if (error.code == ErrorCode::kRequestTimedOut && producer_id_ != kNoProducerId) {
+        passes = error.code;
+        continue;
+      }
       if (error.code != ErrorCode::kBrokerNotAvailable) return std::unexpected(error);
       passes = ErrorCode::kNotLeaderOrFollower;  // another may lead soon
       continue;

@@ -21,6 +21,9 @@ class SocketWire final : public Wire {
 
   std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) override;
   io::IoResult<Page> get(const io::Endpoint& at, const std::string& target, Duration limit) override;
+  std::vector<std::string> addresses_of(const std::string& host) override {
+    return runtime_.transport().addresses_of(host);
+  }
   void pause(Duration how_long) override;
   Instant now() const override { return runtime_.clock().now(); }
 

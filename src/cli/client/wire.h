@@ -31,6 +31,8 @@ class Wire {
   virtual std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) = 0;
   // GET over HTTP/1.1, on a connection of its own.
   virtual io::IoResult<Page> get(const io::Endpoint& at, const std::string& target, Duration limit) = 0;
+  // Every address of a host name; empty if the name is unknown.
+  virtual std::vector<std::string> addresses_of(const std::string& host) = 0;
   virtual void pause(Duration how_long) = 0;
   virtual Instant now() const = 0;
 };
