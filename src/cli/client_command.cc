@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ostream>
 
+#include "base/escape.h"
 #include "cli/commands.h"
 #include "cli/endpoints.h"
 
@@ -33,9 +34,13 @@ const ClientCommand* find_client_command(std::string_view name) {
   return at == std::end(kCommands) ? nullptr : at;
 }
 
-void Session::failed(const Error& error) {
+void Session::warn(std::string_view message) {
   out.flush();
-  err << command << ": " << error.message << '\n';
+  err << command << ": " << escape_controls(message) << '\n';
+}
+
+void Session::failed(const Error& error) {
+  warn(error.message);
   exit_code = kRefused;
 }
 
@@ -50,7 +55,7 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
   auto admin = parse_endpoints("--admin", chosen->admin, 9404);
   for (const auto* given : {&endpoints, &admin}) {
     if (*given) continue;
-    with.err << chosen->command << ": " << given->error().message << '\n';
+    with.err << chosen->command << ": " << escape_controls(given->error().message) << '\n';
     return kWrongUse;
   }
   const std::unique_ptr<Wire> wire = with.connect();
@@ -70,8 +75,7 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
     session.failed(done.error());
     if (done.error().code == ErrorCode::kInvalidRequest) return kWrongUse;
   }
-  with.out.flush();
-  return session.exit_code;
+  return with.out.flush() ? session.exit_code : kRefused;
 }
 
 }  // namespace moldau::cli

@@ -1,12 +1,31 @@
 #include "cli/command_line.h"
 
 #include <CLI/CLI.hpp>
+#include <cmath>
+#include <cstdlib>
+
+#include "base/escape.h"
 
 namespace moldau::cli {
+
+void add_seconds_option(CLI::App& app, const std::string& name, double& seconds, double min,
+                        const std::string& description) {
+  const auto refuse_nan = [](const std::string& text) {  // NaN passes every range check
+    return std::isnan(std::strtod(text.c_str(), nullptr)) ? "Value " + text + " is not a number"
+                                                          : std::string();
+  };
+  app.add_option(name, seconds, description)
+      ->check(refuse_nan)
+      ->check(CLI::Range(min, 86400.0))
+      ->capture_default_str();
+}
 
 CommandLine::CommandLine(std::string name, std::string description)
     : app_(std::make_unique<CLI::App>(std::move(description), "moldau " + name)) {
   chosen_.command = "moldau " + name;
+  app_->failure_message([](const CLI::App*, const CLI::Error& error) {
+    return escape_controls(error.what()) + "\nRun with --help for more information.\n";
+  });
 }
 CommandLine::~CommandLine() = default;
 
@@ -20,9 +39,7 @@ void CommandLine::add_common(CLI::App& app, Action run) {
   app.add_option("--format", chosen_.format, "table or json")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
-  app.add_option("--timeout", chosen_.timeout_s, "seconds to wait for an answer")
-      ->check(CLI::Range(0.001, 86400.0))
-      ->capture_default_str();
+  add_seconds_option(app, "--timeout", chosen_.timeout_s, 0.001, "seconds to wait for an answer");
   app.callback([this, &app, run = std::move(run)] {
     chosen_.run = run;
     if (&app != app_.get()) chosen_.command += " " + app.get_name();

@@ -12,6 +12,10 @@ class App;
 
 namespace moldau::cli {
 
+// An option for a number of seconds from `min` to one day.
+void add_seconds_option(CLI::App& app, const std::string& name, double& seconds, double min,
+                        const std::string& description);
+
 class CommandLine {
  public:
   CommandLine(std::string name, std::string description);

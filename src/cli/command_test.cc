@@ -105,6 +105,92 @@ TEST_F(Commands, ATopicFromCreationToDeletion) {
   EXPECT_EQ(done("topic list --format json").out, "[]\n");
 }
 
+TEST_F(Commands, ProduceReadsInputAsEditorsSaveIt) {
+  using namespace std::string_literals;
+  const std::pair<std::string, std::string> inputs[] = {
+      {"-k :", "\xef\xbb\xbfk:1\r\nk:2\r\n"},
+      {"-k :", "k:1\rk:2\r"},
+      {"-k :", "\nk:1\n \nk:2\n\n"},
+      {"-k :",
+       "\xff\xfek\0:\0"
+       "1\0\r\0\n\0k\0:\0"
+       "2\0"s},
+      {"--input json",
+       "\xef\xbb\xbf{\"key\":\"k\",\"value\":\"1\"}\r\n\r\n\xef\xbb\xbf{\"key\":\"k\",\"value\":\"2\"}"}};
+  done("topic create t");
+  std::string expected;
+  for (const auto& [options, input] : inputs) {
+    done("produce t " + options, input);
+    EXPECT_EQ(done("consume t -e --fields key,value").out, expected += "k\t1\nk\t2\n");
+  }
+}
+
+TEST_F(Commands, ProduceKeepsOddBytesAndWarnsOnce) {
+  done("topic create t");
+  const std::string input = "a\rb\n\n\nz\xfcrich\n\xff\n";
+  const Outcome sent = run("produce t", input);
+  EXPECT_EQ(sent.code, 0);
+  EXPECT_EQ(std::ranges::count(sent.err, '\n'), 2) << sent.err;
+  EXPECT_NE(sent.err.find("line 2 is empty"), std::string::npos);
+  EXPECT_NE(sent.err.find("line 4 is not UTF-8"), std::string::npos);
+  EXPECT_EQ(done("consume t -e").out, input);
+  refused("produce t", 1, "line 2: the text begins as UTF-16", std::string("\xff\xfek\0\n\0k", 7));
+}
+
+TEST_F(Commands, APlanMayBeUtf16OrHaveAByteOrderMark) {
+  done("topic create t");
+  const std::string plan = R"({"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]}]})";
+  std::string utf16 = "\xff\xfe";
+  for (const char c : plan) utf16 += {c, '\0'};
+  const std::string clean = done("reassign plan --file -", plan).out;
+  for (const std::string& file : {"\xef\xbb\xbf" + plan, utf16, utf16.substr(2)}) {
+    files_["plan"] = file;
+    EXPECT_EQ(done("reassign plan --file plan").out, clean);
+    EXPECT_EQ(done("reassign plan --file -", file).out, clean);
+  }
+}
+
+TEST_F(Commands, ControlCharactersAreEscapedInTablesAndErrors) {
+  done("topic create t");
+  done("group reset-offsets g\x1b[2J\xc2\x9b --topic t --to-earliest --execute");
+  EXPECT_NE(done("group list").out.find(R"(g\x1b[2J\u009b)"), std::string::npos);
+  refused("topic describe x\x1b\xff", 1, R"(x\x1b\xff)");
+  refused("topic list --format \x1b", 2, R"(\x1b)");
+}
+
+TEST_F(Commands, ExtremeNumbersAreRefusedOrKeepTheirMeaning) {
+  done("topic create t");
+  done("produce t", "a\nb\n");
+  for (const char* from : {"-9223372036854775808", "1969-12-31T23:59:59.999", "0001-01-01"})
+    EXPECT_EQ(done(std::string("consume t -e --from=") + from).out, "a\nb\n") << from;
+  refused("consume t -e --from 9223372036854775807", 0, "is beyond the end offset 2");
+  for (const char* timeout : {"nan", "inf", "1e300", "0"})
+    refused(std::string("topic list --timeout ") + timeout, 2, "--timeout");
+  refused("topic create wrapped -r 65537", 2, "--replication-factor");
+  EXPECT_EQ(done("group reset-offsets g --topic t --by-duration P100000D --format json").out,
+            R"([{"topic":"t","partition":0,"before":null,"after":0}])"
+            "\n");
+}
+
+TEST_F(Commands, ASilentBootstrapServerDoesNotUseUpTheTimeout) {
+  sim::SimNode& silent = world_.add_node("silent");
+  std::vector<std::unique_ptr<io::Socket>> sockets;
+  std::unique_ptr<io::Listener> listener;
+  silent.post([&] {
+    const auto keep = [&](io::Lane&, std::unique_ptr<io::Socket> socket) {
+      sockets.push_back(std::move(socket));
+    };
+    listener =
+        std::move(*silent.runtime().transport().listen({"", 9092}, silent.runtime().lanes().first(1), keep));
+  });
+  const Instant before = client_->runtime().clock().now();
+  EXPECT_EQ(run("topic list", "", "silent:9092,broker:9092").code, 0);
+  EXPECT_EQ(sockets.size(), 1u);
+  EXPECT_LT(client_->runtime().clock().now() - before, std::chrono::seconds(3));
+  silent.post([&] { sockets.clear(), listener.reset(); });
+  world_.run_until([&] { return !listener; }, std::chrono::seconds(1));
+}
+
 TEST_F(Commands, WhatSomeTopicsAreRefusedForDoesNotConcernTheOthers) {
   done("topic create there");
   const Outcome some = run("topic create there fresh .. --format json");

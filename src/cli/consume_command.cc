@@ -5,6 +5,7 @@
 #include <charconv>
 #include <ostream>
 
+#include "base/escape.h"
 #include "cli/client/reader.h"
 #include "cli/client/record_text.h"
 #include "cli/commands.h"
@@ -27,7 +28,7 @@ struct ConsumeOptions {
 struct From {
   enum class Kind { kBeginning, kEnd, kOffset, kBeforeEnd, kTime };
   Kind kind = Kind::kBeginning;
-  int64_t number = 0;
+  int64_t number = 0;  // negative for kBeforeEnd
 };
 
 Result<From> parse_from(const std::string& text) {
@@ -37,9 +38,10 @@ Result<From> parse_from(const std::string& text) {
   const char* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, number);
   if (read.ec == std::errc() && read.ptr == end)
-    return number < 0 ? From{From::Kind::kBeforeEnd, -number} : From{From::Kind::kOffset, number};
+    return number < 0 ? From{From::Kind::kBeforeEnd, number} : From{From::Kind::kOffset, number};
   if (const auto time = parse_time(text.starts_with('@') ? std::string_view(text).substr(1) : text))
-    return From{From::Kind::kTime, *time};
+    return From{From::Kind::kTime,
+                std::max<WallMs>(*time, 0)};  // ListOffsets gives negative times other meanings
   return fail(
       ErrorCode::kInvalidRequest,
       fmt::format("--from {}: must be beginning, end, an offset, so many before the end as -10, or a time as "
@@ -52,14 +54,15 @@ int64_t first_offset(const From& from, int64_t start, int64_t end, int64_t at_ti
     case From::Kind::kBeginning: return start;
     case From::Kind::kEnd: return end;
     case From::Kind::kOffset: return from.number;
-    case From::Kind::kBeforeEnd: return std::max(start, end - from.number);
+    case From::Kind::kBeforeEnd: return std::max(start, end + from.number);
     case From::Kind::kTime: return at_time < 0 ? end : at_time;
   }
   return start;
 }
 
-Result<std::map<TopicPartitionName, Reader::Position>> positions(Cluster& cluster,
+Result<std::map<TopicPartitionName, Reader::Position>> positions(Session& session,
                                                                  const ConsumeOptions& options) {
+  Cluster& cluster = session.cluster;
   TRY_ASSIGN(const From from, parse_from(options.from));
   TRY_ASSIGN(const auto partitions, named_partitions(cluster, options.topics));
   std::vector<OffsetQuery> queries;
@@ -81,7 +84,11 @@ Result<std::map<TopicPartitionName, Reader::Position>> positions(Cluster& cluste
             answer_error(fmt::format("{}-{}", name.topic, name.partition), static_cast<int16_t>(one.error)));
     Reader::Position& position = out[name];
     position.next = first_offset(from, start.offset, end.offset, at_time);
-    if (options.exit_at_end) position.stop = end.offset;
+    if (!options.exit_at_end) continue;
+    position.stop = end.offset;
+    if (position.next > end.offset)
+      session.warn(fmt::format("{}-{}: offset {} is beyond the end offset {}", name.topic, name.partition,
+                               position.next, end.offset));
   }
   return out;
 }
@@ -105,34 +112,43 @@ Result<std::vector<std::string>> parse_fields(const std::string& text) {
   return out;
 }
 
-void print_bytes(std::ostream& out, const std::optional<Bytes>& bytes) {
-  if (bytes)
-    out << as_text(*bytes);
+// Files and pipes get the bytes unchanged. A terminal would obey the control characters in them.
+void print_bytes(Session& session, const std::optional<Bytes>& bytes) {
+  if (!bytes)
+    session.out << "null";
+  else if (session.terminal)
+    session.out << escape_controls(as_text(*bytes));
   else
-    out << "null";
+    session.out << as_text(*bytes);
 }
 
-void print_field(std::ostream& out, std::string_view field, const std::string& topic, int32_t partition,
+void print_field(Session& session, std::string_view field, const std::string& topic, int32_t partition,
                  const RecordView& record) {
+  std::ostream& out = session.out;
   if (field == "topic") out << topic;
   if (field == "partition") out << partition;
   if (field == "offset") out << record.offset.value;
   if (field == "timestamp") out << time_text(record.timestamp);
-  if (field == "key") print_bytes(out, record.key);
-  if (field == "value") print_bytes(out, record.value);
+  if (field == "key") print_bytes(session, record.key);
+  if (field == "value") print_bytes(session, record.value);
   if (field != "headers") return;
   bool first = true;
   for (const HeaderView& header : record.headers) {
-    out << (first ? "" : ",") << header.key << '=';
-    print_bytes(out, header.value);
+    out << (first ? "" : ",");
+    print_bytes(session, as_bytes(header.key));
+    out << '=';
+    print_bytes(session, header.value);
     first = false;
   }
 }
 
 Status consume(Session& session, const ConsumeOptions& options) {
   TRY_ASSIGN(const auto fields, parse_fields(options.fields));
-  TRY_ASSIGN(auto where, positions(session.cluster, options));
-  Reader reader(session.cluster, {options.isolation == "read_committed"}, std::move(where));
+  TRY_ASSIGN(auto where, positions(session, options));
+  ReaderOptions how{options.isolation == "read_committed"};
+  // An idle fetch must return before the client's own timeout.
+  how.max_wait_ms = std::min(how.max_wait_ms, session.cluster.timeout_ms() / 2);
+  Reader reader(session.cluster, how, std::move(where));
   int64_t left = options.max_messages;
   const auto print_one = [&](const std::string& topic, int32_t partition, const RecordView& record) {
     if (session.format == Format::kJson) {
@@ -140,15 +156,13 @@ Status consume(Session& session, const ConsumeOptions& options) {
     } else {
       for (size_t i = 0; i < fields.size(); ++i) {
         if (i > 0) session.out << options.separator;
-        print_field(session.out, fields[i], topic, partition, record);
+        print_field(session, fields[i], topic, partition, record);
       }
       session.out << '\n';
     }
     return --left != 0;
   };
-  const auto warn = [&session](const std::string& sentence) {
-    session.err << session.command << ": " << sentence << std::endl;
-  };
+  const auto warn = [&session](const std::string& sentence) { session.warn(sentence); };
   while (left != 0 && !reader.finished() && session.out) {
     TRY(reader.poll(print_one, warn));
     session.out.flush();

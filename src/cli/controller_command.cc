@@ -8,6 +8,7 @@
 #include "cli/commands.h"
 #include "cli/times.h"
 #include "cli/watch.h"
+#include "metadata/topic_names.h"
 #include "protocol/json_value.h"
 
 namespace moldau::cli {
@@ -45,10 +46,14 @@ std::string duration_text(const JsonValue* ms) {
 // Asks one after the other, until one is the active controller.
 Result<Told> ask_active(Session& session, const std::string& target) {
   std::vector<std::string> said;
-  for (const io::Endpoint& at : session.admin) {
+  std::vector<io::Endpoint> ports = session.admin;
+  for (size_t i = 0; i < ports.size(); ++i) {
+    const io::Endpoint at = ports[i];
     const auto page = session.cluster.wire().get(at, target, session.cluster.timeout());
+    const bool is_given = i < session.admin.size();
+    if (is_given) session.cluster.add_other_addresses(at, ports);  // each may be another controller
     if (!page) {
-      said.push_back(page.error().message);
+      if (is_given) said.push_back(page.error().message);
       continue;
     }
     auto json = protocol::parse_json(page->body);
@@ -63,7 +68,12 @@ Result<Told> ask_active(Session& session, const std::string& target) {
     }
     if (error) return fail(ErrorCode::kUnknownTopicOrPartition, error->text);
     const JsonValue* active = json->find("active");
-    if (!active || active->boolean) return Told{std::move(*json), page->body};
+    if (!active || active->boolean) {
+      // --watch asks this one first next time, and does not wait for a silent one again.
+      std::erase(session.admin, at);
+      session.admin.insert(session.admin.begin(), at);
+      return Told{std::move(*json), page->body};
+    }
     said.push_back(fmt::format("{} is node {}; the active controller is {}", at.text(),
                                text_of(*json, "node_id"), text_of(*json, "leader")));
   }
@@ -149,6 +159,7 @@ std::string shape_text(const JsonValue* shape) {
 }
 
 Status show_partition(Session& session, const std::string& topic, int32_t partition) {
+  TRY(validate_topic_name(topic));  // it goes into the URL as it is
   TRY_ASSIGN(const Told told, ask_active(session, fmt::format("/controller/partition?topic={}&partition={}",
                                                               topic, partition)));
   if (session.format == Format::kJson) {

@@ -51,7 +51,8 @@ Result<std::vector<Plan>> look_up(Cluster& cluster, const std::map<TopicPartitio
   for (const auto& name : names) {
     queries.push_back({name.topic, name.partition, kEarliest});
     queries.push_back({name.topic, name.partition, kLatest});
-    if (time) queries.push_back({name.topic, name.partition, *time});
+    // Negative timestamps have special meanings in ListOffsets.
+    if (time) queries.push_back({name.topic, name.partition, std::max<WallMs>(*time, 0)});
   }
   TRY_ASSIGN(const auto found, find_offsets(cluster, queries));
   for (size_t i = 0; i < found.size(); ++i) {

@@ -2,10 +2,14 @@
 
 #include <CLI/CLI.hpp>
 #include <istream>
+#include <utility>
 
+#include "base/utf8.h"
 #include "cli/client/configs.h"
 #include "cli/client/sender.h"
 #include "cli/commands.h"
+#include "cli/line_reader.h"
+#include "config/value.h"
 
 namespace moldau::cli {
 namespace {
@@ -50,6 +54,46 @@ Result<SenderOptions> sender_options(const ProduceOptions& options) {
   return out;
 }
 
+// A blank line is not a record where a record needs JSON or a key separator.
+bool is_skipped(const ProduceOptions& options, std::string_view line) {
+  if (!config::trim(line).empty()) return false;
+  return options.input == "json" ||
+         (!options.key_separator.empty() && line.find(options.key_separator) == line.npos);
+}
+
+// Lines are sent as they are. Warns once about each kind of line that is probably a mistake in the file.
+class OddLines {
+ public:
+  OddLines(Session& session, const ProduceOptions& options) : session_(session), options_(options) {}
+
+  void check(int64_t number, std::string_view line) {
+    if (line.empty() && options_.null_value != "")
+      warn_once(empty_, number, "is empty; empty lines are sent as records with an empty value");
+    else if (number == 1 && looks_like_utf16(line))
+      warn_once(encoding_, number,
+                "looks like UTF-16 without a byte-order mark; bytes are not converted. For text, use iconv "
+                "-t UTF-8");
+    else if (!encoding_ && !is_utf8(line))
+      warn_once(encoding_, number,
+                "is not UTF-8 (Latin-1?); bytes are not converted. For text, use iconv -t UTF-8");
+    else if (line.starts_with(kByteOrderMark))
+      warn_once(mark_, number, "begins with a byte-order mark, which is sent as part of the record");
+  }
+
+ private:
+  static bool looks_like_utf16(std::string_view line) {
+    const auto zero = [&](size_t at) { return line[at] == '\0'; };
+    return line.size() >= 4 && zero(0) == zero(2) && zero(1) == zero(3) && zero(0) != zero(1);
+  }
+  void warn_once(bool& warned, int64_t number, std::string_view finding) {
+    if (!std::exchange(warned, true)) session_.warn(fmt::format("line {} {}", number, finding));
+  }
+
+  Session& session_;
+  const ProduceOptions& options_;
+  bool empty_ = false, encoding_ = false, mark_ = false;
+};
+
 // As many lines as are there already, so that what is typed leaves at once and what is piped leaves in large batches.
 Status send_lines(Session& session, const ProduceOptions& options, Sender& sender) {
   std::vector<std::pair<std::string, std::optional<std::string>>> headers;
@@ -57,10 +101,16 @@ Status send_lines(Session& session, const ProduceOptions& options, Sender& sende
     TRY_ASSIGN(const auto pair, split_pair("--header", header));
     headers.emplace_back(std::string(pair.first), std::string(pair.second));
   }
-  std::string line;
-  for (int64_t number = 1; std::getline(session.in, line); ++number) {
-    if (!line.empty() && line.back() == '\r') line.pop_back();
-    auto record = read_line(options, line);
+  LineReader lines(session.in, options.input == "json");
+  OddLines odd_lines(session, options);
+  for (std::string line;;) {
+    if (sender.bytes() >= kMostWaiting || (sender.bytes() > 0 && !lines.has_more())) TRY(sender.flush());
+    const int64_t number = lines.number() + 1;
+    const Result<bool> has_line = lines.next(line);
+    if (has_line && !*has_line) break;
+    if (has_line && is_skipped(options, line)) continue;
+    if (has_line) odd_lines.check(number, line);
+    auto record = has_line ? read_line(options, line) : std::unexpected(has_line.error());
     if (!record) {
       TRY(sender.flush());
       return fail(ErrorCode::kInvalidRecord, fmt::format("line {}: {}", number, record.error().message));
@@ -73,7 +123,6 @@ Status send_lines(Session& session, const ProduceOptions& options, Sender& sende
                   fmt::format("line {}: topic {} has no partition {}", number, options.topic, partition));
     }
     sender.add(*record, partition, session.wall_ms());
-    if (sender.bytes() >= kMostWaiting || session.in.rdbuf()->in_avail() <= 0) TRY(sender.flush());
   }
   return sender.flush();
 }

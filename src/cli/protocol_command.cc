@@ -5,6 +5,9 @@
 #include <iostream>
 #include <vector>
 
+#include "base/escape.h"
+#include "cli/line_reader.h"
+#include "config/value.h"
 #include "protocol/any_message.h"
 #include "protocol/codec.h"
 #include "protocol/frame.h"
@@ -110,17 +113,24 @@ Result<std::string> encode_line(const Options& options, std::string_view line) {
 
 using LineTask = std::function<Result<std::string>(std::string_view line)>;
 
-int for_each_line(std::istream& in, std::ostream& out, std::ostream& err, const LineTask& task) {
+// `skip_blank`: a blank line is no message. In hex it is one: a message without fields.
+int for_each_line(std::istream& in, std::ostream& out, std::ostream& err, bool skip_blank,
+                  const LineTask& task) {
   int worst = 0;
-  std::string line;
-  for (size_t number = 1; std::getline(in, line); ++number) {
-    while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
-    if (const auto result = task(line)) {
+  LineReader lines(in, true);
+  for (std::string line; out;) {
+    const int64_t number = lines.number() + 1;
+    const Result<bool> has_line = lines.next(line);
+    if (has_line && !*has_line) break;
+    const std::string_view text = config::trim(line);
+    if (has_line && skip_blank && text.empty()) continue;
+    if (const auto result = has_line ? task(text) : std::unexpected(has_line.error())) {
       out << *result << '\n';
     } else {
-      err << "line " << number << ": " << result.error().message << '\n';
+      err << "line " << number << ": " << escape_controls(result.error().message) << '\n';
       worst = 1;
     }
+    if (!has_line) break;
   }
   return worst;
 }
@@ -136,8 +146,8 @@ int list(const std::string& kind, std::ostream& out) {
 bool resolve(Options& options, std::ostream& err) {
   options.info = find_message(options.kind, options.name);
   if (!options.info) {
-    err << "no " << options.kind << " is called " << options.name << "; `moldau protocol list "
-        << options.kind << "` prints their names\n";
+    err << "no " << options.kind << " is called " << escape_controls(options.name)
+        << "; `moldau protocol list " << options.kind << "` prints their names\n";
     return false;
   }
   if (options.info->versions.contains(options.version)) return true;
@@ -182,10 +192,11 @@ int run_protocol_command(std::span<const std::string> args, std::istream& in, st
   if (names->parsed()) return list(options.kind, out);
   if (!resolve(options, err)) return 2;
   if (decode->parsed())
-    return for_each_line(in, out, err, [&](std::string_view line) { return decode_line(options, line); });
-  return encode->parsed()
-             ? for_each_line(in, out, err, [&](std::string_view line) { return encode_line(options, line); })
-             : 2;
+    return for_each_line(in, out, err, false,
+                         [&](std::string_view line) { return decode_line(options, line); });
+  return encode->parsed() ? for_each_line(in, out, err, true,
+                                          [&](std::string_view line) { return encode_line(options, line); })
+                          : 2;
 }
 
 }  // namespace moldau::cli

@@ -3,11 +3,12 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <istream>
-#include <iterator>
 #include <ostream>
 
+#include "base/text_decoder.h"
 #include "cli/client/reassignments.h"
 #include "cli/commands.h"
+#include "cli/line_reader.h"
 #include "cli/reassign_plan.h"
 #include "cli/reassign_progress.h"
 #include "cli/watch.h"
@@ -15,9 +16,20 @@
 namespace moldau::cli {
 namespace {
 
+Result<std::string> read_plan_from_input(Session& session) {
+  constexpr size_t kMaxBytes = size_t{256} << 20;
+  LineReader lines(session.in, true);
+  std::string text;
+  for (std::string line; text.size() <= kMaxBytes; text += line + "\n") {
+    TRY_ASSIGN(const bool has_line, lines.next(line));
+    if (!has_line) return text;
+  }
+  return invalid_request("the plan is larger than 256 MiB");
+}
+
 Result<std::vector<Move>> read_plan(Session& session, const std::string& path) {
-  if (path == "-") return parse_moves(std::string(std::istreambuf_iterator<char>(session.in), {}));
-  TRY_ASSIGN(const std::string text, session.read_file(path));
+  TRY_ASSIGN(const std::string bytes, path == "-" ? read_plan_from_input(session) : session.read_file(path));
+  TRY_ASSIGN(const std::string text, decode_text(bytes));
   return parse_moves(text);
 }
 
@@ -145,6 +157,9 @@ Status cancel(Session& session, const CancelOptions& options) {
     for (const Reassignment& r : running)
       if (options.all || std::ranges::find(options.topics, r.topic) != options.topics.end())
         wishes.push_back({r.topic, r.partition, std::nullopt});
+    for (const std::string& topic : options.topics)
+      if (std::ranges::find(running, topic, &Reassignment::topic) == running.end())
+        session.warn(fmt::format("no reassignment of topic {} is in progress", topic));
   }
   return alter(session, wishes, true, {{"topic", "partition"}, [&](size_t i) {
                                          return std::vector<Cell>{wishes[i].topic, wishes[i].partition};

@@ -7,6 +7,7 @@
 #include <map>
 #include <tuple>
 
+#include "cli/client/json_input.h"
 #include "protocol/json_value.h"
 
 namespace moldau::cli {
@@ -146,7 +147,7 @@ Status check_brokers(const std::vector<Broker>& brokers, const std::set<int32_t>
 }  // namespace
 
 Result<std::vector<Move>> parse_moves(std::string_view json) {
-  TRY_ASSIGN(const JsonValue root, protocol::parse_json(json));
+  TRY_ASSIGN(const JsonValue root, parse_json_input(json));
   const JsonValue* partitions = root.find("partitions");
   if (!partitions || partitions->kind != JsonValue::Kind::kArray)
     return bad("there is no list of partitions");

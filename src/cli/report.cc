@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ostream>
 
+#include "base/escape.h"
 #include "protocol/json_value.h"
 
 namespace moldau::cli {
@@ -105,7 +106,7 @@ std::string list(const std::vector<T>& values, std::string_view open, std::strin
 }  // namespace
 
 Cell::Cell() : text("-"), json("null") {}
-Cell::Cell(std::string_view value) : text(value), json(json_string(value)) {}
+Cell::Cell(std::string_view value) : text(escape_controls(value)), json(json_string(value)) {}
 Cell::Cell(int64_t value) : text(std::to_string(value)), json(text), to_the_right(true) {}
 Cell::Cell(bool value) : text(value ? "yes" : "no"), json(value ? "true" : "false") {}
 Cell::Cell(const std::vector<int32_t>& values) {
@@ -114,7 +115,7 @@ Cell::Cell(const std::vector<int32_t>& values) {
   json = list(values, "[", "]", one);
 }
 Cell::Cell(const std::vector<std::string>& values) {
-  text = values.empty() ? "-" : list(values, "", "", [](const std::string& v) { return v; });
+  text = values.empty() ? "-" : list(values, "", "", [](const std::string& v) { return escape_controls(v); });
   json = list(values, "[", "]", [](const std::string& v) { return json_string(v); });
 }
 

@@ -10,7 +10,7 @@ namespace moldau::cli {
 
 enum class Format { kTable, kJson };
 
-// One value in both forms.
+// One value in both forms. Control characters are escaped in both.
 struct Cell {
   std::string text, json;
   bool to_the_right = false;  // as numbers stand

@@ -27,6 +27,8 @@ struct Session {
   int exit_code = kDone;
   // One thing of several failed: a line on standard error; the others go on.
   void failed(const Error& error);
+  // A line on standard error that does not change the exit code.
+  void warn(std::string_view message);
 };
 
 // Does the work and prints its result. An error ends the command; failed() lets it go on.

@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "base/utf8.h"
 #include "cli/client/record_text.h"
 #include "cli/report.h"
 #include "cli/times.h"

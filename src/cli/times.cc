@@ -128,6 +128,8 @@ std::optional<int64_t> parse_duration_ms(std::string_view text) {
 
 std::string time_text(WallMs time) {
   if (time < 0) return "-";
+  constexpr WallMs kYear10000 = 253'402'300'800'000;
+  if (time >= kYear10000) return fmt::format("@{}", time);
   using namespace std::chrono;
   const sys_time<milliseconds> at{milliseconds(time)};
   const auto day = floor<days>(at);

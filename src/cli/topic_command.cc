@@ -250,7 +250,8 @@ void add_create(CommandLine& line) {
   app.add_option("TOPIC", options->names, "their names")->required();
   app.add_option("-p,--partitions", options->partitions, "how many; default: the brokers' num.partitions");
   app.add_option("-r,--replication-factor", options->replication_factor,
-                 "how many replicas; default: the brokers' default.replication.factor");
+                 "how many replicas; default: the brokers' default.replication.factor")
+      ->check(CLI::Range(INT16_MIN, INT16_MAX).description(""));
   app.add_option("--replica-assignment", options->replicas,
                  "brokers of each partition instead, as in 1:2,2:3");
   app.add_option("-c,--config", options->configs, "key=value; may be given several times")

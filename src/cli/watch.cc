@@ -3,14 +3,14 @@
 #include <CLI/CLI.hpp>
 #include <ostream>
 
+#include "cli/command_line.h"
+
 namespace moldau::cli {
 
 std::shared_ptr<WatchOptions> add_watch_options(CLI::App& app) {
   auto options = std::make_shared<WatchOptions>();
   app.add_flag("-w,--watch", options->watch, "show it again and again");
-  app.add_option("--interval", options->interval_s, "seconds between two views")
-      ->check(CLI::Range(0.01, 86400.0))
-      ->capture_default_str();
+  add_seconds_option(app, "--interval", options->interval_s, 0.01, "seconds between two views");
   app.add_option("--updates", options->updates, "end --watch after so many views; default: never")
       ->check(CLI::PositiveNumber);
   return options;
@@ -20,9 +20,13 @@ Status watch(Session& session, const WatchOptions& options, const std::function<
   const auto interval = from_seconds(options.interval_s);
   for (int64_t shown = 0;;) {
     if (options.watch && session.terminal && session.format == Format::kTable) session.out << "\x1b[H\x1b[2J";
-    TRY(view());
-    session.out.flush();
-    if (!options.watch || ++shown == options.updates) return {};
+    Status status = view();
+    if (!status && shown > 0 && is_retriable(status.error().code)) {
+      session.warn(status.error().message + " (retrying)");
+      for (Retry retry(session.cluster); !status && retry.again(status.error().code);) status = view();
+    }
+    TRY(status);
+    if (!session.out.flush() || !options.watch || ++shown == options.updates) return {};
     session.cluster.wire().pause(interval);
     if (session.format == Format::kTable && !session.terminal) session.out << '\n';
   }

@@ -18,7 +18,8 @@ struct WatchOptions {
 };
 std::shared_ptr<WatchOptions> add_watch_options(CLI::App& app);
 
-// Calls view(), which prints, once or again and again. It ends with view's first error.
+// Calls view(), which prints, once or again and again. It ends when the output fails, or with view's error.
+// After the first view, retriable errors (a change of the controller) are retried for up to --timeout.
 Status watch(Session& session, const WatchOptions& options, const std::function<Status()>& view);
 
 }  // namespace moldau::cli

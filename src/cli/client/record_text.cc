@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/utf8.h"
+#include "cli/client/json_input.h"
 #include "protocol/json_value.h"
 
 namespace moldau::cli {
@@ -54,25 +56,6 @@ Result<std::optional<T>> read_number(const JsonValue& object, std::string_view n
 
 }  // namespace
 
-bool is_utf8(std::string_view text) {
-  const auto* p = reinterpret_cast<const uint8_t*>(text.data());
-  const uint8_t* const end = p + text.size();
-  while (p != end) {
-    const uint8_t first = *p++;
-    if (first < 0x80) continue;
-    const int more = first >= 0xf0 ? 3 : first >= 0xe0 ? 2 : 1;
-    if (first < 0xc2 || first > 0xf4 || end - p < more) return false;
-    // The second byte decides about overlong forms, surrogates and what is beyond U+10FFFF.
-    const uint8_t low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-    const uint8_t high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-    if (*p < low || *p > high) return false;
-    for (int i = 1; i < more; ++i)
-      if ((p[i] & 0xc0) != 0x80) return false;
-    p += more;
-  }
-  return true;
-}
-
 std::string record_json(std::string_view topic, int32_t partition, const RecordView& record) {
   std::string out = "{\"topic\":";
   protocol::append_json_string(out, topic);
@@ -95,7 +78,7 @@ std::string record_json(std::string_view topic, int32_t partition, const RecordV
 }
 
 Result<RecordToSend> parse_record(std::string_view json) {
-  TRY_ASSIGN(const JsonValue object, protocol::parse_json(json));
+  TRY_ASSIGN(const JsonValue object, parse_json_input(json));
   if (object.kind != Kind::kObject)
     return invalid_request("a record must be an object, as in {\"key\":\"k\",\"value\":\"v\"}");
   constexpr std::string_view kKnown[] = {"topic", "partition", "offset",       "timestamp", "key",
@@ -107,6 +90,8 @@ Result<RecordToSend> parse_record(std::string_view json) {
   TRY_ASSIGN(out.key, read_bytes(object, "key"));
   TRY_ASSIGN(out.value, read_bytes(object, "value"));
   TRY_ASSIGN(out.timestamp, read_number<WallMs>(object, "timestamp"));
+  if (out.timestamp.value_or(0) < -1)
+    return invalid_request("timestamp must be 0 or greater, or -1 for none");
   TRY_ASSIGN(out.partition, read_number<int32_t>(object, "partition"));
   const JsonValue* headers = object.find("headers");
   if (!headers) return out;

@@ -29,7 +29,6 @@ struct RecordToSend {
 // topic and offset are read over. Error: INVALID_REQUEST with what is wrong.
 Result<RecordToSend> parse_record(std::string_view json);
 
-bool is_utf8(std::string_view text);
 // The partition that Kafka's own clients choose for a key.
 int32_t partition_of_key(std::string_view key, int32_t partitions);
 
