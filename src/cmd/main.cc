@@ -2,18 +2,23 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
-#include <cstdio>
 #include <iostream>
+#include <optional>
 
+#include "base/escape.h"
 #include "cli/client_command.h"
 #include "cli/protocol_command.h"
 #include "cmd/client.h"
+#include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
 #include "cmd/version.h"
 
-int main(int argc, char** argv) {
-  using namespace moldau;
+namespace moldau {
+namespace {
+
+// `node` is set if the command is to start a node; main() does that once std::cout is restored.
+int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   CLI::App app("Moldau: a streaming broker and controller that speaks Apache Kafka's protocol", "moldau");
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string(cmd::kVersion));
@@ -47,7 +52,7 @@ int main(int argc, char** argv) {
 
   const auto is_named = [&](const CLI::App* command) { return command->check_name(argv[1]); };
   if (argc > 1 && argv[1][0] != '-' && app.get_subcommands(is_named).empty()) {
-    std::fprintf(stderr, "there is no command %s; moldau --help lists them\n", argv[1]);
+    std::cerr << "there is no command " << escape_controls(argv[1]) << "; moldau --help lists them\n";
     return 2;
   }
   try {
@@ -55,14 +60,32 @@ int main(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }
-  if (*start_app) return cmd::run_start(start);
+  if (*start_app) node = start;
   if (*storage_app) return cmd::run_storage(storage_app->remaining(), start.environment);
   if (*protocol_app)
     return cli::run_protocol_command(protocol_app->remaining(), std::cin, std::cout, std::cerr);
-  if (*version_app) std::printf("moldau %s\n", std::string(cmd::kVersion).c_str());
+  if (*version_app) std::cout << "moldau " << cmd::kVersion << '\n';
   for (const cli::ClientCommand& command : cli::client_commands()) {
     const CLI::App* sub = app.get_subcommand(std::string(command.name));
     if (*sub) return cmd::run_client(command, sub->remaining());
   }
   return 0;
+}
+
+}  // namespace
+}  // namespace moldau
+
+int main(int argc, char** argv) {
+  using namespace moldau;
+  // A node keeps running when its output fails. Every other command must report that.
+  const bool is_start = argc > 1 && std::string_view(argv[1]) == "start";
+  cmd::occupy_closed_standard_streams(is_start);
+  if (!is_start) std::ios::sync_with_stdio(false);
+  std::optional<cmd::StartCommand> node;
+  int code = 0;
+  {
+    cmd::StandardOutput output;
+    code = output.finish(run_command(argc, argv, node));
+  }
+  return node ? cmd::run_start(*node) : code;
 }

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <iostream>
 
+#include "base/escape.h"
 #include "cmd/read_node_options.h"
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
@@ -21,8 +23,20 @@ struct Given {
 };
 
 int refuse(const std::string& sentence) {
-  fmt::print(stderr, "{}\n", sentence);
+  std::cerr << escape_controls(sentence) << '\n';
   return 1;
+}
+
+// Reads the configuration as `moldau start` does, and prints the same warnings or error.
+std::optional<server::NodeOptions> read_configuration(const Given& given,
+                                                      const std::vector<std::string_view>& environment) {
+  auto options = read_node_options({given.config, {}, environment});
+  if (!options) {
+    std::cerr << options.error().message << '\n';
+    return std::nullopt;
+  }
+  for (const std::string& warning : options->warnings) std::cerr << "warning: " << warning << '\n';
+  return std::move(*options);
 }
 
 Result<server::FormatRequest> format_request(const Given& given) {
@@ -55,40 +69,43 @@ int format(const Given& given, const std::vector<std::string_view>& environment)
     return refuse(
         "--add-scram: this release has no SASL listeners, which SCRAM credentials are for, and starts on no "
         "metadata log that has any: leave --add-scram out");
-  const auto options = read_node_options({given.config, {}, environment});
-  if (!options) return refuse(options.error().message);
+  const auto options = read_configuration(given, environment);
+  if (!options) return 1;
   io::PosixFileSystem files;
   io::PosixRandom random;
   auto request = format_request(given);
   if (!request) return refuse(request.error().message);
+  if (given.cluster_id.empty()) request->cluster_id = options->cluster_id.value_or("");
   const auto level = server::choose_metadata_version(*request);
   if (!level) return refuse(level.error().message);
   const auto formatted =
       server::format_storage(files, random, *options, *request, io::PosixClock().wall_ms());
   if (!formatted) return refuse(formatted.error().message);
-  if (formatted->empty()) fmt::print("All of the log directories are already formatted.\n");
+  if (formatted->empty()) std::cout << "All of the log directories are already formatted.\n";
   for (const std::string& directory : *formatted)
-    fmt::print("Formatting {} directory {} with metadata.version {}.\n",
-               directory == options->metadata_log_dir ? "metadata" : "data", directory, *level);
+    std::cout << fmt::format("Formatting {} directory {} with metadata.version {}.\n",
+                             directory == options->metadata_log_dir ? "metadata" : "data",
+                             escape_controls(directory), *level);
   return 0;
 }
 
 void print_list(const char* what, const std::vector<std::string>& directories) {
   if (directories.empty()) return;
-  fmt::print("{}:\n", what);
-  for (const std::string& directory : directories) fmt::print("  {}\n", directory);
-  fmt::print("\n");
+  std::cout << fmt::format("{}:\n", what);
+  for (const std::string& directory : directories)
+    std::cout << fmt::format("  {}\n", escape_controls(directory));
+  std::cout << "\n";
 }
 
 int print_lines(const Result<std::vector<std::string>>& lines) {
   if (!lines) return refuse(lines.error().message);
-  for (const std::string& line : *lines) fmt::print("{}\n", line);
+  for (const std::string& line : *lines) std::cout << fmt::format("{}\n", line);
   return 0;
 }
 
 int info(const Given& given, const std::vector<std::string_view>& environment) {
-  const auto options = read_node_options({given.config, {}, environment});
-  if (!options) return refuse(options.error().message);
+  const auto options = read_configuration(given, environment);
+  if (!options) return 1;
   io::PosixFileSystem files;
   const server::StorageInfo info = server::describe_storage(files, *options);
   print_list(info.directories.size() == 1 ? "Found log directory" : "Found log directories",
@@ -96,7 +113,7 @@ int info(const Given& given, const std::vector<std::string_view>& environment) {
   if (!info.properties.empty()) {
     std::string text;
     for (const auto& [key, value] : info.properties) text += (text.empty() ? "" : ", ") + key + "=" + value;
-    fmt::print("Found metadata: {{{}}}\n\n", text);
+    std::cout << fmt::format("Found metadata: {{{}}}\n\n", escape_controls(text));
   }
   print_list(info.problems.size() == 1 ? "Found problem" : "Found problems", info.problems);
   return info.problems.empty() ? 0 : 1;
@@ -137,7 +154,8 @@ int run_storage(std::span<const std::string> args, const std::vector<std::string
   CLI::App* random_app = app.add_subcommand("random-uuid", "print an id for a new cluster");
   const auto is_named = [&](const CLI::App* command) { return command->check_name(args.front()); };
   if (!args.empty() && !args.front().starts_with('-') && app.get_subcommands(is_named).empty()) {
-    fmt::print(stderr, "there is no command storage {}; moldau storage --help lists them\n", args.front());
+    std::cerr << "there is no command storage " << escape_controls(args.front())
+              << "; moldau storage --help lists them\n";
     return 2;
   }
   std::vector<std::string> reversed(args.rbegin(), args.rend());
@@ -151,7 +169,7 @@ int run_storage(std::span<const std::string> args, const std::vector<std::string
   if (*mapping_app)
     return print_lines(server::version_mapping(given.release.empty() ? "4.4-IV2" : given.release));
   if (*needs_app) return print_lines(server::feature_dependencies(given.features));
-  if (*random_app) fmt::print("{}\n", io::PosixRandom().uuid().text());
+  if (*random_app) std::cout << fmt::format("{}\n", io::PosixRandom().uuid().text());
   return 0;
 }
 
