@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "admin/topic_metrics.h"
+#include "io/transport.h"
 #include "metrics/prometheus_text.h"
 #include "protocol/api_info.h"
 
@@ -111,6 +112,23 @@ void write_vacancies(PrometheusText& out, const VacancySample& vacancies) {
       "places taken by brokers since this node became the active controller", vacancies.filled);
 }
 
+std::string_view quorum_role(const NodeSample& sample) {
+  if (sample.quorum_leader == sample.node_id) return "leader";
+  if (!sample.is_controller) return "observer";
+  return sample.quorum_leader == kNoBroker ? "unattached" : "follower";
+}
+
+// As in Kafka, a partition without a leader counts too.
+int64_t count_imbalanced(const ClusterImage& image) {
+  int64_t count = 0;
+  image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
+    topic.partitions.for_each([&](PartitionId, const PartitionRegistration& partition) {
+      count += partition.replicas.empty() || partition.replicas[0] != partition.leader;
+    });
+  });
+  return count;
+}
+
 void write_controller(PrometheusText& out, const NodeSample& sample) {
   const ClusterImage& image = *sample.image;
   const bool active = sample.quorum_leader == sample.node_id;
@@ -128,22 +146,26 @@ void write_controller(PrometheusText& out, const NodeSample& sample) {
   one(out, "kafka_controller_kafkacontroller_activebrokercount", "gauge", "brokers that aren't fenced",
       global(active_brokers));
   one(out, "kafka_controller_kafkacontroller_fencedbrokercount", "gauge", "fenced brokers", global(fenced));
+  one(out, "kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "gauge",
+      "partitions that their first replica does not lead", active ? count_imbalanced(image) : 0);
   write_vacancies(out, sample.vacancies);
   out.family("kafka_server_raftmetrics_current_state", "gauge", "the role in the metadata quorum");
-  out.sample().label("current_state", active ? "leader" : "follower").value(int64_t{1});
+  out.sample().label("current_state", quorum_role(sample)).value(int64_t{1});
   one(out, "kafka_server_raftmetrics_current_leader", "gauge", "its leader's id, -1: none known",
       int64_t{sample.quorum_leader.value});
   one(out, "kafka_server_raftmetrics_current_epoch", "gauge", "its epoch", int64_t{image.epoch().value});
   one(out, "kafka_server_raftmetrics_high_watermark", "gauge", "metadata records committed and applied",
       image.offset().value + 1);
-  one(out, "kafka_brokers", "gauge", "brokers", static_cast<int64_t>(image.brokers().size()));
-  out.family("kafka_broker_info", "gauge", "a broker and its address");
+  // Other nodes give no sample rather than 0, which would fire alerts such as kafka_brokers < 3.
+  if (!active) return;
+  one(out, "kafka_brokers", "gauge", "live (unfenced) brokers", active_brokers);
+  out.family("kafka_broker_info", "gauge", "a live broker and its address");
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    if (broker.listeners.empty()) return;
+    if (broker.fenced || broker.listeners.empty()) return;
     const RegisteredListener& at = broker.listeners.front();
     out.sample()
         .label("id", int64_t{id.value})
-        .label("address", at.host + ":" + std::to_string(at.port))
+        .label("address", io::Endpoint{at.host, at.port}.text())
         .value(int64_t{1});
   });
 }

@@ -98,7 +98,7 @@ TEST(MetricsText, HasTheNamesThatDashboardsQuery) {
            "kafka_controller_kafkacontroller_placeholderpartitioncount 5",
            "kafka_controller_kafkacontroller_placeholderfillcount 2",
            "kafka_controller_kafkacontroller_placeholderfills_total 13",
-           "kafka_controller_kafkacontroller_preferredreplicaimbalancecount 1",
+           "kafka_controller_kafkacontroller_preferredreplicaimbalancecount 2",
            "kafka_cluster_partition_underminisr{topic=\"orders\",partition=\"2\"} 1",
            "kafka_cluster_partition_atminisr{topic=\"orders\",partition=\"0\"} 1",
            "kafka_server_socket_server_metrics_connection_count{listener=\"PLAINTEXT\",networkProcessor="
@@ -116,13 +116,14 @@ TEST(MetricsText, HasTheNamesThatDashboardsQuery) {
            "moldau_request_duration_seconds_bucket{request=\"Produce\",le=\"0.0005\"} 0",
            "moldau_request_duration_seconds_bucket{request=\"Produce\",le=\"0.0025\"} 2",
            "moldau_request_memory_bytes 22",
-           "kafka_brokers 2",
-           "kafka_broker_info{id=\"2\",address=\"host2:9002\"} 1",
+           "kafka_brokers 1",
+           "kafka_broker_info{id=\"1\",address=\"host1:9001\"} 1",
            "process_open_fds 17",
            "moldau_build_info{version=\"9\"} 1",
            "moldau_ready 1",
        })
     EXPECT_TRUE(has_line(text, line)) << line;
+  EXPECT_EQ(text.find("host2"), std::string::npos) << "broker 2 is fenced";
   EXPECT_EQ(text.find("orders\",partition=\"1\"} 1\nkafka_cluster"), std::string::npos)
       << "of orders-1 its leader tells";
 }
@@ -160,6 +161,9 @@ TEST(MetricsText, ANodeThatIsNotTheControllerLeavesTheClusterToIt) {
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_activecontrollercount 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_offlinepartitionscount 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_globaltopiccount 0"));
+  EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_preferredreplicaimbalancecount 0"));
+  EXPECT_TRUE(has_line(text, "kafka_server_raftmetrics_current_state{current_state=\"observer\"} 1"));
+  EXPECT_EQ(text.find("\nkafka_broker"), std::string::npos);
   EXPECT_FALSE(has_line(text, "kafka_topic_partition_leader{topic=\"orders\",partition=\"3\"} -1"));
 }
 

@@ -30,6 +30,7 @@ struct PartitionRow {
 struct TopicRow {
   std::string labels;
   int64_t partitions = 0;
+  bool reported = false;  // this node reports partition 0, and with it the number of partitions
   metrics::ProduceTraffic produced;
   metrics::FetchTraffic fetched;
 };
@@ -81,6 +82,7 @@ Rows rows_of(const NodeSample& sample) {
           next < hosted.size() && hosted[next]->id == which ? hosted[next] : nullptr;
       if (here) row.produced.merge(here->produced);
       const bool told = state.leader == sample.node_id || (!state.has_leader() && controls);
+      if (index.value == 0) row.reported = told;
       if (!told && !here) return;
       rows.partitions.push_back(
           {label + ",partition=\"" + std::to_string(index.value) + "\"}", &state, here, min_isr, told});
@@ -124,8 +126,7 @@ void write_traffic(PrometheusText& out, const NodeSample& sample, const Rows& ro
 // ---- partitions
 
 void write_counts(PrometheusText& out, const NodeSample& sample, const Rows& rows) {
-  int64_t hosted = 0, led = 0, under_replicated = 0, under_min = 0, at_min = 0, without_leader = 0,
-          imbalanced = 0;
+  int64_t hosted = 0, led = 0, under_replicated = 0, under_min = 0, at_min = 0, without_leader = 0;
   for (const PartitionRow& row : rows.partitions) {
     hosted += row.hosted != nullptr;
     without_leader += !row.state->has_leader();
@@ -134,7 +135,6 @@ void write_counts(PrometheusText& out, const NodeSample& sample, const Rows& row
     under_replicated += row.under_replicated();
     under_min += row.under_min_isr();
     at_min += row.at_min_isr();
-    imbalanced += row.preferred() != row.state->leader;
   }
   const auto one = [&out](std::string_view name, std::string_view help, int64_t value) {
     out.family(name, "gauge", help);
@@ -155,8 +155,6 @@ void write_counts(PrometheusText& out, const NodeSample& sample, const Rows& row
       static_cast<int64_t>(sample.offline_directories));
   one("kafka_controller_kafkacontroller_offlinepartitionscount",
       "partitions without a leader, on the active controller", controls ? without_leader : 0);
-  one("kafka_controller_kafkacontroller_preferredreplicaimbalancecount",
-      "partitions that this node leads in another's place", imbalanced);
 }
 
 template <class Chosen, class Value>
@@ -211,7 +209,8 @@ void write_topics(PrometheusText& out, const NodeSample& sample) {
   write_traffic(out, sample, rows);
   write_counts(out, sample, rows);
   out.family("kafka_topic_partitions", "gauge", "partitions of a topic");
-  for (const TopicRow& row : rows.topics) out.sample_of(row.labels, row.partitions);
+  for (const TopicRow& row : rows.topics)
+    if (row.reported) out.sample_of(row.labels, row.partitions);
   write_partitions(out, rows);
 }
 
