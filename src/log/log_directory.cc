@@ -148,7 +148,7 @@ Status LogDirectory::remove_clean_marker(const LogOpen& how) {
   if (removed || removed.error().kind == io::IoError::Kind::kNotFound) removed = files_.sync_dir(root_);
   has_marker_ = !removed;
   if (removed) return {};
-  if (how.may_heal) *how.may_heal = moldau::may_heal(removed.error());
+  if (how.shortage) *how.shortage = shortage_of(removed.error());
   return std::unexpected(error_of("remove the clean-shutdown marker", removed.error()));
 }
 
