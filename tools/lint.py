@@ -21,7 +21,7 @@ MAX_FILES = 40
 IMPURE = re.compile(r"<(thread|mutex|atomic|shared_mutex|condition_variable|filesystem|random|chrono|fstream|"
                     r"unistd\.h|fcntl\.h|sys/.*|pthread\.h|time\.h|ctime)>")
 PURE_EXCEPTIONS = {"base/time.h": {"chrono"}}  # types only: no clock is read
-HIDDEN = re.compile(r"<(fmt/.*|spdlog/.*|gtest/.*)>")
+HIDDEN = re.compile(r"<(fmt/.*|gtest/.*)>")
 TYPE = re.compile(r"^(?:class|struct|union|enum class) ([\w:]+)\b[^;]*\{")
 INCLUDE = re.compile(r'^\s*#\s*include\s+(?:"([^"]+)"|(<[^>]+>))')
 

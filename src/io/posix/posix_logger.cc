@@ -5,23 +5,11 @@
 
 #include <ctime>
 
+#include "base/escape.h"
 #include "io/posix/posix_sources.h"
 
 namespace moldau::io {
 namespace {
-
-std::string escape_controls(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\n')
-      out += "\\n";
-    else if ((static_cast<uint8_t>(c) < 0x20 && c != '\t') || c == 0x7f)
-      out += fmt::format("\\x{:02x}", static_cast<uint8_t>(c));
-    else
-      out += c;
-  }
-  return out;
-}
 
 std::string format_line(Level level, std::string_view component, std::string_view line) {
   constexpr std::string_view kNames[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
