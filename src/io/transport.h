@@ -63,10 +63,8 @@ class Transport {
   // takes minutes: who has less time lets the attempt go, and takes no notice of what `connected` brings later.
   virtual void connect(Lane& lane, const Endpoint& to, Connected connected) = 0;
 
-  // Both may wait for a name server: call them on the pool, or before the node serves.
-  // The name that this machine advertises for a listener without a host, as Java's getCanonicalHostName() finds it.
-  virtual std::string canonical_host_name() = 0;
-  // Every address of `host`, spelled as Socket::peer() spells it. Empty if the name is unknown.
+  // Every address of `host`, spelled as Socket::peer() spells it. Empty if the name is unknown. It may wait for a name
+  // server: call it on the pool, or before the node serves.
   virtual std::vector<std::string> addresses_of(const std::string& host) = 0;
 };
 

@@ -56,10 +56,6 @@ void SimTransport::connect(io::Lane& lane, const io::Endpoint& to, Connected con
                              std::move(connected));
 }
 
-std::string SimTransport::canonical_host_name() {
-  return runtime_.name();
-}
-
 std::vector<std::string> SimTransport::addresses_of(const std::string& host) {
   if (is_loopback(host)) return {runtime_.name()};
   if (runtime_.network().host(host) < 0) return {};

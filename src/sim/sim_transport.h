@@ -14,7 +14,6 @@ class SimTransport final : public io::Transport {
   io::IoResult<std::unique_ptr<io::Listener>> listen(const io::Endpoint& at, std::span<io::Lane* const> lanes,
                                                      Accepted accepted) override;
   void connect(io::Lane& lane, const io::Endpoint& to, Connected connected) override;
-  std::string canonical_host_name() override;
   std::vector<std::string> addresses_of(const std::string& host) override;
 
  private:

@@ -29,10 +29,6 @@ std::string canonical_host_name() {
   return confirmed && std::ranges::find(*confirmed, first) != confirmed->end() ? name.data() : address;
 }
 
-std::string PosixTransport::canonical_host_name() {
-  return io::canonical_host_name();
-}
-
 std::vector<std::string> PosixTransport::addresses_of(const std::string& host) {
   std::vector<std::string> out;
   for (const Tcp::endpoint& address : look_up({host, 0}).value_or(std::vector<Tcp::endpoint>()))

@@ -13,7 +13,6 @@ class PosixTransport final : public Transport {
   IoResult<std::unique_ptr<Listener>> listen(const Endpoint& at, std::span<Lane* const> lanes,
                                              Accepted accepted) override;
   void connect(Lane& lane, const Endpoint& to, Connected connected) override;
-  std::string canonical_host_name() override;
   std::vector<std::string> addresses_of(const std::string& host) override;
 
  private:
