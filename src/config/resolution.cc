@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <set>
 #include <span>
 
 #include "config/value.h"
@@ -55,6 +56,13 @@ const std::string* find_in(const Values* values, std::string_view name) {
   return values ? values->find(name) : nullptr;
 }
 
+// Kafka ignores a stored broker value that this release would refuse, such as a log.segment.bytes of Kafka 3 below 1 MiB.
+const std::string* find_dynamic(const Values* values, std::string_view name) {
+  const std::string* value = find_in(values, name);
+  const Key* key = value ? find(broker_keys(), name) : nullptr;
+  return key && (key->update == UpdateMode::kReadOnly || !validate(*key, *value)) ? nullptr : value;
+}
+
 // node.id and broker.id are one key with two names.
 const std::string* find_given(const Properties& given, std::string_view name) {
   auto at = given.find(name);
@@ -72,9 +80,10 @@ std::optional<std::string_view> default_of(std::string_view name) {
 template <class Visit>
 void visit_places(Names names, const BrokerValues& values, Visit&& visit) {
   for (std::string_view n : names)
-    if (const std::string* v = find_in(values.own, n); v && visit(n, *v, Source::kDynamicBroker)) return;
+    if (const std::string* v = find_dynamic(values.own, n); v && visit(n, *v, Source::kDynamicBroker)) return;
   for (std::string_view n : names)
-    if (const std::string* v = find_in(values.shared, n); v && visit(n, *v, Source::kDynamicDefaultBroker))
+    if (const std::string* v = find_dynamic(values.shared, n);
+        v && visit(n, *v, Source::kDynamicDefaultBroker))
       return;
   for (std::string_view n : names)
     if (const std::string* v = find_given(values.given, n); v && visit(n, *v, Source::kStaticBroker)) return;
@@ -85,7 +94,7 @@ void visit_places(Names names, const BrokerValues& values, Visit&& visit) {
 // Whether a value that was set while the broker runs hides those of `name` in the places behind.
 bool hides(const Values* place, std::string_view name) {
   const auto set_and_hides = [&](std::string_view other) {
-    return contains(family(other), name) && find_in(place, other);
+    return contains(family(other), name) && find_dynamic(place, other);
   };
   for (Names names : {Names(kRoll), Names(kRollJitter), Names(kRetention), Names(kFlush)}) {
     if (contains(names, name) && std::ranges::any_of(names, set_and_hides)) return true;
@@ -96,7 +105,7 @@ bool hides(const Values* place, std::string_view name) {
 // The value of the key as it was set, in the first place that has it and that no other hides.
 std::optional<std::string_view> value_in_force(std::string_view name, const BrokerValues& values) {
   for (const Values* place : {values.own, values.shared}) {
-    if (const std::string* v = find_in(place, name)) return *v;
+    if (const std::string* v = find_dynamic(place, name)) return *v;
     if (hides(place, name)) return default_of(name);
   }
   if (const std::string* v = find_given(values.given, name)) return *v;
@@ -136,8 +145,9 @@ std::string java_double(double v) {
 
 std::vector<std::string_view> each_once(const std::vector<std::string_view>& list) {
   std::vector<std::string_view> once;
+  std::set<std::string_view> seen;
   for (std::string_view value : list)
-    if (!contains(once, value)) once.push_back(value);
+    if (seen.insert(value).second) once.push_back(value);
   return once;
 }
 

@@ -44,25 +44,23 @@ BrokerEpoch epoch_of_clean_stop(const DataDirectories& directories) {
   return BrokerEpoch(epoch.value_or(-1));
 }
 
-// The value in force. A stored value that doesn't parse, which another program may have written, counts as the default.
-double number_of(std::string_view name, const config::BrokerValues& values) {
-  const config::Key& key = *config::find_broker_key(name);
-  const auto number = config::parse_number(config::broker_value(key, values).value_or(""));
-  return number ? *number : config::parse_number(key.default_value.value_or("")).value_or(0);
-}
-
-int64_t integer_of(std::string_view name, const config::BrokerValues& values) {
-  return static_cast<int64_t>(std::clamp(number_of(name, values), -9e18, 9e18));
+std::string text_of(std::string_view key, const config::BrokerValues& values) {
+  return config::broker_value(*config::find_broker_key(key), values).value_or("");
 }
 
 LogCleanerOptions cleaner_options(const config::BrokerValues& values) {
-  const auto enable = config::broker_value(*config::find_broker_key("log.cleaner.enable"), values);
-  if (!config::parse_boolean(enable.value_or("")).value_or(true)) return {.threads = 0};
-  return {.threads = static_cast<int>(integer_of("log.cleaner.threads", values)),
-          .dedupe_buffer_bytes = integer_of("log.cleaner.dedupe.buffer.size", values),
-          .buffer_load_factor = number_of("log.cleaner.io.buffer.load.factor", values),
-          .bytes_per_second = number_of("log.cleaner.io.max.bytes.per.second", values),
-          .backoff_ms = integer_of("log.cleaner.backoff.ms", values)};
+  if (!config::parse_boolean(text_of("log.cleaner.enable", values)).value_or(true)) return {.threads = 0};
+  const auto integer = [&](std::string_view key) {
+    return config::parse_integer(text_of(key, values)).value_or(0);
+  };
+  const auto number = [&](std::string_view key) {
+    return config::parse_number(text_of(key, values)).value_or(0);
+  };
+  return {.threads = static_cast<int>(integer("log.cleaner.threads")),
+          .dedupe_buffer_bytes = integer("log.cleaner.dedupe.buffer.size"),
+          .buffer_load_factor = number("log.cleaner.io.buffer.load.factor"),
+          .bytes_per_second = number("log.cleaner.io.max.bytes.per.second"),
+          .backoff_ms = integer("log.cleaner.backoff.ms")};
 }
 
 }  // namespace
@@ -228,8 +226,8 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
                           [](const auto& c) { return c.type == ConfigType::kBroker; })) {
     const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
     cleaner_->set_options(cleaner_options(values));
-    directories_->set_recovery_threads(
-        static_cast<int>(std::max<int64_t>(integer_of("num.recovery.threads.per.data.dir", values), 1)));
+    const auto threads = config::parse_integer(text_of("num.recovery.threads.per.data.dir", values));
+    directories_->set_recovery_threads(static_cast<int>(threads.value_or(1)));
   }
   replication_->apply(*change.image, *change.delta);
   assignment_->apply(change.image, change.delta, [this, change, done = std::move(done)]() mutable {

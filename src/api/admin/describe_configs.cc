@@ -160,12 +160,6 @@ class Description {
   // A topic, a group or a subscription: keys that are unknown but set, then all known ones.
   void resource(std::span<const Key> keys, ConfigType type, std::string_view name, Source source) {
     const ConfigValues* own = image_.configs(type, name);
-    if (own) {
-      own->for_each([&](const std::string& key, const std::string& value) {
-        if (!config::find(keys, key) && wants(key))
-          add({key, nullptr, value, {{key, value, source}}, source != Source::kClientMetrics});
-      });
-    }
     for (const Key& key : keys) {
       if (wants(key.name)) resource_key(key, own ? own->find(key.name) : nullptr, source);
     }

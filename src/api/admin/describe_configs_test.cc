@@ -101,8 +101,6 @@ TEST_F(DescribeConfigsTest, SecretsAndUnknownKeysAreNotShown) {
   EXPECT_EQ(entry(kOfBroker, "1", "ssl.key.password"),
             "ssl.key.password=null@4 [ssl.key.password=null@4] sensitive");
   EXPECT_EQ(entry(kOfBroker, "1", "my.key"), "my.key=null@4 [my.key=null@4] sensitive read-only");
-  EXPECT_EQ(entry(kOfTopic, "t", "from.the.future"),
-            "from.the.future=null@1 [from.the.future=null@1] sensitive");
 }
 
 TEST_F(DescribeConfigsTest, KeysOfAListenerAreShownIfTheyAreSet) {
@@ -125,12 +123,12 @@ TEST_F(DescribeConfigsTest, AllKeysAreShownButInternalOnesThatAreNotSet) {
   const auto count = [&](int8_t type, std::string_view name) {
     return bench.ask(describe(type, name), 4).results.at(0).configs.size();
   };
-  EXPECT_EQ(count(kOfTopic, "t"), 38u);    // internal.segment.bytes not, from.the.future too
+  EXPECT_EQ(count(kOfTopic, "t"), 37u);    // neither internal.segment.bytes nor from.the.future
   EXPECT_EQ(count(kOfBroker, "1"), 353u);  // 351 and two that are set
   EXPECT_EQ(count(kGroup, "nobody"), 21u);
   EXPECT_EQ(count(kMetrics, "none"), 3u);
   const auto empty_list = bench.ask(describe(kOfTopic, "t", {{}}), 4);
-  EXPECT_EQ(empty_list.results.at(0).configs.size(), 38u);
+  EXPECT_EQ(empty_list.results.at(0).configs.size(), 37u);
   const auto twice = bench.ask(describe(kOfTopic, "t", {{"retention.ms", "nope", "retention.ms"}}), 4);
   EXPECT_EQ(twice.results.at(0).configs.size(), 1u);
 }
