@@ -136,7 +136,11 @@ void BrokerSide::on_root_failed(size_t root, const Error& error) {
     ++failed;
     directories.push_back(directory_id(i));
   }
-  if (failed == directories_->roots() || directories_->root(root).root() == options_.metadata_log_dir)
+  // Below 3.7-IV2 the controller knows no directories, and would leave this broker the leader of the lost partitions.
+  const ClusterImage& image = parts_.follower.replay().image();
+  const bool reportable = image.empty() || image.metadata_version().directory_assignment;
+  if (!reportable || failed == directories_->roots() ||
+      directories_->root(root).root() == options_.metadata_log_dir)
     return events_.on_failed(error);
   lifecycle_->set_offline_dirs(std::move(directories));
 }
@@ -178,16 +182,19 @@ Uuid BrokerSide::directory_id(size_t root) const {
 // replica in a directory that is online can't lead.
 void BrokerSide::report_directories(const ClusterImage& image, const ClusterDelta& delta) {
   if (!image.metadata_version().directory_assignment) return;
+  const auto report_all = [&](const Uuid& id, const TopicImage& topic) {
+    topic.partitions.for_each(
+        [&](PartitionId partition, const PartitionRegistration&) { report_directory(id, topic, partition); });
+  };
+  if (!delta.before->empty() && !delta.before->metadata_version().directory_assignment)
+    return image.topics().for_each(report_all);
   for (const auto& [id, change] : delta.topics) {
     const TopicImage* topic = image.topic(id);
     if (!topic) continue;
-    if (change.kind == TopicChange::Kind::kChanged) {
+    if (change.kind != TopicChange::Kind::kChanged)
+      report_all(id, *topic);
+    else
       for (const PartitionId partition : change.partitions) report_directory(id, *topic, partition);
-    } else {
-      topic->partitions.for_each([&](PartitionId partition, const PartitionRegistration&) {
-        report_directory(id, *topic, partition);
-      });
-    }
   }
 }
 

@@ -29,7 +29,7 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
 RemoteControllerOptions remote_options(const NodeOptions& options) {
   RemoteControllerOptions out;
   out.node_id = options.node_id;
-  out.heartbeat_timeout = from_ms(options.integer("broker.session.timeout.ms") / 2);
+  out.heartbeat_timeout = from_ms(std::max<int64_t>(options.integer("broker.session.timeout.ms") / 2, 100));
   out.request_timeout = from_ms(options.integer("controller.socket.timeout.ms"));
   return out;
 }
