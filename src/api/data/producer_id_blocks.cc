@@ -65,8 +65,9 @@ void ProducerIdBlocks::take_answer(Result<ports::Kept<protocol::AllocateProducer
   requesting_ = false;
   if (const Status usable = check(answer); !usable) {
     not_before_ = home_.clock().now() + kBackoff;
-    runtime_.logger().warn("api", fmt::format("no producer ids from the controller: {}: {}",
-                                              error_name(usable.error().code), usable.error().message));
+    runtime_.logger().limited(io::Level::kWarn, "api",
+                              fmt::format("no producer ids from the controller: {}: {}",
+                                          error_name(usable.error().code), usable.error().message));
     return refuse_waiters();
   }
   not_before_.reset();
