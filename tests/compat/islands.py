@@ -23,7 +23,7 @@ def why_not(disk=False):
     return network.why_not() or (disks.why_not() if disk else None)
 
 
-def network_case(within, disk=False):
+def network_case(within, disk=False, full=True):
     """A case that needs network namespaces, and disks if need be. Where they can't be made, the run lists it as open."""
     def register(function):
         @functools.wraps(function)
@@ -31,7 +31,7 @@ def network_case(within, disk=False):
             if problem := why_not(disk):
                 raise unittest.SkipTest(problem)
             function(context)
-        return case(full=True, within=within)(run)
+        return case(full=full, within=within)(run)
     return register
 
 
