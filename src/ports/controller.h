@@ -9,40 +9,55 @@
 #include <optional>
 #include <string>
 
-#include "base/arena.h"
-#include "base/bytes.h"
 #include "base/result.h"
 #include "io/lane.h"
 #include "io/transport.h"
 #include "metadata/topic_access.h"
-#include "protocol/messages/add_raft_voter.h"
-#include "protocol/messages/allocate_producer_ids.h"
-#include "protocol/messages/alter_client_quotas.h"
-#include "protocol/messages/alter_configs.h"
-#include "protocol/messages/alter_partition.h"
-#include "protocol/messages/alter_partition_reassignments.h"
-#include "protocol/messages/assign_replicas_to_dirs.h"
-#include "protocol/messages/broker_heartbeat.h"
-#include "protocol/messages/broker_registration.h"
-#include "protocol/messages/controller_registration.h"
-#include "protocol/messages/create_partitions.h"
-#include "protocol/messages/create_topics.h"
-#include "protocol/messages/delete_topics.h"
-#include "protocol/messages/elect_leaders.h"
-#include "protocol/messages/incremental_alter_configs.h"
-#include "protocol/messages/remove_raft_voter.h"
-#include "protocol/messages/unregister_broker.h"
-#include "protocol/messages/unregister_controller.h"
-#include "protocol/messages/update_features.h"
+#include "ports/kept.h"
+
+// Declared only: a file includes the messages that it uses.
+namespace moldau::protocol {
+struct AddRaftVoterRequest;
+struct AddRaftVoterResponse;
+struct AllocateProducerIdsRequest;
+struct AllocateProducerIdsResponse;
+struct AlterClientQuotasRequest;
+struct AlterClientQuotasResponse;
+struct AlterConfigsRequest;
+struct AlterConfigsResponse;
+struct AlterPartitionRequest;
+struct AlterPartitionResponse;
+struct AlterPartitionReassignmentsRequest;
+struct AlterPartitionReassignmentsResponse;
+struct AssignReplicasToDirsRequest;
+struct AssignReplicasToDirsResponse;
+struct BrokerHeartbeatRequest;
+struct BrokerHeartbeatResponse;
+struct BrokerRegistrationRequest;
+struct BrokerRegistrationResponse;
+struct ControllerRegistrationRequest;
+struct ControllerRegistrationResponse;
+struct CreatePartitionsRequest;
+struct CreatePartitionsResponse;
+struct CreateTopicsRequest;
+struct CreateTopicsResponse;
+struct DeleteTopicsRequest;
+struct DeleteTopicsResponse;
+struct ElectLeadersRequest;
+struct ElectLeadersResponse;
+struct IncrementalAlterConfigsRequest;
+struct IncrementalAlterConfigsResponse;
+struct RemoveRaftVoterRequest;
+struct RemoveRaftVoterResponse;
+struct UnregisterBrokerRequest;
+struct UnregisterBrokerResponse;
+struct UnregisterControllerRequest;
+struct UnregisterControllerResponse;
+struct UpdateFeaturesRequest;
+struct UpdateFeaturesResponse;
+}  // namespace moldau::protocol
 
 namespace moldau::ports {
-
-template <class Message>
-struct Kept {
-  Message message;
-  Buffer frame;
-  Arena arena;
-};
 
 // Whose request an operation is part of, for a controller on another node (KIP-590).
 struct Client {

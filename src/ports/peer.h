@@ -14,7 +14,7 @@
 #include "base/time.h"
 #include "io/lane.h"
 #include "io/transport.h"
-#include "ports/controller.h"
+#include "ports/kept.h"
 #include "protocol/api_info.h"
 #include "protocol/codec.h"
 

@@ -10,6 +10,7 @@
 #include "config/alteration.h"
 #include "config/dynamic_broker.h"
 #include "config/value.h"
+#include "protocol/messages/alter_configs.h"
 
 namespace moldau::api {
 namespace {

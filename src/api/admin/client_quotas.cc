@@ -3,6 +3,7 @@
 #include <set>
 
 #include "api/forward.h"
+#include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/describe_client_quotas.h"
 
 namespace moldau::api {

@@ -1,6 +1,7 @@
 #include "api/admin/create_partitions.h"
 
 #include "api/forward.h"
+#include "protocol/messages/create_partitions.h"
 
 namespace moldau::api {
 

@@ -1,6 +1,7 @@
 #include "api/admin/create_topics.h"
 
 #include "api/forward.h"
+#include "protocol/messages/create_topics.h"
 
 namespace moldau::api {
 

@@ -1,6 +1,7 @@
 #include "api/admin/delete_topics.h"
 
 #include "api/forward.h"
+#include "protocol/messages/delete_topics.h"
 
 namespace moldau::api {
 namespace {

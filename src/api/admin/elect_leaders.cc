@@ -1,6 +1,7 @@
 #include "api/admin/elect_leaders.h"
 
 #include "api/forward.h"
+#include "protocol/messages/elect_leaders.h"
 
 namespace moldau::api {
 

@@ -2,6 +2,7 @@
 
 #include "api/forward.h"
 #include "api/repeats.h"
+#include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::api {

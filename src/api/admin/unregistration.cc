@@ -1,6 +1,8 @@
 #include "api/admin/unregistration.h"
 
 #include "api/forward.h"
+#include "protocol/messages/unregister_broker.h"
+#include "protocol/messages/unregister_controller.h"
 
 namespace moldau::api {
 

@@ -1,6 +1,7 @@
 #include "api/admin/update_features.h"
 
 #include "api/forward.h"
+#include "protocol/messages/update_features.h"
 
 namespace moldau::api {
 

@@ -4,6 +4,7 @@
 
 #include "api/services.h"
 #include "metadata/topic_names.h"
+#include "protocol/messages/create_topics.h"
 
 namespace moldau::api {
 namespace {

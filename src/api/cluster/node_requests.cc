@@ -1,6 +1,12 @@
 #include "api/cluster/node_requests.h"
 
 #include "api/forward.h"
+#include "protocol/messages/allocate_producer_ids.h"
+#include "protocol/messages/alter_partition.h"
+#include "protocol/messages/assign_replicas_to_dirs.h"
+#include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/broker_registration.h"
+#include "protocol/messages/controller_registration.h"
 
 namespace moldau::api {
 namespace {

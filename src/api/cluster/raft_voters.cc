@@ -1,6 +1,8 @@
 #include "api/cluster/raft_voters.h"
 
 #include "api/forward.h"
+#include "protocol/messages/add_raft_voter.h"
+#include "protocol/messages/remove_raft_voter.h"
 
 namespace moldau::api {
 

@@ -16,6 +16,7 @@
 #include "ports/controller.h"
 #include "ports/images.h"
 #include "ports/producer_ids.h"
+#include "protocol/messages/allocate_producer_ids.h"
 
 namespace moldau::api {
 

@@ -1,7 +1,26 @@
 #include "controller/client/remote_controller.h"
 
 #include "controller/client/envelope.h"
+#include "protocol/messages/add_raft_voter.h"
+#include "protocol/messages/allocate_producer_ids.h"
+#include "protocol/messages/alter_client_quotas.h"
+#include "protocol/messages/alter_configs.h"
+#include "protocol/messages/alter_partition.h"
+#include "protocol/messages/alter_partition_reassignments.h"
+#include "protocol/messages/assign_replicas_to_dirs.h"
+#include "protocol/messages/broker_heartbeat.h"
+#include "protocol/messages/broker_registration.h"
+#include "protocol/messages/controller_registration.h"
+#include "protocol/messages/create_partitions.h"
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/delete_topics.h"
+#include "protocol/messages/elect_leaders.h"
 #include "protocol/messages/envelope.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/remove_raft_voter.h"
+#include "protocol/messages/unregister_broker.h"
+#include "protocol/messages/unregister_controller.h"
+#include "protocol/messages/update_features.h"
 
 namespace moldau {
 namespace {

@@ -16,6 +16,8 @@
 #include "controller/reassignment_planner.h"
 #include "controller/topic_planner.h"
 #include "ports/self_contained.h"
+#include "protocol/messages/add_raft_voter.h"
+#include "protocol/messages/remove_raft_voter.h"
 
 namespace moldau {
 namespace {

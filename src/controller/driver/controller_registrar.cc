@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "metadata/features.h"
+#include "protocol/messages/controller_registration.h"
 
 namespace moldau {
 namespace {}

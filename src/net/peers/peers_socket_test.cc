@@ -4,6 +4,7 @@
 #include "io/posix/posix_runtime.h"
 #include "net/peers/peers.h"
 #include "net/peers/testdata/scripted_node.h"
+#include "protocol/messages/allocate_producer_ids.h"
 
 namespace moldau::net {
 namespace {

@@ -5,6 +5,8 @@
 #include <set>
 
 #include "net/peers/testdata/scripted_node.h"
+#include "protocol/messages/allocate_producer_ids.h"
+#include "protocol/messages/broker_heartbeat.h"
 #include "sim/sim_world.h"
 
 namespace moldau::net {

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "ports/controller.h"
+#include "protocol/messages/alter_partition.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {

@@ -10,6 +10,7 @@
 #include "io/runtime.h"
 #include "metadata/cluster_image.h"
 #include "ports/controller.h"
+#include "protocol/messages/assign_replicas_to_dirs.h"
 
 namespace moldau {
 
