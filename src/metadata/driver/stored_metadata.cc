@@ -51,7 +51,7 @@ class StoredMetadataReader {
     const RecordPosition last{end_.offset - int64_t{1}, end_.epoch};
     BatchVisitor visitor;
     visitor.control = [](const BatchHeader&, const RecordView&) { return Status(); };
-    visitor.data = [&](const BatchHeader&, std::span<const Bytes> records) {
+    visitor.data = [&](const BatchHeader&, std::span<const Bytes> records) -> Status {
       for (const Bytes record : records) TRY(replay(record, last));
       return Status();
     };
