@@ -205,6 +205,30 @@ TEST_F(LegacyLog, MessagesBelowTheCleanerCheckpointAreMappedAgain) {
   EXPECT_EQ(stored(), (PlainRecords{{4, "other", "v", 1}}));
 }
 
+TEST_F(LegacyLog, SegmentWithoutTimestampsRollsByItsOwnAge) {
+  options.segment_ms = 100;
+  log->update_options(options);
+  for (int64_t offset = 0; offset < 9; ++offset, now += 40) {
+    replicate(legacy_message(0, {offset, "k", "v"}));
+    EXPECT_EQ(log->active_base(), Offset(offset / 3 * 3));
+  }
+}
+
+TEST_F(LegacyLog, CleanedSegmentKeepsTheModificationTimeOfItsLastSource) {
+  disk->set_clock([this] { return now; });
+  replicate(legacy_message(0, {0, "a", "0"}));
+  ASSERT_TRUE(log->roll(now));
+  now += 1000;
+  const WallMs written = now;
+  replicate(legacy_message(0, {1, "b", "1"}));
+  now += 1000;
+  compact();
+  ASSERT_EQ(log->segment_count(), 2);
+  EXPECT_EQ(
+      disk->status(log->directory() + "/" + offset_file_name(Offset(0), kLogSuffix)).value().modified_ms,
+      written);
+}
+
 TEST_F(LegacyLog, FollowerAppendsMoreThanSegmentBytes) {
   options.segment_bytes = 100;
   log->update_options(options);

@@ -136,7 +136,7 @@ bool Log::must_roll(const Appending& a, WallMs now_ms) const {
   if (segment.size == 0) return false;
   if (segment.size > options_.segment_bytes - static_cast<int64_t>(a.bytes.size())) return true;
   const int64_t waited = segment.first_timestamp >= 0 ? ms_between(segment.first_timestamp, a.max_timestamp)
-                                                      : ms_between(segment.touched_ms, now_ms);
+                                                      : ms_between(segment.created_ms, now_ms);
   if (waited > ms_between(segment.jitter_ms, options_.roll_ms())) return true;
   const auto room = [&](size_t entry) {
     return static_cast<int64_t>(options_.segment_index_bytes) / static_cast<int64_t>(entry);
@@ -248,7 +248,7 @@ Status Log::begin_segment(Offset base, WallMs now_ms) {
   fresh->files = std::make_unique<SegmentFiles>();
   fresh->files->log.put(std::move(*file), cache_);
   fresh->growing = std::make_unique<GrowingIndexes>();
-  fresh->touched_ms = now_ms;
+  fresh->touched_ms = fresh->created_ms = now_ms;
   fresh->max_timestamp_known = fresh->first_timestamp_known = true;
   fresh->txn_entries = 0;
   fresh->jitter_ms = draw_jitter();

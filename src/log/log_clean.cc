@@ -119,6 +119,7 @@ std::unique_ptr<LogCleaning> Log::prepare_cleaning(const DirtySection& section, 
     SegmentView& view = cleaning->views_.emplace_back(view_of(i));
     view.stem = segments_[i]->path(directory_, "");
     view.pin.reset();  // or a cleaning would wait for itself
+    cleaning->modified_ms_.push_back(segments_[i]->touched_ms);
   }
   cleaning->producers_ = last_of_producers(producers_);
   cleaning->source_ = segment_floor(cleaning->first_dirty_);

@@ -290,6 +290,9 @@ Status LogCleaning::write_indexes() {
 // behind, by which the next start knows that the others aren't complete.
 Status LogCleaning::finish_group() {
   TRY(flush_output());
+  // As in Kafka the new segment is as old as its last source: that is its age if it has no timestamps.
+  const Group& group = groups_[group_];
+  TRY(check(files_->set_modified(out_.file->path(), modified_ms_[group.first + group.count - 1])));
   TRY(check(out_.file->sync()));
   TRY(write_indexes());
   TRY(check(files_->sync_dir(directory_)));

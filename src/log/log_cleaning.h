@@ -147,8 +147,9 @@ class LogCleaning {
   Offset log_start_{0};
   Offset first_dirty_{0};
   Offset round_end_{0};
-  size_t round_segments_ = 0;       // of views_: those that begin below round_end_
-  std::vector<SegmentView> views_;  // of all the log's segments, as they were at the beginning
+  size_t round_segments_ = 0;        // of views_: those that begin below round_end_
+  std::vector<SegmentView> views_;   // of all the log's segments, as they were at the beginning
+  std::vector<WallMs> modified_ms_;  // of each of views_
   LastOfProducers producers_;
   std::unique_ptr<OffsetMap> map_;
   Offset map_end_{0};
