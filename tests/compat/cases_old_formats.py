@@ -8,6 +8,7 @@ import zlib
 import rdkafka
 from cases_cli import lines
 from cases_compaction import read_to_end
+from cases_groups import committed
 from cases_replication import records
 from cases_requirements import create, reassigned
 from harness.cases import case
@@ -154,3 +155,24 @@ def follower_catches_up_after_limits_were_lowered(context):
     follower.start()
     cluster.in_sync(topic, 2)
     assert_equal_logs(cluster, topic)
+
+
+@case(within=240)
+def old_formats_in_the_offsets_topic_are_loaded(context):
+    def text(value):
+        return struct.pack(">h", len(value)) + value.encode()
+
+    def commit(offset, partition, position):
+        """A key and a value of version 1, as Kafka 0.9 to 2.0 wrote them."""
+        return (offset, struct.pack(">h", 1) + text("old") + text(topic) + struct.pack(">i", partition),
+                struct.pack(">hq", 1, position) + text("") + struct.pack(">qq", now, now + 86400000), now)
+
+    topic, now = context.topic(), int(time.time() * 1000)
+    broker = context.new_broker({"offsets.topic.num.partitions": "1"}).start()
+    rdkafka.create(broker, topic, 3)
+    assert committed(broker, "old", topic, 1) == {0: -1}
+    broker.stop()
+    replace_log(broker.data / "__consumer_offsets-0",
+                message(0, *commit(0, 0, 10)) + wrapper(1, [commit(1, 1, 20), commit(2, 2, 30), commit(3, 1, 21)]))
+    broker.start()
+    assert committed(broker, "old", topic, 3) == {0: 10, 1: 21, 2: 30}

@@ -64,10 +64,9 @@ Status ShardLoad::replay(const io::FileRange& range) {
   }
   const Offset before = next_;
   BatchWalk walk(Bytes(reinterpret_cast<const uint8_t*>(buffer_.data()), filled));
-  for (NextBatch batch = walk.next(); batch.what == BatchFound::kBatch; batch = walk.next()) {
-    const BatchHeader header = batch.header();
-    if (header.last_offset() >= before) TRY(replay_batch(header));
-    next_ = header.last_offset() + int64_t{1};
+  for (NextBatch batch = walk.next(); batch.whole(); batch = walk.next()) {
+    if (batch.last_offset() >= before) TRY(replay_batch(batch));
+    next_ = batch.last_offset() + int64_t{1};
     if (next_ >= end_) break;
   }
   if (next_ == before)
@@ -75,10 +74,12 @@ Status ShardLoad::replay(const io::FileRange& range) {
   return {};
 }
 
-Status ShardLoad::replay_batch(const BatchHeader& batch) {
-  const ProducerId producer = batch.is_transactional() ? batch.producer_id() : kNoProducerId;
-  const RecordsOutcome read = reader_.for_each(batch, [&](const RecordView& record) {
-    if (batch.is_control()) {
+Status ShardLoad::replay_batch(const NextBatch& stored) {
+  const bool legacy = stored.what == BatchFound::kOldMagic;  // formats 0 and 1 have no transactions
+  const BatchHeader batch = stored.header();
+  const ProducerId producer = !legacy && batch.is_transactional() ? batch.producer_id() : kNoProducerId;
+  const RecordsOutcome read = reader_.for_each_stored(stored.bytes, [&](const RecordView& record) {
+    if (!legacy && batch.is_control()) {
       replay_marker(batch, record);
     } else if (!record.key || !shard_->replay(*record.key, record.value, record.offset, producer)) {
       ++skipped_;  // nobody could do anything with it later either

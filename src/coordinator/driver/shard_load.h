@@ -7,6 +7,7 @@
 
 #include "coordinator/group_shard.h"
 #include "io/runtime.h"
+#include "record/batch_walk.h"
 #include "record/record_reader.h"
 #include "replication/partition/partition.h"
 
@@ -25,7 +26,7 @@ class ShardLoad : public std::enable_shared_from_this<ShardLoad> {
  private:
   void next(std::shared_ptr<ColdRead> answered);
   Status replay(const io::FileRange& range);  // in the pool
-  Status replay_batch(const BatchHeader& batch);
+  Status replay_batch(const NextBatch& batch);
   void replay_marker(const BatchHeader& batch, const RecordView& record);
   void finish(Status outcome);
 
