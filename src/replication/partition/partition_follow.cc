@@ -56,7 +56,7 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
   }
   fetched.records = *whole;
   // The leader's log may start inside a batch, where records were deleted: this log begins with the whole of it.
-  if (!whole->empty() && log_->log_start() == log_->log_end()) {
+  if (!whole->empty() && !is_legacy(*whole) && log_->log_start() == log_->log_end()) {
     const BatchHeader first(whole->data());
     if (first.base_offset() < log_->log_end() && first.last_offset() >= log_->log_end()) {
       return cut([at = first.base_offset()](Log& log,
