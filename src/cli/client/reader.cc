@@ -97,7 +97,9 @@ std::vector<Reader::Ask> Reader::requests() const {
 }
 
 Status Reader::poll(const Each& each, const std::function<void(const std::string&)>& warn) {
-  if (leaders_.empty()) TRY(find_leaders());
+  // A partition without a leader needs new metadata even while the others deliver records.
+  const auto has_leader = [this](const auto& entry) { return leaders_.contains(entry.first); };
+  if (!std::ranges::all_of(positions_, has_leader)) TRY(find_leaders());
   passes_.reset();
   const std::vector<Ask> asks = requests();
   if (asks.empty()) passes_ = ErrorCode::kLeaderNotAvailable;
@@ -106,6 +108,8 @@ Status Reader::poll(const Each& each, const std::function<void(const std::string
       TRY(take(reply->message, each, warn));
     } else if (reply.error().code == ErrorCode::kBrokerNotAvailable) {
       passes_ = ErrorCode::kNotLeaderOrFollower;  // another may lead soon
+    } else if (reply.error().code == ErrorCode::kRequestTimedOut) {
+      passes_ = ErrorCode::kRequestTimedOut;  // the leader's machine may be gone
     } else {
       return std::unexpected(reply.error());
     }
