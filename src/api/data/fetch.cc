@@ -344,8 +344,9 @@ void answer(Fetch& fetch) {
 
 void count(const Fetch& fetch, const std::vector<ports::FetchOutcome>& outcomes) {
   auto& counters = fetch.services.fetch_counters[static_cast<size_t>(fetch.lane.index())];
+  const bool is_consumer = !is_from_replica(fetch.request);  // as in Kafka, bytesout leaves out replication
   for (size_t i = 0; i < outcomes.size(); ++i) {
-    counters.answered(fetch.topics[i], static_cast<uint64_t>(outcomes[i].records.length),
+    counters.answered(fetch.topics[i], is_consumer ? static_cast<uint64_t>(outcomes[i].records.length) : 0,
                       outcomes[i].error != ErrorCode::kNone);
   }
 }
