@@ -15,6 +15,8 @@ using boost::system::error_code;
 using Acceptor = boost::asio::basic_socket_acceptor<Tcp, PosixLane::Executor>;
 
 constexpr int kMostAccepts = 64;  // at a time; other sockets of the lane wait meanwhile
+constexpr long kMaxHandedOver = 16;
+constexpr Duration kHandOverPause = std::chrono::milliseconds(1);
 constexpr Duration kPause = std::chrono::milliseconds(100);
 constexpr Duration kWarnEvery = std::chrono::seconds(10);
 
@@ -62,6 +64,11 @@ class PosixListener final : public Listener {
 
   void accept_some() {
     for (int i = 0; i < kMostAccepts; ++i) {
+      // Each socket on its way to a lane holds a copy of accepted_, and a descriptor that no limit counts yet.
+      if (accepted_.use_count() > kMaxHandedOver) {
+        again_ = lanes_.front()->after(kHandOverPause, [this] { wait(); });
+        return;
+      }
       Tcp::endpoint peer;
       auto size = static_cast<socklen_t>(peer.capacity());
       Descriptor accepted(
