@@ -33,14 +33,14 @@ void prepare_process() {
   for (const int signal : {SIGQUIT, SIGXFSZ, SIGPIPE}) std::signal(signal, SIG_IGN);
 }
 
-// Half of the descriptors that the process may have are for log segments, the rest for clients.
-size_t open_files() {
+// Raises the process's limit of descriptors as far as it may, and returns it.
+size_t raise_descriptor_limit() {
   rlimit limit{};
-  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return 512;
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return 1024;
   limit.rlim_cur = limit.rlim_max;
   setrlimit(RLIMIT_NOFILE, &limit);
   getrlimit(RLIMIT_NOFILE, &limit);
-  return std::min<size_t>(limit.rlim_cur / 2, 20'000);
+  return limit.rlim_cur;
 }
 
 std::string ready_banner(const server::Node& node) {
@@ -127,7 +127,10 @@ int run_start(const StartCommand& command) {
     // What is acknowledged is on disk; nothing that still runs may touch a directory that has failed.
     std::_Exit(exit_code);
   };
-  node = std::make_unique<server::Node>(*runtime, std::move(*options), open_files(), std::move(events));
+  options->descriptor_limit = raise_descriptor_limit();
+  // Half of the descriptors are for log segments; net::DescriptorShares divides the rest.
+  const size_t open_files = std::min<size_t>(options->descriptor_limit / 2, 20'000);
+  node = std::make_unique<server::Node>(*runtime, std::move(*options), open_files, std::move(events));
   runtime->lanes().front()->post([&] { node->start(); });
   runtime->run();
   node.reset();

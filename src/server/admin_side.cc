@@ -39,13 +39,13 @@ struct AdminSide::Collection {
   std::string text;
 };
 
-AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options)
+AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors)
     : runtime_(runtime),
       home_(*runtime.lanes().front()),
       options_(options),
       start_time_s_(static_cast<double>(runtime.clock().wall_ms()) / 1000),
       sampled_at_(runtime.clock().now()),
-      server_(home_, *this) {}
+      server_(home_, *this, descriptors) {}
 
 AdminSide::~AdminSide() = default;
 

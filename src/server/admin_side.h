@@ -34,7 +34,7 @@ class AdminSide final : public admin::HttpHandler {
     std::string cluster_id;
   };
 
-  AdminSide(io::Runtime& runtime, const NodeOptions& options);
+  AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors);
   ~AdminSide() override;
 
   // An address that was asked for and can't be had is an error; the default one is done without.

@@ -34,10 +34,12 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
         home_(*runtime.lanes().front()),
         options_(std::move(options)),
         open_files_(open_files),
+        descriptors_(net::DescriptorShares::of({options_.descriptor_limit, open_files, runtime.lanes().size(),
+                                                options_.is_broker, options_.is_controller})),
         events_(std::move(events)),
-        clients_(runtime, options_),
+        clients_(runtime, options_, descriptors_),
         peers_(runtime, options_.version),
-        admin_(runtime, options_) {}
+        admin_(runtime, options_, static_cast<size_t>(descriptors_.admin)) {}
 
   void start();
   void stop();
@@ -76,6 +78,7 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
   io::Lane& home_;
   const NodeOptions options_;
   const size_t open_files_;
+  const net::DescriptorShares descriptors_;
   NodeEvents events_;
   ClientSide clients_;
   net::Peers peers_;
@@ -210,6 +213,7 @@ void Node::Core::serve_controllers() {
   services_ = make_services({runtime_, follower_->images(), *controllers_, *configs_, *quorum_, *log_server_,
                              *voting_, broker_ ? std::optional(broker_->ports()) : std::nullopt},
                             options_, cluster_id());
+  services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
   clients_.open_controllers(*services_);
 }
 

@@ -36,6 +36,7 @@ struct NodeOptions {
   std::optional<std::string> rack;
   std::optional<io::Endpoint> admin_listener;
   std::string version = "unknown";  // of this program; whoever starts the node knows it
+  size_t descriptor_limit = 0;      // of the process, likewise; 0: none
 
   std::optional<std::string> cluster_id;  // of a cluster that is new; nullopt: any
   std::vector<std::pair<std::string, std::string>>

@@ -187,6 +187,7 @@ std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
   plan->max_bytes = std::min({request.max_bytes, fetch.services.fetch_limits.max_bytes, kMostRecords});
   plan->min_bytes = std::min(request.min_bytes, plan->max_bytes);
   plan->max_wait = from_ms(std::max(request.max_wait_ms, 0));
+  plan->files = fetch.services.fetch_limits.files;
   plan->client_gone = fetch.call.peer().gone;
   if (is_from_replica(request)) {
     plan->replica = fetching_replica(request);
