@@ -146,6 +146,12 @@ void BrokerSide::on_root_failed(size_t root, const Error& error) {
 }
 
 void BrokerSide::build_upkeep() {
+  checkpoints_ = std::make_unique<CheckpointSchedule>(
+      home_, *partitions_, *assignment_,
+      CheckpointIntervals{options_.integer("log.initial.task.delay.ms"),
+                          options_.integer("log.flush.offset.checkpoint.interval.ms"),
+                          options_.integer("log.flush.start.offset.checkpoint.interval.ms"),
+                          options_.integer("replica.high.watermark.checkpoint.interval.ms")});
   retention_ = std::make_unique<LogRetention>(
       home_, *partitions_,
       LogRetentionOptions{options_.integer("log.initial.task.delay.ms"),
@@ -258,7 +264,7 @@ void BrokerSide::get_ready(const ClusterImage& image) {
 }
 
 void BrokerSide::start_upkeep() {
-  schedule_checkpoint();
+  checkpoints_->start();
   retention_->start();
   cleaner_->start();
   replication_->start();
@@ -267,16 +273,6 @@ void BrokerSide::start_upkeep() {
     PartitionLane& lane = partitions_->lane(i);
     lane.lane().run([&lane, upkeep] { lane.start_upkeep(upkeep); });
   }
-}
-
-// Wakes once a minute, and writes only what changed.
-void BrokerSide::schedule_checkpoint() {
-  const auto interval = from_ms(options_.integer("log.flush.offset.checkpoint.interval.ms"));
-  checkpoint_timer_ = home_.after(interval, [this] {
-    assignment_->checkpoint([this] {
-      if (!stopping_) schedule_checkpoint();
-    });
-  });
 }
 
 // ---- the end
@@ -288,7 +284,7 @@ void BrokerSide::begin_shutdown() {
 }
 
 void BrokerSide::stop_upkeep() {
-  checkpoint_timer_.cancel();
+  checkpoints_->stop();
   retention_->stop();
   cleaner_->stop();
   replication_->stop();

@@ -15,6 +15,7 @@
 #include "metadata/driver/broker_lifecycle_driver.h"
 #include "metadata/driver/metadata_follower.h"
 #include "replication/driver/assignment.h"
+#include "replication/driver/checkpoint_schedule.h"
 #include "replication/driver/directory_reports.h"
 #include "replication/driver/log_cleaner.h"
 #include "replication/driver/log_dir_reader.h"
@@ -73,7 +74,6 @@ class BrokerSide final : public ImageSubscriber {
   void report_directory(const Uuid& topic_id, const TopicImage& topic, PartitionId partition);
   Uuid directory_id(size_t root) const;
   void on_state(BrokerState state);
-  void schedule_checkpoint();
   void get_ready(const ClusterImage& image);
 
   Parts parts_;
@@ -85,6 +85,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<Partitions> partitions_;
   std::unique_ptr<ReplicationSide> replication_;
   std::unique_ptr<Assignment> assignment_;
+  std::unique_ptr<CheckpointSchedule> checkpoints_;
   std::unique_ptr<LogRetention> retention_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<GroupCoordinator> groups_;
@@ -92,7 +93,6 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<DirectoryReports> reports_;
   api::ProducerIdBlocks producer_ids_;
   std::unique_ptr<LogDirReader> log_dirs_;
-  io::Timer checkpoint_timer_;
   Uuid incarnation_;      // of this process
   bool follows_ = false;  // an image has this process: from then on changes are followed
   bool ready_ = false;
