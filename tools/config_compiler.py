@@ -137,8 +137,8 @@ READING = """\
   resolves. Of a repeated key the last value counts. Each case gets a warning.
 * `broker.id` stands in for `node.id`, and `log.dir` for `log.dirs`. `KAFKA_KRAFT_CLUSTER_ID` and `KAFKA_CLUSTER_ID` stand in
   for `CLUSTER_ID`, which `moldau storage format` uses if `--cluster-id` is not given.
-* Kafka's rules between keys apply. For example, `replica.fetch.wait.max.ms` may not exceed `replica.lag.time.max.ms`, and
-  `socket.request.max.bytes` may not exceed a positive `queued.max.request.bytes`. The error names both keys.
+* A value that breaks one of Kafka's rules between keys gets a warning. For example, `replica.fetch.wait.max.ms` may not exceed `replica.lag.time.max.ms`, and
+  `socket.request.max.bytes` may not exceed a positive `queued.max.request.bytes`. Kafka would not start.
 
 ## Config providers
 

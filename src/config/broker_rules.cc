@@ -25,13 +25,13 @@ class BrokerRules {
  public:
   explicit BrokerRules(const Properties& given) : given_(given) {}
 
-  Status check() const {
-    for (const auto& [low, high] : kOrderedKeys) TRY(at_most(low, high));
-    TRY(check_logs());
-    TRY(check_connections());
-    TRY(check_groups());
-    TRY(check_codec("offsets.topic.compression.codec"));
-    return check_codec("share.coordinator.state.topic.compression.codec");
+  std::vector<std::string> check() && {
+    for (const auto& [low, high] : kOrderedKeys) at_most(low, high);
+    check_logs();
+    check_connections();
+    check_groups();
+    at_least("share.coordinator.state.topic.compression.codec", 0);
+    return std::move(broken_);
   }
 
  private:
@@ -46,60 +46,61 @@ class BrokerRules {
     return fmt::format("{}={}{}", name, text(name), given_.contains(name) ? "" : " (the default)");
   }
 
-  Status at_least(std::string_view name, int64_t min) const {
-    if (!given_.contains(name) || number(name) >= min) return {};
-    return invalid_config(fmt::format("{} must be at least {}.", setting(name), min));
+  void at_least(std::string_view name, int64_t min) {
+    if (!given_.contains(name) || number(name) >= min) return;
+    broken_.push_back(fmt::format("{} must be at least {}.", setting(name), min));
   }
-  Status at_most(std::string_view low, std::string_view high) const {
-    if (number(low) <= number(high)) return {};
-    return invalid_config(
+  void at_most(std::string_view low, std::string_view high) {
+    if (number(low) <= number(high)) return;
+    broken_.push_back(
         fmt::format("{} must not be greater than {}. Change one of them.", setting(low), setting(high)));
   }
-  Status below(std::string_view low, std::string_view high) const {
-    if (number(low) < number(high)) return {};
-    return invalid_config(
+  void below(std::string_view low, std::string_view high) {
+    if (number(low) < number(high)) return;
+    broken_.push_back(
         fmt::format("{} must be less than {}. Change one of them.", setting(low), setting(high)));
   }
   // <prefix>min.<name> <= <prefix><name> <= <prefix>max.<name>
-  Status within_bounds(const std::string& prefix, const std::string& name) const {
-    TRY(at_most(prefix + "min." + name, prefix + name));
-    return at_most(prefix + name, prefix + "max." + name);
+  void within_bounds(const std::string& prefix, const std::string& name) {
+    at_most(prefix + "min." + name, prefix + name);
+    at_most(prefix + name, prefix + "max." + name);
   }
 
-  Status check_logs() const {
-    TRY(at_least("log.roll.ms", 1));
-    TRY(at_least("log.roll.jitter.ms", 0));
-    TRY(at_least(given_.contains("log.flush.interval.ms") ? "log.flush.interval.ms"
-                                                          : "log.flush.scheduler.interval.ms",
-                 0));
+  void check_logs() {
+    at_least("log.roll.ms", 1);
+    at_least("log.roll.jitter.ms", 0);
+    at_least(given_.contains("log.flush.interval.ms") ? "log.flush.interval.ms"
+                                                      : "log.flush.scheduler.interval.ms",
+             0);
     for (const std::string_view name : {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
       if (!given_.contains(name)) continue;
       if (number(name) != 0) break;  // the first of them counts
-      return invalid_config(fmt::format("{} must be at least 1, or -1 for no limit.", setting(name)));
+      broken_.push_back(fmt::format("{} must be at least 1, or -1 for no limit.", setting(name)));
+      break;
     }
-    TRY(at_least("log.cleaner.threads", 1));
-    if (number("log.cleaner.dedupe.buffer.size") / number("log.cleaner.threads") > (1 << 20)) return {};
-    return invalid_config(fmt::format("{} must be more than 1 MiB for each of {}.",
-                                      setting("log.cleaner.dedupe.buffer.size"),
-                                      setting("log.cleaner.threads")));
+    at_least("log.cleaner.threads", 1);
+    if (number("log.cleaner.dedupe.buffer.size") / std::max<int64_t>(number("log.cleaner.threads"), 1) >
+        (1 << 20))
+      return;
+    broken_.push_back(fmt::format("{} must be more than 1 MiB for each of {}.",
+                                  setting("log.cleaner.dedupe.buffer.size"), setting("log.cleaner.threads")));
   }
 
-  Status check_connections() const {
+  void check_connections() {
     if (number("queued.max.request.bytes") > 0)
-      TRY(at_most("socket.request.max.bytes", "queued.max.request.bytes"));
+      at_most("socket.request.max.bytes", "queued.max.request.bytes");
     if (number("connections.max.idle.ms") >= 0)
-      TRY(below("connection.failed.authentication.delay.ms", "connections.max.idle.ms"));
+      below("connection.failed.authentication.delay.ms", "connections.max.idle.ms");
     const auto overrides = split_list(text("max.connections.per.ip.overrides"));
     if (overrides.empty() && number("max.connections.per.ip") == 0)
-      return invalid_config(
+      broken_.push_back(
           "max.connections.per.ip=0 refuses every connection. Raise it, or set "
           "max.connections.per.ip.overrides.");
     for (const std::string_view entry : overrides) {
       if (entry.empty() || is_connection_override(entry)) continue;
-      return invalid_config(fmt::format(
+      broken_.push_back(fmt::format(
           "max.connections.per.ip.overrides has {}, which is not of the form host:number.", entry));
     }
-    return {};
   }
 
   static bool is_connection_override(std::string_view entry) {
@@ -114,29 +115,23 @@ class BrokerRules {
            std::ranges::all_of(trim(entry.substr(0, colon)), is_host_character);
   }
 
-  Status check_groups() const {
+  void check_groups() {
     for (const std::string prefix : {"group.consumer.", "group.share.", "group.streams."}) {
       for (const char* name : {"heartbeat.interval.ms", "session.timeout.ms", "assignment.interval.ms"})
-        TRY(within_bounds(prefix, name));
-      TRY(below(prefix + "heartbeat.interval.ms", prefix + "session.timeout.ms"));
+        within_bounds(prefix, name);
+      below(prefix + "heartbeat.interval.ms", prefix + "session.timeout.ms");
     }
     for (const char* name : {"record.lock.duration.ms", "partition.max.record.locks", "delivery.count.limit"})
-      TRY(within_bounds("group.share.", name));
-    return {};
-  }
-
-  Status check_codec(std::string_view name) const {
-    if (number(name) >= 0 && number(name) <= 4) return {};
-    return invalid_config(fmt::format(
-        "{} names no codec. It is 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd).", setting(name)));
+      within_bounds("group.share.", name);
   }
 
   const Properties& given_;
+  std::vector<std::string> broken_;
 };
 
 }  // namespace
 
-Status check_broker_rules(const Properties& given) {
+std::vector<std::string> broken_broker_rules(const Properties& given) {
   return BrokerRules(given).check();
 }
 

@@ -141,14 +141,14 @@ TEST(BrokerRules, RefuseWhatKafkaRefuses) {
                            "group.streams.max.warmup.replicas=1",
                            "share.coordinator.state.topic.compression.codec=-1"}) {
     const Properties given = properties_from(line);
-    const Status status = check_broker_rules(given);
-    ASSERT_FALSE(status) << line;
-    EXPECT_TRUE(mentions(status.error().message, given.begin()->first)) << status.error().message;
+    const auto broken = broken_broker_rules(given);
+    ASSERT_FALSE(broken.empty()) << line;
+    EXPECT_TRUE(mentions(broken.front(), given.begin()->first)) << broken.front();
   }
   for (const char* line :
        {"", "log.retention.ms=-2", "log.retention.ms=5\nlog.retention.hours=0", "connections.max.idle.ms=-1",
         "log.cleaner.dedupe.buffer.size=1048577", "queued.max.request.bytes=0"})
-    EXPECT_TRUE(check_broker_rules(properties_from(line))) << line;
+    EXPECT_TRUE(broken_broker_rules(properties_from(line)).empty()) << line;
 }
 
 TEST(Numbers, AreSpelledAsInJava) {

@@ -88,7 +88,9 @@ Status check_values(NodeOptions& options) {
       warn_unknown(options, name);
     }
   }
-  return config::check_broker_rules(options.given);
+  for (const std::string& rule : config::broken_broker_rules(options.given))
+    options.warnings.push_back("Apache Kafka would refuse this configuration: " + rule);
+  return {};
 }
 
 // A key with a listener prefix counts only if the prefix names a listener, in lower case.
@@ -349,6 +351,16 @@ void warn_of_rare_heartbeats(NodeOptions& options) {
       interval, session));
 }
 
+// Kafka's table has no range for it; its start fails on others as well.
+Status check_offsets_codec(const NodeOptions& options) {
+  const int64_t codec = options.integer("offsets.topic.compression.codec");
+  if (codec >= 0 && codec <= 4) return {};
+  return invalid_config(
+      fmt::format("offsets.topic.compression.codec={} names no codec. It is 0 (none), 1 (gzip), 2 (snappy), "
+                  "3 (lz4) or 4 (zstd).",
+                  codec));
+}
+
 }  // namespace
 
 std::string NodeOptions::text(std::string_view key) const {
@@ -415,6 +427,7 @@ Result<NodeOptions> parse_node_options(config::Properties given) {
   TRY(check_listener_keys(options));
   TRY(read_directories(options));
   warn_of_rare_heartbeats(options);
+  TRY(check_offsets_codec(options));
   TRY(refuse_what_is_missing(options));
   return options;
 }

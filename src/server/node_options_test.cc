@@ -152,7 +152,6 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
       {with({{"listeners", "PLAINTEXT://::1:9092,CONTROLLER://h:1"}}), "an IPv6 address stands in brackets"},
       {with({{"remote.log.storage.system.enable", "true"}}), "tiered storage is not supported"},
       {with({{"metadata.log.dir", ""}}), "metadata.log.dir is empty"},
-      {with({{"log.retention.hours", "0"}}), "log.retention.hours=0 must be at least 1"},
       {with({{"listener.name.plaintext.max.connections", "many"}}),
        "listener.name.plaintext.max.connections"},
       {{{"broker.id", "0"}, {"zookeeper.connect", "zk:2181"}}, "ZooKeeper mode"},
@@ -192,6 +191,13 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
     ASSERT_FALSE(options) << c.says;
     EXPECT_NE(options.error().message.find(c.says), std::string::npos) << options.error().message;
   }
+}
+
+TEST(NodeOptions, AValueThatOnlyKafkaRefusesIsAWarning) {
+  const auto options = parse_node_options(with({{"log.retention.hours", "0"}}));
+  ASSERT_TRUE(options);
+  ASSERT_EQ(options->warnings.size(), 1u);
+  EXPECT_TRUE(options->warnings[0].contains("log.retention.hours=0 must be at least 1"));
 }
 
 }  // namespace
