@@ -218,13 +218,13 @@ void ClusterFaults::fill_disk(Node& node) {
   c_.world().after(how_long, [&node] { node.machine->disk().set_capacity(int64_t{1} << 40); });
 }
 
-// Not in the metadata log. No node may give up, and no directory may go offline.
+// No node may give up, and no directory may go offline.
 void ClusterFaults::use_up_descriptors(Node& node) {
   if (!node.running() || !node.process().is_running() || is_lossy()) return;
   c_.rare().met("fault: no file descriptors");
   const Duration how_long = ms(200 + dice_.below(2500));
   c_.ill(node, how_long + 3s);
-  node.machine->disk().set_out_of_descriptors("__cluster_metadata");
+  node.machine->disk().set_out_of_descriptors("");
   c_.world().after(how_long, [&node] { node.machine->disk().set_out_of_descriptors(std::nullopt); });
 }
 
