@@ -400,11 +400,11 @@ TEST_P(ConnectionTest, AClientThatLeavesTakesNothingWithIt) {
   c.send(framed("x1") + framed("x2"));
   ASSERT_TRUE(until([&] { return handler.pending.size() == 1; }));
   c.disconnect();
+  handler.at_once = true;                        // for x2 (N5)
   on_server([this] { handler.answer_nth(0); });  // nobody is there any more: no error
   ASSERT_TRUE(until([&] { return table().size() == 0; }));
   EXPECT_EQ(table().budget().used(), 0u);
   TestClient& next = client();
-  handler.at_once = true;
   next.send(framed("x3"));
   ASSERT_TRUE(until([&] { return next.answers().size() == 1; }));
 }
@@ -432,7 +432,7 @@ TEST_P(ConnectionTest, N5_AConnectionThatWaitsForMemoryIsReadAfterTheClientHasCl
   client().send(framed("x" + std::string(60'000, '.')));
   ASSERT_TRUE(until([&] { return handler.pending.size() == 1; }));
   TestClient& c = client();
-  c.send(framed("p" + std::string(30'000, '.')));
+  c.send(framed("p" + std::string(MemoryBudget::kAlways, '.')));  // the rest fits any socket buffer
   ASSERT_TRUE(until([&] { return table().budget().anyone_waits() && c.unsent() == 0; }));
   c.disconnect();
   world.run_for(std::chrono::seconds(8));
@@ -452,14 +452,13 @@ TEST_P(ConnectionTest, N5_AClosedConnectionWhoseLastRequestWaitsCountsAsIdle) {
 
 TEST_P(ConnectionTest, N6_ResponsesBeforeAMalformedRequestAreSent) {
   start();
-  for (const std::string& malformed : {framed("close") + framed("x2"), std::string("GET / HTTP/1.1")}) {
-    handler.at_once = true;
-    handler.seen.clear();
+  handler.at_once = true;
+  // Nothing follows them: to close with unread bytes is a reset, which may lose the responses.
+  for (const std::string& malformed : {framed("close"), std::string("GET ")}) {
     TestClient& c = client();
     c.send(framed("x1") + malformed);
     ASSERT_TRUE(until([&] { return c.closed(); }));
     EXPECT_EQ(c.answers(), std::vector<std::string>{"x1"});
-    EXPECT_EQ(std::ranges::count(handler.seen, "x2"), 0);
   }
 }
 
