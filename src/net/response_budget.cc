@@ -36,20 +36,23 @@ void ResponseBudget::drop_waiters() {
 }
 
 // The oldest and the newest take turns: no request starves, and a new client doesn't wait behind all clients that never read.
+// One request of an API is resumed at a time, because a response from another lane is counted only when it arrives.
 void ResponseBudget::resume_waiters() {
   resume_timer_.cancel();
+  bool more = false;
   for (auto& [key, api] : apis_) {
-    while (!api.waiting.empty() && !must_wait(key)) {
-      const bool newest = std::exchange(api.newest_next, !api.newest_next);
-      io::Task resume = std::move(newest ? api.waiting.back() : api.waiting.front());
-      if (newest)
-        api.waiting.pop_back();
-      else
-        api.waiting.pop_front();
-      --waiters_;
-      resume();
-    }
+    if (api.waiting.empty() || must_wait(key)) continue;
+    const bool newest = std::exchange(api.newest_next, !api.newest_next);
+    io::Task resume = std::move(newest ? api.waiting.back() : api.waiting.front());
+    if (newest)
+      api.waiting.pop_back();
+    else
+      api.waiting.pop_front();
+    --waiters_;
+    resume();
+    more = more || !api.waiting.empty();
   }
+  if (more) resume_timer_ = lane_.after(std::chrono::milliseconds(1), [this] { resume_waiters(); });
 }
 
 }  // namespace moldau::net
