@@ -27,7 +27,7 @@ DescriptorShares DescriptorShares::of(const Node& node) {
   left -= shares.admin + shares.response_files;
   // Each other node of the cluster has about six connections to the active controller.
   int64_t of_controller = node.is_controller ? left : 0;
-  if (node.is_broker) of_controller = std::min(of_controller / 3, 24 + of_controller / 16);
+  if (node.is_broker) of_controller = std::min(of_controller / 3, 24 + of_controller / 4);
   shares.controller = split_sockets(of_controller, of_controller / 2 + of_controller / 4);
   left -= of_controller;
   shares.broker = split_sockets(left, std::min(left / 6, 8 + left / 16));
