@@ -116,11 +116,15 @@ void Node::Core::start() {
 void Node::Core::on_checked(const Status& checked) {
   if (checked) return open();
   if (checked.error().code != ErrorCode::kUnsupportedVersion) return fail(checked.error());
-  probe_ = std::make_unique<FeatureProbe>(home_, peers_, other_controllers(options_), kProbeTimeout,
-                                          [this, error = checked.error()](bool lowered) {
-                                            probe_.reset();
-                                            lowered ? open() : fail(error);
-                                          });
+  const std::vector<io::Endpoint> others = other_controllers(options_);
+  Error error = checked.error();
+  if (!others.empty())
+    error.message +=
+        ". If the levels were lowered while this node was down, start it while the controllers are running";
+  probe_ = std::make_unique<FeatureProbe>(home_, peers_, others, kProbeTimeout, [this, error](bool lowered) {
+    probe_.reset();
+    lowered ? open() : fail(error);
+  });
 }
 
 void Node::Core::open() {

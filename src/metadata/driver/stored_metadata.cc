@@ -132,12 +132,13 @@ FeatureProbe::FeatureProbe(io::Lane& lane, ports::PeersPort& peers,
     if (!report_) report_ = lane.after({}, [done = done_, supported] { done(supported); });
   };
   if (controllers.empty()) report(false);
+  // Connection limits let this form of client id pass as a node.
   for (const io::Endpoint& at : controllers) {
     ports::Kept<protocol::ApiVersionsRequest> request;
     request.message.client_software_name = "moldau";
     request.message.client_software_version = "unknown";
     ports::ask<protocol::ApiVersionsRequest>(
-        *peers_.emplace_back(peers.open(lane, at, {.client_id = "feature-probe"})), std::move(request),
+        *peers_.emplace_back(peers.open(lane, at, {.client_id = "raft-client-0"})), std::move(request),
         timeout, [this, report](const Result<ports::Replied<protocol::ApiVersionsResponse>>& reply) {
           const bool supported = reply && has_supported_levels(reply->message);
           if (--outstanding_ == 0 || supported) report(supported);
