@@ -7,6 +7,7 @@
 #include "io/ip_address.h"
 #include "metadata/driver/stored_metadata.h"
 #include "metadata/image_replay.h"
+#include "raft/driver/raft_directory.h"
 
 namespace moldau::server {
 namespace {
@@ -109,6 +110,20 @@ Status prepare_standalone_quorum(io::Runtime& runtime, const NodeOptions& option
   return {};
 }
 
+// The only voter would begin an empty cluster, and set all its partitions aside as strays.
+Status check_only_copy(io::FileSystem& files, const NodeOptions& options, const Storage& storage) {
+  const auto has_logs = [](const auto& directory) { return !directory->found().empty(); };
+  if (!options.is_only_voter() || std::ranges::none_of(storage.directories, has_logs)) return {};
+  TRY_ASSIGN(const bool lost, is_metadata_log_lost(files, options.metadata_log_dir));
+  if (!lost) return {};
+  TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
+  if (stored.has_records) return {};
+  return invalid_config(
+      raft_directory(options.metadata_log_dir) +
+      " is missing or empty, and no other voter has a copy. Restore it. To begin an empty cluster, "
+      "move the partitions' directories out of log.dirs");
+}
+
 // The levels that formatting chose. They count only for a node that is sure to begin the cluster.
 Status check_bootstrap_levels(io::FileSystem& files, const NodeOptions& options) {
   if (!options.is_controller || !other_controllers(options).empty()) return {};
@@ -171,6 +186,7 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   TRY(prepare_standalone_quorum(runtime, options, own_endpoints, storage.identity_options));
   TRY_ASSIGN(storage.identity, establish_identity(runtime.files(), runtime.random(), storage.identity_options,
                                                   runtime.clock().wall_ms()));
+  TRY(check_only_copy(runtime.files(), options, storage));
   if (std::ranges::find(options.log_dirs, options.metadata_log_dir) == options.log_dirs.end()) {
     auto lock = runtime.files().lock(options.metadata_log_dir + "/" + std::string(kLockFile));
     if (!lock)

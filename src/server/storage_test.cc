@@ -6,6 +6,8 @@
 #include <sstream>
 
 #include "metadata/image_replay.h"
+#include "raft/driver/raft_directory.h"
+#include "server/format_storage.h"
 #include "sim/sim_world.h"
 
 namespace moldau::server {
@@ -40,6 +42,23 @@ TEST_F(StorageTest, OneDirectoryAPartitionIsFine) {
   make("/b/t-1", good_);
   make("/b/t-0.0123456789abcdef0123456789abcdef-delete", good_);
   EXPECT_EQ(refusal(), "");
+}
+
+TEST_F(StorageTest, TheOnlyVoterRefusesToStartWithoutItsMetadataLog) {
+  ASSERT_EQ(refusal(), "");
+  make("/b/t-0", good_);
+  ASSERT_TRUE(disk().remove_all("/a/__cluster_metadata-0"));
+  EXPECT_TRUE(refusal().starts_with("/a/__cluster_metadata-0 is missing or empty")) << refusal();
+}
+
+TEST_F(StorageTest, FormattingAReplacedMetadataDirectoryDoesNotHideTheLoss) {
+  options_.metadata_log_dir = "/m";
+  options_.cluster_id = "WVlZWVlZWVlZWVlZWVlZWQ";
+  ASSERT_EQ(refusal(), "");
+  ASSERT_TRUE(disk().remove_all("/m"));
+  ASSERT_TRUE(format_storage(disk(), node_.runtime().random(), options_,
+                             {.cluster_id = *options_.cluster_id, .ignore_formatted = true}, 0));
+  EXPECT_TRUE(*is_metadata_log_lost(disk(), "/m"));
 }
 
 TEST_F(StorageTest, TwoDirectoriesForOnePartitionAreRefused) {

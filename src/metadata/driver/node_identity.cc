@@ -273,7 +273,11 @@ Result<NodeIdentity> establish_identity(io::FileSystem& files, io::Random& rando
       directory.properties->cluster_id = identity.cluster_id;
       directory.properties->version = version_of(identity.cluster_id);
     }
-    if (is_formatted && options.is_controller && is_metadata)
+    // A static voter's new metadata directory beside an old data directory must still look like a lost log, or the
+    // voter would vote with an empty one.
+    const bool replaces_lost = is_new && !is_given && !identity.cluster_id.empty() &&
+                               options.voters.kraft_version == kStaticKraftVersion;
+    if (is_formatted && options.is_controller && is_metadata && !replaces_lost)
       TRY(write_bootstrap_checkpoint(files, options.metadata_log_dir, options.bootstrap, options.voters,
                                      now));
     if (is_formatted && is_metadata && options.metadata_directory_id)
