@@ -71,6 +71,10 @@ class NodeOptionsReader {
     TRY_ASSIGN(server::NodeOptions options, server::parse_node_options(std::move(resolved.properties)));
     for (const std::string& directory : options.log_dirs) TRY(check_latin1_directory(directory));
     TRY(check_latin1_directory(options.metadata_log_dir));
+    if (command_.file.empty() && !options.is_set("log.dirs") && real_path("data/meta.properties") &&
+        !real_path(options.log_dirs.front() + "/meta.properties"))
+      warnings_.emplace_back(
+          "log.dir names a new directory, but ./data holds a node's data. To use that, set log.dirs=data");
     TRY(adapt_to_machine(options));
     options.cluster_id = environment.cluster_id;
     options.log_levels = environment.log_levels;

@@ -281,6 +281,11 @@ Status read_listeners(NodeOptions& options) {
     const auto voter = std::ranges::find(options.voters, options.node_id, &Voter::id);
     if (voter == options.voters.end() || voter->address.host.empty() || is_wildcard(voter->address.host))
       continue;
+    const auto is_loopback = [](const std::string& host) {
+      return host == "localhost" || host == "::1" || host.starts_with("127.");
+    };
+    if (is_loopback(voter->address.host) && !added.address.host.empty() && !is_loopback(added.address.host))
+      continue;  // nothing listens at the entry
     // The other nodes reach a static voter's first controller listener at its entry, and its others at that host.
     if (l.name == options.controller_listener_names.front() && l.address.port != 0 &&
         voter->address.port != 0)

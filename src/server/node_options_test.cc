@@ -118,8 +118,15 @@ TEST(NodeOptions, SeveralControllers) {
   EXPECT_FALSE(options->is_only_voter());
   EXPECT_EQ(options->voters.size(), 3u);
   ASSERT_EQ(options->advertised_controllers.size(), 1u);
-  EXPECT_EQ(options->advertised_controllers[0].address, (io::Endpoint{"", 9093}));
+  EXPECT_EQ(options->advertised_controllers[0].address, (io::Endpoint{"a", 1})) << "its entry";
   ASSERT_EQ(options->advertised.size(), 1u);
+}
+
+TEST(NodeOptions, AVoterDoesNotAnnounceALoopbackEntryWhereItDoesNotListen) {
+  const auto options = parse_node_options(with({{"controller.quorum.voters", "1@localhost:9093"},
+                                                {"listeners", "PLAINTEXT://h:9092,CONTROLLER://h:9093"}}));
+  ASSERT_TRUE(options) << options.error().message;
+  EXPECT_EQ(options->advertised_controllers.at(0).address, (io::Endpoint{"h", 9093}));
 }
 
 struct Refusal {

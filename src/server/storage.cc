@@ -91,6 +91,7 @@ bool is_own_loopback(const NodeOptions& options, const io::Endpoint& at) {
 Status prepare_standalone_quorum(io::Runtime& runtime, const NodeOptions& options,
                                  const std::vector<VoterEndpoint>& own_endpoints, IdentityOptions& identity) {
   if (!options.is_controller || !options.voters.empty() || !other_controllers(options).empty()) return {};
+  if (options.boolean("controller.quorum.auto.join.enable")) return {};  // it expects a quorum to join
   io::FileSystem& files = runtime.files();
   identity.is_voter = true;
   TRY_ASSIGN(const auto properties, load_meta_properties(files, options.metadata_log_dir, options.node_id));
