@@ -455,12 +455,15 @@ TEST_P(UnformattedNodes, wiped_voters_that_are_killed_again_dont_outvote_it_eith
 TEST_P(UnformattedNodes, a_wiped_voter_is_unformatted_until_it_has_all_that_is_committed) {
   more_["controller.quorum.fetch.max.bytes"] = "200";  // many pieces
   controllers(3);
+  for (const int n : {4, 5, 6}) broker(n);  // their registrations put records between the id and the end
   ASSERT_TRUE(until([&] { return all_running(); }));
   const std::string id = common_id();
   kill(1);
   wipe(1);
   ASSERT_TRUE(until([&] { return leader() > 1; }));
   const Offset committed = *process(leader()).inside().raft->high_watermark();
+  for (const int n : {2, 3})  // it replays faster than it fetches
+    world_.network().set_latency(node(n).host(), node(1).host(), 50ms);
   start(1);
   bool had_the_id = false;
   ASSERT_TRUE(until([&] {
