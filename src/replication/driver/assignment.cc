@@ -294,7 +294,16 @@ void Assignment::on_room(const TopicPartition& id) {
 void Assignment::fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error) {
   std::optional<Full>& full = full_[root];
   const Instant now = p_.lane.clock().now();
-  if (!full || now - full->last > kFullAgain) full = Full{.since = now};
+  if (!full || now - full->last > kFullAgain) {
+    full = Full{.since = now};
+    // The next retention check may come only after the directory has been given up.
+    for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
+      PartitionLane& lane = p_.partitions.lane(i);
+      lane.lane().post([&lane] {
+        lane.for_each([](const std::shared_ptr<Partition>& partition) { partition->retain([] {}); });
+      });
+    }
+  }
   full->last = now;
   hurry_removals();
   if (now - full->since >= kLongestFull && another_can_lead(id)) fail_root(root, error);
