@@ -190,6 +190,8 @@ class Assignment {
 
   void gather_offsets(std::move_only_function<void(std::vector<Offsets>)> done);
   void run_checkpoint();
+  // A6: the checkpointed high watermarks of a root that no open log stands for yet.
+  OffsetCheckpoint unchecked_high_watermarks(size_t root) const;
   std::vector<Checkpoints::Content> checkpoint_contents(const std::set<CheckpointKind>& kinds,
                                                         const std::vector<Offsets>& all) const;
   void report_checkpoint(const Offsets& offsets, Checkpoints::Written written);

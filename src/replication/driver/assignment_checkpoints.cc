@@ -33,6 +33,20 @@ void Assignment::gather_offsets(std::move_only_function<void(std::vector<Offsets
   }
 }
 
+// They are the only evidence that a log is gone. The first step looks for missing logs, except for partitions that may be
+// in a missing directory.
+OffsetCheckpoint Assignment::unchecked_high_watermarks(size_t root) const {
+  const OffsetCheckpoint& known = checkpoints_.of(root, CheckpointKind::kHighWatermark);
+  if (first_) return known;
+  OffsetCheckpoint unchecked;
+  for (const TopicPartition& id : lost_) {
+    const TopicImage* topic = image_->topic(id.topic_id);
+    if (const auto at = topic ? known.find({topic->name, id.partition}) : known.end(); at != known.end())
+      unchecked.insert(*at);
+  }
+  return unchecked;
+}
+
 std::vector<Checkpoints::Content> Assignment::checkpoint_contents(const std::set<CheckpointKind>& kinds,
                                                                   const std::vector<Offsets>& all) const {
   std::vector<Checkpoints::Content> contents(p_.directories.roots());
@@ -41,6 +55,9 @@ std::vector<Checkpoints::Content> Assignment::checkpoint_contents(const std::set
   const auto put = [&](size_t root, CheckpointKind kind, const Checkpoints::Key& key, Offset offset) {
     if (kinds.contains(kind)) contents[root][kind][key] = offset;
   };
+  for (size_t root = 0; root < contents.size(); ++root)
+    for (const auto& [key, offset] : unchecked_high_watermarks(root))
+      put(root, CheckpointKind::kHighWatermark, key, offset);
   for (const auto& [partition, identity, root, now] : all) {
     const Checkpoints::Key key(identity.topic, identity.id.partition);
     put(root, CheckpointKind::kRecoveryPoint, key, now.recovery_point);

@@ -98,6 +98,7 @@ void Assignment::close_roots(std::shared_ptr<Closing> closing) {
       finish_one();
       continue;
     }
+    root.high_watermarks.merge(unchecked_high_watermarks(index));
     root.root = index;
     root.broker_epoch = closing->broker_epoch;
     root.now_ms = p_.lane.clock().wall_ms();
