@@ -67,6 +67,9 @@ class Follower {
   // A new leader epoch. What is under way for the former one is void. With the same epoch nothing changes.
   void start(LeaderEpoch epoch, LogPosition position);
 
+  // The log start offset that the leader may be told has risen, between two appends.
+  void set_log_start(Offset start) { position_.start = start; }
+
   struct Answer {
     LeaderEpoch asked_epoch;  // as the request had them
     Offset asked_offset;

@@ -333,12 +333,43 @@ void ReplicaFetcher::on_worked(const Finished& finished) {
   it->follower.on_log(finished.epoch, finished.outcome.position, finished.outcome.error, lane_.clock().now(),
                       options_.backoff);
   refresh(finished.id);
+  if (finished.outcome.log_start_pending) await_log_start(finished.id, *it);
 }
 
-void ReplicaFetcher::work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work) {
-  auto done = [self = shared_from_this(), id, epoch](Partition::Followed outcome) {
-    self->lane_.run([self, finished = Finished{id, epoch, outcome}] {
-      self->on_worked(finished);
+// The leader is told a log start offset only once it is checkpointed. Fetching goes on meanwhile.
+void ReplicaFetcher::await_log_start(const TopicPartition& id, Followed& followed) {
+  if (std::exchange(followed.awaits_log_start, true)) return;
+  const LeaderEpoch epoch = followed.follower.epoch();
+  work_on(
+      id, epoch,
+      [epoch](Partition& partition, Partition::FollowDone done) {
+        partition.checkpointed_position(epoch, std::move(done));
+      },
+      &ReplicaFetcher::on_log_start);
+}
+
+void ReplicaFetcher::on_log_start(const Finished& finished) {
+  Followed* it = find(finished.id);
+  if (!it) return;
+  it->awaits_log_start = false;
+  if (finished.outcome.error != ErrorCode::kNone || finished.epoch != it->follower.epoch()) {
+    if (it->follower.state() == Follower::State::kStopped) return;
+    it->log_start_retry = lane_.after(std::max<Duration>(options_.backoff, kHeldBack),
+                                      [this, id = finished.id] { await_log_start(id, *find(id)); });
+    return;
+  }
+  if (it->follower.state() == Follower::State::kFetching) {  // otherwise the work under way reports the start
+    it->follower.set_log_start(finished.outcome.position.start);
+    refresh(finished.id);
+  }
+  if (finished.outcome.log_start_pending) await_log_start(finished.id, *it);
+}
+
+void ReplicaFetcher::work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work,
+                             void (ReplicaFetcher::*then)(const Finished&)) {
+  auto done = [self = shared_from_this(), id, epoch, then](Partition::Followed outcome) {
+    self->lane_.run([self, then, finished = Finished{id, epoch, outcome}] {
+      (*self.*then)(finished);
       self->wake();
     });
   };

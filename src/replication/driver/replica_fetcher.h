@@ -61,6 +61,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     std::string topic;
     Follower follower;
     std::optional<Offset> leader_high_watermark{};  // as its last answer told
+    bool awaits_log_start = false;
+    io::Timer log_start_retry{};
   };
   struct Finished {  // work on a log
     TopicPartition id;
@@ -87,9 +89,12 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void run(std::shared_ptr<Batch> batch);
   void on_appended(const std::vector<Finished>& finished);
   void on_worked(const Finished& finished);
-  // Runs on the partition's lane; its outcome comes back to on_worked.
+  void await_log_start(const TopicPartition& id, Followed& followed);
+  void on_log_start(const Finished& finished);
+  // Runs on the partition's lane; its outcome comes back to `then`.
   using LogWork = std::move_only_function<void(Partition&, Partition::FollowDone)>;
-  void work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work);
+  void work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work,
+               void (ReplicaFetcher::*then)(const Finished&) = &ReplicaFetcher::on_worked);
   void ask_range(const TopicPartition& id, LeaderEpoch epoch);
   void ask_end(const std::shared_ptr<RangeQuestion>& question, WallMs which);
   void on_range(const RangeQuestion& question);

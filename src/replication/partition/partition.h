@@ -153,6 +153,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   struct Followed {
     ErrorCode error = ErrorCode::kNone;
     LogPosition position{};
+    bool log_start_pending = false;  // position.start will rise once the checkpoint is written
   };
   using FollowDone = std::move_only_function<void(Followed)>;
   struct Fetched {
@@ -165,6 +166,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   // Once the leader may be told of it (P6). `done` is dropped by the next call, or if the log ends or breaks.
   void durable_position(LeaderEpoch epoch, FollowDone done);
+  // After an attempt to checkpoint the log start offset (P8).
+  void checkpointed_position(LeaderEpoch epoch, FollowDone done);
   void append_fetched(Fetched fetched, FollowDone done);
   // Cuts what diverges; `leader`: what its log has in common at most.
   void truncate_diverging(LeaderEpoch epoch, EpochEnd leader, FollowDone done);
@@ -233,7 +236,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void wait_for_log_start(ports::DeleteAnswer answer, Instant deadline,
                           std::move_only_function<void(ports::DeleteAnswer)> done);
   void release_log_start_waits();
-  void report_position(LeaderEpoch epoch, bool more_follows, FollowDone done);
+  Followed followed() const;
 
   ErrorCode check_epoch(LeaderEpoch current_leader_epoch) const;
   ErrorCode check_leader(LeaderEpoch current_leader_epoch) const;

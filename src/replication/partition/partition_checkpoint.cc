@@ -120,19 +120,17 @@ void Partition::release_log_start_waits() {
   });
 }
 
-// The leader learns the log start offset from the next fetch. `more_follows`: another response is certain to come, so that
-// a busy partition needn't wait for the checkpoint.
-void Partition::report_position(LeaderEpoch epoch, bool more_follows, FollowDone done) {
-  if (log_->log_start() <= checkpointed_log_start_) return done({.position = position()});
-  if (more_follows) {
-    if (checkpoint_written_ == checkpoint_requested_) checkpoint_log_start([] {});
-    return done({.position = position()});
-  }
+Partition::Followed Partition::followed() const {
+  return {.position = position(), .log_start_pending = log_->log_start() > checkpointed_log_start_};
+}
+
+void Partition::checkpointed_position(LeaderEpoch epoch, FollowDone done) {
+  if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   checkpoint_log_start(
       [self = shared_from_this(), epoch, start = log_->log_start(), done = std::move(done)]() mutable {
         if (!self->follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
         if (self->checkpointed_log_start_ < start) return done({.error = ErrorCode::kKafkaStorageError});
-        done({.position = self->position()});
+        done(self->followed());
       });
 }
 

@@ -40,7 +40,7 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
     return append_batches(std::move(fetched), std::move(done));
   }
   // It has them: the flush that failed before has succeeded since.
-  if (fetched.offset != log_->log_end()) return report_position(fetched.epoch, true, std::move(done));
+  if (fetched.offset != log_->log_end()) return done(followed());
   if (holds_appends() && !fetched.records.empty()) return done({.error = ErrorCode::kKafkaStorageError});
   if (is_planted(PlantedBug::kTruncateToHighWatermark) && position().last_epoch < fetched.epoch &&
       high_watermark_ < log_->log_end()) {
@@ -90,14 +90,12 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
   follow_high_watermark(fetched.high_watermark);
   const Offset start = std::min(fetched.log_start, high_watermark_);
   if (start > log_->log_start() && log_->advance_log_start(start, high_watermark_)) ++host_->news;
-  const bool more_follows = appended->bytes > 0 && fetched.high_watermark < log_->log_end();
-  if (!must_flush_first()) return report_position(fetched.epoch, more_follows, std::move(done));
+  if (!must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
-  flush([self = shared_from_this(), epoch = fetched.epoch, more_follows,
-         done = std::move(done)](Status flushed) mutable {
+  flush([self = shared_from_this(), epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
     if (!self->follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-    self->report_position(epoch, more_follows, std::move(done));
+    done(self->followed());
   });
 }
 
