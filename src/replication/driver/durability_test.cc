@@ -97,6 +97,18 @@ TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unf
   }
 }
 
+TEST(Durability, a_stop_before_the_first_image_keeps_the_evidence_of_a_lost_log) {
+  BrokerBench b(3);
+  fill_and_checkpoint(b);
+  ASSERT_TRUE(b.disk().remove_all("/data/t-0"));
+  b.add_broker(test::kSelf, true);
+  b.restart(Crash::kProcessKill);
+  b.close();
+  b.restart(Crash::kProcessKill);
+  b.apply();
+  EXPECT_EQ(b.process().assignment().incomplete().size(), 1u);
+}
+
 TEST(Durability, deleted_records_stay_deleted_after_a_crash) {
   for (const Crash how : {Crash::kProcessKill, Crash::kPowerLoss}) {
     BrokerBench b(4);
@@ -125,11 +137,17 @@ TEST(Durability, a_follower_reports_a_log_start_offset_when_it_is_in_the_checkpo
   b.on_partition("t", [&](Partition& p, io::Task done) {
     p.follow(LeaderEpoch(1), BrokerId(2), Offset(10));
     p.append_fetched({LeaderEpoch(1), Offset(10), {}, {}, Offset(10), Offset(7)},
-                     [&, done = std::move(done)](Partition::Followed followed) mutable {
-                       EXPECT_EQ(followed.error, ErrorCode::kNone);
-                       EXPECT_EQ(b.checkpointed(CheckpointKind::kLogStart, "t"), Offset(7));
-                       done();
+                     [](Partition::Followed followed) {
+                       EXPECT_TRUE(followed.log_start_pending);
+                       EXPECT_EQ(followed.position.start, Offset(0));
                      });
+    p.checkpointed_position(LeaderEpoch(1),
+                            [&, done = std::move(done)](Partition::Followed followed) mutable {
+                              EXPECT_EQ(followed.error, ErrorCode::kNone);
+                              EXPECT_EQ(followed.position.start, Offset(7));
+                              EXPECT_EQ(b.checkpointed(CheckpointKind::kLogStart, "t"), Offset(7));
+                              done();
+                            });
   });
 }
 
