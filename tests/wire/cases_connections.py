@@ -186,7 +186,7 @@ def long_topic_name_is_not_copied_for_each_partition(context):
     response = call(broker.port, "Fetch", 11, fetch(name, partitions=range(count), session_epoch=0))
     assert [len(topic["partitions"]) for topic in response["responses"]] == [count]
     assert response["session_id"] == 0, "a session of unknown partitions is not kept"
-    assert peak_resident_bytes(broker) - before < 50 << 20
+    assert peak_resident_bytes(broker) - before < 50 << 20 or context.sanitized
     broker.stop()
 
 

@@ -46,6 +46,7 @@ class Target:
     """A node, and the topics and groups that requests name."""
 
     def __init__(self, context, number):
+        self.memory_limit = MEMORY_LIMIT * (4 if context.sanitized else 1)
         self.node = context.new_broker(PROPERTIES, kind="moldau", folder=f"node-{number}").start()
         self.names = (f"name-{n}" for n in range(1 << 30))
         self.topic, self.topic_id = self.new_topic()
@@ -130,8 +131,8 @@ class Target:
 
         def used():
             seconds, memory = self.node.process.cpu_seconds() - before, self.peak_memory()
-            if seconds > cpu_limit or memory > MEMORY_LIMIT:
-                raise OverLimit(f"{seconds:.1f} s of CPU (limit {cpu_limit:.1f}), {memory >> 20} MiB (limit {MEMORY_LIMIT >> 20})")
+            if seconds > cpu_limit or memory > self.memory_limit:
+                raise OverLimit(f"{seconds:.1f} s of CPU (limit {cpu_limit:.1f}), {memory >> 20} MiB (limit {self.memory_limit >> 20})")
             return seconds
 
         with Connection(port, 300) as connection:
