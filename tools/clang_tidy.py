@@ -15,7 +15,7 @@ CONFIG = ROOT / ".clang-tidy"
 GENERATED = ROOT / "build" / "check" / "generated"
 INCLUDE_FOLDERS = (ROOT / "src", GENERATED, ROOT)
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
-FLAGS = ("-xc++", "-std=c++2b", "-Wno-everything", "-U__cpp_concepts", "-D__cpp_concepts=202002L", '-DMOLDAU_TESTDATA=""', '-DMOLDAU_VERSION=""')
+FLAGS = ("-std=c++2b", "-Wno-everything", "-U__cpp_concepts", "-D__cpp_concepts=202002L", '-DMOLDAU_TESTDATA=""', '-DMOLDAU_VERSION=""')
 # How far the analyzer explores each function. Its default of 225,000 takes minutes a file; every assertion of a test is a branch.
 MAX_NODES, MAX_NODES_IN_TESTS = 20_000, 2_000
 
@@ -45,7 +45,7 @@ def check_clang_tidy(files: Sequence[pathlib.Path]) -> list[str]:
 
 def flags(path: pathlib.Path) -> list[str]:
     max_nodes = MAX_NODES_IN_TESTS if path.name.endswith("_test.cc") else MAX_NODES
-    return [*FLAGS, "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={max_nodes}"]
+    return [*FLAGS, "-xc++-header" if path.suffix == ".h" else "-xc++", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={max_nodes}"]
 
 
 def included_by(path: pathlib.Path) -> list[pathlib.Path]:
