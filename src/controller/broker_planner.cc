@@ -234,6 +234,10 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   return plan;
 }
 
+bool is_shutdown_unwritten(const ControllerView& view, BrokerId id) {
+  return view.sessions.is_shutting_down(id) && (view.image.is_active(id) || view.index.leads_any(id));
+}
+
 Result<HeartbeatPlan> plan_heartbeat(const ControllerView& view,
                                      const protocol::BrokerHeartbeatRequest& request) {
   const BrokerId id(request.broker_id);

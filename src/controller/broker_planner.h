@@ -26,6 +26,8 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
 struct HeartbeatPlan : Plan<protocol::BrokerHeartbeatResponse> {
   BrokerControlState next = BrokerControlState::kFenced;  // what the sessions are to be told
 };
+// The sessions say that the broker shuts down, but the records that begin it could not be written.
+bool is_shutdown_unwritten(const ControllerView& view, BrokerId id);
 // STALE_BROKER_EPOCH if it isn't the registered incarnation.
 Result<HeartbeatPlan> plan_heartbeat(const ControllerView& view,
                                      const protocol::BrokerHeartbeatRequest& request);

@@ -323,10 +323,11 @@ void Controller::heartbeat(ports::Caller caller, ports::Kept<protocol::BrokerHea
                            ports::Answer<protocol::BrokerHeartbeatResponse> answer) {
   run(std::move(caller), std::move(request), std::move(answer),
       [](ControllerTerm& term, const protocol::BrokerHeartbeatRequest& message, const ports::Caller&) {
-        auto plan = plan_heartbeat(term.view(), message);
-        if (!plan) return plan;
         const BrokerId id(message.broker_id);
         BrokerSessions& sessions = term.sessions();
+        if (is_shutdown_unwritten(term.view(), id)) sessions.end_shutdown(id);
+        auto plan = plan_heartbeat(term.view(), message);
+        if (!plan) return plan;
         sessions.touch(id, BrokerEpoch(message.broker_epoch), term.now());
         sessions.heard_offset(id, Offset(message.current_metadata_offset));
         if (plan->more) {

@@ -179,6 +179,22 @@ TEST(ControllerDriver, S112_controlled_shutdown_then_a_clean_start) {
   EXPECT_EQ(w.process().image()->topic("t")->partition(PartitionId(0))->leader, BrokerId(1));
 }
 
+TEST(ControllerDriver, a_controlled_shutdown_ends_although_the_metadata_log_is_full) {
+  for (const bool gets_room : {false, true}) {
+    ControllerWorld w(6);
+    ASSERT_TRUE(w.until_running());
+    ASSERT_EQ(w.create("t"), ErrorCode::kNone);
+    w.node().disk().inject(
+        {.call = sim::DiskCall::kWrite, .times = sim::kSticky, .error = io::IoError::Kind::kNoSpace});
+    w.node().post([&] { w.process().lifecycle().begin_shutdown(); });
+    w.world().run_for(1s);
+    ASSERT_EQ(w.process().lifecycle().state(), BrokerState::kPendingControlledShutdown);
+    if (gets_room) w.node().disk().clear_faults();
+    ASSERT_TRUE(w.until([&] { return w.process().lifecycle().state() == BrokerState::kShuttingDown; }));
+    EXPECT_EQ(w.process().image()->is_active(BrokerId(1)), !gets_room);
+  }
+}
+
 TEST(ControllerDriver, a_heartbeat_without_news_doesnt_wait_for_the_disk) {
   ControllerWorld w(7);
   ASSERT_TRUE(w.until_running());
