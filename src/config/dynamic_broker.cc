@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "config/broker_rules.h"
 #include "config/value.h"
 
 namespace moldau::config {
@@ -55,7 +56,8 @@ class Validation {
                }));
     for (const auto& [name, value] : changed_)
       if (const Key* key = find_broker_key(name)) TRY(one(*key, value));
-    return cleaner_memory();
+    TRY(cleaner_memory());
+    return rules_between_keys();
   }
 
  private:
@@ -166,6 +168,26 @@ class Validation {
     const int64_t count = std::max<int64_t>(1, number_after("log.cleaner.threads").value_or(1));
     if (bytes / count > (1 << 20)) return {};
     return invalid_request("log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.");
+  }
+
+  // Only a rule that this change breaks counts: a node may run with a file that breaks others.
+  Status rules_between_keys() const {
+    Values changed;
+    for (const auto& [name, value] : change_.values) changed.set(name, value);
+    const auto before = broken_rules(now_.shared, now_.own);
+    const auto after =
+        change_.of_one_broker ? broken_rules(now_.shared, &changed) : broken_rules(&changed, now_.own);
+    for (const std::string& rule : after)
+      if (std::ranges::find(before, rule) == before.end()) return invalid_request(rule);
+    return {};
+  }
+
+  std::vector<std::string> broken_rules(const Values* shared, const Values* own) const {
+    Properties in_force = now_.given;
+    for (const Values* values : {shared, own})
+      if (values)
+        values->for_each([&](const std::string& name, const std::string& value) { in_force[name] = value; });
+    return broken_broker_rules(in_force);
   }
 
   const BrokerChange& change_;

@@ -26,5 +26,16 @@ TEST(DynamicBrokerTest, StoredEntriesOfKafka3BlockNoOtherChange) {
   }
 }
 
+TEST(DynamicBrokerTest, AChangeMayNotBreakARuleBetweenKeys) {
+  const Properties given = {{"replica.fetch.wait.max.ms", "99999999"}};  // breaks a rule already
+  const auto is_valid = [&](const DynamicValues& values) {
+    return validate_broker_change({values, false}, {given}).has_value();
+  };
+  EXPECT_TRUE(is_valid({{"log.retention.ms", "1"}}));
+  EXPECT_FALSE(is_valid({{"log.retention.ms", "0"}}));
+  EXPECT_FALSE(is_valid({{"max.connections.per.ip", "0"}}));
+  EXPECT_TRUE(is_valid({{"max.connections.per.ip", "0"}, {"max.connections.per.ip.overrides", "a:1"}}));
+}
+
 }  // namespace
 }  // namespace moldau::config
