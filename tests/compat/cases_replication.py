@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import subprocess
 
 import rdkafka
 from cases_durability import Load, verify
@@ -314,3 +315,18 @@ def a_partition_that_cannot_be_followed_holds_up_no_other(context):
     assert len(set(records(cluster, intact, 0).values())) == 1
     assert records(cluster, damaged, 0)[2] == b"" and cluster.partitions(damaged)[0]["isr_nodes"] == [1]
     follower.process.wait_for_line(f"{damaged}-0: what was fetched at offset 0 is damaged", 30)
+
+
+@case()
+def a_follower_has_as_many_fetchers_as_configured_also_on_few_cores(context):
+    fetchers = 2 * os.cpu_count() + 1
+    cluster = Cluster(context, ["moldau"] * 2, properties={"num.replica.fetchers": str(fetchers)}).start()
+    leader, follower = cluster.brokers.values()
+    topic = context.topic("many")
+    create(cluster, topic, [1, 2], partitions=6 * fetchers)
+
+    def connections():
+        sockets = subprocess.check_output(["ss", "-Htnp", "state", "established", f"dport = {leader.port}"], text=True)
+        return sockets.count(f"pid={follower.process.pid},")
+
+    wait_until(lambda: connections() == fetchers, 30, f"{fetchers} connections to the leader")

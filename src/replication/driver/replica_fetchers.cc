@@ -7,10 +7,14 @@
 
 namespace moldau {
 
-// With as many fetchers as lanes each of them serves the partitions of its own lane.
+// With at least as many fetchers as lanes, each fetcher serves partitions of its own lane only.
 ReplicaFetchers::Key ReplicaFetchers::key_of(BrokerId leader, const TopicPartition& id) const {
   const auto fetchers = static_cast<size_t>(std::max(p_.options.fetchers, 1));
-  return {leader, p_.partitions.lane_of(id) % fetchers};
+  const size_t lane = p_.partitions.lane_of(id), lanes = p_.lanes.size();
+  if (fetchers <= lanes) return {leader, lane % fetchers};
+  const size_t fetchers_of_lane = (fetchers - lane + lanes - 1) / lanes;
+  const size_t turn = (id.topic_id.low + static_cast<size_t>(id.partition.value)) / lanes;
+  return {leader, lane + lanes * (turn % fetchers_of_lane)};
 }
 
 template <class Do>
