@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 
 #include "base/planted_bug.h"
@@ -20,8 +21,12 @@
 namespace moldau::cmd {
 namespace {
 
-int cannot_start(const std::string& sentence) {
-  io::OutputQueue(STDERR_FILENO).write(fmt::format("cannot start: {}\n", sentence));
+int report_failure(const std::string& sentence, bool was_running = false) {
+  const bool is_full = sentence.ends_with(std::strerror(ENOSPC));
+  io::OutputQueue(STDERR_FILENO)
+      .write(
+          fmt::format("{}: {}{}\n", was_running ? "cannot continue" : "cannot start", sentence,
+                      is_full ? ". Make room on that disk or enlarge it, then start the node again." : ""));
   return 1;
 }
 
@@ -106,10 +111,11 @@ int run_start(const StartCommand& command) {
   prepare_process();
   choose_planted_bug();
   auto options = read_node_options({command.file, command.overrides, command.environment});
-  if (!options) return cannot_start(options.error().message);
+  if (!options) return report_failure(options.error().message);
   options->version = kVersion;
 
   int exit_code = 0;
+  bool was_running = false;
   std::unique_ptr<server::Node> node;
   std::unique_ptr<io::PosixRuntime> runtime;
   io::PosixOptions posix;
@@ -119,11 +125,14 @@ int run_start(const StartCommand& command) {
   posix.on_stop_signal = [&](int) { node->stop(); };
   runtime = io::make_posix_runtime(std::move(posix));
   server::NodeEvents events;
-  events.on_running = [&] { runtime->output().write(ready_banner(*node)); };
+  events.on_running = [&] {
+    was_running = true;
+    runtime->output().write(ready_banner(*node));
+  };
   events.on_stopped = [&] { runtime->stop(); };
   events.on_failed = [&](const Error& error) {
     runtime->output().flush();
-    exit_code = cannot_start(error.message);
+    exit_code = report_failure(error.message, was_running);
     // What is acknowledged is on disk; nothing that still runs may touch a directory that has failed.
     std::_Exit(exit_code);
   };
