@@ -48,7 +48,8 @@ std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::Io
   switch (why.kind) {
     case io::IoError::Kind::kClosed:
       what_to_do =
-          "The listener may want TLS or SASL, which this command doesn't speak; name a plain text one";
+          "The listener may want TLS or SASL, which this command doesn't speak; name a plain text one. "
+          "Or the broker has reached a connection limit";
       break;
     default:
       what_to_do = is_bootstrap
