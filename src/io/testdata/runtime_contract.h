@@ -73,11 +73,11 @@ TYPED_TEST_P(RuntimeContract, InsideIsTheLaneThatRuns) {
   this->on(this->lane(0), [&] {
     EXPECT_TRUE(this->lane(0).inside());
     EXPECT_FALSE(this->lane(1).inside());
-    bool ran = false;
-    this->lane(0).run([&] { ran = true; });
-    EXPECT_TRUE(ran) << "run() is a call from inside";
-    this->lane(0).post([&] { ran = false; });
-    EXPECT_TRUE(ran) << "post() never is";
+    const auto ran = std::make_shared<bool>(false);
+    this->lane(0).run([ran] { *ran = true; });
+    EXPECT_TRUE(*ran) << "run() is a call from inside";
+    this->lane(0).post([ran] { *ran = false; });
+    EXPECT_TRUE(*ran) << "post() never is";
   });
   EXPECT_FALSE(this->lane(0).inside());
   EXPECT_EQ(this->lane(0).index(), 0);
