@@ -21,6 +21,8 @@ QUICK_WORKERS = min(3 * CORES, 16)  # most cases only wait
 SLOW_WORKERS = min(2 * CORES, 6)    # many start JVMs, which need CPU and up to 3 GB a case
 PART_LIMIT_S = 5400
 SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster)"
+# Each takes a minute or more under ASan. The first seed, which runs, reaches the same code.
+MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
 FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
 THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed")
 
@@ -135,7 +137,7 @@ def run_sanitized(run: Run) -> None:
     # Freed memory in the quarantine counts as resident, and some cases limit a node's resident memory.
     asan = {"MOLDAU": str(BUILD / "asan" / "moldau"), "ASAN_OPTIONS": "quarantine_size_mb=16", "UBSAN_OPTIONS": "print_stacktrace=1"}
     tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}
-    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow"], environment=units))
+    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES], environment=units))
     run.parts(pytest("asan wire cases", "not alone", SLOW_WORKERS, "tests/wire", "--sanitized", environment=asan),
               pytest("tsan cluster", "", 0, "--sanitized", "--exactly", *(f"--case={name}" for name in THREAD_SANITIZER_CASES), environment=tsan),
               background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {"UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "200"}))
