@@ -18,7 +18,7 @@ uint64_t fold_text(uint64_t hash, std::string_view text) {
     h ^= h >> 32;
   }
   uint64_t rest = 0;
-  std::memcpy(&rest, text.data(), text.size());
+  if (!text.empty()) std::memcpy(&rest, text.data(), text.size());
   return (hash ^ h ^ (rest * kFactor)) * kFactor + (hash >> 29);
 }
 
