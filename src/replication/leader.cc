@@ -78,6 +78,11 @@ bool Leader::has_min_maximal_isr() const {
   return term_.isr.size() + (pending_ && pending_->joins ? 1 : 0) >= needed();
 }
 
+size_t Leader::in_sync_copies(Offset end) const {
+  const auto has = [&](const FollowerState& f) { return f.log_end >= end && in_isr(f.id); };
+  return static_cast<size_t>(log_end_ >= end) + static_cast<size_t>(std::ranges::count_if(followers_, has));
+}
+
 // ---- watermarks
 
 bool Leader::on_append(Offset log_end, Instant now) {

@@ -90,6 +90,8 @@ class Leader {
   std::vector<BrokerId> maximal_isr() const;
   bool has_followers() const { return !followers_.empty(); }
   std::span<const FollowerState> followers() const { return followers_; }
+  // How many members of the ISR have every record below `end`.
+  size_t in_sync_copies(Offset end) const;
   // Where the log starts on all replicas that are alive.
   Offset low_watermark(Offset own_start) const;
 

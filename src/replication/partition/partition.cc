@@ -63,7 +63,7 @@ bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_wat
     high_watermark_ = follower_high_watermark(known_high_watermark, log_->log_start(), log_->log_end());
   epoch_ = epoch;
   leader_id_ = leader;
-  release_acks(true);
+  ack_waits_.abandon(known_leader());
   release_deletions(ErrorCode::kNotLeaderOrFollower);
   if (new_epoch) tell_change();
   return new_epoch;
@@ -128,10 +128,14 @@ std::optional<ports::AppendOutcome> Partition::validate_and_append(const AppendC
     outcome.leader = known_leader();
     return outcome;
   }
-  if (call.acks == -1 && !leader_->has_min_isr()) {
+  if (call.acks == -1 && !call.policy.admits(*leader_)) {
+    const int32_t quorum = std::max<int32_t>(options_.quorum_required_acks, call.policy.copies);
+    const bool by_quorum = quorum > options_.min_insync_replicas;
     outcome.error = ErrorCode::kNotEnoughReplicas;
-    outcome.message = fmt::format("{} has {} in-sync replicas, fewer than min.insync.replicas={}",
-                                  identity_.text(), leader_->isr().size(), options_.min_insync_replicas);
+    outcome.message =
+        fmt::format("{} has {} in-sync replicas, fewer than {}={}", identity_.text(), leader_->isr().size(),
+                    by_quorum ? "quorum.required.acks" : "min.insync.replicas",
+                    by_quorum ? quorum : options_.min_insync_replicas);
     return outcome;
   }
   if (holds_appends()) {
@@ -156,7 +160,7 @@ std::optional<ports::AppendOutcome> Partition::validate_and_append(const AppendC
   outcome = append_valid(call.batches, *verdict, end);
   if (outcome.error != ErrorCode::kNone) return outcome;
   std::optional<Ack> ack;
-  if (call.acks == -1) ack = Ack{end, std::max(call.timeout_ms, 0)};
+  if (call.acks == -1) ack = Ack{end, call.policy, std::max(call.timeout_ms, 0)};
   if (!must_flush_first()) {
     show(log_->log_end());
     return acknowledge(ack, std::move(outcome), later);
@@ -166,7 +170,7 @@ std::optional<ports::AppendOutcome> Partition::validate_and_append(const AppendC
          later = later.take()](Status flushed) mutable {
     if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
     if (!flushed || !ack || self->is_decided(*ack, outcome)) return later(std::move(outcome));
-    self->wait_for_acks(*ack, std::move(outcome), std::move(later));
+    self->ack_waits_.add(*ack, std::move(outcome), std::move(later));
   });
   return std::nullopt;
 }
@@ -248,7 +252,7 @@ void Partition::tell_log_start(ports::AppendOutcome& outcome) const {
 std::optional<ports::AppendOutcome> Partition::acknowledge(const std::optional<Ack>& ack,
                                                            ports::AppendOutcome outcome, AppendLater& later) {
   if (!ack || is_decided(*ack, outcome)) return outcome;
-  wait_for_acks(*ack, std::move(outcome), later.take());
+  ack_waits_.add(*ack, std::move(outcome), later.take());
   return std::nullopt;
 }
 
@@ -259,59 +263,9 @@ bool Partition::is_decided(const Ack& ack, ports::AppendOutcome& outcome) const 
     outcome.leader = known_leader();
     return true;
   }
-  if (leader_->high_watermark() < ack.end) return false;
-  // Those that had it may have been too few: the ISR may have shrunk since it was appended.
-  if (!leader_->has_min_maximal_isr()) outcome.error = ErrorCode::kNotEnoughReplicasAfterAppend;
-  return true;
-}
-
-void Partition::wait_for_acks(const Ack& ack, ports::AppendOutcome outcome, OnAppended done) {
-  const Instant deadline = host_->lane.clock().now() + from_ms(ack.timeout_ms);
-  if (!ack_timer_ || deadline < ack_timer_at_) {
-    ack_timer_at_ = deadline;
-    ack_timer_ = host_->lane.at(deadline, [this] { expire_acks(); });
-  }
-  // Nearly always at the end: only a repeated batch is acknowledged with an earlier one.
-  auto at = ack_waits_.end();
-  while (at != ack_waits_.begin() && std::prev(at)->ack.end > ack.end) --at;
-  ack_waits_.insert(at, {ack, deadline, std::move(outcome), std::move(done)});
-}
-
-// Answers what is decided; `all`: this broker leads no more. In a task of its own, which finds the partition at rest.
-void Partition::release_acks(bool all) {
-  std::vector<AckWait> decided;
-  while (!ack_waits_.empty() && (all || ack_waits_.front().ack.end <= leader_->high_watermark())) {
-    is_decided(ack_waits_.front().ack, ack_waits_.front().outcome);
-    decided.push_back(std::move(ack_waits_.front()));
-    ack_waits_.pop_front();
-  }
-  if (decided.empty()) return;
-  if (ack_waits_.empty()) ack_timer_.cancel();
-  host_->lane.post([decided = std::move(decided)]() mutable {
-    for (AckWait& wait : decided) wait.done(std::move(wait.outcome));
-  });
-}
-
-void Partition::expire_acks() {
-  const auto keep = shared_from_this();
-  const Instant now = host_->lane.clock().now();
-  std::vector<AckWait> expired;
-  std::optional<Instant> next;
-  std::deque<AckWait> waiting;
-  for (AckWait& wait : ack_waits_) {
-    if (wait.deadline <= now) {
-      wait.outcome.error = ErrorCode::kRequestTimedOut;
-      expired.push_back(std::move(wait));
-    } else {
-      next = next ? std::min(*next, wait.deadline) : wait.deadline;
-      waiting.push_back(std::move(wait));
-    }
-  }
-  ack_waits_ = std::move(waiting);
-  ack_timer_at_ = next;
-  ack_timer_.cancel();
-  if (next) ack_timer_ = host_->lane.at(*next, [this] { expire_acks(); });
-  for (AckWait& wait : expired) wait.done(std::move(wait.outcome));
+  const std::optional<ErrorCode> result = ack.policy.decide(*leader_, ack.end);
+  outcome.error = result.value_or(ErrorCode::kNone);
+  return result.has_value();
 }
 
 // ---- growing
@@ -346,7 +300,7 @@ void Partition::tell_growth(Listeners& listeners, int64_t bytes) {
 void Partition::grown(int64_t bytes) {
   ++host_->news;
   log_->on_high_watermark(high_watermark());
-  if (!ack_waits_.empty()) release_acks(false);
+  if (leader_) ack_waits_.release(*leader_);
   tell_growth(listeners_, bytes);
 }
 

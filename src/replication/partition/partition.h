@@ -30,6 +30,7 @@
 #include "record/produce_validator.h"
 #include "replication/follower.h"
 #include "replication/leader.h"
+#include "replication/partition/ack_waits.h"
 #include "replication/partition/cleaning_run.h"
 #include "replication/partition/delayed_removals.h"
 #include "replication/partition/partition_host.h"
@@ -41,6 +42,7 @@ struct TopicOptions {
   LogOptions log;
   ProduceRules rules;  // but for the request and the moment
   int32_t min_insync_replicas = 1;
+  int32_t quorum_required_acks = 0;  // 0: off
 };
 
 // Somebody who waits for a partition to grow. Called on the partition's lane.
@@ -80,6 +82,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   const metrics::ProduceTraffic& traffic() const { return traffic_; }
   Offset high_watermark() const { return leader_ ? leader_->high_watermark() : high_watermark_; }
   const std::optional<Leader>& leader() const { return leader_; }
+  size_t waiting_acks() const { return ack_waits_.size(); }
 
   // ---- what the metadata log says; with has_log() only, otherwise ask when_back() first
   // Begins to lead, or is elected again, or the partition has changed within the epoch. `known_high_watermark`: high_watermark()
@@ -98,6 +101,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     int16_t acks;
     int16_t produce_version;
     int32_t timeout_ms = 0;
+    AckPolicy policy{};  // with acks=-1
   };
   // The outcome, or nothing if `later` will get it: flush.messages demands that it is durable first, or acks=-1 that the
   // in-sync replicas have it. REQUEST_TIMED_OUT: it is in the log, and whether it will be committed isn't known.
@@ -205,17 +209,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::unique_ptr<Log> take_log();
 
  private:
-  using OnAppended = std::move_only_function<void(ports::AppendOutcome)>;
-  struct Ack {  // what an append with acks=-1 waits for
-    Offset end;
-    int32_t timeout_ms;
-  };
-  struct AckWait {
-    Ack ack;
-    Instant deadline;
-    ports::AppendOutcome outcome;
-    OnAppended done;
-  };
+  using Ack = AckWaits::Request;
 
   struct DeleteWait {
     Offset to;
@@ -250,9 +244,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::optional<ports::AppendOutcome> acknowledge(const std::optional<Ack>& ack, ports::AppendOutcome outcome,
                                                   AppendLater& later);
   bool is_decided(const Ack& ack, ports::AppendOutcome& outcome) const;
-  void wait_for_acks(const Ack& ack, ports::AppendOutcome outcome, OnAppended done);
-  void release_acks(bool all);
-  void expire_acks();
   void release_deletions(ErrorCode all);
   Offset low_watermark() const;
   bool must_flush_first() const {
@@ -331,10 +322,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Listeners listeners_;          // of the high watermark
   Listeners log_end_listeners_;  // followers that wait
   size_t listeners_before_sweep_ = 16;
-  int64_t hidden_bytes_ = 0;       // appended and not shown
-  std::deque<AckWait> ack_waits_;  // by offset
-  io::Timer ack_timer_;
-  std::optional<Instant> ack_timer_at_;
+  int64_t hidden_bytes_ = 0;  // appended and not shown
+  AckWaits ack_waits_{host_->lane};
   std::vector<std::shared_ptr<DeleteWait>> deletions_;  // that wait for other replicas
   metrics::ProduceTraffic traffic_;
   std::vector<FlushDone> flush_waiters_;

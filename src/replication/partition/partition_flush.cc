@@ -90,7 +90,7 @@ void Partition::expire_producers() {
 void Partition::retire(io::Task ready) {
   stop_leading();
   retired_ = true;
-  release_acks(true);
+  ack_waits_.abandon(known_leader());
   release_deletions(ErrorCode::kNotLeaderOrFollower);
   release_log_start_waits();
   tell_change();
