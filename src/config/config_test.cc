@@ -24,8 +24,8 @@ TEST(Keys, EveryTableIsSortedAndEveryDefaultIsValid) {
         EXPECT_TRUE(find(broker_keys(), synonym.key)) << synonym.key;
     }
   }
-  EXPECT_EQ(broker_keys().size(), 380u) << "379 of Apache Kafka, and one of ours";
-  EXPECT_EQ(topic_keys().size(), 38u);
+  EXPECT_EQ(broker_keys().size(), 381u) << "379 of Apache Kafka, and two of ours";
+  EXPECT_EQ(topic_keys().size(), 39u);
 }
 
 TEST(Keys, SuggestsWhatWasMeant) {

@@ -142,7 +142,7 @@ Result<std::vector<PartitionRegistration>> assign_new_topic(const ControllerView
   const int32_t count = topic.num_partitions == -1 ? view.options.default_partitions : topic.num_partitions;
   const int16_t factor =
       topic.replication_factor == -1 ? view.options.default_replication_factor : topic.replication_factor;
-  return place(view, count, factor, min_isr_in_force(configs, view.image, view.options), random);
+  return place(view, count, factor, min_isr_in_force(topic.name, configs, view.image, view.options), random);
 }
 
 Result<std::vector<PartitionRegistration>> assign_more_partitions(

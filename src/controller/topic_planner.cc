@@ -120,6 +120,7 @@ class Creation {
     TRY_ASSIGN(const TopicConfigs configs, check_configs(topic));
     TRY_ASSIGN(const std::vector<PartitionRegistration> partitions,
                assign_new_topic(view_, topic, configs, random_));
+    TRY(validate_quorum_acks(configs, view_.image, partitions.front().replicas.size()));
     if (plan_.records.size() + 1 + configs.size() + partitions.size() > kMaxRecordsPerPlan)
       return too_many_records();
     const Uuid id = new_topic_id();

@@ -15,15 +15,21 @@ constexpr std::string_view kEligibleLeadersFrom = "4.1-IV0";
 Status check(const std::string& name, int16_t level) {
   if (is_supported(name, level) || (level == 0 && is_feature(name) && name != kMetadataVersionFeature))
     return {};
-  return fail(ErrorCode::kInvalidConfig, name + "=" + std::to_string(level) +
-                                             ": a new cluster can't have it. This release knows "
-                                             "metadata.version " +
-                                             known_metadata_versions() +
-                                             ", eligible.leader.replicas.version=0 and 1, and others at 0");
+  return fail(ErrorCode::kInvalidConfig,
+              name + "=" + std::to_string(level) +
+                  ": a new cluster can't have it. This release knows "
+                  "metadata.version " +
+                  known_metadata_versions() +
+                  ", eligible.leader.replicas.version and quorum.acks.version at 0 and 1, and others at 0");
 }
 
-int16_t default_level(const SupportedFeature& feature, const MetadataVersion& version) {
+int16_t default_level(const SupportedFeature& feature, const MetadataVersion& version,
+                      const ChosenLevels& earlier) {
   if (feature.name == kMetadataVersionFeature) return version.level;
+  // Not at Kafka's levels, where Kafka's nodes must be able to join.
+  if (feature.name == kQuorumAcksFeature)
+    return version.level == kMoldauMetadataVersion ? earlier.find(kEligibleLeaderReplicasFeature)->second
+                                                   : int16_t{0};
   // Rows are in the order of the levels; a later one has what an earlier one has.
   const bool of_its_time = &version >= find_metadata_version(kEligibleLeadersFrom);
   return feature.name == kEligibleLeaderReplicasFeature && !of_its_time ? int16_t{0} : feature.max_level;
@@ -37,15 +43,22 @@ Result<RecordBuffer> bootstrap_records(const ChosenLevels& chosen, std::string_v
   const MetadataVersion& version =
       *find_metadata_version(named == chosen.end() ? kLatestKafkaMetadataVersion : named->second);
   RecordBuffer records;
+  ChosenLevels levels;  // a feature comes after those that it depends on
   for (const SupportedFeature& f : supported_features()) {
     if (f.name == kKraftFeature) continue;
     const auto at = chosen.find(f.name);
-    const int16_t level = at == chosen.end() ? default_level(f, version) : at->second;
-    if (const auto needed = feature_dependency(f.name, level); needed && !satisfies(*needed, version.level))
-      return fail(ErrorCode::kInvalidConfig, std::string(f.name) + "=" + std::to_string(level) +
-                                                 " depends on metadata.version " +
-                                                 std::string(find_metadata_version(needed->level)->name) +
-                                                 " or a later one, not on " + std::string(version.name));
+    const int16_t level = at == chosen.end() ? default_level(f, version, levels) : at->second;
+    levels.emplace(f.name, level);
+    if (const auto needed = feature_dependency(f.name, level);
+        needed && !satisfies(*needed, levels.find(needed->name)->second)) {
+      const std::string what = needed->name == kMetadataVersionFeature
+                                   ? "metadata.version " +
+                                         std::string(find_metadata_version(needed->level)->name) +
+                                         " or a later one, not on " + std::string(version.name)
+                                   : std::string(needed->name) + "=" + std::to_string(needed->level);
+      return fail(ErrorCode::kInvalidConfig,
+                  std::string(f.name) + "=" + std::to_string(level) + " depends on " + what);
+    }
     if (level > 0) records.add(protocol::FeatureLevelRecord{.name = f.name, .feature_level = level}, 0);
   }
   if (version.cluster_id && !cluster_id.empty())

@@ -47,6 +47,7 @@ constexpr SupportedFeature kSupportedFeatures[] = {
     {kMetadataVersionFeature, kLeastMetadataVersion, kMoldauMetadataVersion},
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kKraftFeature, 0, 1},
+    {kQuorumAcksFeature, 0, 1},
 };
 
 constexpr SupportedFeature kRegisteredFeatures[] = {
@@ -54,6 +55,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kKraftFeature, 0, 1},
     {kMoldauFeature, 0, kMoldauVersion},
+    {kQuorumAcksFeature, 0, 1},
 };
 
 SupportedFeature supported(std::string_view name) {
@@ -105,13 +107,14 @@ bool is_feature(std::string_view name) {
   constexpr std::string_view kNames[] = {kMetadataVersionFeature, kEligibleLeaderReplicasFeature,
                                          kGroupFeature,           kKraftFeature,
                                          kShareFeature,           kStreamsFeature,
-                                         kTransactionFeature};
+                                         kTransactionFeature,     kQuorumAcksFeature};
   return std::ranges::find(kNames, name) != std::end(kNames);
 }
 
 std::optional<FeatureLevel> feature_dependency(std::string_view name, int16_t level) {
   // Its records are those of 4.0-IV1.
   if (name == kEligibleLeaderReplicasFeature && level >= 1) return FeatureLevel{kMetadataVersionFeature, 23};
+  if (name == kQuorumAcksFeature && level >= 1) return FeatureLevel{kEligibleLeaderReplicasFeature, 1};
   return std::nullopt;
 }
 

@@ -21,6 +21,7 @@ inline constexpr std::string_view kKraftFeature = "kraft.version";
 // Says of a node at which of our own levels of metadata.version it can run; never finalized itself. A range has no holes, so
 // a node registers with Kafka's levels of metadata.version and with this.
 inline constexpr std::string_view kMoldauFeature = "moldau.version";
+inline constexpr std::string_view kQuorumAcksFeature = "quorum.acks.version";  // Kafka's nodes lack it
 inline constexpr std::string_view kShareFeature = "share.version";
 inline constexpr std::string_view kStreamsFeature = "streams.version";
 inline constexpr std::string_view kTransactionFeature = "transaction.version";
@@ -82,7 +83,7 @@ using FeatureLevels = PersistentMap<std::string, int16_t>;
 // one, itself excepted, to the higher has changed it. Both known.
 bool same_metadata(int16_t from, int16_t to);
 
-// Whether Apache Kafka has one of that name, supported here or not.
+// Whether Apache Kafka or this release has one of that name, supported here or not.
 bool is_feature(std::string_view name);
 
 struct FeatureLevel {

@@ -40,6 +40,8 @@ PartitionRegistration PartitionRegistration::from_record(const protocol::Partiti
   p.leader_epoch = LeaderEpoch(record.leader_epoch);
   p.partition_epoch = PartitionEpoch(record.partition_epoch);
   p.recovery_state = static_cast<LeaderRecoveryState>(record.leader_recovery_state);
+  p.slack = record.slack;
+  p.hand_over = record.hand_over;
   return p;
 }
 
@@ -58,6 +60,8 @@ void PartitionRegistration::apply(const protocol::PartitionChangeRecord& record)
   }
   if (record.leader_recovery_state != kNoRecoveryChange)
     recovery_state = static_cast<LeaderRecoveryState>(record.leader_recovery_state);
+  if (record.slack != kNoSlackChange) slack = record.slack;
+  if (record.hand_over != kNoSlackChange) hand_over = record.hand_over != 0;
   ++partition_epoch;
 }
 
@@ -76,6 +80,8 @@ protocol::PartitionRecord PartitionRegistration::to_record(Uuid topic_id, Partit
   record.directories = directories.to_vector();
   record.eligible_leader_replicas = if_any(elr);
   record.last_known_elr = if_any(last_known_elr);
+  record.slack = slack;
+  record.hand_over = hand_over;
   return record;
 }
 

@@ -167,6 +167,7 @@ Status RecordApplier::on(const protocol::ClearElrRecord& record) {
   std::vector<TopicPartition> clear;  // of one topic, or of all if it names none
   const auto note = [&](const Uuid& id, const TopicImage& topic) {
     topic.partitions.for_each([&](PartitionId p, const PartitionRegistration& r) {
+      if (r.slack > 0) return;  // its lists hold members
       if (!r.elr.empty() || !r.last_known_elr.empty()) clear.push_back({id, p});
     });
   };

@@ -76,6 +76,12 @@ Status check_selector(std::string_view name, const std::string& value) {
 }
 
 Status check_values(NodeOptions& options) {
+  if (options.is_set("quorum.required.acks") && options.text("quorum.required.acks") != "-1")
+    return invalid_config(
+        "quorum.required.acks can't be set for one node, because all nodes must agree on it. Set it on a "
+        "topic, or as the "
+        "cluster's dynamic default: kafka-configs --alter --entity-type brokers --entity-default "
+        "--add-config quorum.required.acks=2");
   for (const auto& [name, value] : options.given) {
     const config::Key* key = config::find(config::broker_keys(), name);
     if (key) {

@@ -16,7 +16,7 @@ TEST(ReleaseLevels, S32_a_release_stands_for_levels) {
                                                 "eligible.leader.replicas.version=0", "kraft.version=1"}));
   EXPECT_EQ(*version_mapping("moldau-1.0-IV0"),
             (Lines{"metadata.version=1000 (moldau-1.0-IV0)", "eligible.leader.replicas.version=1",
-                   "kraft.version=1"}));
+                   "kraft.version=1", "quorum.acks.version=1"}));
   EXPECT_EQ(version_mapping("4.9").error().message,
             "--release-version 4.9: this release knows 3.3-IV3 to 4.4-IV2, and moldau-1.0-IV0");
 }

@@ -4,6 +4,7 @@
 
 #include "config/resolution.h"
 #include "config/value.h"
+#include "metadata/quorum_acks.h"
 #include "ports/configs.h"
 
 namespace moldau::server {
@@ -92,6 +93,7 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   out.log = log_options(broker, values);
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));
+  out.quorum_required_acks = quorum_required_acks(image, topic);
   return out;
 }
 

@@ -23,7 +23,7 @@ from kafka.kafka import ABSENT
 
 OWN_LEVEL = 1000
 KILLED = -signal.SIGKILL
-RECORDS = ("BeginTransaction", "FeatureLevel", "FeatureLevel", "ClusterId", "Config", "EndTransaction")
+RECORDS = ("BeginTransaction", "FeatureLevel", "FeatureLevel", "FeatureLevel", "ClusterId", "Config", "EndTransaction")
 
 
 def meta_properties(directory):
@@ -79,7 +79,7 @@ def s24_three_nodes_with_empty_directories_make_one_cluster(context):
     first = records(active(cluster).controller_port)[:len(RECORDS)]
     assert tuple(r.name for r in first) == RECORDS, first
     assert first[1].fields == {"name": "metadata.version", "feature_level": 1000}, first[1].fields
-    assert first[3].fields == {"cluster_id": id}, first[3].fields
+    assert first[4].fields == {"cluster_id": id}, first[4].fields
     with Connection(cluster.brokers[1].port) as connection:
         made = connection.call("CreateTopics", 7, {"timeout_ms": 30000, "topics": [{"name": "t", "num_partitions": 3, "replication_factor": 3}]})
     assert made["topics"][0]["error_code"] == 0, made

@@ -11,6 +11,7 @@
 #include "base/arena.h"
 #include "config/resolution.h"
 #include "config/value.h"
+#include "metadata/quorum_acks.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/describe_configs.h"
 
@@ -157,11 +158,14 @@ class Description {
     return {};
   }
 
-  // A topic, a group or a subscription: keys that are unknown but set, then all known ones.
+  // A topic, a group or a subscription.
   void resource(std::span<const Key> keys, ConfigType type, std::string_view name, Source source) {
     const ConfigValues* own = image_.configs(type, name);
     for (const Key& key : keys) {
-      if (wants(key.name)) resource_key(key, own ? own->find(key.name) : nullptr, source);
+      const std::string* value = own ? own->find(key.name) : nullptr;
+      if (!value && key.name == kQuorumRequiredAcks && is_internal_topic(name))
+        continue;  // the default skips them
+      if (wants(key.name)) resource_key(key, value, source);
     }
   }
 

@@ -7,6 +7,7 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "controller/admin/config_validation.h"
+#include "metadata/quorum_acks.h"
 #include "protocol/metadata/clear_elr_record.h"
 #include "protocol/metadata/config_record.h"
 
@@ -111,7 +112,11 @@ class Resource {
     if (elr) TRY(check_min_isr());
     TRY(check_sizes());
     TRY(validate_configs(view_, which_, after_));
-    const auto clears = elr ? static_cast<size_t>(std::ranges::count(changes_, kMinIsr, &Change::first)) : 0;
+    TRY(check_quorum_acks());
+    const auto changes_min_isr = [](const Change& c) {
+      return c.first == kMinIsr || c.first == kQuorumRequiredAcks;
+    };
+    const auto clears = elr ? static_cast<size_t>(std::ranges::count_if(changes_, changes_min_isr)) : 0;
     if (records.size() + changes_.size() + clears > kMaxRecordsPerPlan) return too_many_records();
     for (const auto& [key, value] : changes_)
       records.configs.add(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(which_.type),
@@ -134,6 +139,21 @@ class Resource {
                                                    std::to_string(value->size()) + " bytes. The maximum is " +
                                                    std::to_string(kMaxRecordStringBytes) + " bytes.");
     return {};
+  }
+
+  // Only a new value is checked: a reassignment may have lowered the replication factor since the old one was set.
+  Status check_quorum_acks() const {
+    const auto is_set = [](const Change& c) { return c.first == kQuorumRequiredAcks && c.second; };
+    if (std::ranges::none_of(changes_, is_set)) return {};
+    if (which_.type == ConfigType::kTopic) {
+      const PartitionRegistration* first = view_.image.topic(which_.name)->partition(PartitionId(0));
+      return validate_quorum_acks(after_, view_.image,
+                                  first ? first->replicas.size() - first->removing_replicas.size() : 0);
+    }
+    if (!which_.name.empty())
+      return invalid_config(
+          "quorum.required.acks can't be set for one broker. Set it on a topic or as the cluster's default.");
+    return validate_quorum_acks(after_, view_.image, INT16_MAX);
   }
 
   // One value for the whole cluster, so that all count alike who is eligible.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "controller/state/eligible_leader_configs.h"
+#include "metadata/quorum_acks.h"
 #include "protocol/metadata/cluster_id_record.h"
 #include "protocol/metadata/feature_level_record.h"
 #include "protocol/metadata/no_op_record.h"
@@ -137,6 +138,24 @@ Status check_dependency(std::string_view name, int16_t level, const Levels& then
                  std::to_string(needed->level));
 }
 
+// Releases without the feature would elect a replica that lacks committed records.
+Status check_quorum_acks_unused(const ClusterImage& image) {
+  std::string user;
+  image.configs().for_each([&](const ConfigResource& resource, const ConfigValues& values) {
+    if (values.contains(kQuorumRequiredAcks))
+      user = resource.name.empty() ? "the cluster's default" : "topic " + resource.name;
+  });
+  if (!user.empty()) return invalid("Delete quorum.required.acks from " + user + " first.");
+  image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
+    topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
+      if (p.slack > 0) user = topic.name + "-" + std::to_string(index.value);
+    });
+  });
+  if (user.empty()) return {};
+  return invalid(user +
+                 " still elects by quorum. That ends once it has a leader and enough replicas in sync.");
+}
+
 Status check_update(const ControllerView& view, const UpdateFeaturesRequest::FeatureUpdateKey& update,
                     const Levels& then) {
   const std::string_view name = update.feature;
@@ -155,6 +174,10 @@ Status check_update(const ControllerView& view, const UpdateFeaturesRequest::Fea
   if (level > now && type != UpgradeType::kUpgrade) return invalid("Can't downgrade to a newer version.");
   if (name == kKraftFeature) return check_kraft_version(now, level);
   if (name == kMetadataVersionFeature) return check_metadata_version(now, level, type);
+  if (name == kQuorumAcksFeature && level < now) TRY(check_quorum_acks_unused(view.image));
+  if (const auto quorum = then.find(kQuorumAcksFeature);
+      name == kEligibleLeaderReplicasFeature && quorum != then.end())
+    TRY(check_dependency(quorum->first, quorum->second, then));
   return check_dependency(name, level, then);
 }
 
@@ -178,6 +201,20 @@ std::vector<UpdateFeaturesRequest::FeatureUpdateKey> distinct_updates(const Upda
       updates[at->second] = update;
   }
   return updates;
+}
+
+// New clusters have quorum.acks.version without asking for it. While nothing uses it, it must not keep an operator from
+// disabling eligible leader replicas.
+bool ends_quorum_acks_too(const ClusterImage& image,
+                          std::span<const UpdateFeaturesRequest::FeatureUpdateKey> updates) {
+  bool ends_eligible_leaders = false;
+  for (const auto& update : updates) {
+    if (update.feature == kQuorumAcksFeature) return false;
+    ends_eligible_leaders |=
+        update.feature == kEligibleLeaderReplicasFeature && update.max_version_level == 0;
+  }
+  return ends_eligible_leaders && image.feature_level(kQuorumAcksFeature) > 0 &&
+         check_quorum_acks_unused(image);
 }
 
 }  // namespace
@@ -205,8 +242,12 @@ Result<Plan<UpdateFeaturesResponse>> plan_update_features(const ControllerView& 
   Levels then;
   view.image.features().for_each([&](const std::string& name, int16_t level) { then[name] = level; });
   const auto updates = distinct_updates(request);
-  for (const auto& update : updates) then[std::string(update.feature)] = update.max_version_level;
   RecordBuffer levels;
+  if (ends_quorum_acks_too(view.image, updates)) {
+    then[std::string(kQuorumAcksFeature)] = 0;
+    levels.add(protocol::FeatureLevelRecord{.name = kQuorumAcksFeature, .feature_level = 0}, 0);
+  }
+  for (const auto& update : updates) then[std::string(update.feature)] = update.max_version_level;
   bool makes_eligible_leaders = false;
   for (const auto& update : updates) {
     if (const Status checked = check_update(view, update, then); !checked)

@@ -1,6 +1,7 @@
 #include "controller/state/topic_configs.h"
 
 #include "config/value.h"
+#include "metadata/quorum_acks.h"
 
 namespace moldau {
 namespace {
@@ -59,14 +60,37 @@ std::vector<config::TopicSetting> settings_in_force(const TopicConfigs& own, con
   return all;
 }
 
-int32_t min_isr_in_force(const TopicConfigs& own, const ClusterImage& image,
+Status validate_quorum_acks(const TopicConfigs& configs, const ClusterImage& image,
+                            size_t replication_factor) {
+  const std::string* text = find_in(configs, kQuorumRequiredAcks);
+  if (!text) return {};
+  if (image.feature_level(kQuorumAcksFeature) == 0)
+    return invalid_config(
+        "quorum.required.acks needs the feature quorum.acks.version 1. Once every node runs a release that "
+        "has it: moldau "
+        "features upgrade --feature quorum.acks.version=1");
+  const int64_t value = config::parse_integer(*text).value_or(0);
+  if (value == -1 || (value >= 2 && value <= static_cast<int64_t>(replication_factor))) return {};
+  return invalid_config("Invalid value " + *text +
+                        " for configuration quorum.required.acks: Value must be -1 (off), or " +
+                        "from 2 to the replication factor, " + std::to_string(replication_factor));
+}
+
+int32_t min_isr_in_force(std::string_view topic, const TopicConfigs& own, const ClusterImage& image,
                          const ControllerOptions& options) {
-  return min_isr_of(find_in(own, kMinIsr), image, options);
+  return std::max(min_isr_of(find_in(own, kMinIsr), image, options),
+                  quorum_required_acks(image, topic, find_in(own, kQuorumRequiredAcks)));
+}
+
+int32_t min_isr_in_force(const ClusterImage& image, std::string_view topic,
+                         const ControllerOptions& options) {
+  return std::max(min_isr_of(image.config(ConfigType::kTopic, topic, kMinIsr), image, options),
+                  quorum_required_acks(image, topic));
 }
 
 int32_t effective_min_isr(const ClusterImage& image, const TopicImage& topic,
                           const ControllerOptions& options) {
-  const int32_t least = min_isr_of(image.config(ConfigType::kTopic, topic.name, kMinIsr), image, options);
+  const int32_t least = min_isr_in_force(image, topic.name, options);
   const PartitionRegistration* first = topic.partition(PartitionId(0));
   return first ? std::min(least, static_cast<int32_t>(first->replicas.size())) : least;
 }

@@ -23,10 +23,15 @@ config::BrokerValues broker_values(const ClusterImage& image, const ControllerOp
 // All that such a topic has, set or not, as CreateTopics tells it.
 std::vector<config::TopicSetting> settings_in_force(const TopicConfigs& own, const ClusterImage& image,
                                                     const ControllerOptions& options);
-// min.insync.replicas of a topic with these configurations.
-int32_t min_isr_in_force(const TopicConfigs& own, const ClusterImage& image,
+// INVALID_CONFIG if `configs` set quorum.required.acks without the feature, or above the replication factor.
+Status validate_quorum_acks(const TopicConfigs& configs, const ClusterImage& image,
+                            size_t replication_factor);
+// The larger of min.insync.replicas and quorum.required.acks, for a topic with these configurations.
+int32_t min_isr_in_force(std::string_view topic, const TopicConfigs& own, const ClusterImage& image,
                          const ControllerOptions& options);
-// Of a topic in the image: min.insync.replicas, but not more than its first partition has replicas.
+// Likewise, for a topic in the image.
+int32_t min_isr_in_force(const ClusterImage& image, std::string_view topic, const ControllerOptions& options);
+// That, but not more than its first partition has replicas.
 int32_t effective_min_isr(const ClusterImage& image, const TopicImage& topic,
                           const ControllerOptions& options);
 // Of a topic in the image.

@@ -1,0 +1,24 @@
+#include "metadata/quorum_acks.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "metadata/topic_names.h"
+
+namespace moldau {
+
+int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic) {
+  return quorum_required_acks(image, topic, image.config(ConfigType::kTopic, topic, kQuorumRequiredAcks));
+}
+
+int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic, const std::string* own) {
+  if (!own && !is_internal_topic(topic)) own = image.config(ConfigType::kBroker, "", kQuorumRequiredAcks);
+  if (!own || image.feature_level(kQuorumAcksFeature) == 0) return 0;
+  // The controller has validated it. Like every number, it may have blanks and a plus sign in front.
+  const size_t first = std::min(own->find_first_of("-0123456789"), own->size());
+  int32_t value = 0;
+  std::from_chars(own->data() + first, own->data() + own->size(), value);
+  return std::max(value, 0);
+}
+
+}  // namespace moldau

@@ -1,0 +1,18 @@
+// quorum.required.acks (KIP-250) as brokers and controllers read it from the image. See docs/QUORUM_ACKS.md.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "metadata/cluster_image.h"
+
+namespace moldau {
+
+inline constexpr std::string_view kQuorumRequiredAcks = "quorum.required.acks";
+
+// The topic's own value, or else the cluster's default, which skips internal topics. 0: off.
+int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic);
+// The same for a topic that is not in the image yet. `own` may be null.
+int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic, const std::string* own);
+
+}  // namespace moldau
