@@ -1,6 +1,8 @@
 #include "controller/election_planner.h"
 
 #include "base/assert.h"
+#include "controller/state/log_end_election.h"
+#include "controller/state/log_end_reports.h"
 #include "controller/state/partition_changes.h"
 
 namespace moldau {
@@ -18,14 +20,18 @@ std::unexpected<Error> not_available(Kind kind) {
   return fail(ErrorCode::kEligibleLeadersNotAvailable, "Eligible topic partition leaders are not available.");
 }
 
-Status elect_one(PartitionChanges& changes, Kind kind, const TopicImage& topic, PartitionId index) {
+Status elect_one(const ControllerView& view, PartitionChanges& changes, Kind kind, const TopicImage& topic,
+                 PartitionId index) {
   const PartitionRegistration* partition = changes.find(topic, index);
   if (!partition)
     return fail(ErrorCode::kUnknownTopicOrPartition,
                 "No such partition as " + topic.name + "-" + std::to_string(index.value));
   if (kind == Kind::kPreferred ? partition->leader == partition->replicas[0] : partition->has_leader())
     return fail(ErrorCode::kElectionNotNeeded, "Leader election not needed for topic partition.");
+  if (kind == Kind::kPreferred && partition->hand_over) return {};  // it is under way
   PartitionTarget target = changes.target(topic, index, *partition);
+  if (kind == Kind::kUnclean && partition->awaits_log_ends())
+    target.winner = LogEndElection(view, target.which, *partition).forced_winner();
   target.election = kind == Kind::kPreferred ? Election::kPreferred : Election::kUnclean;
   if (changes.apply(topic, target) != Outcome::kChanged) return not_available(kind);
   return {};
@@ -56,7 +62,7 @@ class Elections {
     const TopicImage* topic = view_.image.topic(name);
     for (int32_t index : partitions)
       answer(index, topic
-                        ? elect_one(changes_, kind_, *topic, PartitionId(index))
+                        ? elect_one(view_, changes_, kind_, *topic, PartitionId(index))
                         : fail(ErrorCode::kUnknownTopicOrPartition, "No such topic as " + std::string(name)));
   }
 
@@ -66,7 +72,7 @@ class Elections {
       begin(plan_.arena.keep(name));
       topic.partitions.for_each([&](PartitionId index, const PartitionRegistration&) {
         if (plan_.records.size() > kMaxRecordsPerPlan) return;
-        const Status elected = elect_one(changes_, kind_, topic, index);
+        const Status elected = elect_one(view_, changes_, kind_, topic, index);
         if (elected || elected.error().code != ErrorCode::kElectionNotNeeded) answer(index.value, elected);
       });
     });
@@ -106,10 +112,30 @@ OwnPlan plan_preferred_elections(const ControllerView& view, const PreferredRepl
   ready.each_since(now - view.options.preferred_leader_hold, [&](const TopicPartition& which) {
     const TopicImage* topic = view.image.topic(which.topic_id);
     ASSERT(topic, "what is ready is a function of the image");
-    (void)elect_one(changes, Kind::kPreferred, *topic, which.partition);
+    (void)elect_one(view, changes, Kind::kPreferred, *topic, which.partition);
     pass.more = pass.records.size() >= kMaxElectionsPerPass;
     return !pass.more;
   });
+  return pass;
+}
+
+OwnPlan plan_log_end_elections(const ControllerView& view, std::span<const TopicPartition> due, Instant now) {
+  OwnPlan pass;
+  pass.atomic = false;
+  PartitionChanges changes(view, pass.records, pass.refused);
+  for (const TopicPartition& which : due) {
+    const PartitionRegistration* partition = view.image.partition(which);
+    if (!partition || !partition->awaits_log_ends()) continue;
+    const TopicImage& topic = *view.image.topic(which.topic_id);
+    PartitionTarget target = changes.target_by_config(topic, which.partition, *partition);
+    const LogEndElection election(view, which, *partition);
+    const auto first = view.log_ends ? view.log_ends->first_report(which) : std::nullopt;
+    const bool waited =
+        election.all_unfenced_have_reported() || (first && now - *first >= view.options.session_timeout);
+    target.winner =
+        target.election == Election::kUnclean && waited ? election.forced_winner() : election.winner();
+    if (target.winner) changes.apply(topic, target);
+  }
   return pass;
 }
 

@@ -20,6 +20,10 @@ Result<Plan<protocol::ElectLeadersResponse>> plan_elect_leaders(const Controller
 // auto.leader.rebalance.enable: preferred replicas take over that have been in the ISR for long enough.
 OwnPlan plan_preferred_elections(const ControllerView& view, const PreferredReplicas& ready, Instant now);
 
+// Elections of those partitions in `due` that await log ends. With unclean.leader.election.enable, the longest reported
+// log wins once all unfenced members have reported, or a session timeout after the first report.
+OwnPlan plan_log_end_elections(const ControllerView& view, std::span<const TopicPartition> due, Instant now);
+
 // unclean.leader.election.interval.ms: partitions without leader whose topic allows an unclean one.
 OwnPlan plan_unclean_elections(const ControllerView& view);
 

@@ -74,6 +74,25 @@ ErrorCode check_isr(const ControllerView& view, const PartitionRegistration& p,
   return ErrorCode::kNone;
 }
 
+// OPERATION_NOT_ATTEMPTED makes the leader propose again, with the configuration that it will have by then.
+ErrorCode check_slack(const ControllerView& view, const PartitionTarget& target, int8_t slack) {
+  const PartitionRegistration& p = target.partition;
+  const auto isr = target.isr->raw();
+  if (slack < kNoSlackChange) return ErrorCode::kInvalidRequest;
+  if (slack == kNoSlackChange) {
+    const bool only_removes =
+        std::ranges::all_of(isr, [&](int32_t id) { return p.isr.contains(BrokerId(id)); });
+    return p.slack == 0 || only_removes ? ErrorCode::kNone : ErrorCode::kOperationNotAttempted;
+  }
+  if (view.image.feature_level(kQuorumAcksFeature) == 0) return ErrorCode::kOperationNotAttempted;
+  if (slack == 0) return ErrorCode::kNone;
+  const size_t k = std::min(target.quorum_size, p.replicas.size());
+  const bool adds =
+      std::ranges::any_of(isr, [&](int32_t id) { return p.adding_replicas.contains(BrokerId(id)); });
+  const bool fits = k > 0 && k + static_cast<size_t>(slack) <= isr.size();
+  return fits && !adds ? ErrorCode::kNone : ErrorCode::kOperationNotAttempted;
+}
+
 class Alterations {
  public:
   Alterations(const ControllerView& view, const AlterPartitionRequest& request, int16_t version)
@@ -104,11 +123,15 @@ class Alterations {
     const PartitionRegistration* p = changes_.find(topic, index);
     if (!p) return ErrorCode::kUnknownTopicOrPartition;
     if (const ErrorCode e = check_standing(*p, sender, wish); e != ErrorCode::kNone) return e;
-    const std::vector<Member> members = members_of(wish, version_);
+    std::vector<Member> members = members_of(wish, version_);
+    if (is_planted(PlantedBug::kSlackIgnoresBrokerEpoch) && wish.slack != kNoSlackChange)
+      for (Member& member : members) member.epoch = BrokerEpoch(-1);
     if (const ErrorCode e = check_isr(view_, *p, members, wish.leader_recovery_state); e != ErrorCode::kNone)
       return e;
     PartitionTarget target = changes_.target_by_config(topic, index, *p);
     target.isr = ids_of(members);
+    if (const ErrorCode e = check_slack(view_, target, wish.slack); e != ErrorCode::kNone) return e;
+    if (wish.slack != kNoSlackChange) target.slack = wish.slack;
     target.recovery_state = static_cast<LeaderRecoveryState>(wish.leader_recovery_state);
     if (changes_.apply(topic, target) == PartitionChanges::Outcome::kRefused)
       return ErrorCode::kUnknownServerError;

@@ -45,7 +45,7 @@ LostLeaders find_lost_leaders(const ControllerView& view) {
     if (looked_at++ == kMostLookedAt) break;
     if (!topic || topic->id != which.topic_id) topic = view.image.topic(which.topic_id);
     const PartitionRegistration& p = *topic->partition(which.partition);
-    if (!waits_in_vain(view.image, p)) continue;
+    if (p.slack > 0 || !waits_in_vain(view.image, p)) continue;
     if (unclean_election_enabled(view.image, topic->name, view.options)) continue;  // one follows by itself
     if (++found.partitions <= kMostNamed) found.first.emplace_back(topic->name, which.partition);
     for (int32_t id : known_to_have_all(p).raw()) found.brokers.insert(BrokerId(id));

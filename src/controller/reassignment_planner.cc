@@ -108,7 +108,13 @@ class Reassignments {
     if (replicas.empty())
       return fail(ErrorCode::kInvalidReplicaAssignment,
                   "Invalid replica assignment: addingReplicas contains all replicas.");
-    if (isr.empty()) {  // none of the former replicas is in sync
+    if (isr.size() < std::min({target.quorum_size, replicas.size(), p.isr.size()}) &&
+        target.election != Election::kUnclean)
+      return fail(ErrorCode::kInvalidReplicaAssignment,
+                  "Unable to revert partition assignment for " + topic.name + ":" +
+                      std::to_string(index.value) +
+                      " because fewer replicas than quorum.required.acks would be in sync.");
+    if (isr.empty() && p.slack == 0) {  // none of the former replicas is in sync
       if (target.election != Election::kUnclean)
         return fail(ErrorCode::kInvalidReplicaAssignment,
                     "Unable to revert partition assignment for " + topic.name + ":" +

@@ -330,6 +330,7 @@ void Controller::heartbeat(ports::Caller caller, ports::Kept<protocol::BrokerHea
         if (!plan) return plan;
         sessions.touch(id, BrokerEpoch(message.broker_epoch), term.now());
         sessions.heard_offset(id, Offset(message.current_metadata_offset));
+        term.report_log_ends(message);
         if (plan->more) {
           sessions.begin_leaving(id);
           return plan;

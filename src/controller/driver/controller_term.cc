@@ -77,6 +77,7 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   const bool could_register = image.empty() || version.controller_registration;
   for (const std::vector<Bytes>& batch : batches) TRY(append(batch, cause));
   if (!could_register) register_after_upgrade();
+  work_.elect_soon();
   for (const std::string& news : derived_.vacancies().take_news())
     runtime_.logger().limited(io::Level::kInfo, kComponent, news);
   return {};
@@ -126,6 +127,11 @@ bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, const st
   if (!applied)
     runtime_.logger().limited(io::Level::kError, kComponent, what + ": " + applied.error().message);
   return applied.has_value();
+}
+
+void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat) {
+  log_ends().add(replay_.image(), heartbeat, now());
+  work_.elect_soon();
 }
 
 void ControllerTerm::warn(std::string_view line) {

@@ -28,10 +28,15 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   void end();
 
   ControllerView view() const {
-    return {replay_.image(), derived_.index(), sessions_, options_, raft_.voter_history().kraft_version()};
+    return {
+        replay_.image(),     derived_.index(), sessions_, options_, raft_.voter_history().kraft_version(), {},
+        &derived_.log_ends()};
   }
   BrokerSessions& sessions() { return sessions_; }
   const PreferredReplicas& preferred_replicas() const { return derived_.preferred(); }
+  LogEndReports& log_ends() { return derived_.log_ends(); }
+  // Keeps the heartbeat's reports, and tries their elections after it.
+  void report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat);
   RandomStream& random() { return random_; }
   LeaderEpoch epoch() const { return epoch_; }
   Offset next_offset() const { return raft_.next_offset(); }

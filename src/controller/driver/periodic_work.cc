@@ -38,6 +38,7 @@ void PeriodicWork::stop() {
 }
 
 void PeriodicWork::note(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) {
+  if (running_ && after && after->is_active() && !(before && before->is_active())) review_leaderless();
   if (!running_ || !takes_replicas(after) || takes_replicas(before)) return;
   if (term_.view().index.with_placeholders().empty()) return;
   joined_.insert(id);
@@ -59,12 +60,35 @@ void PeriodicWork::balance() {
   balance_timer_ = lane_.after(options_.leader_imbalance_interval, [this] { balance(); });
 }
 
+void PeriodicWork::elect_soon() {
+  if (running_ && term_.log_ends().has_due() && !std::exchange(electing_, true))
+    go_on(&PeriodicWork::elect_from_log_ends);
+}
+
+void PeriodicWork::elect_from_log_ends() {
+  electing_ = false;
+  const std::vector<TopicPartition> due = term_.log_ends().take_due(kMaxElectionsPerPass);
+  term_.apply_own(plan_log_end_elections(term_.view(), due, term_.now()), {Operation::kLogEndElection},
+                  "elects leaders from their log ends");
+  elect_soon();
+}
+
+// An unclean election may take a replica that is no member, and so sends no report.
+void PeriodicWork::review_leaderless() {
+  const ControllerView view = term_.view();
+  if (view.image.feature_level(kQuorumAcksFeature) == 0) return;
+  for (const TopicPartition& which : view.index.leaderless())
+    if (view.image.partition(which)->awaits_log_ends()) term_.log_ends().mark_due(which);
+  elect_soon();
+}
+
 void PeriodicWork::elect_uncleanly() {
   const OwnPlan pass = plan_unclean_elections(term_.view());
   const bool again =
       term_.apply_own(pass, {Operation::kUncleanElection}, "elects leaders from outside of the ISR") &&
       pass.more;
   if (again) return go_on(&PeriodicWork::elect_uncleanly);
+  review_leaderless();
   unclean_timer_ = lane_.after(unclean_interval(options_), [this] { elect_uncleanly(); });
 }
 

@@ -24,7 +24,12 @@ class PeriodicWork {
   // A broker was this and is that, or null: one that has become active gets placeholders.
   void note(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after);
 
+  // Tries the elections that log-end reports or changes of partitions have made due, in a task of its own.
+  void elect_soon();
+
  private:
+  void elect_from_log_ends();
+  void review_leaderless();
   void balance();
   void elect_uncleanly();
   void sweep();
@@ -38,8 +43,9 @@ class PeriodicWork {
   const ControllerOptions& options_;
   bool running_ = false;
   std::set<BrokerId> joined_;
-  std::string told_;      // last of lost leaders: not again as long as it is the same
-  bool filling_ = false;  // fill_next() is on its way
+  std::string told_;       // last of lost leaders: not again as long as it is the same
+  bool filling_ = false;   // fill_next() is on its way
+  bool electing_ = false;  // elect_from_log_ends() is on its way
   io::Timer balance_timer_, unclean_timer_, sweep_timer_;
 };
 

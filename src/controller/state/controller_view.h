@@ -12,13 +12,16 @@
 
 namespace moldau {
 
+class LogEndReports;
+
 struct ControllerView {
   const ClusterImage& image;
   const ClusterIndex& index;  // of the image
   const BrokerSessions& sessions;
   const ControllerOptions& options;
-  int16_t kraft_version = 0;          // of the quorum
-  std::vector<BrokerId> voters = {};  // of a dynamic quorum; only UpdateFeatures is told
+  int16_t kraft_version = 0;                // of the quorum
+  std::vector<BrokerId> voters = {};        // of a dynamic quorum; only UpdateFeatures is told
+  const LogEndReports* log_ends = nullptr;  // null: there are none
 
   // As the log has it; where metadata.version has no record for it, as this node was formatted with. Empty: nobody knows yet.
   const std::string& cluster_id() const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/planted_bug.h"
+#include "controller/state/slack_change.h"
 
 namespace moldau {
 namespace {
@@ -10,7 +11,8 @@ namespace {
 bool is_no_change(const protocol::PartitionChangeRecord& r) {
   return !r.isr && !r.replicas && !r.removing_replicas && !r.adding_replicas && !r.directories &&
          !r.eligible_leader_replicas && !r.last_known_elr && r.leader == kNoLeaderChange &&
-         r.leader_recovery_state == kNoRecoveryChange;
+         r.leader_recovery_state == kNoRecoveryChange && r.slack == kNoSlackChange &&
+         r.hand_over == kNoSlackChange;
 }
 
 bool contains_all(std::span<const int32_t> ids, std::span<const int32_t> others) {
@@ -34,7 +36,7 @@ struct Wish {
 
 // Those that were added have to be in the ISR, other than those that a later target takes back, for which Kafka would
 // wait for ever. Where fewer are added than removed, all that stay have to be, since less would be left than before.
-void complete_reassignment(Wish& wish) {
+void complete_reassignment(const PartitionTarget& target, Wish& wish) {
   ReplicaAssignment& a = wish.assignment;
   if (a.removing.empty() && a.adding.empty()) return;
   const ReplicaList replicas = without(a.replicas, a.removing);
@@ -42,6 +44,7 @@ void complete_reassignment(Wish& wish) {
   const ReplicaList adding = without(a.adding, a.removing);
   if (replicas.empty() || isr.empty() || !contains_all(isr.raw(), adding.raw())) return;
   if (adding.size() < a.removing.size() && !contains_all(isr.raw(), replicas.raw())) return;
+  if (isr.size() < std::min(target.quorum_size, replicas.size())) return;
   a = {replicas, {}, {}};
   wish.isr = isr;
 }
@@ -71,7 +74,7 @@ Wish wish_of(const PartitionTarget& target) {
   Wish wish{target.assignment.value_or(ReplicaAssignment{p.replicas, p.removing_replicas, p.adding_replicas}),
             target.isr.value_or(p.isr),
             {}};
-  complete_reassignment(wish);
+  complete_reassignment(target, wish);
   wish.elr = eligible_leaders(target, wish);
   return wish;
 }
@@ -87,7 +90,7 @@ void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionCh
     wish.elr = wish.elr.without(elected.leader);
     // It may be all that a reassignment waits for, and nobody would propose it later. After an unclean election the
     // leader does, when it has recovered.
-    complete_reassignment(wish);
+    complete_reassignment(target, wish);
     wish.elr = within(wish.elr, wish.assignment.replicas);
   }
   if (!elected.unclean) return;
@@ -145,22 +148,69 @@ void put_assignment(const PartitionTarget& target, const ReplicaAssignment& wish
   if (DirectoryList(directories) != p.directories) record.directories = std::move(directories);
 }
 
+void put_change_without_slack(const PartitionTarget& target, const MetadataVersion& version,
+                              protocol::PartitionChangeRecord& record) {
+  Wish wish = wish_of(target);
+  put_leader(target, wish, record);
+  if (wish.elr != target.partition.elr) record.eligible_leader_replicas = wish.elr.to_vector();
+  put_isr(target, wish, record);
+  put_epoch(target, wish, version, record);
+  put_last_known_leader(target, record);
+  put_assignment(target, wish.assignment, version, record);
+}
+
+// The new ISR has everything, so the usual rules go on from it: a reassignment may complete, and a waiting preferred
+// election takes place.
+void put_return_to_no_slack(const PartitionTarget& target, const MetadataVersion& version,
+                            protocol::PartitionChangeRecord& record) {
+  const PartitionRegistration after = with_proposal(target.partition, *target.isr, 0);
+  put_members(target.partition, after, record);
+  PartitionTarget rest{.which = target.which,
+                       .partition = after,
+                       .acceptable = target.acceptable,
+                       .election = target.partition.hand_over ? Election::kPreferred : Election::kOnline,
+                       .directory_of_new = target.directory_of_new,
+                       .elr_enabled = target.elr_enabled,
+                       .quorum_size = target.quorum_size,
+                       .min_isr = target.min_isr};
+  protocol::PartitionChangeRecord more;
+  put_change_without_slack(rest, version, more);
+  if (more.isr) record.isr = std::move(more.isr);
+  record.leader = more.leader;
+  record.replicas = std::move(more.replicas);
+  record.removing_replicas = std::move(more.removing_replicas);
+  record.adding_replicas = std::move(more.adding_replicas);
+  record.directories = std::move(more.directories);
+}
+
+void put_change_with_slack(const PartitionTarget& target, const MetadataVersion& version,
+                           protocol::PartitionChangeRecord& record) {
+  const PartitionRegistration& p = target.partition;
+  const PartitionRegistration after =
+      target.slack ? with_proposal(p, *target.isr, *target.slack) : with_slack_kept(target);
+  put_members(p, after, record);
+  const Wish wish{
+      target.assignment.value_or(ReplicaAssignment{p.replicas, p.removing_replicas, p.adding_replicas}),
+      after.isr, after.elr};
+  put_epoch(target, wish, version, record);
+  put_assignment(target, wish.assignment, version, record);
+}
+
 }  // namespace
 
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionTarget& target,
                                                                 const MetadataVersion& version) {
   const PartitionRegistration& partition = target.partition;
-  Wish wish = wish_of(target);
   protocol::PartitionChangeRecord record;
   record.topic_id = target.which.topic_id;
   record.partition_id = target.which.partition.value;
 
-  put_leader(target, wish, record);
-  if (wish.elr != partition.elr) record.eligible_leader_replicas = wish.elr.to_vector();
-  put_isr(target, wish, record);
-  put_epoch(target, wish, version, record);
-  put_last_known_leader(target, record);
-  put_assignment(target, wish.assignment, version, record);
+  if (target.slack == 0)
+    put_return_to_no_slack(target, version, record);
+  else if (target.slack || partition.slack > 0)
+    put_change_with_slack(target, version, record);
+  else
+    put_change_without_slack(target, version, record);
   if (target.recovery_state && *target.recovery_state != partition.recovery_state)
     record.leader_recovery_state = static_cast<int8_t>(*target.recovery_state);
   if (is_no_change(record)) return std::nullopt;

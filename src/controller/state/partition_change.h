@@ -47,8 +47,12 @@ struct PartitionTarget {
   std::optional<Directory> directory = std::nullopt;    // of one replica
   std::function<Uuid(BrokerId)> directory_of_new = {};  // needed with an assignment
   bool elr_enabled = false;
-  size_t min_isr = 1;                     // effective: not above the replication factor
+  size_t quorum_size = 0;  // k, whatever the replication factor is; 0: the topic has no quorum.required.acks
+  size_t min_isr = 1;      // effective: not above the replication factor
   BrokerId unclean_shutdown = kNoBroker;  // may have lost records: not eligible
+  // Quorum acknowledgements; slack_change.h has the rules.
+  std::optional<int8_t> slack = std::nullopt;    // the leader proposes it together with `isr`
+  std::optional<Elected> winner = std::nullopt;  // of an election from log ends
 };
 
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionTarget& target,

@@ -4,7 +4,9 @@
 
 #include "controller/state/partition_states.h"
 #include "controller/state/replica_states.h"
+#include "controller/state/slack_change.h"
 #include "controller/state/topic_configs.h"
+#include "metadata/quorum_acks.h"
 
 namespace moldau {
 namespace {
@@ -113,6 +115,8 @@ const PartitionChanges::TopicFacts& PartitionChanges::facts(const TopicImage& to
   facts_.id = topic.id;
   facts_.unclean_election = unclean_election_enabled(view_.image, topic.name, view_.options);
   if (elr_enabled_) facts_.min_isr = effective_min_isr(view_.image, topic, view_.options);
+  const bool quorum = quorum_required_acks(view_.image, topic.name) > 0;
+  facts_.quorum_size = quorum ? min_isr_in_force(view_.image, topic.name, view_.options) : 0;
   return facts_;
 }
 
@@ -123,7 +127,9 @@ PartitionTarget PartitionChanges::target(const TopicImage& topic, PartitionId in
                          .acceptable = acceptable_leaders(view_.image, partition)};
   target.directory_of_new = [&image = view_.image](BrokerId id) { return default_directory(image, id); };
   target.elr_enabled = elr_enabled_;
-  if (elr_enabled_) target.min_isr = static_cast<size_t>(facts(topic).min_isr);
+  if (!elr_enabled_) return target;
+  target.min_isr = static_cast<size_t>(facts(topic).min_isr);
+  target.quorum_size = static_cast<size_t>(facts(topic).quorum_size);
   return target;
 }
 
@@ -141,7 +147,9 @@ PartitionChanges::Outcome PartitionChanges::apply(const TopicImage& topic, const
   const PartitionRegistration& now = *find(topic, target.which.partition);  // the target may be of the image
   PartitionRegistration after = now;
   after.apply(*record);
-  if (const std::string why = why_illegal(view_.image, now, after); !why.empty()) {
+  const std::string why = loses_member(target, now, after) ? "it would lose a member while it has slack"
+                                                           : why_illegal(view_.image, now, after);
+  if (!why.empty()) {
     refused_.push_back(topic.name + "-" + std::to_string(target.which.partition.value) + ": " + why);
     return Outcome::kRefused;
   }

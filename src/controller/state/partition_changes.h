@@ -40,6 +40,7 @@ class PartitionChanges {
     Uuid id;
     bool unclean_election = false;
     int32_t min_isr = 1;
+    int32_t quorum_size = 0;  // 0: no quorum.required.acks
   };
   const TopicFacts& facts(const TopicImage& topic);
 

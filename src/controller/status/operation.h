@@ -48,6 +48,7 @@ enum class Operation : uint8_t {
   kFeatures,
   kProducerIds,
   kControllerRegistration,
+  kLogEndElection,
 };
 
 constexpr std::string_view name_of(Operation operation) {
@@ -73,7 +74,8 @@ constexpr std::string_view name_of(Operation operation) {
                                          "client quotas",
                                          "feature levels",
                                          "producer ids",
-                                         "controller registration"};
+                                         "controller registration",
+                                         "election from log ends"};
   return kNames[static_cast<int>(operation)];
 }
 

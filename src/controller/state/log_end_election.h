@@ -1,0 +1,44 @@
+// The election of a partition with slack, from its members' log ends (docs/QUORUM_ACKS.md). Pure.
+//
+// At most `slack` clean members lack a committed record, so the longest log of any slack + 1 of them has every one.
+#pragma once
+#include <optional>
+#include <vector>
+
+#include "controller/state/controller_view.h"
+#include "controller/state/leader_selectors.h"
+
+namespace moldau {
+
+class LogEndElection {
+ public:
+  struct Member {
+    BrokerId id;
+    bool clean = false;  // it has not stopped uncleanly or lost its log since it last joined
+    bool unfenced = false;
+    bool acceptable = false;  // it may lead
+    std::optional<Offset> log_end;
+  };
+
+  // `partition` awaits log ends.
+  LogEndElection(const ControllerView& view, const TopicPartition& which,
+                 const PartitionRegistration& partition);
+
+  // The winner that needs nobody's consent. It is clean if slack + 1 clean members have reported. It is unclean if too few
+  // members are clean for that and all members have reported.
+  std::optional<Elected> winner() const;
+  // That one, or else the longest reported log, even if records may be lost. If no member is unfenced, any replica.
+  std::optional<Elected> forced_winner() const;
+  bool all_unfenced_have_reported() const;
+
+  const std::vector<Member>& members() const { return members_; }  // in the order of the replicas
+
+ private:
+  const Member* longest_acceptable(bool only_clean) const;
+
+  const PartitionRegistration& partition_;
+  Acceptable acceptable_;
+  std::vector<Member> members_;
+};
+
+}  // namespace moldau

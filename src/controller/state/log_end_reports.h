@@ -1,0 +1,52 @@
+// LogEndReports: the log ends that members have reported for partitions that await an election. They are not in the
+// metadata log: brokers repeat them with every heartbeat, so a new controller starts without any. Pure. Owner: the
+// controller's lane.
+#pragma once
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "base/time.h"
+#include "metadata/cluster_image.h"
+#include "protocol/messages/broker_heartbeat.h"
+
+namespace moldau {
+
+class LogEndReports {
+ public:
+  // From a heartbeat of the registered incarnation. Ignores reports of other leader epochs, and those of a broker that
+  // wants to stay fenced: it may still have to report a lost log.
+  void add(const ClusterImage& image, const protocol::BrokerHeartbeatRequest& heartbeat, Instant now);
+  // Call for every change of a partition. Its reports end with its leader epoch.
+  void note(const TopicPartition& which, const PartitionRegistration& partition);
+  void forget_topic(const Uuid& topic_id);
+
+  // The report of the member's registered incarnation in the partition's leader epoch.
+  std::optional<Offset> log_end(const ClusterImage& image, const TopicPartition& which,
+                                BrokerId member) const;
+  // When the first report of that leader epoch arrived.
+  std::optional<Instant> first_report(const TopicPartition& which) const;
+
+  // Partitions with a new report or another change, for which an election should be tried.
+  void mark_due(const TopicPartition& which) { due_.insert(which); }
+  bool has_due() const { return !due_.empty(); }
+  std::vector<TopicPartition> take_due(size_t limit);
+
+ private:
+  struct Report {
+    BrokerId broker;
+    BrokerEpoch broker_epoch;
+    Offset log_end;
+  };
+  struct Round {
+    LeaderEpoch leader_epoch;
+    Instant began;
+    std::vector<Report> reports;
+  };
+
+  std::map<TopicPartition, Round> rounds_;
+  std::set<TopicPartition> due_;
+};
+
+}  // namespace moldau
