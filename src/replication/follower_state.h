@@ -5,6 +5,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "replication/broker_view.h"
 
 namespace moldau {
 
@@ -18,11 +19,21 @@ struct FollowerState {
   Offset leader_end_at_fetch{-1};  // the greatest that the leader had when it fetched
   Instant last_fetch = kNever;
   Instant last_caught_up = kNever;  // the latest moment of which it has all that the leader had then
+  bool verified =
+      false;  // it has fetched in this leader epoch without divergence: its log is a prefix of the leader's
+  bool fetched_since_isr_change = false;
 
   // At the leader's end, or was so at most `max_lag` ago. Records may come faster than a follower fetches: then it is never at
   // the end, but it has all that was there when it asked the time before.
   bool is_caught_up(Offset leader_end, Instant now, Duration max_lag) const {
     return log_end == leader_end || (last_caught_up != kNever && now - last_caught_up <= max_lag);
+  }
+
+  // It is the incarnation that the metadata knows, and neither fenced nor shutting down (KIP-841, KIP-903).
+  bool is_eligible(const BrokerView& brokers) const {
+    const auto broker = brokers.standing(id);
+    if (!broker || broker->fenced || broker->shutting_down || !broker_epoch) return false;
+    return *broker_epoch == BrokerEpoch(-1) || *broker_epoch == broker->epoch;
   }
 
   void on_fetch(Offset offset, Offset start, BrokerEpoch epoch, Offset leader_end, Instant now) {
@@ -35,10 +46,12 @@ struct FollowerState {
     leader_end_at_fetch = std::max(leader_end_at_fetch, leader_end);
     last_fetch = now;
     broker_epoch = epoch;
+    verified = fetched_since_isr_change = true;
   }
 
   // The leader was elected again. A follower that isn't in the ISR can't hold the high watermark up before it fetches.
   void on_new_epoch(Offset leader_end, bool in_sync, Instant now) {
+    verified = false;
     leader_end_at_fetch = leader_end;
     last_fetch = last_caught_up = in_sync ? now : kNever;
   }

@@ -28,12 +28,19 @@ Leader::Leader(BrokerId self, const BrokerView& brokers, Rules rules, Term term,
 bool Leader::change(Term term, Instant now) {
   ASSERT(term.epoch >= term_.epoch, "leader epochs rise");
   const bool elected_again = term.epoch > term_.epoch;
-  if (!elected_again && term.partition_epoch <= term_.partition_epoch) return false;  // H4
+  if (!elected_again && term.partition_epoch <= term_.partition_epoch) {  // H4
+    if (term.partition_epoch < term_.partition_epoch) return false;
+    // The controller's response didn't say whether the change completed a reassignment.
+    term_.reassigning = term.reassigning;
+    term_.adding = std::move(term.adding);
+    return uses_quorum() && raise_high_watermark(now);
+  }
   // With an epoch between that this broker hasn't seen, another one may have led: followers may have cut what they had.
   if (term.epoch.value > term_.epoch.value + 1) followers_.clear();
   term_ = std::move(term);
   pending_.reset();
   set_replicas();
+  on_isr_changed();
   if (elected_again) {
     epoch_start_ = log_end_;
     for (FollowerState& follower : followers_) follower.on_new_epoch(log_end_, in_isr(follower.id), now);
@@ -51,6 +58,12 @@ void Leader::set_replicas() {
   followers_ = std::move(followers);
 }
 
+// A follower that has left the ISR must fetch before it is proposed again: it may be stalled.
+void Leader::on_isr_changed() {
+  proposer_.on_changed();
+  for (FollowerState& follower : followers_) follower.fetched_since_isr_change = false;
+}
+
 FollowerState* Leader::find(BrokerId id) {
   const auto at = std::ranges::find(followers_, id, &FollowerState::id);
   return at == followers_.end() ? nullptr : &*at;
@@ -63,11 +76,15 @@ bool Leader::in_isr(BrokerId id) const {
 std::vector<BrokerId> Leader::maximal_isr() const {
   std::vector<BrokerId> all = term_.isr;
   if (pending_ && pending_->joins) all.push_back(*pending_->joins);
+  if (pending_ && pending_->change.slack)
+    for (const IsrMember& member : pending_->change.isr)
+      if (!in_isr(member.id)) all.push_back(member.id);
   return all;
 }
 
 size_t Leader::needed() const {
-  return std::min(static_cast<size_t>(std::max(rules_.min_insync_replicas, 1)), followers_.size() + 1);
+  const int32_t configured = std::max({rules_.min_insync_replicas, rules_.quorum_required_acks, 1});
+  return std::min(static_cast<size_t>(configured), followers_.size() + 1);
 }
 
 bool Leader::has_min_isr() const {
@@ -103,15 +120,36 @@ bool Leader::counts(const FollowerState& follower, Instant now) const {
   if (is_planted(PlantedBug::kMaximalIsrForgetsLeavers) && pending_ && !pending_->joins)
     return std::ranges::find(pending_->change.isr, follower.id, &IsrMember::id) != pending_->change.isr.end();
   if (in_isr(follower.id) || (pending_ && pending_->joins == follower.id)) return true;
-  return follower.is_caught_up(log_end_, now, rules_.max_lag) && may_join(follower);
+  return follower.is_caught_up(log_end_, now, rules_.max_lag) && follower.is_eligible(brokers_);
+}
+
+Offset Leader::end_of_all_that_count(Instant now) const {
+  Offset end = log_end_;
+  for (const FollowerState& follower : followers_)
+    if (follower.log_end < end && counts(follower, now)) end = follower.log_end;
+  return end;
+}
+
+// A proposal in flight may be in force already or never come into force, so both it and the committed set must hold.
+Offset Leader::committable(Instant now) const {
+  const bool proposes_slack = pending_ && pending_->change.slack;
+  if (!uses_quorum() && !proposes_slack) return end_of_all_that_count(now);
+  const LeaderProgressView view = progress();
+  Offset end = wants_no_slack(now) ? end_of_all_that_count(now) : view.reached_by(needed(), term_.isr);
+  if (!(proposes_slack && is_planted(PlantedBug::kCommitsByProposalOnly)))
+    end = std::min(end, view.committable());
+  if (pending_ && pending_->joins) end = std::min(end, find(*pending_->joins)->log_end);
+  if (!proposes_slack || is_planted(PlantedBug::kIgnoresProposalInFlight)) return end;
+  std::vector<BrokerId> proposed;
+  for (const IsrMember& member : pending_->change.isr) proposed.push_back(member.id);
+  return std::min(end,
+                  view.reached_by(proposed.size() - static_cast<size_t>(*pending_->change.slack), proposed));
 }
 
 bool Leader::raise_high_watermark(Instant now) {
   if (high_watermark_ == log_end_ || !durable_) return false;
   if (!has_min_isr() && !is_planted(PlantedBug::kHighWatermarkUnderMinIsr)) return false;  // H2
-  Offset end = log_end_;
-  for (const FollowerState& follower : followers_)
-    if (follower.log_end < end && counts(follower, now)) end = follower.log_end;
+  const Offset end = committable(now);
   if (end <= high_watermark_) return false;
   high_watermark_ = end;
   return true;
@@ -129,12 +167,6 @@ Offset Leader::low_watermark(Offset own_start) const {
 
 // ---- followers
 
-bool Leader::may_join(const FollowerState& follower) const {
-  const auto broker = brokers_.standing(follower.id);
-  if (!broker || broker->fenced || broker->shutting_down || !follower.broker_epoch) return false;
-  return *follower.broker_epoch == BrokerEpoch(-1) || *follower.broker_epoch == broker->epoch;
-}
-
 Leader::FetchEffect Leader::on_fetch(const Fetch& fetch, Offset leader_end, Instant now) {
   FetchEffect effect;
   FollowerState* follower = find(fetch.replica);
@@ -149,7 +181,7 @@ Leader::FetchEffect Leader::on_fetch(const Fetch& fetch, Offset leader_end, Inst
   follower->on_fetch(fetch.offset, fetch.log_start, fetch.broker_epoch, leader_end, now);
   const bool joins = !pending_ && !in_isr(follower->id) && follower->log_end >= high_watermark_ &&
                      (follower->log_end >= epoch_start_ || is_planted(PlantedBug::kJoinBeforeEpochStart)) &&
-                     may_join(*follower);  // H3
+                     follower->is_eligible(brokers_) && joins_by_plain_proposal(now);  // H3
   if (joins) {
     std::vector<BrokerId> isr = term_.isr;
     isr.push_back(follower->id);
@@ -180,8 +212,9 @@ std::optional<IsrChange> Leader::shrink(Instant now) {
 
 // A member that never fetched from this leader is proposed without its broker epoch: if it has restarted meanwhile, the
 // controller has taken it out of the ISR, and with that the partition epoch is another.
-const IsrChange& Leader::propose(std::vector<BrokerId> isr, std::optional<BrokerId> joins) {
-  IsrChange change{++last_number_, term_.epoch, term_.partition_epoch, {}};
+const IsrChange& Leader::propose(std::vector<BrokerId> isr, std::optional<BrokerId> joins,
+                                 std::optional<int8_t> slack) {
+  IsrChange change{++last_number_, term_.epoch, term_.partition_epoch, {}, slack};
   for (BrokerId id : isr) {
     IsrMember& member = change.isr.emplace_back(IsrMember{id, BrokerEpoch(-1)});
     if (id == self_) {
@@ -200,7 +233,12 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
   switch (answer.error) {
     case ErrorCode::kNone: break;
     case ErrorCode::kIneligibleReplica:
-    case ErrorCode::kOperationNotAttempted: pending_.reset(); return effect;
+    case ErrorCode::kOperationNotAttempted:
+      pending_.reset();
+      if (!uses_quorum()) return effect;
+      proposer_.on_refused(now);
+      effect.high_watermark_rose = raise_high_watermark(now);
+      return effect;
     // The leader's view is out of date, or (NEW_LEADER_ELECTED) is about to be: the metadata log will tell.
     case ErrorCode::kUnknownTopicOrPartition:
     case ErrorCode::kUnknownTopicId:
@@ -211,12 +249,60 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
     default: effect.again = pending_->change; return effect;
   }
   if (answer.leader_epoch != term_.epoch || answer.partition_epoch < term_.partition_epoch) return effect;
+  // The response names only the ISR. The members and the slack follow from the proposal.
+  if (const std::optional<int8_t> slack = pending_->change.slack) {
+    term_.slack = *slack;
+    term_.other_members.clear();
+    term_.hand_over = term_.hand_over && *slack > 0;
+  } else if (term_.slack > 0) {
+    for (const BrokerId id : term_.isr)
+      if (!lists(answer.isr, id)) term_.other_members.push_back(id);
+  }
   pending_.reset();
+  on_isr_changed();
   term_.isr = answer.isr;
   term_.partition_epoch = answer.partition_epoch;
   effect.changed = true;
   effect.high_watermark_rose = raise_high_watermark(now);
   return effect;
+}
+
+// ---- quorum acknowledgements
+
+// Planned moves go through slack 0, where every member of the ISR has everything.
+bool Leader::wants_no_slack(Instant now) const {
+  if (rules_.quorum_required_acks == 0 || rules_.shutting_down || term_.hand_over) return true;
+  if (!term_.reassigning) return false;
+  return term_.adding.empty() || std::ranges::any_of(term_.adding, [&](BrokerId id) {
+           const FollowerState* added = find(id);
+           return in_isr(id) ||
+                  (added && added->verified && added->is_caught_up(log_end_, now, rules_.max_lag));
+         });
+}
+
+// Below k no proposal with slack is possible, so followers join one by one as they do without quorum.required.acks.
+bool Leader::joins_by_plain_proposal(Instant now) const {
+  return term_.slack == 0 && (wants_no_slack(now) || term_.isr.size() + 1 < needed());
+}
+
+SlackProposer::Input Leader::slack_input(Instant now) const {
+  return {progress(),     brokers_, needed(), wants_no_slack(now), std::max(high_watermark_, epoch_start_),
+          rules_.max_lag, now};
+}
+
+std::optional<IsrChange> Leader::review(Instant now) {
+  if (!uses_quorum() || pending_ || !durable_) return std::nullopt;
+  std::optional<SlackProposal> proposal = proposer_.propose(slack_input(now));
+  if (!proposal) return std::nullopt;
+  return propose(std::move(proposal->isr), std::nullopt, proposal->slack);
+}
+
+std::optional<Instant> Leader::next_review(Instant now) const {
+  return uses_quorum() && !pending_ ? proposer_.next_attempt(now) : std::nullopt;
+}
+
+bool Leader::is_reconfiguring(Instant now) const {
+  return uses_quorum() && (pending_ || SlackProposer::wants_change(slack_input(now)));
 }
 
 // ---- reading from a follower

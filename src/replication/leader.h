@@ -19,7 +19,9 @@
 //       committed ISR has min.insync.replicas (KIP-966), and once the log that the leader began with is durable
 //   H3  a follower joins only at or above the high watermark and the start of the leader's epoch, as the incarnation that
 //       the metadata knows, neither fenced nor shutting down (KIP-841, KIP-903)
-//   H4  metadata that is older than an answer of the controller, or as old, changes nothing
+//   H4  metadata that is older than an answer of the controller, or as old, changes neither ISR nor slack
+//
+// With quorum.required.acks, slack.h replaces H2 and H3 unless the leader wants no slack.
 #pragma once
 #include <optional>
 #include <span>
@@ -30,6 +32,7 @@
 #include "base/time.h"
 #include "replication/broker_view.h"
 #include "replication/follower_state.h"
+#include "replication/slack.h"
 
 namespace moldau {
 
@@ -44,6 +47,7 @@ struct IsrChange {  // to propose to the controller
   LeaderEpoch leader_epoch;
   PartitionEpoch partition_epoch;
   std::vector<IsrMember> isr;
+  std::optional<int8_t> slack = std::nullopt;  // nullopt: a plain proposal, which keeps members and slack
 };
 
 struct IsrAnswer {
@@ -55,15 +59,12 @@ struct IsrAnswer {
 
 class Leader {
  public:
-  struct Term {  // what the metadata log says of the partition
-    LeaderEpoch epoch;
-    PartitionEpoch partition_epoch;
-    std::vector<BrokerId> replicas;
-    std::vector<BrokerId> isr;
-  };
+  using Term = LeaderTerm;
   struct Rules {
     int32_t min_insync_replicas = 1;
     Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
+    int32_t quorum_required_acks = 0;             // 0: off
+    bool shutting_down = false;                   // this broker is about to hand its partitions over
   };
 
   // This broker begins to lead, its log ending at `log_end`; `high_watermark` is what it knew as a follower or from its
@@ -120,6 +121,17 @@ class Leader {
   // Now and then (half of max_lag): who hasn't kept up leaves.
   std::optional<IsrChange> shrink(Instant now);
 
+  // ---- quorum acknowledgements
+  int8_t slack() const { return term_.slack; }
+  const Term& term() const { return term_; }
+  const IsrChange* pending() const { return pending_ ? &pending_->change : nullptr; }
+  bool uses_quorum() const { return rules_.quorum_required_acks > 0 || term_.slack > 0; }
+  // Call after every other input, and at next_review(): the proposal of members and slack that is due.
+  std::optional<IsrChange> review(Instant now);
+  std::optional<Instant> next_review(Instant now) const;
+  // A proposal is wanted or in flight, so followers must keep fetching this partition.
+  bool is_reconfiguring(Instant now) const;
+
   struct AnswerEffect {
     std::optional<IsrChange> again = std::nullopt;  // propose it once more
     bool high_watermark_rose = false;
@@ -140,11 +152,18 @@ class Leader {
   FollowerState* find(BrokerId id);
   const FollowerState* find(BrokerId id) const { return const_cast<Leader*>(this)->find(id); }
   bool in_isr(BrokerId id) const;
-  bool may_join(const FollowerState& follower) const;
+  LeaderProgressView progress() const { return {self_, log_end_, term_, followers_}; }
+  SlackProposer::Input slack_input(Instant now) const;
+  bool wants_no_slack(Instant now) const;
+  bool joins_by_plain_proposal(Instant now) const;
+  Offset end_of_all_that_count(Instant now) const;
+  Offset committable(Instant now) const;
+  void on_isr_changed();
   bool counts(const FollowerState& follower, Instant now) const;
   size_t needed() const;
   void set_replicas();
-  const IsrChange& propose(std::vector<BrokerId> isr, std::optional<BrokerId> joins);
+  const IsrChange& propose(std::vector<BrokerId> isr, std::optional<BrokerId> joins,
+                           std::optional<int8_t> slack = std::nullopt);
   bool raise_high_watermark(Instant now);
 
   BrokerId self_;
@@ -153,6 +172,7 @@ class Leader {
   Term term_;
   std::vector<FollowerState> followers_;  // in the order of the replicas, without this broker
   std::optional<Pending> pending_;
+  SlackProposer proposer_;
   uint64_t last_number_ = 0;
   Offset epoch_start_;
   Offset log_end_;

@@ -43,6 +43,7 @@ protocol::AlterPartitionRequest AlterPartitionSender::request() const {
     partition.partition_index = id.partition.value;
     partition.leader_epoch = change.leader_epoch.value;
     partition.partition_epoch = change.partition_epoch.value;
+    if (change.slack) partition.slack = *change.slack;
     for (const IsrMember& member : change.isr)
       partition.new_isr_with_epochs.push_back({member.id.value, member.epoch.value});
   }

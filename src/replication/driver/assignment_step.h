@@ -48,8 +48,18 @@ inline std::vector<BrokerId> broker_ids(const ReplicaList& list) {
 }
 
 inline Leader::Term term_of(const PartitionRegistration& partition) {
-  return {partition.leader_epoch, partition.partition_epoch, broker_ids(partition.replicas),
-          broker_ids(partition.isr)};
+  Leader::Term term{.epoch = partition.leader_epoch,
+                    .partition_epoch = partition.partition_epoch,
+                    .replicas = broker_ids(partition.replicas),
+                    .isr = broker_ids(partition.isr),
+                    .slack = partition.slack,
+                    .hand_over = partition.hand_over,
+                    .reassigning = partition.is_reassigning(),
+                    .adding = broker_ids(partition.adding_replicas)};
+  if (partition.slack == 0) return term;
+  term.other_members = broker_ids(partition.elr);
+  for (const int32_t id : partition.last_known_elr.raw()) term.other_members.emplace_back(id);
+  return term;
 }
 
 }  // namespace moldau

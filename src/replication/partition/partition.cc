@@ -50,6 +50,7 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
   ++host_->news;
   if (leader_->high_watermark() != before) grown(std::exchange(hidden_bytes_, 0));
   if (new_epoch) tell_change();
+  review_members();
   if (new_epoch && !leader_->is_durable()) flush({});
 }
 
@@ -73,6 +74,7 @@ void Partition::stop_leading() {
   if (!leader_) return;
   high_watermark_ = leader_->high_watermark();
   leader_.reset();
+  review_timer_.cancel();
   hidden_bytes_ = 0;
 }
 
@@ -92,7 +94,7 @@ LogPosition Partition::position() const {
 void Partition::set_options(TopicOptions options) {
   options_ = std::move(options);
   log_->update_options(options_.log);
-  if (leader_) leader_->set_rules(leader_rules());
+  update_rules();
   if (log_->unflushed() > 0) flush_within(options_.log.flush_ms);
 }
 
@@ -319,8 +321,36 @@ void Partition::add_listener(std::weak_ptr<GrowthListener> listener, bool log_en
 void Partition::propose(const std::optional<IsrChange>& change) const {
   if (!change || !host_->propose) return;
   host_->logger.info("replication",
-                     fmt::format("{}: proposes the ISR {}", identity_.text(), text(change->isr)));
+                     fmt::format("{}: proposes the ISR {}{}", identity_.text(), text(change->isr),
+                                 change->slack ? fmt::format(" with slack {}", *change->slack) : ""));
   host_->propose(identity_.id, *change);
+}
+
+void Partition::update_rules() {
+  if (!leader_ || retired_) return;
+  const bool used_quorum = leader_->uses_quorum();
+  leader_->set_rules(leader_rules());
+  if (!used_quorum && !leader_->uses_quorum()) return;
+  ++host_->news;  // resting fetches may be needed for a proposal
+  if (leader_->on_append(leader_->log_end(), host_->lane.clock().now()))
+    grown(std::exchange(hidden_bytes_, 0));
+  review_members();
+}
+
+// After a follower's progress or the ISR has changed.
+void Partition::review_members() {
+  if (!leader_ || retired_) return;
+  ack_waits_.release(*leader_);
+  if (!leader_->uses_quorum()) return;
+  const Instant now = host_->lane.clock().now();
+  propose(leader_->review(now));
+  if (!leader_ || review_timer_) return;
+  if (const auto next = leader_->next_review(now)) {
+    review_timer_ = host_->lane.at(*next, [this] {
+      review_timer_.cancel();
+      review_members();
+    });
+  }
 }
 
 void Partition::shrink_isr() {
@@ -329,6 +359,7 @@ void Partition::shrink_isr() {
   propose(leader_->shrink(now));
   // Whom the high watermark waited for may have ceased to count, with nobody else to fetch.
   if (leader_->on_append(leader_->log_end(), now)) grown(std::exchange(hidden_bytes_, 0));
+  review_members();
 }
 
 void Partition::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
@@ -337,6 +368,7 @@ void Partition::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
   ++host_->news;
   if (effect.again && host_->propose) host_->propose(identity_.id, *effect.again);
   if (effect.high_watermark_rose) grown(std::exchange(hidden_bytes_, 0));
+  review_members();
 }
 
 }  // namespace moldau

@@ -149,6 +149,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // ---- as a leader of followers
   // Proposes to let go of followers that lag; now and then.
   void shrink_isr();
+  // After the options or the host's shutting_down have changed.
+  void update_rules();
   void on_isr_answer(uint64_t number, const IsrAnswer& answer);
 
   // ---- as a follower; `epoch` is the one that was fetched in. `done` with where the log ends then, or the error:
@@ -256,7 +258,11 @@ class Partition : public std::enable_shared_from_this<Partition> {
   static void tell_growth(Listeners& listeners, int64_t bytes);
   void grown(int64_t bytes);
   void propose(const std::optional<IsrChange>& change) const;
-  Leader::Rules leader_rules() const { return {options_.min_insync_replicas, host_->max_lag}; }
+  Leader::Rules leader_rules() const {
+    return {options_.min_insync_replicas, host_->max_lag, options_.quorum_required_acks,
+            host_->shutting_down};
+  }
+  void review_members();
 
   // What the end of a log is taken from.
   bool diverges(const ports::FetchPart& part, ports::FetchOutcome& outcome) const;
@@ -324,6 +330,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   size_t listeners_before_sweep_ = 16;
   int64_t hidden_bytes_ = 0;  // appended and not shown
   AckWaits ack_waits_{host_->lane};
+  io::Timer review_timer_;
   std::vector<std::shared_ptr<DeleteWait>> deletions_;  // that wait for other replicas
   metrics::ProduceTraffic traffic_;
   std::vector<FlushDone> flush_waiters_;

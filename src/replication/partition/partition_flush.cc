@@ -64,6 +64,7 @@ void Partition::start_flush() {
 void Partition::on_records_synced() {
   if (leader_ && leader_->on_durable(log_->synced_end(), host_->lane.clock().now()))
     grown(std::max<int64_t>(std::exchange(hidden_bytes_, 0), 1));
+  review_members();
 }
 
 // Whoever asked for this flush: the one that was meant for these records may have failed.

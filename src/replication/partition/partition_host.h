@@ -39,6 +39,7 @@ struct PartitionHost {
   // ---- with other brokers
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();
   Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
+  bool shutting_down = false;                   // leaders take their partitions to slack 0
   // When followers whose fetches rest (ports::FetchRest) have asked last.
   absl::btree_map<BrokerId, Instant> rests{};
   // Asks the controller for a change of the ISR; its answer comes to the partition's on_isr_answer.

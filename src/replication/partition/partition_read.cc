@@ -59,7 +59,8 @@ bool Partition::is_settled(const ports::FetchRequest& request, const ports::Fetc
     return false;
   return !request.replica ||
          (leader_ && deletions_.empty() && leader_->high_watermark() == leader_->log_end() &&
-          std::ranges::find(leader_->isr(), request.replica->id) != leader_->isr().end());
+          std::ranges::find(leader_->isr(), request.replica->id) != leader_->isr().end() &&
+          !(leader_->uses_quorum() && leader_->is_reconfiguring(host_->lane.clock().now())));
 }
 
 // True if the answer is there: where the logs part, or that nobody knows.
@@ -121,6 +122,7 @@ void Partition::on_follower_fetch(const ports::FetchRequest& request, const port
   propose(effect.change);
   if (!deletions_.empty()) release_deletions(ErrorCode::kNone);
   if (effect.high_watermark_rose) grown(std::exchange(hidden_bytes_, 0));
+  review_members();
 }
 
 // ---- offsets

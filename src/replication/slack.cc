@@ -1,0 +1,112 @@
+#include "replication/slack.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/planted_bug.h"
+
+namespace moldau {
+namespace {
+
+using Input = SlackProposer::Input;
+
+const FollowerState* find_follower(const LeaderProgressView& view, BrokerId id) {
+  const auto at = std::ranges::find(view.followers, id, &FollowerState::id);
+  return at == view.followers.end() ? nullptr : &*at;
+}
+
+Offset log_end_of(const LeaderProgressView& view, BrokerId id) {
+  if (id == view.self) return view.log_end;
+  const FollowerState* follower = find_follower(view, id);
+  return follower ? follower->log_end : Offset(-1);
+}
+
+bool is_verified(const LeaderProgressView& view, BrokerId id) {
+  const FollowerState* follower = find_follower(view, id);
+  return id == view.self || (follower && follower->verified);
+}
+
+int8_t slack_for(const Input& in, size_t isr_size) {
+  if (in.wants_no_slack || isr_size <= in.k) return 0;
+  return static_cast<int8_t>(std::min<size_t>(isr_size - in.k, std::numeric_limits<int8_t>::max()));
+}
+
+// With slack a follower may join below the mark, because the slack grows with it.
+bool can_join(const Input& in, const FollowerState& follower) {
+  const LeaderTerm& term = in.progress.term;
+  if (lists(term.isr, follower.id) || !follower.verified || !follower.fetched_since_isr_change) return false;
+  if (in.wants_no_slack ? follower.log_end < in.mark : lists(term.adding, follower.id)) return false;
+  return follower.is_caught_up(in.progress.log_end, in.now, in.max_lag) && follower.is_eligible(in.brokers);
+}
+
+bool prevents_proposal(const Input& in, BrokerId id) {
+  if (id == in.progress.self) return false;
+  const FollowerState* follower = find_follower(in.progress, id);
+  if (!follower) return true;
+  if (!follower->verified) return !is_planted(PlantedBug::kProposesUnverified);
+  if (in.wants_no_slack && follower->log_end < in.mark && !is_planted(PlantedBug::kProposesBelowMark))
+    return true;
+  return !follower->is_eligible(in.brokers);
+}
+
+}  // namespace
+
+Offset LeaderProgressView::reached_by(size_t count, std::span<const BrokerId> replicas) const {
+  Offset best(-1);
+  for (const BrokerId candidate : replicas) {
+    const Offset end = log_end_of(*this, candidate);
+    if (end <= best) continue;
+    const auto have =
+        std::ranges::count_if(replicas, [&](BrokerId id) { return log_end_of(*this, id) >= end; });
+    if (static_cast<size_t>(have) >= count) best = end;
+  }
+  return best;
+}
+
+Offset LeaderProgressView::committable() const {
+  const auto verified = [this](BrokerId id) { return is_verified(*this, id); };
+  const bool all_verified =
+      std::ranges::all_of(term.isr, verified) && std::ranges::all_of(term.other_members, verified);
+  if (term.slack > 0 && !all_verified && !is_planted(PlantedBug::kCommitsPastUnverified))
+    return Offset(-1);  // Q1
+  const size_t members = term.isr.size() + term.other_members.size();
+  return reached_by(members - std::min(members, static_cast<size_t>(term.slack)), term.isr);  // Q2
+}
+
+bool SlackProposer::wants_change(const Input& in) {
+  const LeaderTerm& term = in.progress.term;
+  if (term.slack == 0 && in.wants_no_slack) return false;  // plain proposals do everything
+  const auto joining = static_cast<size_t>(
+      std::ranges::count_if(in.progress.followers, [&](const FollowerState& f) { return can_join(in, f); }));
+  if (joining == 0 && term.other_members.empty() && term.slack == slack_for(in, term.isr.size()))
+    return false;
+  return term.isr.size() + joining >= in.k;
+}
+
+std::optional<SlackProposal> SlackProposer::propose(const Input& in) {
+  if (!wants_change(in)) {
+    blocked_since_.reset();
+    return std::nullopt;
+  }
+  if (in.now < not_before_) return std::nullopt;
+  std::vector<BrokerId> isr = in.progress.term.isr;
+  for (const FollowerState& follower : in.progress.followers)
+    if (can_join(in, follower)) isr.push_back(follower.id);
+  if (std::erase_if(isr, [&](BrokerId id) { return prevents_proposal(in, id); }) > 0) {
+    if (!blocked_since_) blocked_since_ = in.now;
+    if (in.now - *blocked_since_ < kPatience || isr.size() < in.k) return std::nullopt;
+  }
+  const int8_t slack = slack_for(in, isr.size());
+  if (in.progress.reached_by(isr.size() - static_cast<size_t>(slack), isr) < in.mark &&
+      !is_planted(PlantedBug::kProposesBelowMark))
+    return std::nullopt;  // Q2
+  return SlackProposal{std::move(isr), slack};
+}
+
+std::optional<Instant> SlackProposer::next_attempt(Instant now) const {
+  if (now < not_before_) return not_before_;
+  if (blocked_since_ && now < *blocked_since_ + kPatience) return *blocked_since_ + kPatience;
+  return std::nullopt;
+}
+
+}  // namespace moldau
