@@ -74,6 +74,10 @@ void BrokerLifecycle::set_offline_dirs(Instant now, std::vector<Uuid> offline) {
   if (registered_) send_at(now);
 }
 
+void BrokerLifecycle::heartbeat_soon(Instant now) {
+  if (registered_ && failures_ == 0 && state_ != BrokerState::kShuttingDown) send_at(now);
+}
+
 void BrokerLifecycle::on_registered(Instant now, BrokerEpoch epoch) {
   in_flight_ = again_ = false;
   failures_ = 0;

@@ -176,6 +176,11 @@ void BrokerSide::build_lifecycle() {
   lifecycle_ = std::make_unique<BrokerLifecycleDriver>(runtime_, parts_.controller, parts_.follower,
                                                        std::move(lifecycle),
                                                        [this](BrokerState state) { on_state(state); });
+  lifecycle_->set_log_end_source([this](protocol::BrokerHeartbeatRequest& heartbeat) {
+    heartbeat.log_ends = assignment_->log_ends().take();
+    return assignment_->log_ends().has_unsent();
+  });
+  drain_ = std::make_unique<SlackDrain>(home_, *partitions_, options_.node_id);
   reports_ = std::make_unique<DirectoryReports>(runtime_, parts_.controller, options_.node_id,
                                                 [this] { return lifecycle_->epoch(); });
 }
@@ -245,6 +250,8 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   replication_->apply(*change.image, *change.delta);
   assignment_->apply(change.image, change.delta, [this, change, done = std::move(done)]() mutable {
     report_directories(*change.image, *change.delta);
+    if (ready_ && assignment_->log_ends().has_unsent()) lifecycle_->heartbeat_soon();
+    drain_->on_image(*change.image);
     groups_->apply(change, [this, image = change.image, done = std::move(done)]() mutable {
       done();
       if (!std::exchange(ready_, true)) get_ready(*image);
@@ -279,8 +286,12 @@ void BrokerSide::start_upkeep() {
 
 void BrokerSide::begin_shutdown() {
   stopping_ = true;
-  assignment_->begin_shutdown();
-  lifecycle_->begin_shutdown();
+  const auto shut_down = [this] {
+    assignment_->begin_shutdown();
+    lifecycle_->begin_shutdown();
+  };
+  if (lifecycle_->state() != BrokerState::kRunning) return shut_down();
+  drain_->start(parts_.follower.images().current(home_), shut_down);
 }
 
 void BrokerSide::stop_upkeep() {

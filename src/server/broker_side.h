@@ -20,6 +20,7 @@
 #include "replication/driver/log_cleaner.h"
 #include "replication/driver/log_dir_reader.h"
 #include "replication/driver/log_retention.h"
+#include "replication/driver/slack_drain.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
 
@@ -86,6 +87,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<ReplicationSide> replication_;
   std::unique_ptr<Assignment> assignment_;
   std::unique_ptr<CheckpointSchedule> checkpoints_;
+  std::unique_ptr<SlackDrain> drain_;
   std::unique_ptr<LogRetention> retention_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<GroupCoordinator> groups_;

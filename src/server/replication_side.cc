@@ -34,6 +34,11 @@ ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
   follower_quota_ = std::make_shared<ReplicationQuota>(windows, window);
   ReplicaFetchOptions fetching = fetch_options(p_.options);
   fetching.quota = follower_quota_;
+  fetching.in_quorum_isr = [&images = p_.images, self = p_.options.node_id](const io::Lane& lane,
+                                                                            const TopicPartition& id) {
+    const PartitionRegistration* partition = images.current(lane).partition(id);
+    return partition && partition->slack > 0 && partition->isr.contains(self);
+  };
   io::Lane& home = *p_.runtime.lanes().front();
   sender_ = std::make_unique<AlterPartitionSender>(AlterPartitionSender::Parts{
       home, p_.runtime.logger(), p_.partitions, p_.controller, p_.options.node_id, p_.broker_epoch});

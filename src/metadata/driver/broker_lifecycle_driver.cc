@@ -37,6 +37,11 @@ void BrokerLifecycleDriver::set_offline_dirs(std::vector<Uuid> directories) {
   poll();
 }
 
+void BrokerLifecycleDriver::heartbeat_soon() {
+  broker_.heartbeat_soon(now());
+  poll();
+}
+
 void BrokerLifecycleDriver::on_leader_change(const LeaderAndEpoch& leader) {
   broker_.set_controller(now(), leader.leader != kNoBroker);
   poll();
@@ -113,6 +118,8 @@ std::string BrokerLifecycleDriver::why_refused(const Error& error) const {
 }
 
 void BrokerLifecycleDriver::send(protocol::BrokerHeartbeatRequest request) {
+  // The controller ignores the reports of a broker that wants to stay fenced.
+  if (log_ends_ && !request.want_fence && log_ends_(request)) broker_.heartbeat_soon(now());
   ports::Caller caller{.lane = &lane_, .version = protocol::BrokerHeartbeatRequest::kVersions.last};
   controller_.heartbeat(
       std::move(caller), {std::move(request), {}, {}},

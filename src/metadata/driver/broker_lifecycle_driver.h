@@ -26,6 +26,10 @@ class BrokerLifecycleDriver final : public RaftListener {
   void set_ready();       // the logs are loaded
   void begin_shutdown();  // kShuttingDown follows
   void set_offline_dirs(std::vector<Uuid> directories);
+  // Adds log ends to each heartbeat. It returns whether more are waiting for the next one.
+  using LogEndSource = std::function<bool(protocol::BrokerHeartbeatRequest&)>;
+  void set_log_end_source(LogEndSource source) { log_ends_ = std::move(source); }
+  void heartbeat_soon();
   // RaftListener; add it to raft after the controller.
   void on_leader_change(const LeaderAndEpoch& leader) override;
 
@@ -47,6 +51,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   MetadataFollower& follower_;
   BrokerLifecycle broker_;
   OnState on_state_;
+  LogEndSource log_ends_;
   BrokerState logged_ = BrokerState::kNotRunning;
   Instant log_duplicate_at_{};
   io::Timer timer_;

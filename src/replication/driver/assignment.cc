@@ -143,6 +143,7 @@ void Assignment::remove_moved(const std::shared_ptr<Step>& step) {
 
 void Assignment::remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id) {
   const Hosted hosted = hosted_.extract(id).mapped();
+  log_ends_.forget(id);
   unfollow(id);
   ++step->pending;
   PartitionLane& lane = p_.partitions.lane(hosted.lane);
@@ -311,9 +312,11 @@ void Assignment::fail_if_full_for_long(size_t root, const TopicPartition& id, co
 
 bool Assignment::another_can_lead(const TopicPartition& id) const {
   const PartitionRegistration* partition = image_ ? image_->partition(id) : nullptr;
-  return partition && std::ranges::any_of(partition->isr.raw(), [&](int32_t member) {
-           return member != p_.self.value && image_->is_active(BrokerId(member));
-         });
+  if (!partition) return false;
+  const auto is_other = [&](int32_t id) { return id != p_.self.value && image_->is_active(BrokerId(id)); };
+  auto others = std::ranges::count_if(partition->isr.raw(), is_other);
+  if (partition->slack > 0) others += std::ranges::count_if(partition->elr.raw(), is_other);
+  return others > partition->slack;
 }
 
 void Assignment::fail_root(size_t root, const Error& error) {
@@ -333,6 +336,7 @@ void Assignment::fail_root(size_t root, const Error& error) {
 void Assignment::lose(const TopicPartition& id) {
   lost_.insert(id);
   hosted_.erase(id);
+  log_ends_.forget(id);
   unfollow(id);
   PartitionLane& lane = p_.partitions.lane(p_.partitions.lane_of(id));
   lane.lane().post([&lane, id] {

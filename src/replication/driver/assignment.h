@@ -47,6 +47,7 @@
 #include "metadata/cluster_delta.h"
 #include "replication/driver/checkpoints.h"
 #include "replication/driver/loading_lines.h"
+#include "replication/driver/log_end_reporter.h"
 #include "replication/driver/replica_fetchers.h"
 #include "replication/partition/partitions.h"
 
@@ -87,6 +88,7 @@ class Assignment {
   // Ends leading, closes all logs, writes checkpoints and clean-shutdown markers. A step that is under way ends
   // first; logs that it would still load are left as they are.
   void close(int64_t broker_epoch, DataDirectories::Done done);
+  LogEndReporter& log_ends() { return log_ends_; }
   size_t hosted() const { return hosted_.size(); }
   // The index of the directory that a partition lies in, or will lie in once it is created.
   std::optional<size_t> root_of(const TopicPartition& id) const;
@@ -219,6 +221,7 @@ class Assignment {
   std::set<TopicPartition> lost_;            // ours, in a directory that has failed
   std::map<std::pair<std::string, PartitionId>, std::pair<size_t, FoundLog>>
       found_;  // at the start, not loaded yet
+  LogEndReporter log_ends_;
   std::set<TopicPartition> incomplete_;
   std::map<TopicPartition, Loss> unreported_;  // A6
   CheckpointRequest next_checkpoint_;

@@ -9,6 +9,7 @@ Assignment::Part Assignment::part_of(const ClusterImage& image, const TopicParti
                                      const PartitionRegistration& partition) {
   Part part{.term = term_of(partition), .leader = partition.leader, .topic = image.topic(id.topic_id)->name};
   if (part.leader == p_.self) return part;
+  part.reports_log_end = partition.awaits_log_ends() && partition.is_member(p_.self);
   if (const BrokerRegistration* leader = image.broker(part.leader); leader && !leader->fenced) {
     if (const RegisteredListener* listener = leader->listener(p_.following.listener))
       part.at = io::Endpoint{listener->host, listener->port};
@@ -25,6 +26,7 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
                            const std::shared_ptr<Partition>& partition, Part part, Offset high_watermark) {
   const TopicPartition id = partition->identity().id;
   std::optional<LogPosition> fetch_from;
+  std::optional<Offset> log_end;
   bool led = false;
   if (lane.find(id) == partition) {  // otherwise its directory has failed meanwhile
     led = part.leader == p_.self;
@@ -32,8 +34,13 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
       partition->lead(part.term, high_watermark);
     else if (partition->follow(part.term.epoch, part.leader, high_watermark))
       fetch_from = partition->position();
+    if (part.reports_log_end) log_end = partition->position().end;
   }
-  p_.lane.run([this, step, id, led, part = std::move(part), fetch_from] {
+  p_.lane.run([this, step, id, led, part = std::move(part), fetch_from, log_end] {
+    if (log_end && hosted_.contains(id))
+      log_ends_.set(id, part.term.epoch, *log_end);
+    else
+      log_ends_.forget(id);
     // The fetcher goes on where the leader epoch is the same.
     if (led || !part.fetches || (fetch_from && !part.at))
       unfollow(id);

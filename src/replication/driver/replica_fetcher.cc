@@ -119,7 +119,8 @@ bool ReplicaFetcher::is_held_back(const TopicPartition& id, const Followed& foll
   if (!options_.quota || !options_.quota->is_throttled(id)) return false;
   const bool in_sync =
       followed.leader_high_watermark && followed.follower.position().end >= *followed.leader_high_watermark;
-  return !in_sync && options_.quota->is_exceeded(now);
+  return !in_sync && options_.quota->is_exceeded(now) &&
+         !(options_.in_quorum_isr && options_.in_quorum_isr(lane_, id));
 }
 
 // Some back-off is over. A timer that comes too early for others comes again.

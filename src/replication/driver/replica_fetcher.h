@@ -33,6 +33,8 @@ struct ReplicaFetchOptions {
   Duration backoff = std::chrono::seconds(1);   // replica.fetch.backoff.ms
   Duration timeout = std::chrono::seconds(30);  // replica.socket.timeout.ms
   std::shared_ptr<ReplicationQuota> quota{};    // of what is fetched; null: none
+  // Whether this broker is in the ISR of a partition with slack, where it may be behind the high watermark.
+  std::function<bool(const io::Lane&, const TopicPartition&)> in_quorum_isr{};
 };
 
 struct FollowOrder {

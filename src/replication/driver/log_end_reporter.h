@@ -1,0 +1,33 @@
+// LogEndReporter: the log ends of this broker's replicas whose partitions await an election. Every heartbeat carries
+// them until there is a leader. Owner: lane 0.
+#pragma once
+#include <map>
+#include <set>
+#include <vector>
+
+#include "base/ids.h"
+#include "protocol/messages/broker_heartbeat.h"
+
+namespace moldau {
+
+class LogEndReporter {
+ public:
+  using Report = protocol::BrokerHeartbeatRequest::LogEnd;
+  static constexpr size_t kMaxPerHeartbeat = 10'000;
+
+  // The replica has stopped fetching and leading in this leader epoch, so its log end is final.
+  void set(const TopicPartition& id, LeaderEpoch epoch, Offset log_end);
+  void forget(const TopicPartition& id);
+
+  // Some report has never been sent: the next heartbeat should go at once.
+  bool has_unsent() const { return !unsent_.empty(); }
+  // For one heartbeat: the unsent ones, then the others in rotation.
+  std::vector<Report> take();
+
+ private:
+  std::map<TopicPartition, Report> reports_;
+  std::set<TopicPartition> unsent_;
+  TopicPartition last_repeated_{};
+};
+
+}  // namespace moldau
