@@ -32,10 +32,13 @@ struct AppendPart {
   size_t size = 0;
 };
 
+inline constexpr int16_t kWholeIsr = -1;
+
 struct AppendRequest {
   Buffer frame;  // the batches are stamped in it, in place, and written from it
   std::vector<AppendPart> parts;
-  int16_t acks = -1;  // 0, 1, -1
+  int16_t acks = -1;   // 0, 1, -1
+  int16_t copies = 0;  // with acks=-1: in-sync replicas that must have it too, or kWholeIsr; 0: no number
   int32_t timeout_ms = 0;
   int16_t produce_version = 0;  // what the client could know: codecs, error codes
 };

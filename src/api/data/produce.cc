@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "api/data/current_leader.h"
+#include "api/data/requested_acks.h"
 #include "api/services.h"
 #include "base/arena.h"
 #include "metadata/topic_names.h"
@@ -68,13 +69,15 @@ const TopicImage* find_topic(const ClusterImage& image, const ProduceRequest::To
 constexpr std::string_view kAdminClient = "__admin_client";
 
 // Why a partition's records can't go to the log; of several reasons Kafka tells the first of these.
-ErrorCode check(const TopicImage* topic, int32_t partition, const Call& call, int16_t acks) {
-  if (!topic && call.version() >= 13) return ErrorCode::kUnknownTopicId;
-  if (!topic || !topic->partition(PartitionId(partition))) return ErrorCode::kUnknownTopicOrPartition;
-  if (acks < -1 || acks > 1) return ErrorCode::kInvalidRequiredAcks;
+Status check(const ClusterImage& image, const TopicImage* topic, int32_t index, const Call& call,
+             const RequestedAcks& acks) {
+  if (!topic && call.version() >= 13) return fail(ErrorCode::kUnknownTopicId);
+  const PartitionRegistration* partition = topic ? topic->partition(PartitionId(index)) : nullptr;
+  if (!partition) return fail(ErrorCode::kUnknownTopicOrPartition);
+  TRY(acks.check(image, *topic, *partition));
   if (is_internal_topic(topic->name) && call.client_id() != kAdminClient)
-    return ErrorCode::kInvalidTopicException;
-  return ErrorCode::kNone;
+    return fail(ErrorCode::kInvalidTopicException);
+  return {};
 }
 
 // A partition that stands in the request more than once is taken once, with the records that came last, and answered once,
@@ -110,7 +113,9 @@ void take_repeated_once(std::vector<ProduceRequest::TopicProduceData>& topics) {
 ports::AppendRequest plan(const ClusterImage& image, const Call& call, const ProduceRequest& request,
                           PendingProduce& pending) {
   ports::AppendRequest append;
-  append.acks = request.acks;
+  const RequestedAcks acks(request.acks, call.client_id());
+  append.acks = acks.acks();
+  append.copies = acks.copies();
   append.timeout_ms = request.timeout_ms;
   append.produce_version = call.version();
   const bool by_id = call.version() >= 13;
@@ -123,8 +128,10 @@ ports::AppendRequest plan(const ClusterImage& image, const Call& call, const Pro
     for (uint32_t i = 0; i < topic.partition_data.size(); ++i) {
       const auto& data = topic.partition_data[i];
       answered.partitions[i].index = data.index;
-      if (const ErrorCode error = check(known, data.index, call, request.acks); error != ErrorCode::kNone) {
-        refuse(answered.partitions[i], error);
+      if (Status checked = check(image, known, data.index, call, acks); !checked) {
+        refuse(answered.partitions[i], checked.error().code);
+        if (!checked.error().message.empty())
+          answered.partitions[i].error_message = pending.texts.keep(std::move(checked.error().message));
         continue;
       }
       append.parts.push_back({{known->id, PartitionId(data.index)},

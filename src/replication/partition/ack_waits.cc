@@ -5,6 +5,8 @@
 
 namespace moldau {
 
+static_assert(AckPolicy::kWholeIsr == ports::kWholeIsr);
+
 void AckWaits::add(const Request& request, ports::AppendOutcome outcome, Done done) {
   const Instant deadline = lane_.clock().now() + from_ms(request.timeout_ms);
   if (!timer_ || deadline < timer_at_) {

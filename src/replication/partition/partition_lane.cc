@@ -108,8 +108,11 @@ void PartitionLane::append(const ports::AppendRequest& request, const Indexes& p
         const ports::AppendPart& part = request.parts[parts[i]];
         const auto partition = find(part.partition);
         if (!partition) return ports::AppendOutcome{.error = error_of_missing(part.partition)};
-        return partition->append({request.frame.span().subspan(part.position, part.size), request.acks,
-                                  request.produce_version, request.timeout_ms},
+        return partition->append({request.frame.span().subspan(part.position, part.size),
+                                  request.acks,
+                                  request.produce_version,
+                                  request.timeout_ms,
+                                  {request.copies}},
                                  later);
       });
 }
