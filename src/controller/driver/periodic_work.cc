@@ -7,6 +7,7 @@
 #include "controller/election_planner.h"
 #include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
+#include "controller/status/awaited_reports.h"
 
 namespace moldau {
 namespace {
@@ -104,10 +105,12 @@ void PeriodicWork::sweep() {
 }
 
 void PeriodicWork::tell_of_lost_leaders() {
-  std::string now = tell_lost_leaders(term_.view());
-  if (now == told_) return;
-  if (!now.empty()) term_.warn(now);
-  told_ = std::move(now);
+  const auto warn_if_new = [this](std::string line, std::string& last) {
+    if (line != last && !line.empty()) term_.warn(line);
+    last = std::move(line);
+  };
+  warn_if_new(tell_lost_leaders(term_.view()), told_);
+  warn_if_new(describe_awaited_reports(term_.view()), logged_reports_);
 }
 
 void PeriodicWork::fill_next() {

@@ -39,6 +39,7 @@ ControllerStatus observe(const ControllerView& view, RunningOperations& operatio
     if (status.reassigned.size() == kMostListed) break;
     status.reassigned.push_back({which, now - since});
   }
+  status.elections = awaited_reports(view, kMostListed);
   status.with_placeholders = static_cast<int64_t>(view.index.with_placeholders().size());
   for (const TopicPartition& which : view.index.with_placeholders()) {
     if (status.placeholders.size() == kMostListed) break;

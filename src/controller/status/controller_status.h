@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "controller/state/controller_view.h"
+#include "controller/status/awaited_reports.h"
 #include "controller/status/running_operations.h"
 #include "controller/status/transition_ring.h"
 #include "controller/status/vacancies.h"
@@ -66,6 +67,7 @@ struct ControllerStatus {
   std::vector<Pass> passes;
   std::vector<Deletion> deletions;
   std::vector<Removals> removals;
+  std::vector<AwaitedReports> elections;  // the first kMostListed
 };
 
 // Costs what it tells, not what the cluster has.

@@ -105,6 +105,7 @@ class Operations {
 
   void add() {
     out_.key("operations").open('[');
+    for (const auto& e : status_.elections) add(e);
     for (const auto& r : status_.reassigned) add(r);
     for (const auto& d : status_.deletions) add(d);
     for (const auto& l : status_.leaving) add(l);
@@ -131,6 +132,15 @@ class Operations {
     if (done <= 0 || left < 0) return std::nullopt;
     return static_cast<int64_t>(static_cast<double>(ms(lasts)) * static_cast<double>(left) /
                                 static_cast<double>(done));
+  }
+
+  void add(const AwaitedReports& e) {
+    const TopicImage* topic = image_.topic(e.which.topic_id);
+    if (!topic) return;
+    begin(name_of(Operation::kLogEndElection), std::nullopt);
+    out_.member("topic", topic->name).member("partition", e.which.partition.value);
+    progress("log ends", e.reported, e.needed);
+    end("the members report", std::nullopt, e.waits_for);
   }
 
   void add(const ControllerStatus::Reassigned& r) {

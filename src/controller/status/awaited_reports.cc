@@ -1,0 +1,61 @@
+#include "controller/status/awaited_reports.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "controller/state/log_end_election.h"
+
+namespace moldau {
+namespace {
+
+constexpr size_t kMaxLookedAt = 100'000;
+constexpr size_t kMaxLogged = 3;
+
+using Member = LogEndElection::Member;
+
+AwaitedReports awaited(const ControllerView& view, const TopicPartition& which,
+                       const PartitionRegistration& partition) {
+  const LogEndElection election(view, which, partition);
+  const bool needs_all = std::ranges::count_if(election.members(), &Member::clean) <= partition.slack;
+  AwaitedReports result{.which = which};
+  result.needed = needs_all ? std::ssize(election.members()) : partition.slack + 1;
+  for (const Member& member : election.members()) {
+    if (!member.clean && !needs_all) continue;
+    if (member.log_end)
+      ++result.reported;
+    else
+      result.waits_for.push_back(fmt::format("the log end of broker {}{}", member.id.value,
+                                             member.unfenced ? "" : ", which is fenced"));
+  }
+  if (result.waits_for.empty()) result.waits_for.emplace_back("the broker with the longest log to be active");
+  return result;
+}
+
+}  // namespace
+
+std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit) {
+  std::vector<AwaitedReports> all;
+  if (view.image.feature_level(kQuorumAcksFeature) == 0) return all;
+  size_t looked_at = 0;
+  for (const TopicPartition& which : view.index.leaderless()) {
+    if (all.size() == limit || looked_at++ == kMaxLookedAt) break;
+    const PartitionRegistration& partition = *view.image.partition(which);
+    if (partition.awaits_log_ends()) all.push_back(awaited(view, which, partition));
+  }
+  return all;
+}
+
+std::string describe_awaited_reports(const ControllerView& view) {
+  std::string line;
+  for (const AwaitedReports& each : awaited_reports(view, kMaxLogged))
+    line += fmt::format("{}-{} has no leader and waits for {}. ", view.image.topic(each.which.topic_id)->name,
+                        each.which.partition.value, fmt::join(each.waits_for, "; "));
+  if (line.empty()) return line;
+  return line +
+         "moldau controller status lists all such partitions. If those brokers are gone for good, "
+         "kafka-leader-election --election-type unclean elects the longest remaining log, which may lack "
+         "records.";
+}
+
+}  // namespace moldau

@@ -1,0 +1,21 @@
+// Why a partition with slack has no leader, for the controller's status and its log. Pure.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "controller/state/controller_view.h"
+
+namespace moldau {
+
+struct AwaitedReports {
+  TopicPartition which;
+  int64_t reported = 0, needed = 0;  // log ends that count for the election
+  std::vector<std::string> waits_for;
+};
+
+// Of the first `limit` partitions that await log ends.
+std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit);
+// One log line about the first few of them; empty if there is none.
+std::string describe_awaited_reports(const ControllerView& view);
+
+}  // namespace moldau
