@@ -3,6 +3,7 @@
 #include <charconv>
 #include <limits>
 
+#include "admin/quorum_metrics.h"
 #include "admin/topic_metrics.h"
 #include "io/transport.h"
 #include "metrics/prometheus_text.h"
@@ -215,6 +216,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
   if (sample.image) {
     write_controller(out, sample);
     write_topics(out, sample);
+    write_quorum_acks(out, sample);
   }
   return out.take();
 }

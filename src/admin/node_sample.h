@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "metadata/cluster_image.h"
+#include "metrics/election_counts.h"
 #include "metrics/request_metrics.h"
 #include "metrics/traffic.h"
 
@@ -20,6 +21,9 @@ struct PartitionSample {  // of a replica on this node
   Offset log_start, log_end, high_watermark;
   int64_t size = 0;  // bytes of the log
   metrics::ProduceTraffic produced;
+  int64_t waiting_acks = 0;
+  // Where it leads with quorum.required.acks: the log ends of the followers that have fetched.
+  std::vector<std::pair<BrokerId, Offset>> followers = {};
 };
 
 struct LaneSample {
@@ -54,6 +58,7 @@ struct NodeSample {
   size_t offline_replicas = 0;      // of this node, which it can't serve
   std::shared_ptr<const ClusterImage> image;
   VacancySample vacancies;
+  metrics::ElectionCounts log_end_elections;
   std::vector<LaneSample> lanes;
   ProcessSample process;
   std::optional<double> idle;  // share of one core a lane that was not used since the sample before

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "metadata/quorum_acks.h"
+
 namespace moldau::admin {
 namespace {
 
@@ -57,7 +59,7 @@ int32_t min_isr_of(const NodeSample& sample, const std::string& topic) {
   if (!text) text = image.config(ConfigType::kBroker, "", kKey);
   int32_t value = sample.min_insync_replicas;
   if (text) std::from_chars(text->data(), text->data() + text->size(), value);
-  return value;
+  return std::max(value, quorum_required_acks(image, topic));
 }
 
 Rows rows_of(const NodeSample& sample) {

@@ -166,6 +166,7 @@ void AdminSide::scrape(Done done) {
   sample.cluster_id = parts_->cluster_id;
   sample.quorum_leader = parts_->quorum.leader(home_);
   sample.image = parts_->images.shared(home_);
+  if (parts_->controller) sample.log_end_elections = parts_->controller->log_end_elections();
   if (const auto found = parts_->controller ? parts_->controller->vacancies() : std::nullopt)
     sample.vacancies = {found->partitions, found->vacancies, found->catching_up, found->filled};
   if (parts_->broker) {
@@ -207,7 +208,10 @@ void AdminSide::slice(const std::shared_ptr<Collection>& collection, size_t lane
     if (!partition.has_log()) continue;  // it went meanwhile
     const Log& log = partition.log();
     samples.push_back({partition.identity().id, log.log_start(), log.log_end(), partition.high_watermark(),
-                       log.size(), partition.traffic()});
+                       log.size(), partition.traffic(), static_cast<int64_t>(partition.waiting_acks())});
+    if (!partition.leader() || !partition.leader()->uses_quorum()) continue;
+    for (const FollowerState& follower : partition.leader()->followers())
+      if (follower.verified) samples.back().followers.emplace_back(follower.id, follower.log_end);
   }
   if (to < list.size())
     return runtime_.lanes()[lane]->post([this, collection, lane, to] { slice(collection, lane, to); });

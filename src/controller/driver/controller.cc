@@ -144,6 +144,10 @@ std::optional<ControllerStatus> Controller::status() const {
   return term_ ? std::optional(term_->status()) : std::nullopt;
 }
 
+metrics::ElectionCounts Controller::log_end_elections() const {
+  return term_ ? term_->log_end_elections() : metrics::ElectionCounts{};
+}
+
 std::optional<Vacancies::Counts> Controller::vacancies() const {
   return term_ ? std::optional(term_->vacancies()) : std::nullopt;
 }

@@ -28,6 +28,7 @@
 #include "io/runtime.h"
 #include "metadata/driver/metadata_follower.h"
 #include "metadata/record_buffer.h"
+#include "metrics/election_counts.h"
 #include "ports/controller.h"
 #include "raft/driver/raft_driver.h"
 
@@ -50,6 +51,7 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   bool is_active() const { return term_ != nullptr; }  // on lane 0, as the next three; none: it isn't
   std::optional<ControllerStatus> status() const;
   std::optional<Vacancies::Counts> vacancies() const;
+  metrics::ElectionCounts log_end_elections() const;  // zeros on a standby
   std::optional<PartitionHistory> history(std::string_view topic, PartitionId partition) const;
 
   // ports::ControllerPort

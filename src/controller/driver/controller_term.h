@@ -55,6 +55,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   void report_refused(const std::vector<std::string>& refused);
   // For those who watch.
   ControllerStatus status();
+  metrics::ElectionCounts log_end_elections() const { return derived_.log_end_elections(); }
   Vacancies::Counts vacancies() const { return derived_.vacancies().counts(); }
   PartitionHistory history(std::string_view topic, PartitionId partition) const {
     return history_of(view(), derived_.transitions(), committed_end_, topic, partition);

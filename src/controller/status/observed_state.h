@@ -5,6 +5,7 @@
 #include "controller/status/running_operations.h"
 #include "controller/status/transition_ring.h"
 #include "controller/status/vacancies.h"
+#include "metrics/election_counts.h"
 
 namespace moldau {
 
@@ -15,6 +16,7 @@ class ObservedState : public DerivedState {
   RunningOperations& operations() { return operations_; }
   const Vacancies& vacancies() const { return vacancies_; }
   Vacancies& vacancies() { return vacancies_; }
+  metrics::ElectionCounts log_end_elections() const { return elections_; }
 
   // Before a record is replayed, which stays valid meanwhile.
   void begin_record(Bytes record, Offset offset, WallMs at, const Cause& cause) {
@@ -26,6 +28,7 @@ class ObservedState : public DerivedState {
     transitions_.clear();
     operations_.rebuild(image, now());
     vacancies_.rebuild(image, index());
+    elections_ = {};
   }
 
   // ImageObserver
@@ -42,6 +45,8 @@ class ObservedState : public DerivedState {
     transitions_.note(which, before, after);
     operations_.note(which, before, after, offset_, now());
     vacancies_.note(topic, partition, before, after);
+    if (before && before->awaits_log_ends() && after.has_leader())
+      ++(after.slack > 0 ? elections_.clean : elections_.unclean);
   }
   void on_replaced(const ClusterImage& image) override { rebuild(image); }
 
@@ -49,6 +54,7 @@ class ObservedState : public DerivedState {
   TransitionRing transitions_;
   RunningOperations operations_;
   Vacancies vacancies_;
+  metrics::ElectionCounts elections_;
   Offset offset_{-1};
 };
 

@@ -1,0 +1,11 @@
+// The metrics of quorum acknowledgements (docs/QUORUM_ACKS.md).
+#pragma once
+#include "admin/node_sample.h"
+#include "metrics/prometheus_text.h"
+
+namespace moldau::admin {
+
+// `sample` has an image.
+void write_quorum_acks(metrics::PrometheusText& out, const NodeSample& sample);
+
+}  // namespace moldau::admin
