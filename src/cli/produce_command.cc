@@ -21,6 +21,7 @@ struct ProduceOptions {
   std::optional<std::string> null_value;
   std::vector<std::string> headers;
   int32_t partition = -1;
+  int16_t quorum_required_acks = 0;  // 0: not given
 };
 
 Result<RecordToSend> read_line(const ProduceOptions& options, std::string line) {
@@ -45,6 +46,7 @@ Result<RecordToSend> read_line(const ProduceOptions& options, std::string line) 
 Result<SenderOptions> sender_options(const ProduceOptions& options) {
   SenderOptions out;
   out.acks = options.acks == "0" ? 0 : options.acks == "1" ? 1 : -1;
+  if (options.quorum_required_acks > 0) out.acks = options.quorum_required_acks;
   const auto codec = parse_codec(options.compression);
   if (!codec)
     return fail(
@@ -162,9 +164,13 @@ void add_produce_action(CommandLine& line) {
       ->check(CLI::NonNegativeNumber);
   app.add_option("-z,--compression", options->compression, "none, gzip, snappy, lz4 or zstd")
       ->capture_default_str();
-  app.add_option("--acks", options->acks, "who must have it: all (in the ISR), 1 (the leader) or 0")
+  CLI::Option* acks = app.add_option("--acks", options->acks, "who must have it: all (in the ISR), 1 (the leader) or 0")
       ->check(CLI::IsMember({"all", "1", "0"}))
       ->capture_default_str();
+  app.add_option("--quorum-required-acks", options->quorum_required_acks,
+                 "wait for this many replicas; the topic needs quorum.required.acks")
+      ->check(CLI::Range(2, INT16_MAX))
+      ->excludes(acks);
 }
 
 }  // namespace moldau::cli

@@ -7,6 +7,7 @@
 #include "cli/client/configs.h"
 #include "cli/client/topics.h"
 #include "cli/commands.h"
+#include "config/value.h"
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
@@ -184,6 +185,9 @@ Status describe(Session& session, const DescribeOptions& options) {
                 {"replication_factor", static_cast<int64_t>(replicas)},
                 {"vacant_replicas", vacancies_cell(topic)},
                 {"configs", overrides}};
+    for (const ConfigEntry& entry : configs[t].entries)
+      if (const auto k = config::parse_integer(entry.value.value_or("")); entry.name == "quorum.required.acks" && k > 0)
+        d.fields.push_back({"quorum_required_acks", k});
     d.tables.push_back(std::move(table));
     out.push_back(std::move(d));
   }

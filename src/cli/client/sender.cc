@@ -16,7 +16,7 @@ Sender::Sender(Cluster& cluster, TopicInfo topic, SenderOptions options)
     : cluster_(cluster), topic_(std::move(topic)), options_(options) {}
 
 Status Sender::begin() {
-  if (options_.acks != -1) return {};
+  if (options_.acks == 0 || options_.acks == 1) return {};
   protocol::InitProducerIdRequest request;
   request.transactional_id.reset();
   request.transaction_timeout_ms = 60'000;
