@@ -246,6 +246,7 @@ void PartitionLedger::check_candidates() {
   if (!registration_) return;
   const Committed* last = must_have(registration_->leader_epoch.value);
   if (!last) return;
+  if (registration_->slack > 0) return check_members(last->batch);
   for (const ReplicaList* list : {&registration_->isr, &registration_->elr}) {
     for (size_t i = 0; i < list->size(); ++i) {
       const BrokerId id = (*list)[i];
@@ -257,6 +258,30 @@ void PartitionLedger::check_candidates() {
                       last->batch.last, last->batch.epoch, at == replicas_.end() ? -1 : at->second.log_end));
     }
   }
+}
+
+// Q1 and Q2 (replication/slack.h) take the place of I4 while the partition has slack.
+void PartitionLedger::check_members(const ShadowBatch& last_committed) {
+  int lacking = 0;
+  for (const int32_t replica : registration_->replicas.raw()) {
+    const BrokerId id(replica);
+    if (!registration_->is_member(id)) continue;
+    const auto at = replicas_.find(id);
+    if (at != replicas_.end() && (at->second.may_have_lost || has(at->second, last_committed))) continue;
+    if (registration_->is_clean_member(id) && ++lacking > registration_->slack)
+      violate("Q2", id,
+              fmt::format("{} clean members lack the committed offset {}, with slack {}", lacking,
+                          last_committed.last, registration_->slack));
+    if (at == replicas_.end() || at->second.shadow.batches().empty()) continue;
+    const ShadowBatch& own = at->second.shadow.batches().back();
+    const auto committed =
+        std::ranges::lower_bound(committed_, own.last, {}, [](const Committed& c) { return c.batch.last; });
+    if (committed == committed_.end() || !committed->batch.same_records(own))
+      violate("Q1", id,
+              fmt::format("it is a member, and its offset {} of epoch {} differs from the committed log", own.last,
+                          own.epoch));
+  }
+  if (lacking > 0) rare_.met("a member lacks a committed record");
 }
 
 // I5: the high watermark waits for all whom the controller may elect.
@@ -284,6 +309,9 @@ void PartitionLedger::registered(const PartitionRegistration& registration) {
     if (registration.isr.size() > registration_->isr.size()) rare_.met("an ISR grew");
     if (registration.isr.size() == 1 && registration.replicas.size() > 1) rare_.met("a last replica in sync");
     if (!registration.has_leader()) rare_.met("a partition without a leader");
+    if (registration_->awaits_log_ends() && registration.has_leader())
+      rare_.met(registration.slack > 0 ? "an election from log ends" : "an unclean election from log ends");
+    if (registration_->hand_over && registration.slack == 0) rare_.met("a hand-over ended");
     if (!registration.elr.empty()) rare_.met("an eligible leader replica");
     if (registration.is_reassigning() && !registration_->is_reassigning()) rare_.met("a reassignment began");
     if (!registration.is_reassigning() && registration_->is_reassigning()) rare_.met("a reassignment ended");

@@ -78,6 +78,7 @@ class PartitionLedger {
   bool has(const ReplicaSight& sight, const ShadowBatch& batch) const;
   void check_completeness(BrokerId broker, const ReplicaSight& leader);
   void check_candidates();
+  void check_members(const ShadowBatch& last_committed);
   void check_follower_shows_committed(BrokerId broker, const ReplicaSight& sight);
   void check_maximal_isr(BrokerId broker, const Partition& partition);
   void violate(std::string_view invariant, BrokerId broker, const std::string& text);

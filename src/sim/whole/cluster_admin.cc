@@ -9,6 +9,8 @@
 #include "protocol/messages/delete_records.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/elect_leaders.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/update_features.h"
 
 namespace moldau::sim {
 
@@ -18,6 +20,7 @@ void ClusterAdmin::begin_to_disturb(std::function<int64_t(int32_t)> readable_fro
 }
 
 void ClusterAdmin::next() {
+  if (plan_.quorum_acks && !has_quorum_feature_) return enable_quorum_feature();
   if (!has_topics()) return create(topic(next_topic_), plan_.partitions);
   if (one_more_) return create("scratch" + std::to_string(scratch_), 1);
   if (disturbing_ && world_.prng.chance(40)) return disturb();
@@ -29,6 +32,16 @@ void ClusterAdmin::idle() {
   after(moment(600), static_cast<void (ClusterClient::*)()>(&ClusterAdmin::next));
 }
 
+void ClusterAdmin::enable_quorum_feature() {
+  busy_ = true;
+  protocol::UpdateFeaturesRequest request;
+  request.feature_updates.push_back({.feature = "quorum.acks.version", .max_version_level = 1});
+  call(request, 2, [this](const Reply<protocol::UpdateFeaturesResponse>& reply) {
+    has_quorum_feature_ = reply.message.error_code == 0;
+    idle();
+  });
+}
+
 void ClusterAdmin::create(const std::string& name, int partitions) {
   busy_ = true;
   protocol::CreateTopicsRequest request;
@@ -38,6 +51,7 @@ void ClusterAdmin::create(const std::string& name, int partitions) {
   wish.num_partitions = partitions;
   wish.replication_factor = 3;
   for (const auto& [key, value] : plan_.topic_configs) wish.configs.push_back({key, value});
+  if (plan_.quorum_acks && name == topic(0)) wish.configs.push_back({"quorum.required.acks", "2"});
   call(request, 7, [this](const Reply<protocol::CreateTopicsResponse>& reply) {
     const auto error = static_cast<ErrorCode>(reply.message.topics.at(0).error_code);
     if (error != ErrorCode::kNone && error != ErrorCode::kTopicAlreadyExists) {
@@ -56,13 +70,28 @@ void ClusterAdmin::create(const std::string& name, int partitions) {
 
 void ClusterAdmin::disturb() {
   busy_ = true;
-  switch (world_.prng.below(5)) {
+  switch (world_.prng.below(plan_.quorum_acks ? 6 : 5)) {
     case 0: return create("scratch" + std::to_string(scratch_), 1 + static_cast<int>(world_.prng.below(2)));
     case 1: return remove_scratch();
     case 2: return reassign();
     case 3: return elect();
-    default: return delete_records();
+    case 4: return delete_records();
+    default: return change_quorum();
   }
+}
+
+// Switches quorum acknowledgements on or off, for any topic.
+void ClusterAdmin::change_quorum() {
+  const std::string name = topic(static_cast<int>(world_.prng.below(static_cast<uint64_t>(plan_.topics))));
+  protocol::IncrementalAlterConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = 2;  // a topic
+  resource.resource_name = name;
+  resource.configs.push_back({.name = "quorum.required.acks", .value = world_.prng.chance(60) ? "2" : "-1"});
+  call(request, 1, [this](const Reply<protocol::IncrementalAlterConfigsResponse>& reply) {
+    if (reply.message.responses.at(0).error_code == 0) world_.rare.met("quorum.required.acks was set");
+    idle();
+  });
 }
 
 void ClusterAdmin::remove_scratch() {

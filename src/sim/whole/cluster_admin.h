@@ -32,6 +32,8 @@ class ClusterAdmin final : public ClusterClient {
   void remove_scratch();
   void reassign();
   void elect();
+  void enable_quorum_feature();
+  void change_quorum();
   void delete_records();
 
   const ClusterPlan& plan_;
@@ -43,6 +45,7 @@ class ClusterAdmin final : public ClusterClient {
   bool disturbing_ = false;
   bool one_more_ = false;
   bool busy_ = false;
+  bool has_quorum_feature_ = false;
 };
 
 }  // namespace moldau::sim

@@ -33,6 +33,8 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
   plan.faulty = std::chrono::seconds(4 + prng.below(8));
   plan.between_faults = std::chrono::milliseconds(100 + prng.below(1500));
   plan.under_replicated = prng.chance(50);
+  plan.quorum_acks = prng.chance(50);
+  plan.eligible_leaders |= plan.quorum_acks;
   return plan;
 }
 

@@ -23,6 +23,7 @@ struct ClusterPlan {
   DiskPeril peril = DiskPeril::kNone;
   bool eligible_leaders = false;  // the feature of KIP-966
   bool under_replicated = false;  // creation with too few brokers, KIP-409
+  bool quorum_acks = false;       // the first topic has quorum.required.acks=2, KIP-250
   int topics = 1;
   int partitions = 1;  // each
   int min_isr = 2;

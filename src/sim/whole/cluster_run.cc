@@ -20,10 +20,10 @@ using namespace std::chrono_literals;
 
 std::string text_of(const ClusterPlan& plan) {
   const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy"};
-  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}", plan.combined ? 3 : 6,
+  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}", plan.combined ? 3 : 6,
                      perils[static_cast<size_t>(plan.peril)], plan.topics, plan.partitions, plan.min_isr,
                      plan.eligible_leaders ? ", ELR" : "", plan.administration ? ", administration" : "",
-                     plan.clock_faults ? ", clocks" : "");
+                     plan.clock_faults ? ", clocks" : "", plan.quorum_acks ? ", quorum acks" : "");
 }
 
 class ClusterRun {
@@ -149,7 +149,7 @@ void ClusterRun::be_unsafe() {
   }
 }
 
-// Two of three controllers and, with their brokers, a replica in sync of each partition; all if there are no such two. They run:
+// Two of three controllers and, with their brokers, slack + 1 replicas in sync of each partition; all if there are no such two. They run:
 // a broker that has restarted isn't counted on by the controller before it has registered.
 std::set<int> ClusterRun::choose_core() {
   std::set<int> all;
@@ -174,15 +174,14 @@ std::set<int> ClusterRun::choose_core() {
     const PartitionRegistration* p = image->partition(id);
     if (!p) continue;
     const auto in_core = [&](const ReplicaList& list) {
-      return std::ranges::any_of(list.raw(), [&](int32_t broker) { return core.contains(broker); });
+      return std::ranges::count_if(list.raw(), [&](int32_t broker) { return core.contains(broker); });
     };
     // A partition may have been reassigned to fewer; and a reassignment needs whom it moves to.
     const auto alive =
         std::ranges::count_if(p->replicas.raw(), [&](int32_t broker) { return core.contains(broker); });
-    if (static_cast<size_t>(alive) <
-        std::min<size_t>(static_cast<size_t>(plan().min_isr), p->replicas.size()))
-      return all;
-    if (p->is_reassigning() || !(in_core(p->isr) || in_core(p->elr))) return all;
+    const auto needed = static_cast<size_t>(plan().quorum_acks ? 2 : plan().min_isr);
+    if (static_cast<size_t>(alive) < std::min(needed, p->replicas.size())) return all;
+    if (p->is_reassigning() || in_core(p->isr) + in_core(p->elr) <= p->slack) return all;
   }
   return core;
 }
