@@ -13,7 +13,8 @@ void write_leaders(metrics::PrometheusText& out, const NodeSample& sample) {
   for (const LaneSample& lane : sample.lanes) {
     for (const PartitionSample& partition : lane.partitions) {
       waiting += partition.waiting_acks;
-      const TopicImage* topic = partition.followers.empty() ? nullptr : sample.image->topic(partition.id.topic_id);
+      const TopicImage* topic =
+          partition.followers.empty() ? nullptr : sample.image->topic(partition.id.topic_id);
       if (!topic) continue;
       for (const auto& [replica, log_end] : partition.followers)
         out.sample_of(fmt::format(R"({{topic="{}",partition="{}",replica="{}"}})", topic->name,
@@ -29,8 +30,9 @@ void write_elections(metrics::PrometheusText& out, const NodeSample& sample) {
   int64_t leaderless = 0;
   if (sample.quorum_leader == sample.node_id)
     sample.image->topics().for_each([&](const Uuid&, const TopicImage& topic) {
-      topic.partitions.for_each(
-          [&](PartitionId, const PartitionRegistration& partition) { leaderless += partition.awaits_log_ends(); });
+      topic.partitions.for_each([&](PartitionId, const PartitionRegistration& partition) {
+        leaderless += partition.awaits_log_ends();
+      });
     });
   out.family("moldau_quorum_acks_leaderless_partitions", "gauge",
              "partitions whose election waits for log ends, on the active controller");

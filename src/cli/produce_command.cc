@@ -164,9 +164,10 @@ void add_produce_action(CommandLine& line) {
       ->check(CLI::NonNegativeNumber);
   app.add_option("-z,--compression", options->compression, "none, gzip, snappy, lz4 or zstd")
       ->capture_default_str();
-  CLI::Option* acks = app.add_option("--acks", options->acks, "who must have it: all (in the ISR), 1 (the leader) or 0")
-      ->check(CLI::IsMember({"all", "1", "0"}))
-      ->capture_default_str();
+  CLI::Option* acks =
+      app.add_option("--acks", options->acks, "who must have it: all (in the ISR), 1 (the leader) or 0")
+          ->check(CLI::IsMember({"all", "1", "0"}))
+          ->capture_default_str();
   app.add_option("--quorum-required-acks", options->quorum_required_acks,
                  "wait for this many replicas; the topic needs quorum.required.acks")
       ->check(CLI::Range(2, INT16_MAX))

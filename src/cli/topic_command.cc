@@ -186,7 +186,8 @@ Status describe(Session& session, const DescribeOptions& options) {
                 {"vacant_replicas", vacancies_cell(topic)},
                 {"configs", overrides}};
     for (const ConfigEntry& entry : configs[t].entries)
-      if (const auto k = config::parse_integer(entry.value.value_or("")); entry.name == "quorum.required.acks" && k > 0)
+      if (const auto k = config::parse_integer(entry.value.value_or(""));
+          entry.name == "quorum.required.acks" && k > 0)
         d.fields.push_back({"quorum_required_acks", k});
     d.tables.push_back(std::move(table));
     out.push_back(std::move(d));

@@ -1,7 +1,7 @@
 #include "controller/election_planner.h"
 
 #include "base/assert.h"
-#include "controller/state/log_end_election.h"
+#include "controller/election/log_end_election.h"
 #include "controller/state/log_end_reports.h"
 #include "controller/state/partition_changes.h"
 

@@ -20,7 +20,7 @@
 #include "replication/driver/log_cleaner.h"
 #include "replication/driver/log_dir_reader.h"
 #include "replication/driver/log_retention.h"
-#include "replication/driver/slack_drain.h"
+#include "replication/partition/slack_drain.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
 

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "controller/driver/controller_term.h"
+#include "controller/election/awaited_reports.h"
 #include "controller/election_planner.h"
 #include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
-#include "controller/status/awaited_reports.h"
 
 namespace moldau {
 namespace {

@@ -44,9 +44,9 @@ class PeriodicWork {
   bool running_ = false;
   std::set<BrokerId> joined_;
   std::string logged_reports_;  // the last line about awaited log ends
-  std::string told_;       // last of lost leaders: not again as long as it is the same
-  bool filling_ = false;   // fill_next() is on its way
-  bool electing_ = false;  // elect_from_log_ends() is on its way
+  std::string told_;            // last of lost leaders: not again as long as it is the same
+  bool filling_ = false;        // fill_next() is on its way
+  bool electing_ = false;       // elect_from_log_ends() is on its way
   io::Timer balance_timer_, unclean_timer_, sweep_timer_;
 };
 

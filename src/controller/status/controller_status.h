@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "controller/election/awaited_reports.h"
 #include "controller/state/controller_view.h"
-#include "controller/status/awaited_reports.h"
 #include "controller/status/running_operations.h"
 #include "controller/status/transition_ring.h"
 #include "controller/status/vacancies.h"

@@ -47,8 +47,8 @@
 #include "metadata/cluster_delta.h"
 #include "replication/driver/checkpoints.h"
 #include "replication/driver/loading_lines.h"
-#include "replication/driver/log_end_reporter.h"
 #include "replication/driver/replica_fetchers.h"
+#include "replication/partition/log_end_reporter.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {

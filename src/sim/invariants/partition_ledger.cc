@@ -278,8 +278,8 @@ void PartitionLedger::check_members(const ShadowBatch& last_committed) {
         std::ranges::lower_bound(committed_, own.last, {}, [](const Committed& c) { return c.batch.last; });
     if (committed == committed_.end() || !committed->batch.same_records(own))
       violate("Q1", id,
-              fmt::format("it is a member, and its offset {} of epoch {} differs from the committed log", own.last,
-                          own.epoch));
+              fmt::format("it is a member, and its offset {} of epoch {} differs from the committed log",
+                          own.last, own.epoch));
   }
   if (lacking > 0) rare_.met("a member lacks a committed record");
 }

@@ -1,10 +1,10 @@
-#include "controller/status/awaited_reports.h"
+#include "controller/election/awaited_reports.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "controller/state/log_end_election.h"
+#include "controller/election/log_end_election.h"
 
 namespace moldau {
 namespace {

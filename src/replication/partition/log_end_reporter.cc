@@ -1,4 +1,4 @@
-#include "replication/driver/log_end_reporter.h"
+#include "replication/partition/log_end_reporter.h"
 
 namespace moldau {
 

@@ -1,4 +1,4 @@
-#include "controller/state/log_end_election.h"
+#include "controller/election/log_end_election.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "replication/driver/slack_drain.h"
+#include "replication/partition/slack_drain.h"
 
 #include <utility>
 
