@@ -22,9 +22,10 @@ import tempfile
 import figures
 import figures_cluster
 import figures_node
+import figures_quorum
 from subjects import ROOT
 
-FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES]
+FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES]
 
 
 def parse():

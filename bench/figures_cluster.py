@@ -101,7 +101,7 @@ class ClusterSubject:
     def resident_bytes(self):
         return [b.process.resident_bytes() for b in self.brokers]
 
-    def fresh_topic(self, partitions=PARTITIONS, leader=1):
+    def fresh_topic(self, partitions=PARTITIONS, leader=1, configs=None):
         """A new topic in the place of the last one, all of it led by that node."""
         if self._topics:
             self.drop(f"bench-{self._topics}")
@@ -109,7 +109,8 @@ class ClusterSubject:
         name = f"bench-{self._topics}"
         replicas = sorted(range(1, NODES + 1), key=lambda n: n != leader)
         answer = call(self.port, "CreateTopics", 7, {"timeout_ms": 120000, "validate_only": False, "topics": [
-            {"name": name, "num_partitions": -1, "replication_factor": -1, "configs": [],
+            {"name": name, "num_partitions": -1, "replication_factor": -1,
+             "configs": [{"name": key, "value": value} for key, value in (configs or {}).items()],
              "assignments": [{"partition_index": i, "broker_ids": replicas} for i in range(partitions)]}]})
         assert answer["topics"][0]["error_code"] == 0, answer
         self.until_served(name, partitions)
@@ -305,11 +306,11 @@ def _controller_of(port):
     return answer["leader_id"], answer["leader_epoch"], answer["high_watermark"]
 
 
-def _failover(subject):
-    """A leader of 1,000 partitions is killed that isn't the active controller: from the first partition that has another leader
+def _failover(subject, configs=None):
+    """A leader of 1,000 partitions is killed that isn't the active controller: from the first partition that it no longer leads
     until each has acknowledged a produce with acks=-1."""
     victim = next(n for n in (1, 2, 3) if n != _controller_of(subject.port)[0])
-    topic = subject.fresh_topic(LED, leader=victim)
+    topic = subject.fresh_topic(LED, leader=victim, configs=configs)
     survivor = next(b for n, b in subject.cluster.brokers.items() if n != victim)
     records = batch([b"x" * 100], int(time.time() * 1000))
 
@@ -317,7 +318,7 @@ def _failover(subject):
         told = call(survivor.port, "Metadata", 12, {"topics": [{"name": topic}], "allow_auto_topic_creation": False})["topics"][0]
         return {p["partition_index"]: p["leader_id"] for p in told["partitions"]}
     subject.cluster.brokers[victim].kill9()
-    _asked_until(lambda: any(leader not in (victim, -1) for leader in leaders().values()))
+    _asked_until(lambda: any(leader != victim for leader in leaders().values()))
     began, left = time.monotonic(), set(range(LED))
     while left:
         led = leaders()
