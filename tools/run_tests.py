@@ -137,7 +137,7 @@ def run_sanitized(run: Run) -> None:
     # Freed memory in the quarantine counts as resident, and some cases limit a node's resident memory.
     asan = {"MOLDAU": str(BUILD / "asan" / "moldau"), "ASAN_OPTIONS": "quarantine_size_mb=16", "UBSAN_OPTIONS": "print_stacktrace=1"}
     tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}
-    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES], environment=units))
+    run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "^sim_search_test/"], environment=units))
     run.parts(pytest("asan wire cases", "not alone", SLOW_WORKERS, "tests/wire", "--sanitized", environment=asan),
               pytest("tsan cluster", "", 0, "--sanitized", "--exactly", *(f"--case={name}" for name in THREAD_SANITIZER_CASES), environment=tsan),
               background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {"UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "200"}))

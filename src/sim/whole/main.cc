@@ -1,4 +1,4 @@
-// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node] [LOG=1] [TRACE=1] [BUG=n]: simulates a
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search] [LOG=1] [TRACE=1] [BUG=n]: simulates a
 // range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
 #include <chrono>
@@ -14,6 +14,7 @@
 #include "base/planted_bug.h"
 #include "base/time.h"
 #include "sim/cluster/single_node_run.h"
+#include "sim/search/quorum_search.h"
 #include "sim/whole/cluster_run.h"
 #include "sim/whole/seed_jobs.h"
 #include "sim/whole/start_run.h"
@@ -69,7 +70,8 @@ Command parse(int argc, char** argv) {
       command.from = number;
     else if (key == "JOBS")
       command.jobs = static_cast<int>(number);
-    else if (key == "WORLD" && (value == "cluster" || value == "start" || value == "node"))
+    else if (key == "WORLD" &&
+             (value == "cluster" || value == "start" || value == "node" || value == "search"))
       command.world = value;
     else if (key == "LOG")
       command.print_log = number != 0;
@@ -94,6 +96,13 @@ void tell_seed(int) {
 
 Outcome run(const Command& command, uint64_t seed) {
   Outcome outcome;
+  if (command.world == "search") {  // the seed chooses the bounds
+    const auto bounds = quorum_search_bounds();
+    const SearchResult result = search_quorum_acks(bounds[(seed - 1) % bounds.size()]);
+    outcome.counters["states"] = result.states;
+    if (!result.violation.empty()) outcome.violations = {result.violation}, outcome.failure = "search";
+    return outcome;
+  }
   if (command.world == "node") {
     RunOptions options{.seed = seed, .print_log = command.print_log};
     if (command.print_trace) options.on_event = [](const std::string& line) { std::puts(line.c_str()); };
@@ -156,7 +165,7 @@ int main(int argc, char** argv) {
   if (!command.valid)
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
-                        "[WORLD=cluster|start|node] "
+                        "[WORLD=cluster|start|node|search] "
                         "[LOG=1] [TRACE=1]\n"),
            2;
 #ifdef MOLDAU_PLANTED_BUGS

@@ -1,0 +1,58 @@
+// SearchController: the real controller's planners over one partition, for quorum_search.h. Equal states share an id, and
+// every transition is planned only once.
+#pragma once
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "controller/state/controller_view.h"
+#include "controller/state/log_end_reports.h"
+#include "replication/leader.h"
+
+namespace moldau::sim {
+
+class SearchController {
+ public:
+  using Id = uint32_t;
+
+  // State 0: brokers 1 to `replicas` are active in broker epoch 0, all are in the ISR, and broker 1 leads.
+  SearchController(int replicas, int k, int8_t slack);
+
+  const PartitionRegistration& partition(Id id) const;
+  BrokerStanding standing(Id id, BrokerId broker) const;
+  // The first state with the same metadata, whatever has been reported.
+  Id metadata_of(Id id) const { return states_[id].metadata; }
+
+  Id fence(Id from, BrokerId broker);
+  Id unfence(Id from, BrokerId broker);
+  Id register_after_crash(Id from, BrokerId broker);
+  Id report(Id from, BrokerId broker, LeaderEpoch epoch, Offset log_end);
+  Id elect(Id from);
+  std::pair<Id, IsrAnswer> alter(Id from, IsrMember sender, const IsrChange& change);
+
+ private:
+  struct State {
+    std::shared_ptr<const ClusterImage> image;
+    LogEndReports reports;
+    Id metadata = 0;
+  };
+  using Outcome = std::pair<Id, IsrAnswer>;
+
+  template <class PlanIt>
+  const Outcome& remembered(Id from, const std::string& input, PlanIt&& plan_it);
+  Id intern(State state, const RecordBuffer& records);
+
+  int replicas_;
+  ControllerOptions options_;
+  Offset next_offset_{0};
+  std::deque<State> states_;
+  std::map<std::string, Id> by_state_, by_metadata_;
+  std::map<std::pair<Id, std::string>, Outcome> outcomes_;
+};
+
+// Equal for equal proposals, whatever their numbers are.
+std::string key_of(const IsrChange& change);
+
+}  // namespace moldau::sim
