@@ -158,7 +158,7 @@ class World {
     const std::string instance = "i" + std::to_string(chance_.below(3));
     protocol::JoinGroupRequest request;
     request.group_id = "g";
-    request.member_id = member == "nobody" ? "" : member;
+    request.member_id = member == "nobody" ? std::string_view() : member;
     if (chance_.percent(20)) request.group_instance_id = instance;
     request.session_timeout_ms = 6000 + static_cast<int32_t>(chance_.below(3)) * 1000;
     request.rebalance_timeout_ms = 4000;

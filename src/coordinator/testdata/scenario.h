@@ -373,7 +373,8 @@ class GroupScenario {
   }
   void describe() {
     Arena arena;
-    const auto g = shard_->describe(words_.empty() ? "g" : words_[0], 6, arena);
+    const std::string id = words_.empty() ? "g" : words_[0];
+    const auto g = shard_->describe(id, 6, arena);
     out_ << "=> " << g.group_id << " " << g.group_state;
     if (g.error_code) out_ << " " << error_name(static_cast<ErrorCode>(g.error_code));
     if (!g.protocol_type.empty()) out_ << " type=" << g.protocol_type << " protocol=" << g.protocol_data;
