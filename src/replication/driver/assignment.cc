@@ -76,9 +76,12 @@ void Assignment::run(const std::shared_ptr<Step>& step) {
   image_ = step->image;
   std::erase_if(unreported_, [&](const auto& loss) { return !is_ours(*image_, loss.first); });
   step->creations.resize(p_.directories.roots());
-  step->begin([this, step] {
-    step->begin([this, step] {
-      step->begin([this, step] { finish(step); });
+  // Whoever finishes a phase holds the step. If the step held itself, one that never ends would leak.
+  step->begin([this, weak = std::weak_ptr(step)] {
+    const auto step = weak.lock();
+    step->begin([this, weak] {
+      const auto step = weak.lock();
+      step->begin([this, weak] { finish(weak.lock()); });
       if (!closing_) add_new(step);
       step->finish_one();
     });

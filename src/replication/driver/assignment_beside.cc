@@ -21,8 +21,8 @@ void Assignment::create_beside(size_t root) {
     auto step = std::make_shared<Step>();
     step->creations.resize(p_.directories.roots());
     step->creations[root].push_back(std::move(creation));
-    step->begin([this, step, root, id] {
-      start_following(*step);
+    step->begin([this, &running = *step, root, id] {
+      start_following(running);
       created_beside(root, id);
     });
     create_all(step, root);
