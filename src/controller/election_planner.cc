@@ -131,7 +131,7 @@ OwnPlan plan_log_end_elections(const ControllerView& view, std::span<const Topic
     const LogEndElection election(view, which, *partition);
     const auto first = view.log_ends ? view.log_ends->first_report(which) : std::nullopt;
     const bool waited =
-        election.all_unfenced_have_reported() || (first && now - *first >= view.options.session_timeout);
+        election.expects_no_more_reports() || (first && now - *first >= view.options.session_timeout);
     target.winner =
         target.election == Election::kUnclean && waited ? election.forced_winner() : election.winner();
     if (target.winner) changes.apply(topic, target);

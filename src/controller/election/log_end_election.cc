@@ -58,7 +58,8 @@ std::optional<Elected> LogEndElection::forced_winner() const {
   return std::nullopt;
 }
 
-bool LogEndElection::all_unfenced_have_reported() const {
+bool LogEndElection::expects_no_more_reports() const {
+  if (std::ranges::none_of(members_, &Member::acceptable)) return true;
   return std::ranges::all_of(members_, [](const Member& m) { return !m.unfenced || m.log_end; });
 }
 
