@@ -27,7 +27,10 @@ ErrorCode assign(PartitionChanges& changes, const ClusterImage& image, const Top
   const PartitionRegistration* partition = changes.find(topic, index);
   if (!partition) return ErrorCode::kUnknownTopicOrPartition;
   if (!partition->replicas.contains(directory.broker)) return ErrorCode::kNotLeaderOrFollower;
-  if (would_lead_with_a_new_log(image, *partition, directory.broker)) return ErrorCode::kNone;
+  // With slack it isn't enough that such a replica can't lead: its log end must not count either.
+  const bool member_lost_log = partition->slack > 0 && directory.id == kLostDirectory;
+  if (!member_lost_log && would_lead_with_a_new_log(image, *partition, directory.broker))
+    return ErrorCode::kNone;
   PartitionTarget target = changes.target(topic, index, *partition);
   target.directory = directory;
   if (directory.id == kLostDirectory)

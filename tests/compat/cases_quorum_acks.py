@@ -44,6 +44,10 @@ def transitions(cluster, topic, partition=0):
     return ask_controller(cluster, "partition", topic, str(partition))["transitions"]
 
 
+def awaited(cluster, topic):
+    return [o["waits_for"] for o in ask_controller(cluster, "status")["operations"] if o.get("topic") == topic]
+
+
 def wait_for_slack(cluster, topic, slack, partition=0):
     def current():
         stated = [t["data"].get("slack", -1) for t in transitions(cluster, topic, partition) if "data" in t]
@@ -188,16 +192,12 @@ def planned_moves_of_a_quorum_topic_need_no_election_from_log_ends(context):
 def after_all_brokers_are_killed_the_election_waits_for_every_member(context):
     cluster = start(context)
     topic = quorum_topic(context, cluster)
-
-    def awaited():
-        status = ask_controller(cluster, "status")
-        return [o["waits_for"] for o in status["operations"] if o.get("topic") == topic]
     with nothing_is_lost(cluster, topic):
         for broker in cluster.brokers.values():
             broker.kill9()
         for number in (2, 3):
             cluster.brokers[number].start()
-        wait_until(lambda: awaited() == [["the log end of broker 1, which is fenced"]], 30, lambda: f"broker 1 to be awaited: {awaited()}")
+        wait_until(lambda: awaited(cluster, topic) == [["the log end of broker 1, which is fenced"]], 30, "broker 1 to be awaited")
         assert metrics(cluster.controller)["moldau_quorum_acks_leaderless_partitions"] == 1
         cluster.brokers[1].start()
     assert elections(cluster) == {"clean": 0, "unclean": 1}
@@ -221,3 +221,26 @@ def an_operator_can_elect_the_last_replica_of_a_quorum_topic(context):
     moldau(cluster.brokers[3], "config", "alter", "topic", topic, "--delete", "quorum.required.acks")
     assert len(rdkafka.read(cluster.brokers[3], topic, 1)) == 1
     assert elections(cluster) == {"clean": 0, "unclean": 1}
+
+
+@case()
+def a_member_whose_directory_was_removed_does_not_count_for_the_election(context):
+    """Broker 2 registers as cleanly stopped, with an empty log. Broker 3 alone must not be elected."""
+    cluster = Cluster(context, ["moldau"] * 3, formatted=False)
+    second = cluster.brokers[2]
+    directories = [second.folder / name for name in ("a", "b")]
+    second.properties.update({"log.dirs": ",".join(map(str, directories)), "metadata.log.dir": str(second.folder / "metadata")})
+    cluster.start()
+    topic = quorum_topic(context, cluster)
+    assert produce(cluster.brokers[1], topic, acks=3)["error_code"] == 0
+    cluster.brokers[1].kill9()
+    second.stop()
+    cluster.wait_for(topic, lambda p: p["leader_id"] == -1, "no leader")
+    second.properties["log.dirs"] = next(str(d) for d in directories if not (d / f"{topic}-0").exists())
+    second.start()
+    wait_until(lambda: awaited(cluster, topic) == [["the log end of broker 1, which is fenced"]], 30,
+               lambda: f"broker 1 to be awaited: {transitions(cluster, topic)}")
+    assert any(t["data"].get("lastKnownElr") == [2] for t in transitions(cluster, topic) if "data" in t)
+    cluster.brokers[1].start()
+    cluster.in_sync(topic, 3)
+    assert len(rdkafka.read(cluster, topic, 1)) == 1

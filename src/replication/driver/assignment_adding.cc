@@ -72,7 +72,10 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
   hosted.place = {root, partition_directory_name(topic.name, partition)};
   if (first_ && !replaces) check_complete(id, hosted, std::nullopt);
   // A member had a log, and the leader may have counted records in it that no checkpoint knows as committed.
-  if (first_ && registration.slack > 0 && registration.is_clean_member(p_.self)) incomplete_.insert(id);
+  if (first_ && registration.slack > 0 && registration.is_clean_member(p_.self)) {
+    incomplete_.insert(id);
+    unreported_.try_emplace(id, Loss{root, topic.name, Offset(1)});
+  }
   Creation creation{id, std::move(hosted), std::move(how)};
   if (first_ || registration.leader == p_.self)
     step->creations[root].push_back(std::move(creation));
