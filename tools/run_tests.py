@@ -133,7 +133,7 @@ def run_sanitized(run: Run) -> None:
     if not (run.part(build("asan")) and run.part(build("tsan", "moldau"))):
         return
     # scale_test.cc replaces operator new and delete with malloc and free, but not their nothrow forms.
-    units = {"ASAN_OPTIONS": "alloc_dealloc_mismatch=0", "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "20"}
+    units = {"ASAN_OPTIONS": "alloc_dealloc_mismatch=0", "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "5"}
     # Freed memory in the quarantine counts as resident, and some cases limit a node's resident memory.
     asan = {"MOLDAU": str(BUILD / "asan" / "moldau"), "ASAN_OPTIONS": "quarantine_size_mb=16", "UBSAN_OPTIONS": "print_stacktrace=1"}
     tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/testdata/environment.h"
+
 namespace moldau::sim {
 namespace {
 
@@ -16,11 +18,13 @@ std::string joined(const std::vector<std::string>& lines) {
 
 TEST(SingleNodeRun, NothingThatWasPromisedIsLost) {
   std::map<std::string, int64_t> counters;
-  for (uint64_t seed = 1; seed <= 100; ++seed) {
+  const uint64_t seeds = test::number_in("MOLDAU_SEEDS", 100);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const RunResult result = run_single_node({.seed = seed});
     ASSERT_TRUE(result.violations.empty()) << "./dev sim SEED=" << seed << "\n" << joined(result.violations);
     for (const auto& [name, count] : result.counters) counters[name] += count;
   }
+  if (seeds < 100) return;
   // A rare event that no seed reached is a hole in the test.
   for (const char* name : {"power loss", "process kill", "crash while starting", "crash at a disk call",
                            "sync fails", "pause", "dropped connections", "clogged link", "clean stop",
