@@ -158,13 +158,14 @@ io::IoStatus LogLoader::find_segments() {
 }
 
 io::IoStatus LogLoader::remove_orphans() {
-  for (const std::string& name : names_) {
+  for (const std::string& name : std::set(names_)) {
     const auto offset = offset_of_file_name(name);
     const bool is_index = name.ends_with(kOffsetIndexSuffix) || name.ends_with(kTimeIndexSuffix) ||
                           name.ends_with(kTxnIndexSuffix);
     if (!offset || !is_index || names_.contains(offset_file_name(*offset, kLogSuffix))) continue;
     warn("removes " + name + ": its segment isn't there");
     if (const auto removed = files_.remove(path(name)); !removed && !not_found(removed)) return removed;
+    names_.erase(name);  // an empty segment of that offset may follow
   }
   return {};
 }

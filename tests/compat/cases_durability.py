@@ -331,3 +331,14 @@ def a_full_disk_loses_nothing_acknowledged(context):
         if broker.alive:
             broker.kill9()
         run(["umount", broker.data])
+
+
+@case()
+def a_node_starts_after_the_only_segment_of_a_partition_was_removed(context):
+    broker, topic = context.new_broker().start(), context.topic()
+    rdkafka.create(broker, topic)
+    rdkafka.produce_all(broker, topic, [{"value": "gone"}])
+    broker.stop()
+    next((broker.data / f"{topic}-0").glob("*.log")).unlink()
+    broker.start()
+    assert rdkafka.produce_all(broker, topic, [{"value": "new"}]) == [0]
