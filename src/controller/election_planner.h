@@ -21,7 +21,7 @@ Result<Plan<protocol::ElectLeadersResponse>> plan_elect_leaders(const Controller
 OwnPlan plan_preferred_elections(const ControllerView& view, const PreferredReplicas& ready, Instant now);
 
 // Elections of those partitions in `due` that await log ends. With unclean.leader.election.enable, the longest reported
-// log wins once all unfenced members have reported, or a session timeout after the first report.
+// log wins once all members have reported, or a session timeout after the first report.
 OwnPlan plan_log_end_elections(const ControllerView& view, std::span<const TopicPartition> due, Instant now);
 
 // unclean.leader.election.interval.ms: partitions without leader whose topic allows an unclean one.

@@ -244,3 +244,17 @@ def a_member_whose_directory_was_removed_does_not_count_for_the_election(context
     cluster.brokers[1].start()
     cluster.in_sync(topic, 3)
     assert len(rdkafka.read(cluster, topic, 1)) == 1
+
+
+@case()
+def with_unclean_elections_enabled_the_last_replica_leads_after_a_session_timeout(context):
+    cluster = start(context)
+    topic = quorum_topic(context, cluster)
+    moldau(cluster.brokers[3], "config", "alter", "topic", topic, "--set", "unclean.leader.election.enable=true")
+    for number in (1, 2):
+        cluster.brokers[number].kill9()
+    cluster.wait_for(topic, lambda p: p["leader_id"] == 3, "the last replica to lead")
+    history = transitions(cluster, topic)
+    fenced = next(t["at_ms"] for t in history if t["after"]["leader"] == -1)
+    elected = next(t["at_ms"] for t in history if t["after"]["leader"] == 3)
+    assert elected - fenced >= 2900, "the session timeout is 3 s"

@@ -60,7 +60,7 @@ std::optional<Elected> LogEndElection::forced_winner() const {
 
 bool LogEndElection::expects_no_more_reports() const {
   if (std::ranges::none_of(members_, &Member::acceptable)) return true;
-  return std::ranges::all_of(members_, [](const Member& m) { return !m.unfenced || m.log_end; });
+  return std::ranges::all_of(members_, [](const Member& m) { return m.log_end.has_value(); });
 }
 
 }  // namespace moldau

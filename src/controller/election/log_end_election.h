@@ -29,7 +29,7 @@ class LogEndElection {
   std::optional<Elected> winner() const;
   // That one, or else the longest reported log, even if records may be lost. If no member is unfenced, any replica.
   std::optional<Elected> forced_winner() const;
-  // All unfenced members have reported, or none of them could lead.
+  // All members have reported, or none of them could lead. A fenced member may be about to register again.
   bool expects_no_more_reports() const;
 
   const std::vector<Member>& members() const { return members_; }  // in the order of the replicas
