@@ -45,7 +45,7 @@ def check_clang_tidy(files: Sequence[pathlib.Path]) -> list[str]:
 
 def flags(path: pathlib.Path) -> list[str]:
     max_nodes = MAX_NODES_IN_TESTS if path.name.endswith("_test.cc") else MAX_NODES
-    return [*FLAGS, "-xc++-header" if path.suffix == ".h" else "-xc++", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={max_nodes}"]
+    return [*FLAGS, "-xc++", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={max_nodes}"]
 
 
 def included_by(path: pathlib.Path) -> list[pathlib.Path]:
@@ -60,8 +60,13 @@ def included_by(path: pathlib.Path) -> list[pathlib.Path]:
 
 
 def run_clang_tidy(path: pathlib.Path, header_filter: str) -> list[str]:
-    done = subprocess.run([PROGRAM, "--quiet", f"--config-file={CONFIG}", f"--header-filter={header_filter}", path, "--", *flags(path),
-                           *(f"-I{folder}" for folder in INCLUDE_FOLDERS)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    if path.suffix == ".h":  # as the main file, its "#pragma once" would be an error
+        source = GENERATED.parent / f"{path.parent.name}-{path.stem}.cc"
+        source.write_text(f'#include "{path}"\n')
+        return run_clang_tidy(source, "|".join(filter(None, [header_filter, re.escape(str(path))])))
+    done = subprocess.run([PROGRAM, "--quiet", f"--config-file={CONFIG}", f"--header-filter={header_filter}", path, "--",
+                           *flags(path), *(f"-I{folder}" for folder in INCLUDE_FOLDERS)],
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode == 0:
         return []
     errors = [line.removeprefix(f"{ROOT}/") for line in done.stdout.splitlines() if ": error: " in line]
