@@ -143,6 +143,10 @@ int run_start(const StartCommand& command) {
   runtime->lanes().front()->post([&] { node->start(); });
   runtime->run();
   node.reset();
+  // The runtime's handlers end with it. A repeated signal must not change the exit code of a clean stop.
+  sigset_t signals;
+  sigfillset(&signals);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   return exit_code;
 }
 
