@@ -460,7 +460,7 @@ TEST_P(UnformattedNodes, a_wiped_voter_is_unformatted_until_it_has_all_that_is_c
   const std::string id = common_id();
   kill(1);
   wipe(1);
-  ASSERT_TRUE(until([&] { return leader() > 1; }));
+  ASSERT_TRUE(until([&] { return leader() > 1 && process(leader()).inside().raft->high_watermark(); }));
   const Offset committed = *process(leader()).inside().raft->high_watermark();
   for (const int n : {2, 3})  // it replays faster than it fetches
     world_.network().set_latency(node(n).host(), node(1).host(), 50ms);
