@@ -262,8 +262,10 @@ Result<Plan<UpdateFeaturesResponse>> plan_update_features(const ControllerView& 
         return refused_update({added.error().code, sentence(update, added.error().message)});
     makes_eligible_leaders |=
         update.feature == kEligibleLeaderReplicasFeature && update.max_version_level > 0;
-    if (version <= 1) plan.response.results.push_back({.feature = update.feature, .error_message = "NONE"});
   }
+  if (version <= 1)
+    for (const auto& update : request.feature_updates)
+      plan.response.results.push_back({.feature = update.feature, .error_message = "NONE"});
   if (request.validate_only) return plan;
   if (makes_eligible_leaders) add_eligible_leader_configs(view.image, view.options, plan.records);
   for (size_t i = 0; i < levels.size(); ++i) plan.records.add_framed(levels[i]);
