@@ -15,6 +15,7 @@ ALLOWED = {
         (r"isolation_level = -?\d+: \S*error_code is 42, Kafka's -1", UNSAID),
         (r"session_id = (-2147483648|2147483647): ", "Kafka fails at session ids outside the range that it gives"),
         (r"a new session: topics\[0\].topic_id = id 0: ", "Kafka fails at a session with the zero id; ours says UNKNOWN_TOPIC_ID"),
+        (r"a new session: topics\[0\].topic = 'nnn.*session_id is 0", "docs/COMPATIBILITY.md: ours keeps no session with an overlong name"),
     ],
     "JoinGroup": [
         (r"protocols = doubled: ", "Kafka's coordinator fails at a protocol that is named twice, and leaves the group rebalancing"),
