@@ -13,6 +13,7 @@ VALUES = {
     "records": (b"", b"\x00" * 70, None),
     "float64": (-1.0, 0.0, 0.5, 1e300, float("inf"), float("nan")),
 }
+FIRST_OWN_TAG = 62  # Apache Kafka skips these fields
 
 
 def values_of(field):
@@ -31,7 +32,7 @@ def variations(message, version, body, instead=None):
 
 def _of_struct(structure, version, value, path, instead):
     for field in structure.fields:
-        if version not in field.versions:
+        if version not in field.versions or (field.tag or 0) >= FIRST_OWN_TAG:
             continue
         here = (*path, field.name)
         current = value.get(field.name)
