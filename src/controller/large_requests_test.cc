@@ -74,7 +74,7 @@ TEST_F(LargeRequests, RepeatedFeatureMakesOneRecordAndTheLastEntryCounts) {
   const auto plan = plan_update_features(cluster_.view(), request, 1);
   ASSERT_TRUE(plan);
   EXPECT_EQ(plan->records.size(), 1u);
-  EXPECT_EQ(plan->response.results.size(), 1u);
+  EXPECT_EQ(plan->response.results.size(), request.feature_updates.size());
   cluster_.apply(*plan);
   EXPECT_EQ(cluster_.image().feature_level(kEligibleLeaderReplicasFeature), 0);
 }
