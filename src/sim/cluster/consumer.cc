@@ -45,10 +45,11 @@ void Consumer::fetch() {
   partition.partition_max_bytes = options_.max_bytes;
   topic.partitions.push_back(partition);
   const uint64_t attempt = attempt_;
-  connection_->call(
-      request, 11, [self = shared_from_this(), attempt](std::optional<Reply<protocol::FetchResponse>> reply) {
-        if (attempt == self->attempt_) self->on_answer(std::move(reply));
-      });
+  connection_->call(request, 11,
+                    [weak = weak_from_this(), attempt](std::optional<Reply<protocol::FetchResponse>> reply) {
+                      const auto self = weak.lock();
+                      if (self && attempt == self->attempt_) self->on_answer(std::move(reply));
+                    });
   timer_ = lane_.after(std::chrono::seconds(30), [weak = weak_from_this()] {
     if (auto self = weak.lock()) self->reconnect_later();
   });
