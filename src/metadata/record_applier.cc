@@ -168,6 +168,8 @@ Status RecordApplier::on(const protocol::ClearElrRecord& record) {
   const auto note = [&](const Uuid& id, const TopicImage& topic) {
     topic.partitions.for_each([&](PartitionId p, const PartitionRegistration& r) {
       if (r.slack > 0) return;  // its lists hold members
+      // Nothing is committed without a leader, so its lists stay true. Nodes without the feature would clear them.
+      if (!r.has_leader() && image_.feature_level(kQuorumAcksFeature) > 0) return;
       if (!r.elr.empty() || !r.last_known_elr.empty()) clear.push_back({id, p});
     });
   };
