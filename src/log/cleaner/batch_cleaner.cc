@@ -142,8 +142,8 @@ Status BatchCleaner::clean(Bytes bytes, CleanedTransactions& transactions, std::
   }
   auto horizon = delete_horizon(batch);
   if (!horizon && (kept.tombstone || verdict.gone_transaction)) horizon = new_delete_horizon();
-  const auto written = batch.has_delete_horizon() ? std::optional(batch.base_timestamp()) : std::nullopt;
-  if (kept.all && horizon == written) {
+  const bool same_horizon = batch.has_delete_horizon() ? horizon == batch.base_timestamp() : !horizon;
+  if (kept.all && same_horizon) {
     out += as_text(bytes);
     return {};
   }
