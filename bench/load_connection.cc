@@ -100,6 +100,7 @@ void LoadConnection::complete(Bytes frame) {
   totals_.requests++, totals_.bytes += bytes, totals_.records += records;
   if (start < shape_.measure_from_ns) return;
   totals_.latencies.add(now - start);
+  if (totals_.timeline) totals_.timeline->push_back({start, now - start});
   if (now <= shape_.stop_ns) totals_.measured_requests++, totals_.measured_bytes += bytes;
 }
 

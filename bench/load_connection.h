@@ -1,6 +1,7 @@
 // One connection of the load generator: its requests in flight, in order, and what became of them.
 #pragma once
 #include <deque>
+#include <optional>
 
 #include "bench/latencies.h"
 #include "bench/requests.h"
@@ -8,11 +9,16 @@
 
 namespace moldau::bench {
 
+struct Sample {
+  int64_t due_ns = 0, latency_ns = 0;
+};
+
 // What a run adds up. `all` counts from the first request on; latencies only those that began after the warm-up.
 struct Totals {
   int64_t requests = 0, bytes = 0, records = 0, errors = 0, unanswered = 0;
   int64_t measured_requests = 0, measured_bytes = 0;
   Latencies latencies;
+  std::optional<std::vector<Sample>> timeline;  // kept only if set
 };
 
 struct LoadShape {

@@ -1,5 +1,6 @@
 // A raw load generator for any broker that speaks Kafka's protocol: it sends prepared record batches and drops what
-// it fetches, so that the figures are the broker's and not a client library's. One thread. Prints one line of JSON.
+// it fetches, so that the figures are the broker's and not a client library's. One thread, and one for --tail.
+// Prints one line of JSON.
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -9,11 +10,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <thread>
 
 #include "bench/batch.h"
 #include "bench/load_connection.h"
 #include "bench/requests.h"
 #include "bench/sockets.h"
+#include "bench/tail.h"
 
 namespace moldau::bench {
 namespace {
@@ -32,10 +35,13 @@ constexpr const char* kUsage =
     "                          0: as fast as they are answered\n"
     "  --secs S --warmup S     measured for 10 s after 1 s\n"
     "  --requests N            stop after so many answers; 0: don't\n"
+    "  --tail 0|1              1: with --rate, also consume the topic, which must be empty, and time that\n"
+    "  --timeline FILE         write a line for each request: when it was due in s, and its latency in ms\n"
     "  --max-bytes N --min-bytes N --wait-ms N   of a fetch: 1048576, 1, 0\n";
 
 struct Options {
-  std::string bootstrap = "127.0.0.1:9092", topic = "bench", mode = "produce";
+  std::string bootstrap = "127.0.0.1:9092", topic = "bench", mode = "produce", timeline;
+  bool tail = false;
   int conns = 1, depth = 8, acks = -1;
   BatchShape batch;
   int64_t requests = 0;
@@ -65,6 +71,8 @@ Options parse(int argc, char** argv) {
       {"--rate", [&](const char* v) { o.rate = std::atof(v); }},
       {"--secs", [&](const char* v) { o.secs = std::atof(v); }},
       {"--warmup", [&](const char* v) { o.warmup = std::atof(v); }},
+      {"--tail", [&](const char* v) { o.tail = std::atoi(v) != 0; }},
+      {"--timeline", [&](const char* v) { o.timeline = v; }},
       {"--max-bytes", [&](const char* v) { o.fetch.max_bytes = std::atoi(v); }},
       {"--min-bytes", [&](const char* v) { o.fetch.min_bytes = std::atoi(v); }},
       {"--wait-ms", [&](const char* v) { o.fetch.wait_ms = std::atoi(v); }},
@@ -76,6 +84,7 @@ Options parse(int argc, char** argv) {
   }
   if (o.mode != "produce" && o.mode != "fetch") usage(2);
   if (o.conns < 1 || o.depth < 1 || o.batch.records < 1 || o.batch.record_bytes < 0) usage(2);
+  if (o.tail && (o.mode != "produce" || o.rate <= 0 || o.requests > 0)) usage(2);
   return o;
 }
 
@@ -94,9 +103,10 @@ LoadShape make_shape(const Options& o, size_t batch_bytes, int64_t start_ns) {
 
 using Connections = std::vector<std::unique_ptr<LoadConnection>>;
 
-Connections connect_all(const Options& o, const std::string& batch, const LoadShape& shape, int64_t start_ns,
-                        Totals& totals) {
-  const auto leaders = find_leaders(parse_address(o.bootstrap), o.topic);
+constexpr int64_t kDrain_ns = 3'000'000'000;
+
+Connections connect_all(const Options& o, const std::vector<Leader>& leaders, const std::string& batch,
+                        const LoadShape& shape, int64_t start_ns, Totals& totals) {
   Connections out;
   for (int i = 0; i < o.conns; ++i) {
     const Leader& leader = leaders[static_cast<size_t>(i) % leaders.size()];
@@ -123,7 +133,6 @@ timespec until_due(const Connections& connections, const LoadShape& shape, int64
 }
 
 void drive(const Options& o, Connections& connections, const LoadShape& shape, const Totals& totals) {
-  constexpr int64_t kDrain_ns = 3'000'000'000;
   const int poller = epoll_create1(EPOLL_CLOEXEC);
   for (auto& c : connections) {
     epoll_event interest{EPOLLIN | EPOLLOUT | EPOLLET, {.ptr = c.get()}};
@@ -151,22 +160,47 @@ void drive(const Options& o, Connections& connections, const LoadShape& shape, c
   }
 }
 
+std::jthread start_tail(const Options& o, const std::vector<Leader>& leaders, const Connections& connections,
+                        const LoadShape& shape, Latencies& latencies) {
+  if (connections.size() > leaders.size()) die("--tail needs a partition for each connection");
+  std::vector<TailedPartition> partitions;
+  for (size_t i = 0; i < connections.size(); ++i)
+    partitions.push_back({leaders[i], connections[i]->next_due_ns()});
+  return std::jthread(
+      [&, partitions] { tail(o.topic, partitions, shape, shape.stop_ns + kDrain_ns, latencies); });
+}
+
+void write_timeline(const std::string& path, const std::vector<Sample>& samples, int64_t from_ns) {
+  std::FILE* file = std::fopen(path.c_str(), "w");
+  if (!file) die("can't write " + path);
+  for (const Sample& sample : samples)
+    std::fprintf(file, "%.4f %.3f\n", static_cast<double>(sample.due_ns - from_ns) / 1e9,
+                 static_cast<double>(sample.latency_ns) / 1e6);
+  if (std::fclose(file) != 0) die("can't write " + path);
+}
+
 int run(const Options& o) {
   const std::string batch = make_batch(o.batch);
   Totals totals;
   const int64_t start = now_ns();
   const LoadShape shape = make_shape(o, batch.size(), start);
-  Connections connections = connect_all(o, batch, shape, start, totals);
+  if (!o.timeline.empty()) totals.timeline.emplace();
+  const auto leaders = find_leaders(parse_address(o.bootstrap), o.topic);
+  Connections connections = connect_all(o, leaders, batch, shape, start, totals);
+  Latencies consumed;
+  std::jthread consumers = o.tail ? start_tail(o, leaders, connections, shape, consumed) : std::jthread();
   drive(o, connections, shape, totals);
   const int64_t end = now_ns();
   if (o.requests == 0)
     for (auto& c : connections) c->count_unanswered(end);
+  if (o.tail) consumers.join();
+  if (totals.timeline) write_timeline(o.timeline, *totals.timeline, shape.measure_from_ns);
   std::printf(
       "{\"mode\": \"%s\", \"seconds\": %.3f, \"requests\": %lld, \"bytes\": %lld, \"records\": %lld, "
       "\"errors\": %lld, "
       "\"unanswered\": %lld, \"requests_per_s\": %.1f, \"mb_per_s\": %.1f, \"samples\": %zu, \"p50_ms\": "
       "%.3f, "
-      "\"p99_ms\": %.3f, \"p999_ms\": %.3f, \"max_ms\": %.3f}\n",
+      "\"p99_ms\": %.3f, \"p999_ms\": %.3f, \"max_ms\": %.3f",
       o.mode.c_str(), static_cast<double>(end - start) / 1e9, static_cast<long long>(totals.requests),
       static_cast<long long>(totals.bytes), static_cast<long long>(totals.records),
       static_cast<long long>(totals.errors), static_cast<long long>(totals.unanswered),
@@ -174,6 +208,10 @@ int run(const Options& o) {
       static_cast<double>(totals.measured_bytes) / o.secs / 1e6, totals.latencies.count(),
       totals.latencies.percentile_ms(.5), totals.latencies.percentile_ms(.99),
       totals.latencies.percentile_ms(.999), totals.latencies.percentile_ms(1));
+  if (o.tail)
+    std::printf(", \"consumed\": %zu, \"consume_p50_ms\": %.3f, \"consume_p999_ms\": %.3f", consumed.count(),
+                consumed.percentile_ms(.5), consumed.percentile_ms(.999));
+  std::puts("}");
   return totals.errors > 0 ? 1 : 0;
 }
 
