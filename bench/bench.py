@@ -38,6 +38,7 @@ def parse():
     p.add_argument("--kafka", choices=["4.4.0", "none"], default="4.4.0")
     p.add_argument("--moldau", choices=["build", "none"], default="build", help="none: only the others, to look at the machine")
     p.add_argument("--json", metavar="FILE", help="append the result as one line of JSON")
+    p.add_argument("--plot", metavar="FILE", type=pathlib.Path, help="with the figure quorum: draw latency over time, as SVG")
     p.add_argument("--folder", help="where data lies while it runs (a temporary folder)")
     options = p.parse_args()
     options.names += options.only

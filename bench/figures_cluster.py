@@ -306,9 +306,9 @@ def _controller_of(port):
     return answer["leader_id"], answer["leader_epoch"], answer["high_watermark"]
 
 
-def _failover(subject, configs=None):
+def _failover(subject, configs=None, ms_since_fencing=None):
     """A leader of 1,000 partitions is killed that isn't the active controller: from the first partition that it no longer leads
-    until each has acknowledged a produce with acks=-1."""
+    until each has acknowledged a produce with acks=-1. `ms_since_fencing(topic, victim)` replaces that start by a more exact one."""
     victim = next(n for n in (1, 2, 3) if n != _controller_of(subject.port)[0])
     topic = subject.fresh_topic(LED, leader=victim, configs=configs)
     survivor = next(b for n, b in subject.cluster.brokers.items() if n != victim)
@@ -333,7 +333,7 @@ def _failover(subject, configs=None):
             except (OSError, Closed):
                 continue
             left -= {p["index"] for p in answer["responses"][0]["partition_responses"] if p["error_code"] == 0}
-    took = (time.monotonic() - began) * 1000
+    took = ms_since_fencing(topic, victim) if ms_since_fencing else (time.monotonic() - began) * 1000
     subject.cluster.brokers[victim].start()
     subject.until_served(topic, LED)
     return took

@@ -1,13 +1,24 @@
 """Figures of quorum acknowledgements, on the three nodes of figures_cluster.py. Apache Kafka has only acks=all."""
+import collections
 import contextlib
+import dataclasses
+import functools
+import json
+import pathlib
 import signal
+import statistics
 import threading
-from collections.abc import Iterator
+import time
+import urllib.request
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
+import latency_plot
 from figures import Figure, Setting, loadgen, millions, notes, with_cpu
-from figures_cluster import OPEN, ClusterSubject, _controller_of, _failover, _in_turn, _warm
+from figures_cluster import LED, OPEN, THAWED_SECS, ClusterSubject, _controller_of, _failover, _in_turn, _warm
+from harness.broker import MOLDAU
 from harness.client import call
+from harness.processes import run
 
 QUORUM = {"quorum.required.acks": "2"}
 STALL_S, RUN_S = 1, 2
@@ -39,51 +50,137 @@ def stalling_follower(subject: ClusterSubject) -> Iterator[None]:
         thread.join()
 
 
-def open_loop(subject: ClusterSubject, secs: float, quorum: bool, stalls: bool) -> float:
-    topic = subject.fresh_topic(configs=QUORUM if quorum else None)
-    with stalling_follower(subject) if stalls else contextlib.nullcontext():
-        result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, OPEN, secs))
-    notes.append(f"{subject.name}, {'quorum' if quorum else 'acks=all'}, {'with' if stalls else 'without'} stalls: "
-                 f"{result['samples']:,} samples, p50 {result['p50_ms']} ms, p99 {result['p99_ms']} ms, "
-                 f"p99.9 {result['p999_ms']} ms, CPU {cpu / millions(result):.0f} s/million.")
-    return float(result["p999_ms"])
+@dataclasses.dataclass(frozen=True)
+class Variant:
+    broker: str
+    quorum: bool
+    stalls: bool = False
+
+    @property
+    def name(self) -> str:
+        return f"{'Moldau' if self.broker == 'moldau' else 'Apache Kafka'}, {'quorum.required.acks=2' if self.quorum else 'acks=all'}"
+
+    def timeline(self, setting: Setting) -> pathlib.Path:
+        return setting.folder / f"timeline-{self.broker}-{self.quorum}-{self.stalls}"
+
+
+def variants(broker: str) -> list[Variant]:
+    return [Variant(broker, quorum, stalls) for quorum in ((False, True) if broker == "moldau" else (False,)) for stalls in (False, True)]
+
+
+def open_loop(subject: ClusterSubject, variant: Variant, secs: float, *arguments: object) -> dict[str, float]:
+    topic = subject.fresh_topic(configs=QUORUM if variant.quorum else None)
+    with stalling_follower(subject) if variant.stalls else contextlib.nullcontext():
+        result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, [*OPEN, *arguments], secs))
+    return {**result, "cpu": cpu / millions(result)}
+
+
+def warm(setting: Setting, subject: ClusterSubject) -> None:
+    if subject.name == "moldau":
+        enable_feature(subject)
+    _warm(setting, subject, OPEN)
+
+
+def spread(values: Sequence[float], digits: int) -> str:
+    return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f}–{max(values):.{digits}f})"
+
+
+def note_target(what: str, value: float, limit: float) -> None:
+    notes.append(f"{what}: {value:.2f}, limit {limit:.2f}: {'met' if value <= limit else 'missed'}.")
+
+
+def note_latencies(results: dict[Variant, list[dict[str, float]]]) -> None:
+    notes.extend(["", "| topic | stalls | produce p50, ms | produce p99.9, ms | produce to consume p99.9, ms |", "| --- | --- | ---: | ---: | ---: |"])
+    for variant, runs in results.items():
+        cells = [spread([result[key] for result in runs], 0 if runs[0][key] > 100 else 2) for key in ("p50_ms", "p999_ms", "consume_p999_ms")]
+        notes.append(f"| {variant.name} | {'yes' if variant.stalls else 'no'} | {' | '.join(cells)} |")
+    notes.extend(["", f"At least {min(result['samples'] for runs in results.values() for result in runs):,} samples a run."])
+    if Variant("moldau", True) not in results:
+        return
+    for what, key in (("produce", "p999_ms"), ("produce to consume", "consume_p999_ms")):
+        calm, stalled = (statistics.median(result[key] for result in results[Variant("moldau", True, stalls)]) for stalls in (False, True))
+        note_target(f"Quorum topic with stalls, {what} p99.9 in ms", stalled, max(1.5 * calm, calm + 2))
 
 
 def latency(setting: Setting) -> Any:
-    secs = vars(setting.options)["secs"]
+    """The cluster that isn't measured is stopped, as in cluster-open."""
+    options = vars(setting.options)
+    results: dict[Variant, list[dict[str, float]]] = collections.defaultdict(list)
 
-    def warm(subject: ClusterSubject) -> None:
-        if subject.name == "moldau":
-            enable_feature(subject)
-        _warm(setting, subject, OPEN)
+    def warm_and_stop(subject: ClusterSubject) -> None:
+        warm(setting, subject)
         subject.freeze()
 
     def measure(subject: ClusterSubject) -> float:
         subject.thaw()
-        is_moldau = subject.name == "moldau"
-        if is_moldau:
-            for quorum, stalls in ((False, False), (False, True), (True, False)):
-                open_loop(subject, secs, quorum, stalls)
-        value = open_loop(subject, secs, quorum=is_moldau, stalls=True)
+        loadgen(subject.port, subject.fresh_topic(), OPEN, THAWED_SECS if subject.name == "kafka" else 1)
+        for variant in variants(subject.name):
+            results[variant].append(open_loop(subject, variant, options["secs"], "--tail", 1, "--timeline", variant.timeline(setting)))
         subject.freeze()
-        return value
-    return _in_turn(setting, warm, measure)
+        return results[variants(subject.name)[-1]][-1]["p999_ms"]
+    runs = _in_turn(setting, warm_and_stop, measure)
+    note_latencies(results)
+    if options["plot"]:
+        stalled = sorted((variant for variant in results if variant.stalls), key=lambda variant: variant.broker)
+        latency_plot.draw(options["plot"], f"One of two followers stops for {STALL_S} s of every {STALL_S + RUN_S}",
+                          {variant.name: variant.timeline(setting) for variant in stalled})
+    return runs
+
+
+def moldau_alone(setting: Setting) -> Setting:
+    return dataclasses.replace(setting, subjects=[name for name in setting.subjects if name == "moldau"])
+
+
+def ratio(setting: Setting, unit: str, measure: Callable[[ClusterSubject, bool], float]) -> Any:
+    """`measure` of a quorum topic divided by that of an ordinary one, on one cluster. They take turns to go first."""
+    values: dict[bool, list[float]] = {False: [], True: []}
+
+    def pair(subject: ClusterSubject) -> float:
+        for quorum in (False, True) if len(values[True]) % 2 == 0 else (True, False):
+            values[quorum].append(measure(subject, quorum))
+        return values[True][-1] / values[False][-1]
+    runs = _in_turn(moldau_alone(setting), lambda subject: warm(setting, subject), pair)
+    if runs:
+        notes.append(f"{unit}: acks=all {spread(values[False], 0)}, quorum.required.acks=2 {spread(values[True], 0)}.")
+    return runs
+
+
+def cpu(setting: Setting) -> Any:
+    return ratio(setting, "CPU of all nodes in s/million",
+                 lambda subject, quorum: open_loop(subject, Variant("moldau", quorum), vars(setting.options)["secs"])["cpu"])
+
+
+def controller_admin(subject: ClusterSubject) -> str:
+    return f"127.0.0.1:{subject.cluster.brokers[_controller_of(subject.port)[0]].admin_port}"
+
+
+def clean_elections(subject: ClusterSubject) -> int:
+    with urllib.request.urlopen(f"http://{controller_admin(subject)}/metrics") as page:
+        return next(int(line.split()[-1]) for line in page if line.startswith(b'moldau_quorum_acks_elections_total{kind="clean"}'))
+
+
+def ms_since_fencing(subject: ClusterSubject, topic: str, broker: int) -> float:
+    """By the controller's clock. Polling Metadata would notice the fencing too late to include the quorum's extra commits."""
+    now_ms = time.time() * 1000
+    history = run([MOLDAU, "controller", "partition", topic, "0", "--admin", controller_admin(subject), "--format", "json"], check=True)
+    transitions = json.loads(history.stdout)["transitions"]
+    return now_ms - next(int(t["at_ms"]) for t in transitions if t["after"]["leader"] != broker)
 
 
 def failover(setting: Setting) -> Any:
-    def measure(subject: ClusterSubject) -> float:
-        ordinary = float(_failover(subject))
-        if subject.name != "moldau":
-            return ordinary
-        enable_feature(subject)
-        notes.append(f"moldau, failover of ordinary partitions: {ordinary:.0f} ms.")
-        return float(_failover(subject, QUORUM))
-    return _in_turn(setting, lambda subject: _warm(setting, subject, OPEN), measure)
+    def measure(subject: ClusterSubject, quorum: bool) -> float:
+        before = clean_elections(subject)
+        took = float(_failover(subject, QUORUM if quorum else None, functools.partial(ms_since_fencing, subject)))
+        elected = clean_elections(subject) - before
+        assert elected == (LED if quorum else 0), f"{elected} leaders were elected from log ends"
+        return took
+    return ratio(setting, "Failover in ms", measure)
 
 
 FIGURES = [
     Figure("quorum", "three nodes: open loop, one follower stalls for 1 s of every 3; quorum.required.acks=2, Kafka acks=all: p99.9",
            "ms", latency),
+    Figure("quorum-cpu", "the same load without stalls and consumers: CPU of a quorum topic", "times acks=all", cpu, at_most=1.1),
     Figure("quorum-failover", "the leader of 1,000 quorum partitions is killed: from its fencing to the last first acknowledged produce",
-           "ms", failover),
+           "times acks=all", failover, at_most=2),
 ]
