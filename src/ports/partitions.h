@@ -149,6 +149,7 @@ struct OffsetQuery {
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
   bool read_committed = false;
   bool from_replica = false;  // latest is the log's end then
+  bool any_replica = false;   // with from_replica: a follower responds too (the debugging replica id)
 };
 struct OffsetAnswer {
   ErrorCode error = ErrorCode::kNone;

@@ -130,11 +130,12 @@ void Partition::on_follower_fetch(const ports::FetchRequest& request, const port
 std::optional<ports::OffsetAnswer> Partition::find_offset(const ports::OffsetQuery& query,
                                                           Later<ports::OffsetAnswer>& later) {
   ports::OffsetAnswer answer;
-  answer.error = check_leader(query.current_leader_epoch);
+  answer.error = query.any_replica && !resting() ? check_epoch(query.current_leader_epoch)
+                                                 : check_leader(query.current_leader_epoch);
   if (answer.error != ErrorCode::kNone) return answer;
   // Kafka's followers ask for the end of the log, clients for what they may read.
-  const Offset committed = leader_->high_watermark();
-  const Offset end = query.from_replica     ? leader_->log_end()
+  const Offset committed = high_watermark();
+  const Offset end = query.from_replica     ? (leader_ ? leader_->log_end() : log_->log_end())
                      : query.read_committed ? log_->last_stable_offset(committed)
                                             : committed;
   // A new leader may not know yet how much was committed: what it would tell could be less than was told before (KIP-207).
@@ -151,7 +152,7 @@ std::optional<ports::OffsetAnswer> Partition::find_offset(const ports::OffsetQue
         return answer;
       }
       answer.offset = end;
-      answer.epoch = leader_->epoch();
+      answer.epoch = epoch_;
       return answer;
     case ports::kEarliest:
     case ports::kEarliestLocal: return at(log_->log_start());
