@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "cli/client/configs.h"
+#include "cli/client/replica_lag.h"
 #include "cli/client/topics.h"
 #include "cli/commands.h"
 #include "config/value.h"
@@ -121,11 +122,14 @@ Result<std::vector<TopicInfo>> described_topics(Session& session, const Describe
   return topics;
 }
 
-std::vector<OffsetQuery> first_and_last(const std::vector<TopicInfo>& topics) {
+// Not from leaders that are known not to respond.
+std::vector<OffsetQuery> first_and_last(const std::vector<TopicInfo>& topics,
+                                        const std::set<BrokerId>& unresponsive) {
   std::vector<OffsetQuery> out;
   for (const TopicInfo& topic : topics)
     for (const PartitionInfo& partition : topic.partitions)
-      for (const int64_t which : {kEarliest, kLatest}) out.push_back({topic.name, partition.index, which});
+      if (!unresponsive.contains(partition.leader))
+        for (const int64_t which : {kEarliest, kLatest}) out.push_back({topic.name, partition.index, which});
   return out;
 }
 
@@ -150,26 +154,56 @@ Cell vacancies_cell(const TopicInfo& topic) {
   return cell;
 }
 
+std::optional<int64_t> quorum_required_acks(const ResourceConfigs& configs) {
+  const auto entry = std::ranges::find(configs.entries, "quorum.required.acks", &ConfigEntry::name);
+  if (entry == configs.entries.end()) return std::nullopt;
+  const auto k = config::parse_integer(entry->value.value_or(""));
+  return k > 0 ? k : std::nullopt;
+}
+
+Table lag_table(const TopicInfo& topic, const std::vector<LaggingReplica>& lagging,
+                const DescribeOptions& options) {
+  Table table{"lagging_replicas", {"partition", "replica", "log_end_offset", "lag", "state"}, {}};
+  for (const LaggingReplica& replica : lagging) {
+    if (!is_shown(*topic.partition(replica.partition), options)) continue;
+    const std::string_view state = replica.error == ErrorCode::kNone ? "lags"
+                                   : replica.error == ErrorCode::kBrokerNotAvailable
+                                       ? "does not answer"
+                                       : error_name(replica.error);
+    table.rows.push_back({replica.partition, replica.broker.value, replica.log_end, replica.lag, state});
+  }
+  return table;
+}
+
 Status describe(Session& session, const DescribeOptions& options) {
   TRY_ASSIGN(const auto topics, described_topics(session, options));
-  TRY_ASSIGN(const auto offsets, find_offsets(session.cluster, first_and_last(topics)));
   std::vector<ConfigResource> resources;
   for (const TopicInfo& topic : topics) resources.push_back({ConfigKind::kTopic, topic.name});
   TRY_ASSIGN(const auto configs, describe_configs(session.cluster, resources));
+  std::vector<const TopicInfo*> quorum_topics;
+  for (size_t t = 0; t < topics.size(); ++t)
+    if (quorum_required_acks(configs[t])) quorum_topics.push_back(&topics[t]);
+  const ReplicaLags lags = find_replica_lags(session.cluster, quorum_topics);
+  TRY_ASSIGN(const auto offsets, find_offsets(session.cluster, first_and_last(topics, lags.unresponsive)));
   std::vector<Description> out;
-  size_t next = 0;
+  size_t next = 0, next_lags = 0;
   for (size_t t = 0; t < topics.size(); ++t) {
     const TopicInfo& topic = topics[t];
+    const auto k = quorum_required_acks(configs[t]);
+    const std::vector<LaggingReplica>* lagging = k ? &lags.by_topic[next_lags++] : nullptr;
     Table table{
         "partitions",
         {"partition", "leader", "leader_epoch", "replicas", "isr", "offline", "start_offset", "end_offset"},
         {}};
     for (const PartitionInfo& p : topic.partitions) {
-      const FoundOffset &start = offsets[next], &end = offsets[next + 1];
-      next += 2;
+      std::optional<int64_t> start, end;
+      if (!lags.unresponsive.contains(p.leader)) {
+        start = offsets[next++].known();
+        end = offsets[next++].known();
+      }
       if (!is_shown(p, options)) continue;
       table.rows.push_back({p.index, p.has_leader() ? Cell(p.leader.value) : Cell(), p.leader_epoch,
-                            replicas_cell(p.replicas), p.isr, p.offline, start.known(), end.known()});
+                            replicas_cell(p.replicas), p.isr, p.offline, start, end});
     }
     if (table.rows.empty() && (options.under_replicated || options.unavailable)) continue;
     std::vector<std::string> overrides;
@@ -185,11 +219,11 @@ Status describe(Session& session, const DescribeOptions& options) {
                 {"replication_factor", static_cast<int64_t>(replicas)},
                 {"vacant_replicas", vacancies_cell(topic)},
                 {"configs", overrides}};
-    for (const ConfigEntry& entry : configs[t].entries)
-      if (const auto k = config::parse_integer(entry.value.value_or(""));
-          entry.name == "quorum.required.acks" && k > 0)
-        d.fields.push_back({"quorum_required_acks", k});
     d.tables.push_back(std::move(table));
+    if (lagging) {
+      d.fields.push_back({"quorum_required_acks", k});
+      d.tables.push_back(lag_table(topic, *lagging, options));
+    }
     out.push_back(std::move(d));
   }
   print(session.out, session.format, out);

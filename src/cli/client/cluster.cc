@@ -145,12 +145,12 @@ Result<int16_t> Cluster::choose_version(const io::Endpoint& at, const ApiInfo& a
 
 // ---- asking
 
-std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questions) {
+std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questions, Duration limit) {
   std::vector<Result<Answer>> out(questions.size(), Result<Answer>(Answer{}));
   std::vector<io::Endpoint> with;
   for (const Question& q : questions)
     if (q.to && std::ranges::find(with, *q.to) == with.end()) with.push_back(*q.to);
-  const Failures failures = negotiate(std::move(with), options_.timeout);
+  const Failures failures = negotiate(std::move(with), limit);
   std::vector<Outgoing> batch;
   std::vector<size_t> index;  // of out, by batch
   for (size_t i = 0; i < questions.size(); ++i) {
@@ -174,7 +174,7 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
     batch.push_back({*q.to, encode(q, *version), q.answered});
     index.push_back(i);
   }
-  auto answers = wire_.exchange(std::move(batch), options_.timeout);
+  auto answers = wire_.exchange(std::move(batch), limit);
   for (size_t k = 0; k < answers.size(); ++k) {
     auto& result = out[index[k]];
     if (answers[k]) {
@@ -186,7 +186,7 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
     if (answers[k].error().kind == io::IoError::Kind::kFailed) {
       result = fail(ErrorCode::kRequestTimedOut,
                     fmt::format("{} ({}, {:g} s). Look at that broker's log, or raise --timeout.",
-                                answers[k].error().message, result->api->name, seconds(options_.timeout)));
+                                answers[k].error().message, result->api->name, seconds(limit)));
     } else {
       result = unreachable(from, answers[k].error());
     }
@@ -242,7 +242,8 @@ Result<Cluster::Answer> Cluster::send_to_any(Question question) {
   for (std::optional<Retry> retry;;) {
     const Result<io::Endpoint> at = reachable();
     if (at) question.to = *at;
-    Result<Answer> answer = at ? std::move(send({question}).front()) : std::unexpected(at.error());
+    Result<Answer> answer =
+        at ? std::move(send({question}, options_.timeout).front()) : std::unexpected(at.error());
     // A command that has never reached a broker fails at once: its address is probably wrong.
     if (answer || versions_.empty()) return answer;
     const ErrorCode code = answer.error().code;

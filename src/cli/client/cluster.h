@@ -53,7 +53,7 @@ class Cluster {
                                                 protocol::VersionRange versions = Request::kVersions) {
     return read<typename Request::Response>(send_to_any({{}, &Request::kInfo, &request, versions}));
   }
-  // Several brokers at once, one request each.
+  // Several brokers at once, one request each. `limit` replaces the cluster's timeout.
   template <protocol::Message Request>
   struct Ask {
     BrokerId broker;
@@ -62,12 +62,13 @@ class Cluster {
   };
   template <protocol::Message Request>
   std::vector<Result<Reply<typename Request::Response>>> ask_each(
-      std::span<const Ask<Request>> asks, protocol::VersionRange versions = Request::kVersions) {
+      std::span<const Ask<Request>> asks, protocol::VersionRange versions = Request::kVersions,
+      std::optional<Duration> limit = std::nullopt) {
     std::vector<Question> questions;
     for (const Ask<Request>& ask : asks)
       questions.push_back({address(ask.broker), &Request::kInfo, &ask.request, versions, ask.answered});
     std::vector<Result<Reply<typename Request::Response>>> out;
-    for (auto& answer : send(std::move(questions)))
+    for (auto& answer : send(std::move(questions), limit.value_or(options_.timeout)))
       out.push_back(read<typename Request::Response>(std::move(answer)));
     return out;
   }
@@ -103,7 +104,7 @@ class Cluster {
     io::Endpoint from;
   };
 
-  std::vector<Result<Answer>> send(std::vector<Question> questions);
+  std::vector<Result<Answer>> send(std::vector<Question> questions, Duration limit);
   Result<Answer> send_to_any(Question question);
   std::vector<io::Endpoint> candidates() const;
   void mark_lost(const io::Endpoint& at, const io::IoError& why);
