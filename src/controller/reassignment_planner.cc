@@ -163,6 +163,23 @@ Result<Plan<AlterPartitionReassignmentsResponse>> plan_reassignments(
   return Reassignments(view, request).plan();
 }
 
+OwnPlan plan_reassignment_completions(const ControllerView& view,
+                                      std::span<const TopicPartition> reassigning) {
+  OwnPlan pass;
+  pass.atomic = false;
+  PartitionChanges changes(view, pass.records, pass.refused);
+  for (const TopicPartition& which : reassigning) {
+    const PartitionRegistration* p = view.image.partition(which);
+    // The election, or the leader's proposal after its recovery, completes the others.
+    if (!p || !p->has_leader() || p->recovery_state == LeaderRecoveryState::kRecovering) continue;
+    const TopicImage& topic = *view.image.topic(which.topic_id);
+    const PartitionTarget target = changes.target(topic, which.partition, *p);
+    const auto record = change_partition(target, view.image.metadata_version());
+    if (record && (record->adding_replicas || record->removing_replicas)) changes.apply(topic, target);
+  }
+  return pass;
+}
+
 Plan<ListResponse> list_reassignments(const ClusterImage& image, const ListRequest& request) {
   Plan<ListResponse> plan;
   plan.response.error_message = std::nullopt;

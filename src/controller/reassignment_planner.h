@@ -15,6 +15,11 @@ namespace moldau {
 Result<Plan<protocol::AlterPartitionReassignmentsResponse>> plan_reassignments(
     const ControllerView& view, const protocol::AlterPartitionReassignmentsRequest& request);
 
+// Completes those of these partitions' reassignments that wait for nothing. Usually the change of the ISR that allows it
+// does so, but a lower quorum.required.acks or min.insync.replicas allows it without any change of the partition.
+OwnPlan plan_reassignment_completions(const ControllerView& view,
+                                      std::span<const TopicPartition> reassigning);
+
 // Those in progress, of the named partitions or of all; who isn't, or isn't there, isn't listed.
 Plan<protocol::ListPartitionReassignmentsResponse> list_reassignments(
     const ClusterImage& image, const protocol::ListPartitionReassignmentsRequest& request);

@@ -34,6 +34,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   }
   BrokerSessions& sessions() { return sessions_; }
   const PreferredReplicas& preferred_replicas() const { return derived_.preferred(); }
+  const RunningOperations& operations() const { return derived_.operations(); }
   LogEndReports& log_ends() { return derived_.log_ends(); }
   // Keeps the heartbeat's reports, and tries their elections after it.
   void report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat);
@@ -69,13 +70,14 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   void watch_sessions();
 
  private:
-  // Also tells of brokers that become another one.
+  // Also tells of brokers that become another one, and of changed configurations.
   class Derived final : public ObservedState {
    public:
     explicit Derived(PeriodicWork& work) : work_(work) {}
     void on_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) override {
       work_.note(id, before, after);
     }
+    void on_config(const ConfigResource&) override { work_.review_reassignments(); }
 
    private:
     PeriodicWork& work_;

@@ -8,11 +8,13 @@
 #include "controller/election_planner.h"
 #include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
+#include "controller/reassignment_planner.h"
 
 namespace moldau {
 namespace {
 
 constexpr Duration kSweepInterval = std::chrono::seconds(30);
+constexpr size_t kMaxReassignmentsPerPass = 1000;
 
 // Each pass walks over all partitions without a leader, and the key may be as low as 1 ms.
 Duration unclean_interval(const ControllerOptions& options) {
@@ -28,6 +30,7 @@ bool takes_replicas(const BrokerRegistration* broker) {
 void PeriodicWork::start() {
   running_ = true;
   sweep();
+  review_reassignments();  // the previous controller may have ended right after a change of configuration
   if (options_.auto_leader_rebalance)
     balance_timer_ = lane_.after(options_.leader_imbalance_interval, [this] { balance(); });
   unclean_timer_ = lane_.after(unclean_interval(options_), [this] { elect_uncleanly(); });
@@ -83,6 +86,26 @@ void PeriodicWork::review_leaderless() {
   elect_soon();
 }
 
+void PeriodicWork::review_reassignments() {
+  if (!running_ || term_.operations().reassigned_since().empty()) return;
+  review_again_ = true;
+  if (!std::exchange(completing_, true)) go_on(&PeriodicWork::complete_reassignments);
+}
+
+void PeriodicWork::complete_reassignments() {
+  if (!last_reviewed_) review_again_ = false;
+  const auto& all = term_.operations().reassigned_since();
+  std::vector<TopicPartition> some;
+  auto next = last_reviewed_ ? all.upper_bound(*last_reviewed_) : all.begin();
+  for (; next != all.end() && some.size() < kMaxReassignmentsPerPass; ++next) some.push_back(next->first);
+  last_reviewed_ = next == all.end() ? std::nullopt : std::optional(some.back());
+  if (!term_.apply_own(plan_reassignment_completions(term_.view(), some), {Operation::kReassignment},
+                       "completes reassignments"))
+    completion_failed_ = true;
+  completing_ = last_reviewed_ || review_again_;
+  if (completing_) go_on(&PeriodicWork::complete_reassignments);
+}
+
 void PeriodicWork::elect_uncleanly() {
   const OwnPlan pass = plan_unclean_elections(term_.view());
   const bool again =
@@ -100,6 +123,7 @@ void PeriodicWork::sweep() {
     again = term_.apply_own(pass, {Operation::kPlaceholderFilling}, "fills placeholders") && pass.more;
   }
   if (again) return go_on(&PeriodicWork::sweep);
+  if (std::exchange(completion_failed_, false)) review_reassignments();
   tell_of_lost_leaders();
   sweep_timer_ = lane_.after(kSweepInterval, [this] { sweep(); });
 }

@@ -2,6 +2,7 @@
 // topics that allow them, placeholders that are filled; and what it tells of: partitions whose election a person has to ask for. A pass that has ended at its limit is followed by another
 // one, with other operations in between. Ends with the term. Owner: lane 0.
 #pragma once
+#include <optional>
 #include <set>
 #include <string>
 
@@ -26,10 +27,13 @@ class PeriodicWork {
 
   // Tries the elections that log-end reports or changes of partitions have made due, in a task of its own.
   void elect_soon();
+  // Completes the reassignments that a changed configuration no longer holds back, in tasks of their own.
+  void review_reassignments();
 
  private:
   void elect_from_log_ends();
   void review_leaderless();
+  void complete_reassignments();
   void balance();
   void elect_uncleanly();
   void sweep();
@@ -43,10 +47,14 @@ class PeriodicWork {
   const ControllerOptions& options_;
   bool running_ = false;
   std::set<BrokerId> joined_;
-  std::string logged_reports_;  // the last line about awaited log ends
-  std::string told_;            // last of lost leaders: not again as long as it is the same
-  bool filling_ = false;        // fill_next() is on its way
-  bool electing_ = false;       // elect_from_log_ends() is on its way
+  std::string logged_reports_;                   // the last line about awaited log ends
+  std::string told_;                             // last of lost leaders: not again as long as it is the same
+  bool filling_ = false;                         // fill_next() is on its way
+  bool electing_ = false;                        // elect_from_log_ends() is on its way
+  bool completing_ = false;                      // complete_reassignments() is on its way
+  bool review_again_ = false;                    // a configuration has changed since its first pass
+  bool completion_failed_ = false;               // the next sweep tries again
+  std::optional<TopicPartition> last_reviewed_;  // by its previous pass
   io::Timer balance_timer_, unclean_timer_, sweep_timer_;
 };
 
