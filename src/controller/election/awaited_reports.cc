@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "controller/election/log_end_election.h"
 
@@ -20,15 +21,21 @@ AwaitedReports awaited(const ControllerView& view, const TopicPartition& which,
   const bool needs_all = std::ranges::count_if(election.members(), &Member::clean) <= partition.slack;
   AwaitedReports result{.which = which};
   result.needed = needs_all ? std::ssize(election.members()) : partition.slack + 1;
+  const Member* longest = nullptr;
   for (const Member& member : election.members()) {
     if (!member.clean && !needs_all) continue;
+    if (!longest ||
+        std::pair(member.log_end, member.acceptable) > std::pair(longest->log_end, longest->acceptable))
+      longest = &member;
     if (member.log_end)
       ++result.reported;
     else
       result.waits_for.push_back(fmt::format("the log end of broker {}{}", member.id.value,
                                              member.unfenced ? "" : ", which is fenced"));
   }
-  if (result.waits_for.empty()) result.waits_for.emplace_back("the broker with the longest log to be active");
+  if (longest && longest->log_end && !longest->acceptable)
+    result.waits_for.push_back(
+        fmt::format("broker {} to be active: it has reported the longest log", longest->id.value));
   return result;
 }
 
