@@ -12,7 +12,7 @@ import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE / "compat"), str(HERE / "wire")]
-pytest.register_assert_rewrite("harness", "islands", "pair", "rdkafka", "recording")
+pytest.register_assert_rewrite("harness", "islands", "pair", "rdkafka", "recording", "traffic")
 from harness import cases, processes, sanitizers  # noqa: E402
 from harness.broker import KINDS  # noqa: E402
 

@@ -2,13 +2,13 @@
 import contextlib
 import itertools
 import json
+import re
 import signal
 import time
 
 import rdkafka
 from cases_admin import metrics
 from cases_cli import answer, moldau
-from cases_durability import SteadyLoad, verify
 from cases_replication import move_leaders, records
 from cases_requirements import create, reassign
 from harness.batches import batch
@@ -18,14 +18,19 @@ from harness.client import Connection, call
 from harness.cluster import Cluster
 from harness.processes import run
 from harness.waiting import wait_until
+from traffic import Java, Librdkafka, nothing_is_lost
 
 QUORUM = {"quorum.required.acks": "2"}
 TIMED_OUT, NOT_ENOUGH_REPLICAS, INVALID_REQUIRED_ACKS = 7, 19, 21
 
 
-def start(context, brokers=3, formatted=False):
-    """The controller is a node of its own, so that any two brokers may be away."""
-    return Cluster(context, ["moldau"] * brokers, formatted=formatted).start()
+def start(context, brokers=3, formatted=False, session_ms=None):
+    """The controller is a node of its own, so that any two brokers may be away. A stalled broker stays in the ISR for `session_ms`."""
+    cluster = Cluster(context, ["moldau"] * brokers, formatted=formatted)
+    if session_ms:
+        for node in (cluster.controller, *cluster.brokers.values()):
+            node.properties.update({"broker.session.timeout.ms": str(session_ms), "replica.lag.time.max.ms": str(session_ms)})
+    return cluster.start()
 
 
 def produce(broker, topic, acks=-1, client_id="raw", timeout_ms=20000):
@@ -71,30 +76,14 @@ def stalled(broker):
         broker.process.signal(signal.SIGCONT)
 
 
-@contextlib.contextmanager
-def nothing_is_lost(cluster, topic):
-    load = SteadyLoad(cluster, topic, 1, enable_idempotence=True)
-    try:
-        load.wait_for(50)
-        yield load
-        load.wait_for(50)
-    finally:
-        load.end()
-    assert not load.refused
-    verify(cluster, load, once=True)
-
-
 def elections(cluster):
     samples = metrics(cluster.controller)
     return {kind: samples[f'moldau_quorum_acks_elections_total{{kind="{kind}"}}'] for kind in ("clean", "unclean")}
 
 
 @case()
-def a_stalled_follower_delays_only_producers_that_ask_for_it(context):
-    cluster = Cluster(context, ["moldau"] * 3, formatted=False)
-    for node in (cluster.controller, *cluster.brokers.values()):
-        node.properties.update({"broker.session.timeout.ms": "60000", "replica.lag.time.max.ms": "60000"})
-    cluster.start()
+def s50_s62_a_stalled_follower_delays_only_producers_that_ask_for_it(context):
+    cluster = start(context, session_ms=60000)
     leader, ordinary = cluster.brokers[1], context.topic("ordinary")
     create(cluster, ordinary, [1, 2, 3])
     topic = quorum_topic(context, cluster)
@@ -107,12 +96,123 @@ def a_stalled_follower_delays_only_producers_that_ask_for_it(context):
         for name, more in ((ordinary, {}), (topic, {"acks": 3}), (topic, {"client_id": "a-quorum.required.acks=3-producer"}),
                            (topic, {"client_id": "quorum.required.acks_all"})):
             assert produce(leader, name, timeout_ms=200, **more)["error_code"] == TIMED_OUT, more
-        assert cluster.partitions(topic, leader)[0]["isr_nodes"] == [1, 2, 3]
+        assert sorted(cluster.partitions(topic, leader)[0]["isr_nodes"]) == [1, 2, 3]
     assert answer(leader, "produce", topic, "--quorum-required-acks", "3", input=b"one\n")[0]["records"] == 1
 
 
 @case()
-def quorum_settings_that_cannot_work_are_refused(context):
+def s51_no_produce_waits_for_followers_that_stall_in_turn(context):
+    """Each stall lasts until more records are acknowledged and read, so a produce that waited for it would never end."""
+    cluster = start(context, session_ms=120000)
+    topic = quorum_topic(context, cluster)
+    with nothing_is_lost(context, cluster, [topic]) as traffic:
+        for number in (2, 3, 2, 3):
+            with stalled(cluster.brokers[number]):
+                traffic.goes_on(more=20)
+                assert sorted(cluster.partitions(topic, cluster.brokers[1])[0]["isr_nodes"]) == [1, 2, 3]
+
+
+class Delivery:
+    """One record from librdkafka to the leader. `result` is its offset or the name of its error."""
+
+    def __init__(self, leader, topic, value, acks):
+        self.result = None
+        self._producer = rdkafka.producer(leader, acks=acks, retries=0, request_timeout_ms=60000)
+        self._producer.produce(topic, value, partition=0, on_delivery=self._delivered)
+
+    def _delivered(self, error, message):
+        self.result = error.name() if error else message.offset()
+
+    def wait(self, seconds=60):
+        self._producer.flush(seconds)
+        return self.result
+
+
+def holders(cluster, topic, value):
+    """The brokers that have the value in their files."""
+    return [number for number, log in records(cluster, topic, 0).items() if value in log]
+
+
+def wait_for_waiting_acks(leader):
+    wait_until(lambda: metrics(leader)["moldau_produce_waiting_acks"] == 1, 30, "the produce to wait for replicas")
+
+
+@case()
+def s54_s59_a_record_is_acknowledged_with_its_kth_copy(context):
+    cluster = start(context, session_ms=120000)
+    leader, topic = cluster.brokers[1], quorum_topic(context, cluster)
+    with stalled(cluster.brokers[2]):
+        with stalled(cluster.brokers[3]):
+            delivery = Delivery(leader, topic, b"the record", "all")
+            wait_for_waiting_acks(leader)
+            assert delivery.wait(0.5) is None
+            assert holders(cluster, topic, b"the record") == [1]
+        assert delivery.wait() == 0
+        assert holders(cluster, topic, b"the record") == [1, 3]
+
+
+@case()
+def s52_s53_s55_librdkafka_may_ask_for_a_number_of_copies(context):
+    cluster = start(context, session_ms=120000)
+    leader, topic, ordinary = cluster.brokers[1], quorum_topic(context, cluster), context.topic("ordinary")
+    create(cluster, ordinary, [1, 2, 3])
+    assert Delivery(leader, topic, b"four", 4).wait() == "INVALID_REQUIRED_ACKS"
+    assert Delivery(leader, ordinary, b"three", 3).wait() == "INVALID_REQUIRED_ACKS"
+    with stalled(cluster.brokers[3]):
+        delivery = Delivery(leader, topic, b"three", 3)
+        wait_for_waiting_acks(leader)
+        assert Delivery(leader, topic, b"two", 2).wait() == 1
+        assert delivery.wait(0.2) is None
+    assert delivery.wait() == 0
+    assert holders(cluster, topic, b"three") == [1, 2, 3]
+    cluster.brokers[3].stop()
+    cluster.in_sync(topic, 2)
+    assert Delivery(leader, topic, b"refused", 3).wait() == "NOT_ENOUGH_REPLICAS"
+    assert [message.value() for message in rdkafka.read(leader, topic, 2)] == [b"three", b"two"]
+    assert holders(cluster, topic, b"refused") == []
+
+
+@case()
+def s62_topic_describe_shows_replicas_that_lag_or_do_not_answer(context):
+    cluster = start(context, session_ms=120000)
+    first, second, third = cluster.brokers.values()
+    topic, ordinary = quorum_topic(context, cluster), context.topic("ordinary")
+    create(cluster, ordinary, [3, 2, 1])
+
+    def shows(wanted):
+        """A healthy broker too may miss the command's second on a loaded machine."""
+        def described():
+            began = time.monotonic()
+            topics = {t["topic"]: t for t in answer(second, "topic", "describe")}
+            assert time.monotonic() - began < 10, "the command must not wait for its timeout of 15 s"
+            assert "lagging_replicas" not in topics[ordinary]
+            return topics[topic]["lagging_replicas"]
+        wait_until(lambda: described() == wanted, 30, described)
+
+    def silent(replica):
+        return {"partition": 0, "replica": replica, "log_end_offset": None, "lag": None, "state": "does not answer"}
+
+    assert produce(first, topic, acks=3)["error_code"] == 0
+    shows([])
+    with contextlib.ExitStack() as stack:
+        with stalled(third):
+            assert [produce(first, topic)["error_code"] for _ in range(5)] == [0] * 5
+            shows([silent(3)])
+            stack.enter_context(stalled(first))
+        # Broker 3 gets at most the response to the one fetch that it had sent.
+        def lagging():
+            return [r for r in answer(second, "topic", "describe", topic)[0]["lagging_replicas"] if r["state"] == "lags"]
+        assert wait_until(lagging, 30, "broker 3 to lag") in (
+            [{"partition": 0, "replica": 3, "log_end_offset": end, "lag": 6 - end, "state": "lags"}] for end in (1, 2))
+        text = moldau(second, "topic", "describe", topic).stdout
+        assert re.search(r"PARTITION +REPLICA +LOG-END-OFFSET +LAG +STATE\n +0 +1 +- +- +does not answer", text), text
+    shows([])
+    third.kill9()
+    shows([silent(3)])
+
+
+@case()
+def s52_s55_quorum_settings_that_cannot_work_are_refused(context):
     cluster = start(context)
     leader, ordinary = cluster.brokers[1], context.topic("ordinary")
     create(cluster, ordinary, [1, 2, 3])
@@ -133,66 +233,72 @@ def quorum_settings_that_cannot_work_are_refused(context):
 
 
 @case()
-def a_cluster_without_the_feature_gets_quorum_acks_by_an_upgrade_and_can_go_back(context):
+def s61_a_cluster_without_the_feature_gets_quorum_acks_by_an_upgrade_and_can_go_back(context):
     cluster = start(context, formatted=True)
     broker, topic = cluster.brokers[1], context.topic()
     create(cluster, topic, [1, 2, 3])
     set_default = ["config", "alter", "broker", "default", "--set", "quorum.required.acks=2"]
     refused = moldau(broker, *set_default, check=False)
     assert refused.returncode == 1 and "features upgrade" in refused.stderr, refused.stderr
-    with nothing_is_lost(cluster, topic):
+    with nothing_is_lost(context, cluster, [topic]):
+        apis = call(broker.port, "ApiVersions", 0, {})["api_keys"]
         moldau(broker, "features", "upgrade", "--feature", "quorum.acks.version=1")
+        assert "quorum_required_acks" not in answer(broker, "topic", "describe", topic)[0]
         moldau(broker, *set_default)
         wait_for_slack(cluster, topic, 1)
         assert answer(broker, "topic", "describe", topic)[0]["quorum_required_acks"] == 2
+        assert call(broker.port, "ApiVersions", 0, {})["api_keys"] == apis
         moldau(broker, "config", "alter", "broker", "default", "--delete", "quorum.required.acks")
         wait_for_slack(cluster, topic, 0)
         moldau(broker, "features", "disable", "--feature", "quorum.acks.version")
 
 
-@case(within=240)
-def the_follower_with_the_longest_log_is_elected_for_every_order_of_replicas(context):
+def leader_dies_beside_a_stalled_follower(context, clients):
     """Broker 3 is stalled while broker 1 dies, so only broker 2 has all that was acknowledged."""
-    cluster = start(context)
-    topics = [quorum_topic(context, cluster, f"order-{n}", order) for n, order in enumerate(itertools.permutations((1, 2, 3)))]
-    led = [topic for topic in topics if cluster.partitions(topic)[0]["leader_id"] == 1]
-    with contextlib.ExitStack() as stack:
-        loads = [stack.enter_context(nothing_is_lost(cluster, topic)) for topic in topics]
+    cluster = start(context, session_ms=6000)
+    orders = list(itertools.permutations((1, 2, 3)))
+    topics = [quorum_topic(context, cluster, f"order-{n}", order) for n, order in enumerate(orders)]
+    for topic, order in zip(topics, orders, strict=True):  # broker 1 leads, wherever it stands in the order
+        move_leaders(cluster, topic, to=1)
+        reassign(cluster, topic, list(order))
+        cluster.wait_for(topic, lambda p, order=order: (p["leader_id"], tuple(p["replica_nodes"])) == (1, order), "the order")
+        wait_for_slack(cluster, topic, 1)
+    with nothing_is_lost(context, cluster, topics, clients) as traffic:
         with stalled(cluster.brokers[3]):
-            for load in loads[:len(led)]:
-                load.wait_for(100)
+            for _ in range(2):  # more than the response to broker 3's last fetch can hold
+                traffic.goes_on(without=["java3"])
             cluster.brokers[1].kill9()
-        for topic in led:
-            cluster.wait_for(topic, lambda p: p["leader_id"] in (2, 3), "a new leader")
-    assert elections(cluster)["clean"] >= len(led) == 2 and elections(cluster)["unclean"] == 0
-    cluster.brokers[1].start()
+        for topic in topics:
+            cluster.wait_for(topic, lambda p: p["leader_id"] == 2, "broker 2 to lead")
+        traffic.goes_on(without=["java3"])
+        cluster.brokers[1].start()
     for topic in topics:
         cluster.in_sync(topic, 3)
         wait_until(lambda topic=topic: len(set(records(cluster, topic, 0).values())) == 1, 30, "equal logs")
+    assert elections(cluster)["clean"] >= len(topics) and elections(cluster)["unclean"] == 0
 
 
-@case(within=240)
-def planned_moves_of_a_quorum_topic_need_no_election_from_log_ends(context):
+def rolling_restart_and_reassignment(context, clients):
     cluster = start(context, brokers=4)
     topic = quorum_topic(context, cluster)
-    with nothing_is_lost(cluster, topic) as load:
+    with nothing_is_lost(context, cluster, [topic], clients) as traffic:
         for number in (1, 2, 3):
             cluster.brokers[number].stop()
-            load.wait_for(50)
+            traffic.goes_on(without=["java3"])
             cluster.brokers[number].start()
             cluster.in_sync(topic, 3)
         move_leaders(cluster, topic, to=3)
+        traffic.goes_on()
         reassign(cluster, topic, [4, 1, 2])
         cluster.wait_for(topic, lambda p: p["replica_nodes"] == [4, 1, 2], "the new replicas")
         wait_for_slack(cluster, topic, 1)
     assert elections(cluster) == {"clean": 0, "unclean": 0}
 
 
-@case(within=240)
-def after_all_brokers_are_killed_the_election_waits_for_every_member(context):
+def all_brokers_are_killed(context, clients):
     cluster = start(context)
     topic = quorum_topic(context, cluster)
-    with nothing_is_lost(cluster, topic):
+    with nothing_is_lost(context, cluster, [topic], clients):
         for broker in cluster.brokers.values():
             broker.kill9()
         for number in (2, 3):
@@ -201,6 +307,47 @@ def after_all_brokers_are_killed_the_election_waits_for_every_member(context):
         assert metrics(cluster.controller)["moldau_quorum_acks_leaderless_partitions"] == 1
         cluster.brokers[1].start()
     assert elections(cluster) == {"clean": 0, "unclean": 1}
+
+
+@case(within=240)
+def s56_s60_the_follower_with_the_longest_log_is_elected_for_every_order_of_replicas(context):
+    leader_dies_beside_a_stalled_follower(context, [Librdkafka])
+
+
+@case(full=True, within=300)
+def s56_s60_java_clients_outlive_the_leader_of_a_quorum_topic_for_every_order_of_replicas(context):
+    leader_dies_beside_a_stalled_follower(context, [Java])
+
+
+@case(within=240)
+def planned_moves_of_a_quorum_topic_need_no_election_from_log_ends(context):
+    rolling_restart_and_reassignment(context, [Librdkafka])
+
+
+@case(full=True, within=300)
+def java_clients_outlive_planned_moves_of_a_quorum_topic(context):
+    rolling_restart_and_reassignment(context, [Java])
+
+
+@case(within=240)
+def s57_after_all_brokers_are_killed_the_election_waits_for_every_member(context):
+    all_brokers_are_killed(context, [Librdkafka])
+
+
+@case(full=True, within=300)
+def s57_java_clients_outlive_the_kill_of_all_brokers_of_a_quorum_topic(context):
+    all_brokers_are_killed(context, [Java])
+
+
+@case(within=240)
+def s58_a_topic_without_k_loses_nothing_with_its_leader_in_a_cluster_with_the_feature(context):
+    cluster, topic = start(context), context.topic()
+    create(cluster, topic, [1, 2, 3], configs={"min.insync.replicas": "2"})
+    with nothing_is_lost(context, cluster, [topic]):
+        cluster.brokers[1].kill9()
+        cluster.wait_for(topic, lambda p: p["leader_id"] == 2, "the next replica to lead")
+    assert all(t["after"]["leader"] != -1 for t in transitions(cluster, topic))
+    assert elections(cluster) == {"clean": 0, "unclean": 0}
 
 
 @case()
