@@ -37,6 +37,14 @@ class History {
     cluster_.settle();
   }
 
+  // Topics then have quorum.required.acks of their own or by the cluster's default, and it changes.
+  History& with_quorum_acks() {
+    quorum_acks_ = true;
+    test::enable_quorum_acks(cluster_);
+    if (chance_.below(4)) test::set_config(cluster_, "", kQuorumRequiredAcks, "2");
+    return *this;
+  }
+
   std::vector<std::string> run(bool upgrades = false) {
     for (int i = 0; i < 60; ++i) {
       if (upgrades && i == 30) upgrade();
@@ -48,7 +56,11 @@ class History {
       if (const test::FakeBroker& b = cluster_.broker(id); !b.alive || b.wants_shutdown || !b.offline.empty())
         cluster_.restart(id);
     cluster_.settle();
+    place_new_logs();
+    cluster_.settle();
     test::elect(cluster_, 1);  // what only an unclean election can bring back
+    cluster_.settle();
+    place_new_logs();  // refused while the partition had no leader
     cluster_.settle();
     expect_in_order();
     invariants_.check_replay(cluster_);
@@ -66,7 +78,7 @@ class History {
     std::vector<int32_t> all;
     for (int32_t id = 1; id <= kBrokers; ++id) all.push_back(id);
     chance_.shuffle(all);
-    all.resize(1 + chance_.below(4));
+    all.resize((quorum_acks_ ? 2 : 1) + chance_.below(4));
     return all;
   }
 
@@ -91,7 +103,7 @@ class History {
   }
   void act() {
     const std::string topic = any_topic();
-    switch (chance_.below(19)) {
+    switch (chance_.below(quorum_acks_ ? 27 : 19)) {
       case 0: test::create(cluster_, topic, {any_replicas()}); break;
       case 1:
       case 2:
@@ -125,7 +137,51 @@ class History {
         break;
       case 17: lose_directory(cluster_.broker(any_broker())); break;
       case 18: switch_under_replicated_creation(); break;
+      case 19: test::create(cluster_, topic, {any_replicas(), any_replicas()}); break;
+      case 20:
+      case 21: set_quorum_acks(chance_.below(4) ? topic : ""); break;
+      case 22: lose_log(any_broker(), topic); break;
+      case 23:
+        test::elect(cluster_, 0);
+        if (chance_.below(2)) cluster_.kill(any_broker());
+        break;
+      case 24: cluster_.restart(any_broker()); break;
+      case 25: kill_members(topic); break;
+      case 26: reassign_and_lower_k(topic); break;
     }
+  }
+  // Only replicas that are no members are left. The members come back after an unclean election, or without one.
+  void kill_members(const std::string& topic) {
+    const PartitionRegistration* found = test::partition(cluster_, topic);
+    if (!found || found->slack == 0) return;
+    const PartitionRegistration p = *found;
+    for (int32_t id = 1; id <= kBrokers; ++id)
+      if (p.is_member(BrokerId(id)))
+        cluster_.kill(id);
+      else if (!cluster_.broker(id).alive)
+        cluster_.restart(id);
+    if (cluster_.settle() && chance_.below(2)) test::elect(cluster_, 1);
+    for (int32_t id = 1; id <= kBrokers; ++id)
+      if (p.is_member(BrokerId(id))) cluster_.restart(id);
+  }
+  void reassign_and_lower_k(const std::string& topic) {
+    test::set_config(cluster_, topic, kQuorumRequiredAcks, "3");
+    test::reassign(cluster_, topic, 0, any_replicas());
+    if (cluster_.settle()) test::set_config(cluster_, topic, kQuorumRequiredAcks, "2");
+  }
+  void set_quorum_acks(const std::string& topic) {
+    const uint64_t k = 1 + chance_.below(4);
+    test::set_config(cluster_, topic, kQuorumRequiredAcks, k == 1 ? "-1" : std::to_string(k));
+  }
+  // The broker reports the loss, and then the directory of the new log.
+  void lose_log(int32_t id, const std::string& topic) {
+    const PartitionRegistration* p = test::partition(cluster_, topic);
+    if (!p || p->slack == 0 || !cluster_.is_serving(BrokerId(id))) return;
+    test::report_lost_log(cluster_, id, topic, 0);
+    lost_logs_.emplace_back(id, topic);
+  }
+  void place_new_logs() {
+    for (const auto& [id, topic] : lost_logs_) test::assign_directory(cluster_, id, topic, 0, 0);
   }
   void switch_under_replicated_creation() {
     const bool was = creates_under_replicated(cluster_.image(), cluster_.options);
@@ -163,6 +219,8 @@ class History {
         for (int32_t id : p.isr.raw()) name += " " + std::to_string(id);
         if (!p.has_leader()) cluster_.faults.push_back(name + " has no leader in the end");
         if (p.is_reassigning()) cluster_.faults.push_back(name + " is still being reassigned");
+        if (p.hand_over || (p.slack > 0 && quorum_required_acks(cluster_.image(), topic.name) == 0))
+          cluster_.faults.push_back(name + " keeps its slack in the end");
         // A cancellation may leave more replicas than there are brokers.
         const int64_t places = std::ranges::count_if(p.replicas.raw(), [](int32_t id) { return id < 0; });
         const bool all_are_in = p.isr.size() == kBrokers;
@@ -175,6 +233,8 @@ class History {
   RandomStream chance_;
   test::ClusterInvariants invariants_;
   FakeCluster cluster_;
+  bool quorum_acks_ = false;
+  std::vector<std::pair<int32_t, std::string>> lost_logs_;  // broker and topic
 };
 
 TEST(History, S65_S106_S108_S109_S110_invariants_hold_whatever_happens) {
@@ -188,6 +248,20 @@ TEST(History, S65_S106_S108_S109_S110_invariants_hold_whatever_happens) {
   }
   if (count < 1000) return;
   for (const std::string& event : test::RareEvents::all()) {
+    EXPECT_GT(events.counts[event], 0) << "no seed reaches: " << event;
+    std::cout << "  " << events.counts[event] << " times: " << event << "\n";
+  }
+}
+
+TEST(History, S57_S60_a_clean_election_of_a_quorum_topic_keeps_every_committed_record) {
+  test::RareEvents events;
+  const uint64_t first = test::number_in("MOLDAU_SEED", 1);
+  const uint64_t count = test::number_in("MOLDAU_SEEDS", std::getenv("MOLDAU_SEED") ? 1 : 500);
+  for (uint64_t seed = first; seed < first + count; ++seed)
+    ASSERT_EQ(History(seed, events).with_quorum_acks().run(), std::vector<std::string>())
+        << "MOLDAU_SEED=" << seed;
+  if (count < 500) return;
+  for (const std::string& event : test::RareEvents::of_quorum_acks()) {
     EXPECT_GT(events.counts[event], 0) << "no seed reaches: " << event;
     std::cout << "  " << events.counts[event] << " times: " << event << "\n";
   }

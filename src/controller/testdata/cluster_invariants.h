@@ -6,6 +6,8 @@
 //                            ClearElr's
 //   ISR within replicas      and the leader in the ISR; eligible leaders within replicas, apart from the ISR
 //   placeholders             I1 to I4 and I6 of under_replicated.h; I5 is about those who read
+//   slack                    with it, members are replicas, more than the slack, and in one list each; none is being added;
+//                            no leader follows another directly; ClearElr changes nothing. Q2 is in fake_logs.h
 //   no lost partition        a partition goes only with its topic
 //   index                    is a function of the image
 //   image equals replay      of the whole log; and of the records of a snapshot of it
@@ -89,7 +91,7 @@ class ClusterInvariants {
 
   // As it was but for what changes without an epoch.
   static PartitionRegistration lasting(PartitionRegistration p) {
-    p.elr = p.last_known_elr = {};
+    if (p.slack == 0) p.elr = p.last_known_elr = {};
     return p;
   }
 
@@ -104,6 +106,7 @@ class ClusterInvariants {
       fault(topic, which, "has an epoch that fell");
     if (p.leader_epoch == last.leader_epoch && p.leader != last.leader)
       fault(topic, which, "has two leaders in an epoch");
+    check_slack(topic, which, last, p);
     if (!(p == last)) {
       if (p.partition_epoch == last.partition_epoch && !(lasting(p) == lasting(last)))
         fault(topic, which, "has changed in an epoch");
@@ -117,6 +120,23 @@ class ClusterInvariants {
       if (id < 0 || !p.replicas.contains(BrokerId(id)))
         fault(topic, which, "has eligible leaders that can't be");
     check_placeholders(topic, which, p);
+  }
+
+  void check_slack(const TopicImage& topic, const TopicPartition& which, const PartitionRegistration& last,
+                   const PartitionRegistration& p) {
+    if (p.hand_over && (p.slack == 0 || !p.has_leader()))
+      fault(topic, which, "has a hand-over that can't take place");
+    if (p.slack == 0) return;
+    const ReplicaList members = p.replicas.where([&](int32_t id) { return p.is_member(BrokerId(id)); });
+    if (members.size() != p.isr.size() + p.elr.size() + p.last_known_elr.size())
+      fault(topic, which, "has a member twice, or one that is no replica");
+    if (members.size() < static_cast<size_t>(p.slack) + 2)
+      fault(topic, which, "has too few members for its slack");
+    for (int32_t id : p.adding_replicas.raw())
+      if (members.contains(BrokerId(id))) fault(topic, which, "has a member that is being added");
+    const bool one_change = p.partition_epoch.value == last.partition_epoch.value + 1;
+    if (one_change && last.has_leader() && p.has_leader() && p.leader != last.leader)
+      fault(topic, which, "has a new leader without a fence");
   }
 
   void check_placeholders(const TopicImage& topic, const TopicPartition& which,

@@ -61,18 +61,23 @@ inline void set_config(FakeCluster& c, std::string_view topic, std::string_view 
       {.resource_type = topic.empty() ? int8_t{4} : int8_t{2}, .resource_name = topic, .configs = {{.name = key, .value = value}}});
   if (auto plan = plan_incremental_alter_configs(c.view(), request)) c.apply(*plan);
 }
-// The broker says that it has the replica in its n-th directory.
-inline void assign_directory(FakeCluster& c, int32_t id, std::string_view topic, int32_t partition, size_t n) {
+inline void assign_to(FakeCluster& c, int32_t id, std::string_view topic, int32_t partition,
+                      const Uuid& directory) {
   const TopicImage* t = c.image().topic(topic);
   const BrokerRegistration* b = c.image().broker(BrokerId(id));
-  const std::vector<Uuid>& dirs = c.broker(id).dirs;
   if (!t || !b) return;
   protocol::AssignReplicasToDirsRequest request;
   request.broker_id = id;
   request.broker_epoch = b->epoch.value;
   request.directories.push_back(
-      {.id = dirs[n % dirs.size()], .topics = {{.topic_id = t->id, .partitions = {{partition}}}}});
+      {.id = directory, .topics = {{.topic_id = t->id, .partitions = {{partition}}}}});
   if (auto plan = plan_assign_replicas_to_dirs(c.view(), request)) c.apply(*plan);
+}
+// The broker says that it has the replica in its n-th directory.
+inline void assign_directory(FakeCluster& c, int32_t id, std::string_view topic, int32_t partition,
+                             size_t n) {
+  const std::vector<Uuid>& dirs = c.broker(id).dirs;
+  assign_to(c, id, topic, partition, dirs[n % dirs.size()]);
 }
 
 inline void allocate_producer_ids(FakeCluster& c, int32_t id) {
@@ -88,6 +93,15 @@ inline void upgrade(FakeCluster& c, std::string_view feature, int16_t level) {
 // As formatting a cluster with it would.
 inline void enable_eligible_leaders(FakeCluster& c) {
   upgrade(c, kEligibleLeaderReplicasFeature, 1);
+}
+
+inline void enable_quorum_acks(FakeCluster& c) {
+  enable_eligible_leaders(c);
+  upgrade(c, kQuorumAcksFeature, 1);
+}
+// The broker found no log for the replica when it started.
+inline void report_lost_log(FakeCluster& c, int32_t id, std::string_view topic, int32_t partition) {
+  assign_to(c, id, topic, partition, kLostDirectory);
 }
 
 // ---- what came of them

@@ -103,6 +103,68 @@ inline void add_unasked(std::vector<CrashOperation>& all, const CrashPreparation
                  2});
 }
 
+// Topic "t" with quorum.required.acks=k on these of five brokers.
+inline void prepare_quorum_topic(FakeCluster& c, const std::vector<int32_t>& replicas, int32_t k) {
+  enable_quorum_acks(c);
+  c.start({1, 2, 3, 4, 5});
+  c.settle();
+  create(c, "t", {replicas});
+  set_config(c, "t", kQuorumRequiredAcks, std::to_string(k));
+  c.settle();
+}
+
+inline void add_of_quorum_acks(std::vector<CrashOperation>& all) {
+  // Three replicas with this k, of which these are dead.
+  const auto three = [](int32_t k, std::vector<int32_t> dead) {
+    return [=](FakeCluster& c) {
+      prepare_quorum_topic(c, {1, 2, 3}, k);
+      for (int32_t id : dead) c.kill(id);
+      c.settle();
+    };
+  };
+  const auto has_slack = [](const FakeCluster& c) {
+    return partition(c, "t")->slack == 1 && partition(c, "t")->isr.size() == 3;
+  };
+  all.push_back({"quorum acks: proposal with slack", three(-1, {}),
+                 [](FakeCluster& c) { set_config(c, "t", kQuorumRequiredAcks, "2"); }, has_slack, 3});
+  all.push_back({"quorum acks: fence, clean election, new members",
+                 [](FakeCluster& c) {
+                   prepare_quorum_topic(c, {1, 2, 3, 4, 5}, 3);
+                 },
+                 [](FakeCluster& c) { c.kill(1); },
+                 [](const FakeCluster& c) {
+                   const PartitionRegistration& p = *partition(c, "t");
+                   return p.has_leader() && !p.is_member(BrokerId(1)) && p.slack == 1;
+                 },
+                 5});
+  all.push_back({"quorum acks: unclean election after all were killed",
+                 [three](FakeCluster& c) {
+                   three(2, {1, 2, 3})(c);
+                   c.start({2, 3});
+                 },
+                 [](FakeCluster& c) { c.restart(1); }, has_slack, 2});
+  all.push_back({"quorum acks: unclean election on request", three(2, {1, 2}),
+                 [](FakeCluster& c) { elect(c, 1); },
+                 [](const FakeCluster& c) { return leads(c, "t", 3) && partition(c, "t")->slack == 0; }, 3});
+  all.push_back({"quorum acks: hand-over",
+                 [three](FakeCluster& c) {
+                   three(2, {1})(c);
+                   c.restart(1);
+                 },
+                 [](FakeCluster& c) { elect(c, 0); },
+                 [has_slack](const FakeCluster& c) { return leads(c, "t", 1) && has_slack(c); }, 4});
+  all.push_back({"quorum acks: a lower k lets a reassignment complete",
+                 [three](FakeCluster& c) {
+                   three(3, {3})(c);
+                   reassign(c, "t", 0, std::vector{2, 3, 4});
+                 },
+                 [](FakeCluster& c) { set_config(c, "t", kQuorumRequiredAcks, "2"); },
+                 [](const FakeCluster& c) {
+                   return has_replicas(c, "t", {2, 3, 4});
+                 },
+                 5});
+}
+
 inline std::vector<CrashOperation> crash_operations() {
   const auto six = [](FakeCluster& c) {
     c.start({1, 2, 3, 4, 5, 6});
@@ -295,6 +357,7 @@ inline std::vector<CrashOperation> crash_operations() {
   add_of_brokers(all, three);
   add_of_settings(all, three);
   add_unasked(all, alone);
+  add_of_quorum_acks(all);
   return all;
 }
 

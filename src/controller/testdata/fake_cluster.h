@@ -13,9 +13,13 @@
 #include "controller/election_planner.h"
 #include "controller/isr_planner.h"
 #include "controller/placeholder_filling.h"
+#include "controller/reassignment_planner.h"
 #include "controller/state/derived_state.h"
 #include "controller/state/plan_batches.h"
+#include "controller/state/topic_configs.h"
 #include "controller/testdata/bootstrap.h"
+#include "controller/testdata/fake_logs.h"
+#include "metadata/quorum_acks.h"
 
 namespace moldau::test {
 
@@ -37,7 +41,7 @@ class FakeCluster {
 
   explicit FakeCluster(std::function<void(const FakeCluster&)> after_batch = {}, uint64_t seed = 1,
                        int16_t level = kLatestKafkaMetadataVersion)
-      : random({seed, 2, 3, 4}), after_batch_(std::move(after_batch)), first_level_(level) {
+      : random({seed, 2, 3, 4}), logs_(seed), after_batch_(std::move(after_batch)), first_level_(level) {
     options.node_id = BrokerId(100);
     options.cluster_id = "c";
     limits.records = 2;  // so that there is something in between
@@ -48,7 +52,9 @@ class FakeCluster {
   // ---- the controller
 
   const ClusterImage& image() const { return replay_.image(); }
-  ControllerView view() const { return {image(), derived_.index(), sessions_, options}; }
+  ControllerView view() const {
+    return {image(), derived_.index(), sessions_, options, 0, {}, &derived_.log_ends()};
+  }
   bool crashed() const { return crashed_; }
   bool settled_image() const { return !replay_.in_transaction(); }
   size_t steps() const { return step_; }
@@ -149,6 +155,11 @@ class FakeCluster {
       if (b.alive) live(id, b);
     for (const auto& [topic, partition] : partitions()) propose_isr({topic, partition});
     if (!crashed_) apply(plan_filling_sweep(view()));
+    if (crashed_ || !has_quorum_acks()) return;
+    elect_from_log_ends(Instant{});
+    std::vector<TopicPartition> all;
+    for (const auto& [topic, partition] : partitions()) all.push_back({topic, partition});
+    if (!crashed_) apply(plan_reassignment_completions(view(), all));
   }
 
   // What the controller does from time to time; whoever is in sync has been for long.
@@ -156,6 +167,7 @@ class FakeCluster {
     const Instant later = Instant{} + options.preferred_leader_hold;
     if (apply(plan_preferred_elections(view(), derived_.preferred(), later)))
       apply(plan_unclean_elections(view()));
+    if (!crashed_ && has_quorum_acks()) elect_from_log_ends(later);
   }
 
   ControllerOptions options;
@@ -166,6 +178,11 @@ class FakeCluster {
   int64_t passes = 0;  // of operations, without their last
 
  private:
+  bool has_quorum_acks() const { return image().feature_level(kQuorumAcksFeature) > 0; }
+  void elect_from_log_ends(Instant now) {
+    const ClusterIndex::Partitions& leaderless = derived_.index().leaderless();
+    apply(plan_log_end_elections(view(), std::vector(leaderless.begin(), leaderless.end()), now));
+  }
   void replay(ImageReplay& onto, Bytes record, Offset& next) {
     const Status done = onto.replay(record, {next, LeaderEpoch(1), 0});
     if (!done) faults.push_back(done.error().message);
@@ -179,6 +196,7 @@ class FakeCluster {
     if (now_it_dies && crash_->second == Crash::kBeforeCommit) return false;
     std::vector<std::string>& kept = log_.emplace_back();
     for (Bytes record : batch) kept.emplace_back(as_chars(record)), replay(replay_, record, next_);
+    if (!replay_.in_transaction() && has_quorum_acks()) logs_.check(image(), faults);
     if (!replay_.in_transaction() && after_batch_) after_batch_(*this);
     return !crashed_;
   }
@@ -221,6 +239,11 @@ class FakeCluster {
     request.want_fence = b.wants_fence;
     request.offline_log_dirs = b.offline;
     request.cordoned_log_dirs = b.cordoned;
+    for (const TopicPartition& which : derived_.index().leaderless())
+      if (const PartitionRegistration& p = *image().partition(which); p.awaits_log_ends() && has_log(p, id))
+        request.log_ends.push_back(
+            {which.topic_id, which.partition.value, p.leader_epoch.value, logs_.end(which, id)});
+    derived_.log_ends().add(image(), request, Instant{});
     const bool was_active = known->is_active();
     const auto plan = in_passes(id, [&] { return plan_heartbeat(view(), request); });
     if (!plan) return;
@@ -236,11 +259,20 @@ class FakeCluster {
     request.broker_id = id.value;
     request.cluster_id = "c";
     request.incarnation_id = Uuid{77, b.incarnation};
-    request.features = {{"metadata.version", 7, 33}, {"eligible.leader.replicas.version", 0, 1}};
+    request.features = {
+        {"metadata.version", 7, 33}, {"eligible.leader.replicas.version", 0, 1}, {kQuorumAcksFeature, 0, 1}};
     request.log_dirs = b.dirs;
     request.previous_broker_epoch = b.previous_epoch;
     sessions_.forget(id);
-    in_passes(id, [&] { return plan_broker_registration(view(), request, next_, {}); });
+    const bool registered =
+        in_passes(id, [&] { return plan_broker_registration(view(), request, next_, {}); }).has_value();
+    if (registered && b.previous_epoch == -1) logs_.lose_page_cache(id);
+  }
+  bool has_log(const PartitionRegistration& p, BrokerId id) {
+    const Uuid directory = p.directory_of(id);
+    const std::vector<Uuid>& offline = broker(id.value).offline;
+    return p.replicas.contains(id) && image().broker(id)->has_online_dir(directory) &&
+           std::ranges::find(offline, directory) == offline.end();
   }
   // One member more at a time, as followers catch up one by one.
   void propose_isr(const TopicPartition& which) {
@@ -248,22 +280,44 @@ class FakeCluster {
     const PartitionRegistration* p = image().partition(which);
     if (!p || !p->has_leader() || !is_serving(p->leader)) return;
     // Also of a directory that failed just now its broker knows, and doesn't follow there.
-    const auto is_in_sync = [&](int32_t id) {
-      const Uuid directory = p->directory_of(BrokerId(id));
-      return is_serving(BrokerId(id)) && image().broker(BrokerId(id))->has_online_dir(directory) &&
-             std::ranges::find(broker(id).offline, directory) == broker(id).offline.end();
-    };
+    const auto is_in_sync = [&](int32_t id) { return is_serving(BrokerId(id)) && has_log(*p, BrokerId(id)); };
     if (!is_in_sync(p->leader.value)) return;
+    if (has_quorum_acks() && propose_slack(which, *p, p->replicas.where(is_in_sync))) return;
     std::vector<int32_t> isr;
     for (int32_t id : p->isr.raw())
       if (is_in_sync(id)) isr.push_back(id);
     const bool recovering = p->recovery_state == LeaderRecoveryState::kRecovering;
     for (int32_t id : p->replicas.raw())
-      if (!recovering && id >= 0 && !p->isr.contains(BrokerId(id)) && is_in_sync(id)) {
+      if (!recovering && p->slack == 0 && id >= 0 && !p->isr.contains(BrokerId(id)) && is_in_sync(id)) {
         isr.push_back(id);
         break;
       }
-    if (ReplicaList(isr) == p->isr && !recovering) return;
+    if (ReplicaList(isr) != p->isr || recovering) alter_partition(which, isr, kNoSlackChange);
+  }
+  // The leader's rules for quorum acknowledgements, in short. False: only a plain proposal may be due.
+  bool propose_slack(const TopicPartition& which, const PartitionRegistration& p,
+                     const ReplicaList& in_sync) {
+    if (p.recovery_state == LeaderRecoveryState::kRecovering) return false;
+    if (p.slack > 0) logs_.produce(which, p, in_sync);
+    const std::string& topic = image().topic(which.topic_id)->name;
+    const size_t k =
+        std::min<size_t>(p.replicas.size(), static_cast<size_t>(min_isr_in_force(image(), topic, options)));
+    const bool can_complete =
+        p.is_reassigning() &&
+        (p.adding_replicas.empty() || std::ranges::any_of(p.adding_replicas.raw(), [&](int32_t id) {
+           return in_sync.contains(BrokerId(id));
+         }));
+    const bool wants_no_slack = quorum_required_acks(image(), topic) == 0 || p.hand_over || can_complete;
+    if (in_sync.size() < k) return false;
+    const auto slack = static_cast<int8_t>(wants_no_slack ? 0 : in_sync.size() - k);
+    if (slack == 0 && p.slack == 0) return false;
+    if (slack == p.slack && in_sync == p.isr && p.elr.empty() && p.last_known_elr.empty()) return true;
+    logs_.catch_up(which, p, in_sync, slack);
+    alter_partition(which, in_sync.to_vector(), slack);
+    return true;
+  }
+  void alter_partition(const TopicPartition& which, const std::vector<int32_t>& isr, int8_t slack) {
+    const PartitionRegistration* p = image().partition(which);
     protocol::AlterPartitionRequest request;
     request.broker_id = p->leader.value;
     request.broker_epoch = image().broker(p->leader)->epoch.value;
@@ -271,6 +325,7 @@ class FakeCluster {
     wish.partition_index = which.partition.value;
     wish.leader_epoch = p->leader_epoch.value;
     wish.partition_epoch = p->partition_epoch.value;
+    wish.slack = slack;
     for (int32_t id : isr)
       wish.new_isr_with_epochs.push_back({id, image().broker(BrokerId(id))->epoch.value});
     request.topics.push_back({.topic_id = which.topic_id, .partitions = {wish}});
@@ -278,6 +333,7 @@ class FakeCluster {
     if (plan) apply(*plan);
   }
 
+  FakeLogs logs_;
   std::function<void(const FakeCluster&)> after_batch_;
   int16_t first_level_;  // metadata.version
   std::vector<std::vector<std::string>> log_;

@@ -1,6 +1,7 @@
 // For tests: the commands about partitions. See scenario.h.
 #pragma once
 #include "controller/directory_planner.h"
+#include "controller/election/awaited_reports.h"
 #include "controller/election_planner.h"
 #include "controller/isr_planner.h"
 #include "controller/lost_leaders.h"
@@ -19,7 +20,7 @@ class PartitionCommands : public ScenarioWorld {
         {"directory", &PartitionCommands::directory}, {"balance", &PartitionCommands::balance},
         {"fill", &PartitionCommands::fill},           {"sweep", &PartitionCommands::sweep},
         {"log", &PartitionCommands::write_to_log},    {"unclean", &PartitionCommands::unclean},
-        {"lost", &PartitionCommands::lost},
+        {"lost", &PartitionCommands::lost},           {"longest", &PartitionCommands::longest},
         {"show", &PartitionCommands::show},           {"states", &PartitionCommands::states}};
     const auto it = kCommands.find(command);
     if (it == kCommands.end()) return false;
@@ -51,6 +52,7 @@ class PartitionCommands : public ScenarioWorld {
     wish.leader_epoch = static_cast<int32_t>(number("leader_epoch", p ? p->leader_epoch.value : 0));
     wish.partition_epoch = static_cast<int32_t>(number("partition_epoch", p ? p->partition_epoch.value : 0));
     wish.leader_recovery_state = static_cast<int8_t>(has("recovering") ? 1 : 0);
+    wish.slack = static_cast<int8_t>(number("slack", kNoSlackChange));
     std::vector<int32_t> members;
     if (words_.at(1) == "active") {
       for (int32_t id : p ? p->replicas.to_vector() : members)
@@ -171,6 +173,12 @@ class PartitionCommands : public ScenarioWorld {
     apply(records);
   }
   void unclean() { apply_plan(plan_unclean_elections(view())); }
+  void longest() {
+    const ClusterIndex::Partitions& leaderless = derived_.index().leaderless();
+    apply_plan(plan_log_end_elections(view(), std::vector(leaderless.begin(), leaderless.end()), now_));
+    for (const AwaitedReports& awaited : awaited_reports(view(), 10))
+      for (const std::string& what : awaited.waits_for) out_ << "waits for " << what << "\n";
+  }
   void lost() {
     if (const std::string told = tell_lost_leaders(view()); !told.empty()) out_ << told << "\n";
   }

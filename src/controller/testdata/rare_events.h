@@ -34,6 +34,22 @@ class RareEvents {
             "a broker ends in order"};
   }
 
+  static std::vector<std::string> of_quorum_acks() {
+    return {"a proposal with slack",
+            "slack above 1",
+            "a fence",
+            "a member stops uncleanly",
+            "a clean election from log ends",
+            "a clean election from log ends passes over the first replica",
+            "an unclean election from log ends",
+            "an unclean election of a replica that is no member",
+            "a hand-over",
+            "a fence ends a hand-over",
+            "a reassignment completes with slack 0",
+            "a reassignment is cancelled with slack",
+            "a reassignment completes after a change of configuration"};
+  }
+
   void note(const FakeCluster& cluster) {
     for (const std::string& record : cluster.log().back()) {
       const auto decoded = protocol::decode_metadata_record(as_bytes(record));
@@ -55,6 +71,8 @@ class RareEvents {
     }
     if (cluster.passes > passes_) ++counts["an operation takes several passes"];
     passes_ = cluster.passes;
+    const auto last = protocol::decode_metadata_record(as_bytes(cluster.log().back().back()));
+    config_changed_ = std::holds_alternative<protocol::ClearElrRecord>(last->record);
     before_ = cluster.image();
   }
 
@@ -105,6 +123,30 @@ class RareEvents {
     }
     if (placeholders(*after) < placeholders(*p) && !p->is_reassigning()) ++counts["a placeholder is filled"];
     if (p->is_reassigning()) reassigned(*p, *after);
+    change_of_quorum(r, *p, *after);
+  }
+  void change_of_quorum(const protocol::PartitionChangeRecord& r, const PartitionRegistration& p,
+                        const PartitionRegistration& after) {
+    const bool reassignment_ends = p.is_reassigning() && !after.is_reassigning();
+    counts["a proposal with slack"] += r.slack > 0;
+    counts["slack above 1"] += r.slack > 1;
+    counts["a reassignment completes after a change of configuration"] +=
+        reassignment_ends && !p.removing_replicas.empty() &&
+        after.replicas.size() + p.removing_replicas.size() == p.replicas.size() &&
+        !after.replicas.contains(p.removing_replicas[0]) && config_changed_;
+    if (p.slack == 0) return;
+    counts["a fence"] += r.leader == kNoLeader;
+    counts["a fence ends a hand-over"] += r.leader == kNoLeader && p.hand_over;
+    counts["a member stops uncleanly"] += after.last_known_elr.size() > p.last_known_elr.size();
+    counts["a hand-over"] += p.hand_over && r.leader >= 0 && after.leader != p.leader;
+    counts["a reassignment completes with slack 0"] += reassignment_ends && r.slack == 0;
+    counts["a reassignment is cancelled with slack"] += reassignment_ends && after.slack > 0;
+    if (p.has_leader() || r.leader < 0) return;
+    const bool clean = after.slack > 0;
+    ++counts[clean ? "a clean election from log ends" : "an unclean election from log ends"];
+    counts["an unclean election of a replica that is no member"] += !p.is_member(after.leader);
+    counts["a clean election from log ends passes over the first replica"] +=
+        clean && p.isr.contains(p.replicas[0]) && after.leader != p.replicas[0];
   }
   void reassigned(const PartitionRegistration& p, const PartitionRegistration& after) {
     if (after.is_reassigning()) {
@@ -126,6 +168,7 @@ class RareEvents {
 
   ClusterImage before_;
   int64_t passes_ = 0;
+  bool config_changed_ = false;  // by the previous batch
 };
 
 }  // namespace moldau::test

@@ -70,6 +70,8 @@ class RecordText {
     if (r.leader_recovery_state == 0) s += " recovered";
     if (r.eligible_leader_replicas) s += " elr=" + ids(*r.eligible_leader_replicas);
     if (r.last_known_elr) s += " last_known=" + ids(*r.last_known_elr);
+    if (r.slack != kNoSlackChange) s += " slack=" + std::to_string(r.slack);
+    if (r.hand_over != kNoSlackChange) s += " hand_over=" + std::to_string(r.hand_over);
     if (r.directories) s += " directories" + directories(*r.directories);
     return s + epochs(r.topic_id, r.partition_id);
   }

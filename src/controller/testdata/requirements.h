@@ -1,5 +1,5 @@
 // For tests: what the controller's description asks for, by number (S1-S23: creation with too few brokers, KIP-409;
-// S24-S49: starting without formatting, KIP-1262; S63-S114: the controller), and which tests show it. A test names what it shows: TEST(..., S73_...), a story
+// S24-S49: starting without formatting, KIP-1262; S50-S62: quorum acknowledgements, KIP-250; S63-S114: the controller), and which tests show it. A test names what it shows: TEST(..., S73_...), a story
 // S93_S105_….txt, a story's line "# S91: …", or a case with real clients and nodes, "def s12_…".
 #pragma once
 #include <filesystem>
@@ -69,6 +69,19 @@ inline constexpr Requirement kRequirements[] = {
     {47, "not before the node has the log up to it"},
     {48, "who needs the id waits for it", "a broker without controllers"},
     {49, "nodes of other clusters stay out", "a broker with another id"},
+    {50, "with quorum.required.acks the slowest replica doesn't set the latency", "a follower is stopped"},
+    {51, "no produce waits for a follower that stalls again and again", "followers stall in turn under load"},
+    {52, "acks=N is refused on a topic without quorum.required.acks", "INVALID_REQUIRED_ACKS"},
+    {53, "a record is acknowledged only with the copies that were asked for", "librdkafka's acks=3"},
+    {54, "no acknowledgement with k - 1 copies, and one with k", "followers are stopped and one resumes"},
+    {55, "k and N are at most the replication factor", "librdkafka's acks=4"},
+    {56, "the replica with the longest log is elected", "for every order of replicas"},
+    {57, "the election fences first and waits for enough log ends", "all brokers are killed"},
+    {58, "without quorum.required.acks one failure loses nothing, as before", "its leader is killed"},
+    {59, "an acknowledged record is on k brokers", "in their files"},
+    {60, "one failure loses nothing that was acknowledged or read", "Java and librdkafka"},
+    {61, "off by default; no new request or version", "ApiVersions with and without the feature"},
+    {62, "waiting acknowledgements, lag and elections can be watched", "metrics and `moldau topic describe`"},
     {63, "one active controller", "the sum of ActiveControllerCount over a cluster"},
     {64, "NonExistentPartition"},
     {65, "NewPartition is never seen"},
@@ -152,7 +165,7 @@ inline std::map<int, std::set<std::string>> tests_by_requirement(const std::file
   }
   // Of the start without formatting many parts have a share.
   const std::regex named("TEST(?:_[FP])?\\(\\s*(\\w+),\\s*(S[0-9]\\w*)\\)");
-  for (const char* folder : {"metadata", "raft", "api", "server", "sim/cluster"}) {
+  for (const char* folder : {"metadata", "raft", "replication", "api", "server", "sim/cluster"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / "src" / folder)) {
       if (!entry.path().filename().string().ends_with("_test.cc")) continue;
       const std::string text = contents_of(entry.path());
@@ -160,13 +173,16 @@ inline std::map<int, std::set<std::string>> tests_by_requirement(const std::file
         note((*i)[2], (*i)[1].str() + "." + (*i)[2].str());
     }
   }
-  const std::regex of_case("def s([0-9]+)(\\w+)");
+  const std::regex of_case("def ((?:s[0-9]+_)+)(\\w+)"), case_number("[0-9]+");
   for (const auto& entry : std::filesystem::directory_iterator(root / "tests/compat")) {
     if (entry.path().extension() != ".py") continue;
     const std::string text = contents_of(entry.path());
-    for (auto i = std::sregex_iterator(text.begin(), text.end(), of_case); i != std::sregex_iterator(); ++i)
-      found[std::stoi((*i)[1])].insert("s" + (*i)[1].str() + (*i)[2].str() + " in " +
-                                       entry.path().filename().string());
+    for (auto i = std::sregex_iterator(text.begin(), text.end(), of_case); i != std::sregex_iterator(); ++i) {
+      const std::string numbers = i->str(1);
+      for (auto n = std::sregex_iterator(numbers.begin(), numbers.end(), case_number);
+           n != std::sregex_iterator(); ++n)
+        found[std::stoi(n->str())].insert(numbers + i->str(2) + " in " + entry.path().filename().string());
+    }
   }
   return found;
 }

@@ -4,13 +4,15 @@
 //   brokers 1 2@rack…                 registered and unfenced
 //   register ID [rack=R] [incarnation=N] [dirs=N,N] [cluster=C] [levels=7-33] [own] [zk] [previous=clean]
 //   heartbeat ID [fence] [shutdown] [behind] [offset=N] [epoch=N] [offline=N,N] [cordoned=N]
+//             [log_end=N] [leader_epoch=N]   (a report for each partition without leader)
 //   wait SECONDS [unwatched]          then sessions that ran out are fenced one by one
 //   silent ID                         its session has run out
 //   create NAME [partitions=N] [replicas=N] [assign=1,2;2,3] [KEY=VALUE…] [null=KEY] [twice] [validate] [denied]
 //   delete NAME… | delete id=NAME     [denied] [hidden] [version=N]
 //   unregister ID | producers ID | controller ID [gone] | config NAME|* KEY=VALUE | feature NAME=LEVEL | new controller
 // About partitions (partition_commands.h):
-//   isr NAME-P 1,2|active|alone [from=ID] [leader_epoch=N] [partition_epoch=N] [broker_epoch=N] [member_epoch=N] [recovering]
+//   isr NAME-P 1,2|active|alone [from=ID] [leader_epoch=N] [partition_epoch=N] [broker_epoch=N] [member_epoch=N] [recovering] [slack=N]
+//   longest                                        (elections from log ends, and what the others wait for)
 //   elect preferred|unclean NAME-P… | all          reassign NAME-P 4,5,6|cancel… [same_factor]
 //   list [NAME-P…]          directory ID NUMBER NAME-P…          balance | unclean | sweep (a periodic pass)
 //   fill ID                                        (what follows when a broker becomes active)
@@ -130,7 +132,9 @@ class Scenario : public PartitionCommands {
     request.incarnation_id = {77, static_cast<uint64_t>(number("incarnation", 1))};
     const auto levels = value("levels");
     if (!levels)
-      request.features = {{"metadata.version", 7, 33}, {"eligible.leader.replicas.version", 0, 1}};
+      request.features = {{"metadata.version", 7, 33},
+                          {"eligible.leader.replicas.version", 0, 1},
+                          {kQuorumAcksFeature, 0, 1}};
     else if (*levels != "none")
       request.features = {{"metadata.version", static_cast<int16_t>(numbers(*levels, '-')[0]),
                            static_cast<int16_t>(numbers(*levels, '-')[1])}};
@@ -162,8 +166,15 @@ class Scenario : public PartitionCommands {
     if (const auto dirs = value("offline")) request.offline_log_dirs = directories(*dirs);
     if (const auto dirs = value("cordoned"))
       request.cordoned_log_dirs = *dirs == "none" ? std::vector<Uuid>() : directories(*dirs);
+    if (value("log_end"))
+      for (const TopicPartition& which : derived_.index().leaderless())
+        request.log_ends.push_back(
+            {which.topic_id, which.partition.value,
+             static_cast<int32_t>(number("leader_epoch", image().partition(which)->leader_epoch.value)),
+             number("log_end", 0)});
     auto plan = plan_heartbeat(view(), request);
     if (!plan) return print_error(plan.error());
+    derived_.log_ends().add(image(), request, now_);
     apply_plan(*plan);
     const BrokerId broker(id());
     sessions_.touch(broker, BrokerEpoch(request.broker_epoch), now_);

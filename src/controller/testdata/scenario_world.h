@@ -44,7 +44,9 @@ class ScenarioWorld {
   // ---- the state
 
   const ClusterImage& image() const { return replay_.image(); }
-  ControllerView view() const { return {image(), derived_.index(), sessions_, options_}; }
+  ControllerView view() const {
+    return {image(), derived_.index(), sessions_, options_, 0, {}, &derived_.log_ends()};
+  }
   void apply(const RecordBuffer& records) {
     const ClusterImage before = image();
     derived_.set_now(now_);
