@@ -31,7 +31,7 @@ class GroupMember : public std::enable_shared_from_this<GroupMember> {
   GroupMember(io::Runtime& runtime, io::Lane& lane, GroupMemberOptions options, GroupHistory& history,
               Prng& prng);
   void start() { connect(); }
-  void end() {  // its connection holds it
+  void end() {
     ++attempt_;
     timer_.cancel(), patience_.cancel();
     if (connection_) std::exchange(connection_, nullptr)->close();
@@ -61,13 +61,13 @@ class GroupMember : public std::enable_shared_from_this<GroupMember> {
     patience_ = lane_.after(std::chrono::seconds(15), [weak = weak_from_this(), attempt = attempt_] {
       if (auto self = weak.lock(); self && attempt == self->attempt_) self->again_later();
     });
-    connection_->call(request, version,
-                      [self = shared_from_this(), attempt = attempt_, on_reply](auto reply) {
-                        if (attempt != self->attempt_) return;
-                        self->patience_.cancel();
-                        if (!reply) return self->again_later();
-                        on_reply(*self, reply->message);
-                      });
+    connection_->call(request, version, [weak = weak_from_this(), attempt = attempt_, on_reply](auto reply) {
+      const auto self = weak.lock();
+      if (!self || attempt != self->attempt_) return;
+      self->patience_.cancel();
+      if (!reply) return self->again_later();
+      on_reply(*self, reply->message);
+    });
   }
 
   io::Runtime& runtime_;

@@ -43,8 +43,9 @@ void Producer::get_producer_id() {
   const uint64_t attempt = attempt_;
   connection_->call(
       request, 4,
-      [self = shared_from_this(), attempt](std::optional<Reply<protocol::InitProducerIdResponse>> reply) {
-        if (attempt != self->attempt_) return;
+      [weak = weak_from_this(), attempt](std::optional<Reply<protocol::InitProducerIdResponse>> reply) {
+        const auto self = weak.lock();
+        if (!self || attempt != self->attempt_) return;
         if (!reply || self->failed(reply->message.error_code)) return self->reconnect_later();
         self->id_ = ProducerId(reply->message.producer_id);
         self->epoch_ = ProducerEpoch(reply->message.producer_epoch);
@@ -97,8 +98,9 @@ void Producer::send(Batch& batch) {
   const uint64_t attempt = attempt_;
   connection_->call(
       request, options_.version,
-      [self = shared_from_this(), attempt](std::optional<Reply<protocol::ProduceResponse>> reply) {
-        if (attempt == self->attempt_) self->on_answer(std::move(reply));
+      [weak = weak_from_this(), attempt](std::optional<Reply<protocol::ProduceResponse>> reply) {
+        const auto self = weak.lock();
+        if (self && attempt == self->attempt_) self->on_answer(std::move(reply));
       });
 }
 
