@@ -34,6 +34,8 @@ int8_t slack_for(const Input& in, size_t isr_size) {
 // With slack a follower may join below the mark, because the slack grows with it.
 bool can_join(const Input& in, const FollowerState& follower) {
   const LeaderTerm& term = in.progress.term;
+  if (is_planted(PlantedBug::kProposesUnverified) && !follower.verified && !lists(term.isr, follower.id))
+    return !in.brokers.standing(follower.id).value_or(BrokerStanding{.fenced = true}).fenced;
   if (lists(term.isr, follower.id) || !follower.verified || !follower.fetched_since_isr_change) return false;
   if (in.wants_no_slack ? follower.log_end < in.mark : lists(term.adding, follower.id)) return false;
   return follower.is_caught_up(in.progress.log_end, in.now, in.max_lag) && follower.is_eligible(in.brokers);
