@@ -63,6 +63,22 @@ TEST(Leader, WhatWaitedForOneWhoIsAboutToJoinGoesOnWhenHesGone) {
   EXPECT_EQ(it.high_watermark(), Offset(20));
 }
 
+// Cancelling a reassignment raises the leader epoch, but changes neither leader nor members.
+TEST(Leader, AStalledMemberIsLeftOutAfterANewEpochWithTheSameMembers) {
+  const Brokers brokers;
+  const Leader::Term term{LeaderEpoch(3), PartitionEpoch(1), {b1, b2, b3}, {b1, b2, b3}, /*slack=*/1};
+  Leader it(b1, brokers, {.quorum_required_acks = 2}, term, Offset(10), Offset(10), kNow);
+  for (const BrokerId id : {b2, b3})
+    it.on_fetch({id, BrokerEpoch(7), Offset(10), Offset(0)}, Offset(10), kNow);
+  it.change({LeaderEpoch(4), PartitionEpoch(2), term.replicas, term.isr, term.slack}, kNow);
+  it.on_fetch({b2, BrokerEpoch(7), Offset(10), Offset(0)}, Offset(10), kNow);
+  EXPECT_FALSE(it.review(kNow));
+  EXPECT_EQ(it.next_review(kNow), kNow + SlackProposer::kPatience);
+  const IsrChange change = it.review(kNow + SlackProposer::kPatience).value_or(IsrChange{});
+  EXPECT_EQ(change.isr, (std::vector<IsrMember>{{b1, BrokerEpoch(7)}, {b2, BrokerEpoch(7)}}));
+  EXPECT_EQ(change.slack, 0);
+}
+
 // Its fetches have named thousands of partitions once, and rest from then on.
 TEST(Leader, AFollowerThatAskedForNewsUntilRecordsCameIsGivenItsTime) {
   for (const bool asked : {true, false}) {

@@ -80,7 +80,11 @@ bool SlackProposer::wants_change(const Input& in) {
   if (term.slack == 0 && in.wants_no_slack) return false;  // plain proposals do everything
   const auto joining = static_cast<size_t>(
       std::ranges::count_if(in.progress.followers, [&](const FollowerState& f) { return can_join(in, f); }));
-  if (joining == 0 && term.other_members.empty() && term.slack == slack_for(in, term.isr.size()))
+  // After a new leader epoch with the same members, a stalled one would stop all commits until it lags too long.
+  const auto verified = [&](BrokerId id) { return is_verified(in.progress, id); };
+  const bool blocks_commits = term.slack > 0 && !std::ranges::all_of(term.isr, verified);
+  if (joining == 0 && !blocks_commits && term.other_members.empty() &&
+      term.slack == slack_for(in, term.isr.size()))
     return false;
   return term.isr.size() + joining >= in.k;
 }
