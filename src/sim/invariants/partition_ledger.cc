@@ -312,6 +312,12 @@ void PartitionLedger::registered(const PartitionRegistration& registration) {
     if (registration_->awaits_log_ends() && registration.has_leader())
       rare_.met(registration.slack > 0 ? "an election from log ends" : "an unclean election from log ends");
     if (registration_->hand_over && registration.slack == 0) rare_.met("a hand-over ended");
+    if (registration_->awaits_log_ends() && registration.has_leader() && registration.slack > 1)
+      rare_.met("an election with slack above 1");
+    if (registration.slack > 0 && registration.last_known_elr.size() > registration_->last_known_elr.size())
+      rare_.met("a member stopped uncleanly");
+    if (registration.slack > 0 && registration.is_reassigning() && !registration_->is_reassigning())
+      rare_.met("a reassignment began with slack");
     if (!registration.elr.empty()) rare_.met("an eligible leader replica");
     if (registration.is_reassigning() && !registration_->is_reassigning()) rare_.met("a reassignment began");
     if (!registration.is_reassigning() && registration_->is_reassigning()) rare_.met("a reassignment ended");

@@ -1,6 +1,7 @@
 #include "sim/whole/cluster_admin.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "base/error_code.h"
@@ -49,9 +50,10 @@ void ClusterAdmin::create(const std::string& name, int partitions) {
   auto& wish = request.topics.emplace_back();
   wish.name = name;
   wish.num_partitions = partitions;
-  wish.replication_factor = 3;
+  wish.replication_factor = static_cast<int16_t>(has_topics() ? 3 : plan_.replicas);
   for (const auto& [key, value] : plan_.topic_configs) wish.configs.push_back({key, value});
-  if (plan_.quorum_acks && name == topic(0)) wish.configs.push_back({"quorum.required.acks", "2"});
+  const std::string k = std::to_string(plan_.k);
+  if (plan_.quorum_acks && name == topic(0)) wish.configs.push_back({"quorum.required.acks", k});
   call(request, 7, [this](const Reply<protocol::CreateTopicsResponse>& reply) {
     const auto error = static_cast<ErrorCode>(reply.message.topics.at(0).error_code);
     if (error != ErrorCode::kNone && error != ErrorCode::kTopicAlreadyExists) {
@@ -80,14 +82,16 @@ void ClusterAdmin::disturb() {
   }
 }
 
-// Switches quorum acknowledgements on or off, for any topic.
+// Switches quorum acknowledgements on or off, or changes k, for any topic.
 void ClusterAdmin::change_quorum() {
   const std::string name = topic(static_cast<int>(world_.prng.below(static_cast<uint64_t>(plan_.topics))));
   protocol::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = 2;  // a topic
   resource.resource_name = name;
-  resource.configs.push_back({.name = "quorum.required.acks", .value = world_.prng.chance(60) ? "2" : "-1"});
+  std::string k = world_.prng.chance(60) ? std::to_string(plan_.k) : "-1";
+  if (k == "3" && world_.prng.chance(40)) k = "2";
+  resource.configs.push_back({.name = "quorum.required.acks", .value = k});
   call(request, 1, [this](const Reply<protocol::IncrementalAlterConfigsResponse>& reply) {
     if (reply.message.responses.at(0).error_code == 0) world_.rare.met("quorum.required.acks was set");
     idle();
@@ -110,7 +114,7 @@ void ClusterAdmin::remove_scratch() {
   });
 }
 
-// To all in another order, or to two and later back to three.
+// To all in another order, or to fewer and later back to all.
 void ClusterAdmin::reassign() {
   const std::string name = topic(static_cast<int>(world_.prng.below(static_cast<uint64_t>(plan_.topics))));
   protocol::AlterPartitionReassignmentsRequest request;
@@ -120,9 +124,11 @@ void ClusterAdmin::reassign() {
   auto& partition = wish.partitions.emplace_back();
   partition.partition_index =
       static_cast<int32_t>(world_.prng.below(static_cast<uint64_t>(plan_.partitions)));
-  std::vector<int32_t> replicas = plan_.combined ? std::vector{1, 2, 3} : std::vector{4, 5, 6};
-  for (size_t i = 3; i > 1; --i) std::swap(replicas[i - 1], replicas[world_.prng.below(i)]);
+  std::vector<int32_t> replicas(static_cast<size_t>(plan_.brokers));
+  std::iota(replicas.begin(), replicas.end(), plan_.first_broker());
+  for (size_t i = replicas.size(); i > 1; --i) std::swap(replicas[i - 1], replicas[world_.prng.below(i)]);
   if (world_.prng.chance(40)) replicas.pop_back();
+  if (replicas.size() > 3 && world_.prng.chance(30)) replicas.resize(3);
   if (world_.prng.chance(90)) partition.replicas = replicas;  // else: what is under way is cancelled
   call(request, 1, [this](const Reply<protocol::AlterPartitionReassignmentsResponse>&) { idle(); });
 }

@@ -15,6 +15,11 @@ constexpr uint64_t kLots = 23;  // of strike(); a frequent kind has several
 
 }  // namespace
 
+bool is_controller_request(protocol::ApiKey key, const io::Endpoint& to, std::string_view written) {
+  // The API's key follows the frame's size.
+  return to.port == 9093 && written.size() >= 6 && written[4] == 0 && written[5] == static_cast<char>(key);
+}
+
 void ClusterFaults::start() {
   on_ = true;
   // What takes the same few faults again and again hardly ever comes of an even mixture.
@@ -312,8 +317,7 @@ void ClusterFaults::outlive_isr_change(Node& node) {
   const Crash how = may_lose_power() ? Crash::kPowerLoss : Crash::kProcessKill;
   for (Node& each : c_.nodes()) c_.ill(each, kUnderWay + 1s);
   c_.world().network().stall(until, [](int, const io::Endpoint& to, std::string_view written) {
-    constexpr std::string_view kAlterPartition{"\0\x38", 2};  // the API's key, behind the frame's size
-    return to.port == 9093 && written.size() >= 6 && written.substr(4, 2) == kAlterPartition;
+    return is_controller_request(protocol::ApiKey::kAlterPartition, to, written);
   });
   c_.crash(node, how);
   c_.start(node);

@@ -1,8 +1,12 @@
 // ClusterFaults: what goes wrong in a simulated cluster, drawn from the stream of faults; each kind is counted.
 #pragma once
+#include "protocol/api_info.h"
 #include "sim/whole/cluster_world.h"
 
 namespace moldau::sim {
+
+// Whether these bytes begin a request with that key to a controller.
+bool is_controller_request(protocol::ApiKey key, const io::Endpoint& to, std::string_view written);
 
 class ClusterFaults {
  public:

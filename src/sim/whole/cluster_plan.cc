@@ -35,6 +35,10 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
   plan.under_replicated = prng.chance(50);
   plan.quorum_acks = prng.chance(50);
   plan.eligible_leaders |= plan.quorum_acks;
+  if (plan.quorum_acks && plan.combined && prng.chance(25)) {
+    plan.brokers = plan.replicas = 4 + static_cast<int>(prng.below(2));
+    plan.k = 2 + static_cast<int>(prng.below(2));
+  }
   return plan;
 }
 

@@ -19,23 +19,32 @@ enum class DiskPeril : uint8_t {
 
 struct ClusterPlan {
   bool combined = true;  // three nodes of both roles; else three controllers and three brokers
+  int brokers = 3;       // if combined, those after the third are brokers only
+  int replicas = 3;      // of the clients' topics
   int lanes = 1;
   DiskPeril peril = DiskPeril::kNone;
   bool eligible_leaders = false;  // the feature of KIP-966
   bool under_replicated = false;  // creation with too few brokers, KIP-409
-  bool quorum_acks = false;       // the first topic has quorum.required.acks=2, KIP-250
+  bool quorum_acks = false;       // the first topic has quorum.required.acks=k, KIP-250
+  int k = 2;
   int topics = 1;
   int partitions = 1;  // each
   int min_isr = 2;
   std::map<std::string, std::string> topic_configs = {};
+  std::map<std::string, std::string> node_configs = {};  // override the simulation's usual ones
   int64_t snapshot_every_bytes = 1'000'000;
-  int producers = 2;  // a partition, at most
-  int members = 0;    // of a group
+  int producers = 2;                // a partition, at most
+  bool each_producer_kind = false;  // instead: one producer of each kind, the idempotent one first
+  int producer_pause_ms = 100;      // of those, at most
+  bool fragmented_writes = true;    // without them, a fault that looks for a request always finds it
+  int members = 0;                  // of a group
   bool administration = false;
   bool clock_faults = false;
   bool disk_full = false;
   Duration faulty{};
   Duration between_faults{};
+
+  int first_broker() const { return combined ? 1 : 4; }
 };
 
 ClusterPlan draw_cluster_plan(Prng& prng);

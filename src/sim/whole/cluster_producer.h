@@ -27,6 +27,10 @@ class ClusterProducer final : public ClusterClient {
   ClusterProducer(ClientWorld& world, ClusterProducerOptions options)
       : ClusterClient(world), options_(std::move(options)) {}
   void stop_sending() { stopping_ = true; }  // what is in flight is finished
+  void resume_sending() {
+    stopping_ = false;
+    if (connection_ && !waiting_) pump();
+  }
   bool idle() const { return window_.empty(); }
   int64_t acknowledged() const { return acknowledged_; }
   const ClusterProducerOptions& options() const { return options_; }

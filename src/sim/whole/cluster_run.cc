@@ -20,17 +20,17 @@ using namespace std::chrono_literals;
 
 std::string text_of(const ClusterPlan& plan) {
   const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy"};
-  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}", plan.combined ? 3 : 6,
-                     perils[static_cast<size_t>(plan.peril)], plan.topics, plan.partitions, plan.min_isr,
-                     plan.eligible_leaders ? ", ELR" : "", plan.administration ? ", administration" : "",
-                     plan.clock_faults ? ", clocks" : "", plan.quorum_acks ? ", quorum acks" : "");
+  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}",
+                     plan.first_broker() + plan.brokers - 1, perils[static_cast<size_t>(plan.peril)],
+                     plan.topics, plan.partitions, plan.min_isr, plan.eligible_leaders ? ", ELR" : "",
+                     plan.administration ? ", administration" : "", plan.clock_faults ? ", clocks" : "",
+                     plan.quorum_acks ? fmt::format(", quorum acks {} of {}", plan.k, plan.replicas) : "");
 }
 
 class ClusterRun {
  public:
-  explicit ClusterRun(const ClusterRunOptions& options)
-      : plan_prng_(options.seed, "plan"),
-        cluster_(options.seed, draw_cluster_plan(plan_prng_), options.print_log),
+  ClusterRun(const ClusterRunOptions& options, const ClusterPlan& plan)
+      : cluster_(options.seed, plan, options.print_log),
         faults_(cluster_),
         clients_{.runtime = cluster_.client().runtime(),
                  .lane = *cluster_.client().runtime().lanes().front(),
@@ -52,7 +52,7 @@ class ClusterRun {
     cluster_.world().crash(cluster_.client(), Crash::kProcessKill);
   }
 
-  ClusterRunResult run();
+  ClusterRunResult run(const ClusterScript& script);
 
  private:
   const ClusterPlan& plan() const { return cluster_.plan(); }
@@ -60,6 +60,7 @@ class ClusterRun {
     cluster_.report().violate(invariant, std::move(text));
   }
   bool begin();
+  void add_producers(const PartitionTarget& target, int32_t& client);
   void start_clients();
   void be_unsafe();
   std::set<int> choose_core();
@@ -70,7 +71,6 @@ class ClusterRun {
   void read_all();
   void check_history_of_clients();
 
-  Prng plan_prng_;
   ClusterWorld cluster_;
   ClusterFaults faults_;
   ClientWorld clients_;
@@ -96,21 +96,35 @@ bool ClusterRun::begin() {
   return created;
 }
 
+void ClusterRun::add_producers(const PartitionTarget& target, int32_t& client) {
+  if (plan().each_producer_kind) {
+    for (const ProducerKind kind :
+         {ProducerKind::kIdempotent, ProducerKind::kPlain, ProducerKind::kLeaderOnly})
+      producers_.push_back(std::make_shared<ClusterProducer>(
+          clients_,
+          ClusterProducerOptions{
+              .client = client++, .target = target, .kind = kind, .pause_ms = plan().producer_pause_ms}));
+    return;
+  }
+  Prng& prng = clients_.prng;
+  const int producers = 1 + static_cast<int>(prng.below(static_cast<uint64_t>(plan().producers)));
+  for (int i = 0; i < producers; ++i) {
+    ClusterProducerOptions options{.client = client++, .target = target};
+    const uint64_t kind = prng.below(10);
+    if (kind >= 7) options.kind = kind == 9 ? ProducerKind::kLeaderOnly : ProducerKind::kPlain;
+    options.in_flight = 1 + static_cast<int>(prng.below(5));
+    options.pause_ms = 20 + static_cast<int>(prng.below(200));
+    producers_.push_back(std::make_shared<ClusterProducer>(clients_, options));
+  }
+}
+
 void ClusterRun::start_clients() {
   Prng& prng = clients_.prng;
   int32_t client = 1, number = 0;
   for (int t = 0; t < plan().topics; ++t) {
     for (int p = 0; p < plan().partitions; ++p) {
       const PartitionTarget target{ClusterAdmin::topic(t), p, number++};
-      const int producers = 1 + static_cast<int>(prng.below(static_cast<uint64_t>(plan().producers)));
-      for (int i = 0; i < producers; ++i) {
-        ClusterProducerOptions options{.client = client++, .target = target};
-        const uint64_t kind = prng.below(10);
-        if (kind >= 7) options.kind = kind == 9 ? ProducerKind::kLeaderOnly : ProducerKind::kPlain;
-        options.in_flight = 1 + static_cast<int>(prng.below(5));
-        options.pause_ms = 20 + static_cast<int>(prng.below(200));
-        producers_.push_back(std::make_shared<ClusterProducer>(clients_, options));
-      }
+      add_producers(target, client);
       ClusterConsumerOptions options{.client = client++, .target = target};
       options.max_bytes = 200 + static_cast<int32_t>(prng.below(20'000));
       options.committed_only = prng.chance(50);
@@ -154,7 +168,7 @@ void ClusterRun::be_unsafe() {
 std::set<int> ClusterRun::choose_core() {
   std::set<int> all;
   for (const auto& node : cluster_.nodes()) all.insert(node.id);
-  const int away = 1 + static_cast<int>(cluster_.world().faults().below(3));
+  const int away = 1 + static_cast<int>(cluster_.world().faults().below(plan().combined ? all.size() : 3));
   std::set<int> core = all;
   core.erase(away);
   if (!plan().combined) core.erase(4 + static_cast<int>(cluster_.world().faults().below(3)));
@@ -179,7 +193,7 @@ std::set<int> ClusterRun::choose_core() {
     // A partition may have been reassigned to fewer; and a reassignment needs whom it moves to.
     const auto alive =
         std::ranges::count_if(p->replicas.raw(), [&](int32_t broker) { return core.contains(broker); });
-    const auto needed = static_cast<size_t>(plan().quorum_acks ? 2 : plan().min_isr);
+    const auto needed = static_cast<size_t>(plan().quorum_acks ? plan().k : plan().min_isr);
     if (static_cast<size_t>(alive) < std::min(needed, p->replicas.size())) return all;
     if (p->is_reassigning() || in_core(p->isr) + in_core(p->elr) <= p->slack) return all;
   }
@@ -330,11 +344,15 @@ void ClusterRun::check_history_of_clients() {
   for (const HistoryFault& fault : check_history(history)) violate("history: " + fault.reason, fault.text);
 }
 
-ClusterRunResult ClusterRun::run() {
+ClusterRunResult ClusterRun::run(const ClusterScript& script) {
   if (begin()) {
     start_clients();
-    be_unsafe();
-    if (cluster_.report().clean()) live();
+    if (script) {
+      script(cluster_, producers_);
+    } else {
+      be_unsafe();
+      if (cluster_.report().clean()) live();
+    }
     if (cluster_.report().clean()) settle();
     if (cluster_.report().clean()) read_all();
     if (cluster_.report().clean()) check_history_of_clients();
@@ -355,7 +373,13 @@ ClusterRunResult ClusterRun::run() {
 }  // namespace
 
 ClusterRunResult run_cluster(const ClusterRunOptions& options) {
-  return ClusterRun(options).run();
+  Prng prng(options.seed, "plan");
+  return ClusterRun(options, draw_cluster_plan(prng)).run(nullptr);
+}
+
+ClusterRunResult run_script(const ClusterRunOptions& options, const ClusterPlan& plan,
+                            const ClusterScript& script) {
+  return ClusterRun(options, plan).run(script);
 }
 
 }  // namespace moldau::sim

@@ -4,7 +4,9 @@
 // its seed.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -28,5 +30,15 @@ struct ClusterRunResult {
 };
 
 ClusterRunResult run_cluster(const ClusterRunOptions& options);
+
+struct ClusterPlan;
+class ClusterProducer;
+class ClusterWorld;
+using ClusterScript =
+    std::function<void(ClusterWorld&, const std::vector<std::shared_ptr<ClusterProducer>>&)>;
+
+// The same run with a given plan, and with `script` in place of the safety and the liveness phase.
+ClusterRunResult run_script(const ClusterRunOptions& options, const ClusterPlan& plan,
+                            const ClusterScript& script);
 
 }  // namespace moldau::sim

@@ -54,13 +54,20 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
     properties["metadata.max.retention.bytes"] = "8000";
   }
   if (plan.peril == DiskPeril::kFlushed) properties["log.flush.interval.messages"] = "1";
+  for (const auto& [key, value] : plan.node_configs) properties[key] = value;
   return properties;
+}
+
+WorldOptions world_options_of(uint64_t seed, const ClusterPlan& plan) {
+  WorldOptions options{.seed = seed};
+  if (!plan.fragmented_writes) options.network.fragment_percent = 0;
+  return options;
 }
 
 }  // namespace
 
 ClusterWorld::ClusterWorld(uint64_t seed, const ClusterPlan& plan, bool print_log)
-    : plan_(plan), world_({.seed = seed}) {
+    : plan_(plan), world_(world_options_of(seed, plan)) {
   if (print_log) {
     world_.on_log([this](SimNode& node, io::Level, std::string_view component, std::string_view line) {
       std::fputs(fmt::format("{:.6f} {} {}: {}\n",
@@ -73,10 +80,10 @@ ClusterWorld::ClusterWorld(uint64_t seed, const ClusterPlan& plan, bool print_lo
   std::string voters;
   for (int id = 1; id <= 3; ++id)
     voters += (id > 1 ? "," : "") + std::to_string(id) + "@" + name_of_node(id) + ":9093";
-  nodes_.reserve(6);
+  const int last = plan_.first_broker() + plan_.brokers - 1;
+  nodes_.reserve(static_cast<size_t>(last));
   for (int id = 1; id <= 3; ++id) add(id, true, plan_.combined, voters);
-  if (!plan_.combined)
-    for (int id = 4; id <= 6; ++id) add(id, false, true, voters);
+  for (int id = 4; id <= last; ++id) add(id, false, true, voters);
   client_ = &world_.add_node("client", {}, {.lanes = 1});
   world_.after_each_event_of([this](SimNode& machine) {
     const auto id = ids_.find(&machine);

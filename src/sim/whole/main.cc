@@ -1,5 +1,5 @@
-// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search] [LOG=1] [TRACE=1] [BUG=n]: simulates a
-// range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario] [LOG=1] [TRACE=1] [BUG=n]:
+// simulates a range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
 #include <chrono>
 #include <csignal>
@@ -16,6 +16,7 @@
 #include "sim/cluster/single_node_run.h"
 #include "sim/search/quorum_search.h"
 #include "sim/whole/cluster_run.h"
+#include "sim/whole/scenarios.h"
 #include "sim/whole/seed_jobs.h"
 #include "sim/whole/start_run.h"
 
@@ -70,8 +71,8 @@ Command parse(int argc, char** argv) {
       command.from = number;
     else if (key == "JOBS")
       command.jobs = static_cast<int>(number);
-    else if (key == "WORLD" &&
-             (value == "cluster" || value == "start" || value == "node" || value == "search"))
+    else if (key == "WORLD" && (value == "cluster" || value == "start" || value == "node" ||
+                                value == "search" || value == "scenario"))
       command.world = value;
     else if (key == "LOG")
       command.print_log = number != 0;
@@ -114,7 +115,9 @@ Outcome run(const Command& command, uint64_t seed) {
     return outcome;
   }
   const ClusterRunOptions options{seed, command.print_log, command.print_trace};
-  ClusterRunResult result = command.world == "start" ? run_start(options) : run_cluster(options);
+  ClusterRunResult result = command.world == "start"      ? run_start(options)
+                            : command.world == "scenario" ? run_scenario(options)
+                                                          : run_cluster(options);
   outcome.trace_hash = result.trace_hash;
   for (const Violation& v : result.violations) outcome.violations.push_back(v.invariant + ": " + v.text);
   if (!result.violations.empty()) outcome.failure = result.violations.front().invariant;
@@ -165,7 +168,7 @@ int main(int argc, char** argv) {
   if (!command.valid)
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
-                        "[WORLD=cluster|start|node|search] "
+                        "[WORLD=cluster|start|node|search|scenario] "
                         "[LOG=1] [TRACE=1]\n"),
            2;
 #ifdef MOLDAU_PLANTED_BUGS

@@ -1,0 +1,82 @@
+#include "sim/whole/cluster_operator.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "protocol/messages/alter_partition_reassignments.h"
+#include "protocol/messages/elect_leaders.h"
+#include "protocol/messages/incremental_alter_configs.h"
+#include "sim/whole/cluster_client.h"
+
+namespace moldau::sim {
+
+template <class Request>
+std::optional<Reply<typename Request::Response>> ClusterOperator::call(const Request& request,
+                                                                       int16_t version) {
+  using Result = std::optional<Reply<typename Request::Response>>;
+  struct Call {
+    std::shared_ptr<KafkaConnection> connection;
+    Result result;
+    bool done = false;
+  };
+  const auto broker = std::ranges::find_if(cluster_.nodes(), [](const ClusterWorld::Node& node) {
+    return node.is_broker && !node.ill && node.running() && node.process().is_running();
+  });
+  if (broker == cluster_.nodes().end()) return std::nullopt;
+  const auto state = std::make_shared<Call>();
+  auto on_open = [state, &request, version](std::shared_ptr<KafkaConnection> connection) {
+    if (!connection) state->done = true;
+    if (state->done) return;  // `request` may be gone
+    state->connection = std::move(connection);
+    state->connection->call(request, version, [state](Result result) {
+      state->result = std::move(result);
+      state->done = true;
+    });
+  };
+  SimNode& client = cluster_.client();
+  client.post([&client, to = io::Endpoint{broker->machine->name(), 9092}, on_open] {
+    KafkaConnection::open(client.runtime(), *client.runtime().lanes().front(), to, on_open);
+  });
+  cluster_.until([&] { return state->done; }, kClientPatience);
+  state->done = true;
+  if (state->connection) std::exchange(state->connection, nullptr)->close();
+  return std::move(state->result);
+}
+
+ErrorCode ClusterOperator::set_config(std::string_view key, std::string_view value) {
+  protocol::IncrementalAlterConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = 2;  // a topic
+  resource.resource_name = topic_;
+  resource.configs.push_back({.name = key, .value = value});
+  const auto reply = call(request, 1);
+  return reply ? static_cast<ErrorCode>(reply->message.responses.at(0).error_code)
+               : ErrorCode::kNetworkException;
+}
+
+ErrorCode ClusterOperator::reassign(std::optional<std::vector<int32_t>> replicas) {
+  protocol::AlterPartitionReassignmentsRequest request;
+  request.timeout_ms = kRequestTimeoutMs;
+  auto& topic = request.topics.emplace_back();
+  topic.name = topic_;
+  topic.partitions.emplace_back().replicas = std::move(replicas);
+  const auto reply = call(request, 1);
+  if (!reply) return ErrorCode::kNetworkException;
+  if (reply->message.error_code != 0) return static_cast<ErrorCode>(reply->message.error_code);
+  return static_cast<ErrorCode>(reply->message.responses.at(0).partitions.at(0).error_code);
+}
+
+ErrorCode ClusterOperator::elect_preferred() {
+  protocol::ElectLeadersRequest request;
+  request.timeout_ms = kRequestTimeoutMs;
+  auto& topic = request.topic_partitions.emplace().emplace_back();
+  topic.topic = topic_;
+  topic.partitions = {0};
+  const auto reply = call(request, 2);
+  if (!reply) return ErrorCode::kNetworkException;
+  if (reply->message.error_code != 0) return static_cast<ErrorCode>(reply->message.error_code);
+  return static_cast<ErrorCode>(
+      reply->message.replica_election_results.at(0).partition_result.at(0).error_code);
+}
+
+}  // namespace moldau::sim

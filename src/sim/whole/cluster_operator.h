@@ -1,0 +1,32 @@
+// ClusterOperator: sends administrative requests about partition 0 of one topic, and runs the simulation until each has its
+// response. Every call returns the response's error; NETWORK_EXCEPTION if there was none within the client's patience.
+// Owner: a script, between two events of the world.
+#pragma once
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/error_code.h"
+#include "sim/cluster/kafka_connection.h"
+#include "sim/whole/cluster_world.h"
+
+namespace moldau::sim {
+
+class ClusterOperator {
+ public:
+  ClusterOperator(ClusterWorld& cluster, std::string topic) : cluster_(cluster), topic_(std::move(topic)) {}
+
+  ErrorCode set_config(std::string_view key, std::string_view value);
+  ErrorCode reassign(std::optional<std::vector<int32_t>> replicas);  // nullopt cancels
+  ErrorCode elect_preferred();
+
+ private:
+  template <class Request>
+  std::optional<Reply<typename Request::Response>> call(const Request& request, int16_t version);
+
+  ClusterWorld& cluster_;
+  const std::string topic_;
+};
+
+}  // namespace moldau::sim
