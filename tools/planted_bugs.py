@@ -15,17 +15,17 @@ HEADER = ROOT / "src/base/planted_bug.h"
 
 
 def bugs():
-    """[(number, name, world)] as the header lists them; the world is an argument for the run, or empty."""
-    found = re.findall(r"^\s*k(\w+) = (\d+),(?:\s*// B\d+ (WORLD=\w+))?", HEADER.read_text(), re.M)
+    """[(number, name, world)] as the header lists them; the world is arguments for the run, or empty."""
+    found = re.findall(r"^\s*k(\w+) = (\d+),(?:\s*// B\d+ (WORLD=.+))?", HEADER.read_text(), re.M)
     return [(int(n), name, world) for name, n, world in found if int(n)]
 
 
 def hunt(sim, number, world, first, seeds):
-    out = subprocess.run([sim, f"BUG={number}", f"FROM={first}", f"SEEDS={seeds}", *filter(None, [world])], stdout=subprocess.PIPE, text=True,
+    out = subprocess.run([sim, f"BUG={number}", f"FROM={first}", f"SEEDS={seeds}", *world.split()], stdout=subprocess.PIPE, text=True,
                          check=False)
     found = re.search(r"^seed (\d+) .*\n  ([^\n]*)", out.stdout, re.M)
     if found:
-        return int(found.group(1)) - first + 1, found.group(2)
+        return 1 if "SEED=" in world else int(found.group(1)) - first + 1, found.group(2)
     if out.returncode < 0 or out.returncode > 1:
         return None, f"the run ended with {out.returncode}"
     return None, None

@@ -27,17 +27,17 @@ enum class PlantedBug : int {
   kServesBeforeLoaded = 27,             // B27
   kFreshVoterVotesAtOnce = 28,          // B28 WORLD=start
   kLeaderIgnoresHints = 29,             // B29 WORLD=start
-  kCommitsPastUnverified = 41,          // B41
-  kProposesUnverified = 42,             // B42
-  kProposesBelowMark = 43,              // B43
-  kIgnoresProposalInFlight = 44,        // B44
-  kCommitsByProposalOnly = 45,          // B45
-  kElectsWithSlackReports = 46,         // B46
-  kAcceptsReportBeforeFence = 47,       // B47
-  kCountsUncleanMember = 48,            // B48
-  kSlackIgnoresBrokerEpoch = 49,        // B49
-  kElectsFromIsrWithSlack = 50,         // B50
-  kDropsMemberLeavingIsr = 51,          // B51
+  kCommitsPastUnverified = 41,          // B41 WORLD=scenario
+  kProposesUnverified = 42,             // B42 WORLD=scenario
+  kProposesBelowMark = 43,              // B43 WORLD=scenario
+  kIgnoresProposalInFlight = 44,        // B44 WORLD=scenario
+  kCommitsByProposalOnly = 45,          // B45 WORLD=scenario
+  kElectsWithSlackReports = 46,         // B46 WORLD=scenario
+  kAcceptsReportBeforeFence = 47,       // B47 WORLD=search SEED=2
+  kCountsUncleanMember = 48,            // B48 WORLD=scenario
+  kSlackIgnoresBrokerEpoch = 49,        // B49 WORLD=scenario
+  kElectsFromIsrWithSlack = 50,         // B50 WORLD=scenario
+  kDropsMemberLeavingIsr = 51,          // B51 WORLD=scenario
 };
 
 #ifdef MOLDAU_PLANTED_BUGS
