@@ -103,7 +103,7 @@ void RemoteController::ask(ControllerChannel& channel, ports::Caller caller, por
     };
     lane->post([answer = std::move(answer), response = read_it()]() mutable { answer(std::move(response)); });
   };
-  lane_.run([this, life = std::weak_ptr(life_), &channel, out = std::move(out)]() mutable {
+  lane_.run([life = std::weak_ptr(life_), &channel, out = std::move(out)]() mutable {
     if (!life.expired()) channel.send(std::move(out));
   });
 }
