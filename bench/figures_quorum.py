@@ -90,7 +90,8 @@ def note_target(what: str, value: float, limit: float) -> None:
 
 
 def note_latencies(results: dict[Variant, list[dict[str, float]]]) -> None:
-    notes.extend(["", "| topic | stalls | produce p50, ms | produce p99.9, ms | produce to consume p99.9, ms |", "| --- | --- | ---: | ---: | ---: |"])
+    notes.extend(["", "| topic | stalls | produce p50, ms | produce p99.9, ms | produce to consume p99.9, ms |",
+                  "| --- | --- | ---: | ---: | ---: |"])
     for variant, runs in results.items():
         cells = [spread([result[key] for result in runs], 0 if runs[0][key] > 100 else 2) for key in ("p50_ms", "p999_ms", "consume_p999_ms")]
         notes.append(f"| {variant.name} | {'yes' if variant.stalls else 'no'} | {' | '.join(cells)} |")
