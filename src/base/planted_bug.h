@@ -12,7 +12,7 @@ enum class PlantedBug : int {
   kJoinBeforeEpochStart = 3,            // B03
   kMaximalIsrForgetsLeavers = 4,        // B04
   kHighWatermarkUnderMinIsr = 5,        // B05
-  kAcceptStalePartitionEpoch = 6,       // B06
+  kAcceptStalePartitionEpoch = 6,       // B06 WORLD=search SEED=1
   kAcceptStaleBrokerEpoch = 7,          // B07
   kEligibleNotCleared = 8,              // B08
   kUncleanStaysEligible = 9,            // B09
