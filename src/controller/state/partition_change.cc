@@ -92,6 +92,8 @@ void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionCh
     // leader does, when it has recovered.
     complete_reassignment(target, wish);
     wish.elr = within(wish.elr, wish.assignment.replicas);
+    // The min ISR may have been lowered while there was no leader. This one then commits without the others.
+    if (wish.isr.size() >= target.min_isr) wish.elr = {};
   }
   if (!elected.unclean) return;
   record.isr = std::vector<int32_t>{elected.leader.value};

@@ -5,6 +5,7 @@
 //   epochs rise              leader and partition epochs never fall, and the latter rises with each change, but for
 //                            ClearElr's
 //   ISR within replicas      and the leader in the ISR; eligible leaders within replicas, apart from the ISR
+//   no stale ELR             without slack, an ISR that is large enough to commit leaves nobody else eligible
 //   placeholders             I1 to I4 and I6 of under_replicated.h; I5 is about those who read
 //   slack                    with it, members are replicas, more than the slack, and in one list each; none is being added;
 //                            no leader follows another directly; ClearElr changes nothing. Q2 is in fake_logs.h
@@ -35,6 +36,9 @@ class ClusterInvariants {
     image.topics().for_each([&](const Uuid& id, const TopicImage& topic) {
       topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
         check_partition(topic, {id, index}, p);
+        if (p.slack == 0 && !p.elr.empty() &&
+            static_cast<int32_t>(p.isr.size()) >= min_isr_in_force(image, topic.name, cluster.options))
+          fault(topic, {id, index}, "commits without its eligible leaders");
       });
     });
     std::erase_if(last_, [&](const auto& entry) { return !image.topic(entry.first.topic_id); });
@@ -68,8 +72,7 @@ class ClusterInvariants {
     ImageReplay loaded;
     loaded.begin_snapshot();
     for (const RecordBuffer& batch : snapshot)
-      for (size_t i = 0; i < batch.size(); ++i)
-        (void)loaded.replay(batch[i], {Offset(0), LeaderEpoch(1), 0});
+      for (size_t i = 0; i < batch.size(); ++i) (void)loaded.replay(batch[i], {Offset(0), LeaderEpoch(1), 0});
     loaded.end_snapshot({Offset(0), LeaderEpoch(1), 0});
     if (!loaded.image().same_content(image)) faults.push_back("a snapshot isn't the image");
   }
@@ -148,7 +151,8 @@ class ClusterInvariants {
       if (id >= 0 && expected != -1) fault(topic, which, "I2: has a broker behind a placeholder");
       if (id < 0 && id != expected--) fault(topic, which, "I2: has placeholders out of order");
       // Records below metadata.version 3.7-IV2 have no directories: replay says "migrating" for all replicas.
-      if (id < 0 && p.directories[i] != kUnassignedDirectory && !(began_without_directories && p.directories[i] == kMigratingDirectory))
+      if (id < 0 && p.directories[i] != kUnassignedDirectory &&
+          !(began_without_directories && p.directories[i] == kMigratingDirectory))
         fault(topic, which, "I3: has a placeholder in a directory");
     }
     for (const ReplicaList* list : {&p.adding_replicas, &p.last_known_elr})
