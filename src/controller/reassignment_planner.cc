@@ -170,8 +170,7 @@ OwnPlan plan_reassignment_completions(const ControllerView& view,
   PartitionChanges changes(view, pass.records, pass.refused);
   for (const TopicPartition& which : reassigning) {
     const PartitionRegistration* p = view.image.partition(which);
-    // The election, or the leader's proposal after its recovery, completes the others.
-    if (!p || !p->has_leader() || p->recovery_state == LeaderRecoveryState::kRecovering) continue;
+    if (!p || !p->has_leader()) continue;  // its election completes it
     const TopicImage& topic = *view.image.topic(which.topic_id);
     const PartitionTarget target = changes.target(topic, which.partition, *p);
     const auto record = change_partition(target, view.image.metadata_version());
