@@ -16,7 +16,7 @@ using protocol::ListOffsetsResponse;
 using protocol::OffsetForLeaderEpochRequest;
 using protocol::OffsetForLeaderEpochResponse;
 
-constexpr int32_t kDebuggingReplicaId = -2;
+constexpr int32_t kConsumerReplicaId = -1, kDebuggingReplicaId = -2;
 
 // The first version in which each special timestamp has its meaning; before that it is refused.
 bool timestamp_is_supported(WallMs timestamp, int16_t version) {
@@ -107,7 +107,7 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const ListOffset
                          partition.timestamp,
                          LeaderEpoch(partition.current_leader_epoch),
                          request.isolation_level == 1,
-                         request.replica_id >= 0 || request.replica_id == kDebuggingReplicaId,
+                         request.replica_id != kConsumerReplicaId,
                          request.replica_id == kDebuggingReplicaId});
     }
   }

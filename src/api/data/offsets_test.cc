@@ -60,6 +60,16 @@ TEST_F(OffsetsTest, EveryVersion) {
   }
 }
 
+TEST_F(OffsetsTest, OnlyConsumersStopAtTheHighWatermarkAndOnlyDebuggingReachesFollowers) {
+  for (const int32_t replica_id : {-3, -2, -1, 0}) {
+    ListOffsetsRequest request = list({{1, -1}});
+    request.replica_id = replica_id;
+    EXPECT_EQ(errors(request, 7), Errors{0});
+    EXPECT_EQ(bench.partitions.offset_queries.back().from_replica, replica_id != -1) << replica_id;
+    EXPECT_EQ(bench.partitions.offset_queries.back().any_replica, replica_id == -2) << replica_id;
+  }
+}
+
 TEST_F(OffsetsTest, SpecialTimestampsHaveTheirFirstVersions) {
   const std::pair<int64_t, int16_t> first[] = {{-1, 1}, {-2, 1}, {-3, 7}, {-4, 8}, {-5, 9}, {-6, 11}};
   for (const auto& [timestamp, version] : first) {
