@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "controller/activation.h"
 #include "controller/broker_planner.h"
+#include "controller/election/unclean_notice.h"
 #include "controller/state/plan_batches.h"
 
 namespace moldau {
@@ -132,6 +133,16 @@ bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, const st
 void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat) {
   log_ends().add(replay_.image(), heartbeat, now());
   work_.elect_soon();
+}
+
+void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId partition,
+                                           const PartitionRegistration* before,
+                                           const PartitionRegistration& after) {
+  if (before) {  // first, because the new leader epoch ends the reports
+    const std::string line = describe_unclean_election(term_.view(), topic, partition, *before, after);
+    if (!line.empty()) term_.runtime_.logger().limited(io::Level::kWarn, kComponent, line);
+  }
+  ObservedState::on_partition(topic, partition, before, after);
 }
 
 void ControllerTerm::warn(std::string_view line) {

@@ -70,16 +70,19 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   void watch_sessions();
 
  private:
-  // Also tells of brokers that become another one, and of changed configurations.
+  // Also tells of brokers that become another one, of changed configurations and of unclean elections.
   class Derived final : public ObservedState {
    public:
-    explicit Derived(PeriodicWork& work) : work_(work) {}
+    Derived(ControllerTerm& term, PeriodicWork& work) : term_(term), work_(work) {}
+    void on_partition(const TopicImage& topic, PartitionId partition, const PartitionRegistration* before,
+                      const PartitionRegistration& after) override;
     void on_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) override {
       work_.note(id, before, after);
     }
     void on_config(const ConfigResource&) override { work_.review_reassignments(); }
 
    private:
+    ControllerTerm& term_;
     PeriodicWork& work_;
   };
   struct Waiting {
@@ -103,7 +106,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   const LeaderEpoch epoch_;
   const Instant active_since_;
   PeriodicWork work_;
-  Derived derived_{work_};
+  Derived derived_{*this, work_};
   ImageReplay replay_;  // nobody else sees its image, so that changes are made in place
   BrokerSessions sessions_;
   RandomStream random_;
