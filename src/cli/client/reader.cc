@@ -122,7 +122,7 @@ Status Reader::poll(const Each& each, const std::function<void(const std::string
   if (!retry_) retry_.emplace(cluster_);
   if (!retry_->again(*passes_))
     return std::unexpected(answer_error(positions_.begin()->first.topic, static_cast<int16_t>(*passes_),
-                                        "and it didn't pass within --timeout"));
+                                        "retried until --timeout"));
   return find_leaders();
 }
 

@@ -82,8 +82,7 @@ Status Sender::flush() {
     if (!retry) retry.emplace(cluster_);  // the first round may have used up a whole timeout
     if (!retry->again(passes))
       return std::unexpected(answer_error(fmt::format("{}-{}", topic_.name, batches.begin()->first),
-                                          static_cast<int16_t>(passes),
-                                          "and it didn't pass within --timeout"));
+                                          static_cast<int16_t>(passes), "retried until --timeout"));
     TRY_ASSIGN(topic_, existing_topic(cluster_, topic_.name));
   }
   return {};
