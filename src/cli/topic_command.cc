@@ -154,11 +154,16 @@ Cell vacancies_cell(const TopicInfo& topic) {
   return cell;
 }
 
+int64_t number_of(const ResourceConfigs& configs, std::string_view key) {
+  const auto entry = std::ranges::find(configs.entries, key, &ConfigEntry::name);
+  return entry == configs.entries.end() ? 0 : config::parse_integer(entry->value.value_or("")).value_or(0);
+}
+
+// The k in force, before the limit of the replication factor.
 std::optional<int64_t> quorum_required_acks(const ResourceConfigs& configs) {
-  const auto entry = std::ranges::find(configs.entries, "quorum.required.acks", &ConfigEntry::name);
-  if (entry == configs.entries.end()) return std::nullopt;
-  const auto k = config::parse_integer(entry->value.value_or(""));
-  return k > 0 ? k : std::nullopt;
+  const int64_t k = number_of(configs, "quorum.required.acks");
+  if (k <= 0) return std::nullopt;
+  return std::max(k, number_of(configs, "min.insync.replicas"));
 }
 
 Table lag_table(const TopicInfo& topic, const std::vector<LaggingReplica>& lagging,
@@ -166,7 +171,8 @@ Table lag_table(const TopicInfo& topic, const std::vector<LaggingReplica>& laggi
   Table table{"lagging_replicas", {"partition", "replica", "log_end_offset", "lag", "state"}, {}};
   for (const LaggingReplica& replica : lagging) {
     if (!is_shown(*topic.partition(replica.partition), options)) continue;
-    const std::string_view state = replica.error == ErrorCode::kNone ? "lags"
+    const std::string_view state = replica.lag == 0                    ? "longest log"
+                                   : replica.error == ErrorCode::kNone ? "lags"
                                    : replica.error == ErrorCode::kBrokerNotAvailable
                                        ? "does not answer"
                                        : error_name(replica.error);
@@ -221,7 +227,7 @@ Status describe(Session& session, const DescribeOptions& options) {
                 {"configs", overrides}};
     d.tables.push_back(std::move(table));
     if (lagging) {
-      d.fields.push_back({"quorum_required_acks", k});
+      d.fields.push_back({"quorum_required_acks", std::min(*k, static_cast<int64_t>(replicas))});
       d.tables.push_back(lag_table(topic, *lagging, options));
     }
     out.push_back(std::move(d));

@@ -48,13 +48,14 @@ void add_lagging(const std::string& topic, const PartitionInfo& partition, const
   int64_t longest = 0;
   for (const int32_t replica : partition.replicas)
     longest = std::max(longest, end_of(replica).known().value_or(0));
-  const int64_t reference = end_of(partition.leader.value).known().value_or(longest);
+  const std::optional<int64_t> leader_end = end_of(partition.leader.value).known();
+  const int64_t reference = leader_end.value_or(longest);
   for (const int32_t replica : partition.replicas) {
     if (replica < 0) continue;
     const FoundOffset end = end_of(replica);
     if (end.error != ErrorCode::kNone)
       lagging.push_back({partition.index, BrokerId(replica), end.error});
-    else if (end.offset >= 0 && end.offset < reference)
+    else if (end.offset >= 0 && (end.offset < reference || !leader_end))
       lagging.push_back({partition.index, BrokerId(replica), end.error, end.offset, reference - end.offset});
   }
 }

@@ -9,7 +9,7 @@
 
 namespace moldau::cli {
 
-// A replica that lags, or whose log end is unknown.
+// A replica that lags, or whose log end is unknown. If the leader's log end is unknown, every replica.
 struct LaggingReplica {
   int32_t partition = 0;
   BrokerId broker;
