@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Installs Apache Kafka and every client into the cache directory, so that no case spends its time limit on that."""
+"""Installs Apache Kafka, every client and the first release into the cache directory, so that no case spends its time limit on that."""
 import pathlib
 import sys
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent)
 from clients.clients import CLIENTS  # noqa: E402
+from harness import released  # noqa: E402
 from kafka import kafka  # noqa: E402
 
 if __name__ == "__main__":
@@ -12,3 +13,4 @@ if __name__ == "__main__":
     kafka.class_archive()
     for client in CLIENTS:
         client.ready()
+    released.program()

@@ -11,6 +11,7 @@ from cases_admin import metrics
 from cases_cli import answer, moldau
 from cases_replication import move_leaders, records
 from cases_requirements import create, reassign
+from harness import released
 from harness.batches import batch
 from harness.broker import MOLDAU
 from harness.cases import case
@@ -248,9 +249,37 @@ def s61_a_cluster_without_the_feature_gets_quorum_acks_by_an_upgrade_and_can_go_
         wait_for_slack(cluster, topic, 1)
         assert answer(broker, "topic", "describe", topic)[0]["quorum_required_acks"] == 2
         assert call(broker.port, "ApiVersions", 0, {})["api_keys"] == apis
+        moldau(broker, "config", "alter", "topic", topic, "--set", "min.insync.replicas=5")
+        wait_until(lambda: answer(broker, "topic", "describe", topic)[0]["quorum_required_acks"] == 3, 30, "the k in force")
+        moldau(broker, "config", "alter", "topic", topic, "--delete", "min.insync.replicas")
         moldau(broker, "config", "alter", "broker", "default", "--delete", "quorum.required.acks")
         wait_for_slack(cluster, topic, 0)
         moldau(broker, "features", "disable", "--feature", "quorum.acks.version")
+
+
+@case(full=True, within=600)
+def a_cluster_of_the_first_release_gets_quorum_acks_by_a_rolling_restart(context):
+    cluster = Cluster(context, ["moldau"] * 3, formatted=False)
+    nodes = [cluster.controller, *cluster.brokers.values()]
+    for node in nodes:
+        node.program = released.program()
+    cluster.start()
+    broker, topic = cluster.brokers[1], context.topic()
+    create(cluster, topic, [1, 2, 3])
+    upgrade = ["features", "upgrade", "--feature", "quorum.acks.version=1"]
+    with nothing_is_lost(context, cluster, [topic]) as traffic:
+        for node in nodes:
+            assert moldau(broker, *upgrade, check=False).returncode == 1, "a node is not upgraded yet"
+            node.stop()
+            node.program = MOLDAU
+            node.start()
+            cluster.in_sync(topic, 3)
+            traffic.goes_on()
+        moldau(broker, *upgrade)
+        moldau(broker, "config", "alter", "topic", topic, "--set", "quorum.required.acks=2")
+        wait_for_slack(cluster, topic, 1)
+        cluster.brokers[cluster.partitions(topic)[0]["leader_id"]].kill9()
+        wait_until(lambda: elections(cluster) == {"clean": 1, "unclean": 0}, 30, "an election from log ends")
 
 
 def leader_dies_beside_a_stalled_follower(context, clients):
@@ -358,6 +387,8 @@ def an_operator_can_elect_the_last_replica_of_a_quorum_topic(context):
     for number in (1, 2):
         cluster.brokers[number].kill9()
     cluster.wait_for(topic, lambda p: p["leader_id"] == -1, "no leader")
+    longest = {"partition": 0, "replica": 3, "log_end_offset": 1, "lag": 0, "state": "longest log"}
+    wait_until(lambda: longest in answer(cluster.brokers[3], "topic", "describe", topic)[0]["lagging_replicas"], 30, "the log end of broker 3")
 
     def elected():
         response = call(cluster.brokers[3].port, "ElectLeaders", 2, {"election_type": 1, "timeout_ms": 30000,
@@ -367,6 +398,8 @@ def an_operator_can_elect_the_last_replica_of_a_quorum_topic(context):
     cluster.wait_for(topic, lambda p: p["leader_id"] == 3, "the last replica to lead")
     moldau(cluster.brokers[3], "config", "alter", "topic", topic, "--delete", "quorum.required.acks")
     assert len(rdkafka.read(cluster.brokers[3], topic, 1)) == 1
+    assert re.search(f"WARN .*unclean election of broker 3 for {topic}-0: .*broker 1 did not report.*broker 3 reported log end 1",
+                     cluster.controller.log.read_text())
     assert elections(cluster) == {"clean": 0, "unclean": 1}
 
 

@@ -104,6 +104,7 @@ class MoldauBroker(Broker):
     kind = "moldau"
     clean_exit_codes = (0,)
     formatted = True
+    program = MOLDAU  # a case may set another release
 
     def __init__(self, folder, properties=None, **named):
         self.admin_port = free_port()
@@ -114,9 +115,9 @@ class MoldauBroker(Broker):
             raise FileNotFoundError(f"{MOLDAU} is missing: run ./dev build")
         if self.formatted and not (self.data / "meta.properties").exists():
             # Of what it refuses the start says why.
-            run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, "--ignore-formatted", *self.format_arguments],
+            run([self.program, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, "--ignore-formatted", *self.format_arguments],
                 check=bool(self.format_arguments))
-        return [MOLDAU, "start", path]
+        return [self.program, "start", path]
 
 
 class KafkaBroker(Broker):
