@@ -52,7 +52,7 @@ def measure(options, folder):
     subjects = [n for n, on in (("moldau", options.moldau != "none"), ("kafka", options.kafka != "none"), ("floor", True)) if on]
     out = []
     for figure in FIGURES:
-        if options.names and figure.name not in options.names:
+        if options.names and not {figure.name, figure.group} & set(options.names):
             continue
         print(f"measuring {figure.name} ...", file=sys.stderr, flush=True)
         runs = figure.measure(figures.Setting(options, folder / figure.name, subjects))

@@ -39,6 +39,7 @@ class Figure:
     measure: Callable
     at_most: float | None = None         # of Moldau's own value
     share_of_kafka: float | None = None  # Moldau's value by Kafka's
+    group: str | None = None             # a name that selects several figures
 
 
 @dataclasses.dataclass

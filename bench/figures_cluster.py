@@ -317,23 +317,31 @@ def _failover(subject, configs=None, ms_since_fencing=None):
     def leaders():
         told = call(survivor.port, "Metadata", 12, {"topics": [{"name": topic}], "allow_auto_topic_creation": False})["topics"][0]
         return {p["partition_index"]: p["leader_id"] for p in told["partitions"]}
+
+    def produce_to_all():
+        left = set(range(LED))
+        while left:
+            led = leaders()
+            for number in set(led.values()) - {victim, -1}:
+                wanted = [p for p in left if led[p] == number]
+                if not wanted:
+                    continue
+                try:
+                    answer = call(subject.cluster.brokers[number].port, "Produce", 9, {
+                        "transactional_id": None, "acks": -1, "timeout_ms": 30000,
+                        "topic_data": [{"name": topic, "partition_data": [{"index": p, "records": records} for p in wanted]}]})
+                except (OSError, Closed):
+                    continue
+                left -= {p["index"] for p in answer["responses"][0]["partition_responses"] if p["error_code"] == 0}
     subject.cluster.brokers[victim].kill9()
     _asked_until(lambda: any(leader != victim for leader in leaders().values()))
-    began, left = time.monotonic(), set(range(LED))
-    while left:
-        led = leaders()
-        for number in set(led.values()) - {victim, -1}:
-            wanted = [p for p in left if led[p] == number]
-            if not wanted:
-                continue
-            try:
-                answer = call(subject.cluster.brokers[number].port, "Produce", 9, {
-                    "transactional_id": None, "acks": -1, "timeout_ms": 30000,
-                    "topic_data": [{"name": topic, "partition_data": [{"index": p, "records": records} for p in wanted]}]})
-            except (OSError, Closed):
-                continue
-            left -= {p["index"] for p in answer["responses"][0]["partition_responses"] if p["error_code"] == 0}
+    began = time.monotonic()
+    produce_to_all()
     took = ms_since_fencing(topic, victim) if ms_since_fencing else (time.monotonic() - began) * 1000
+    if ms_since_fencing:  # the same again without a failure: this client's own share
+        began = time.monotonic()
+        produce_to_all()
+        notes.append(f"Failover with {configs or 'acks=all'}: {took:.0f} ms; the same produces again: {(time.monotonic() - began) * 1000:.0f} ms.")
     subject.cluster.brokers[victim].start()
     subject.until_served(topic, LED)
     return took

@@ -22,6 +22,7 @@ from harness.processes import run
 
 QUORUM = {"quorum.required.acks": "2"}
 STALL_S, RUN_S = 1, 2
+MIN_SECS = 20  # 10,000 samples a run
 
 
 def enable_feature(subject: ClusterSubject) -> None:
@@ -64,6 +65,9 @@ class Variant:
         return setting.folder / f"timeline-{self.broker}-{self.quorum}-{self.stalls}"
 
 
+results: dict[Variant, list[dict[str, float]]] = collections.defaultdict(list)  # of latency(), one for each run
+
+
 def variants(broker: str) -> list[Variant]:
     return [Variant(broker, quorum, stalls) for quorum in ((False, True) if broker == "moldau" else (False,)) for stalls in (False, True)]
 
@@ -85,28 +89,19 @@ def spread(values: Sequence[float], digits: int) -> str:
     return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f}–{max(values):.{digits}f})"
 
 
-def note_target(what: str, value: float, limit: float) -> None:
-    notes.append(f"{what}: {value:.2f}, limit {limit:.2f}: {'met' if value <= limit else 'missed'}.")
-
-
-def note_latencies(results: dict[Variant, list[dict[str, float]]]) -> None:
+def note_latencies() -> None:
     notes.extend(["", "| topic | stalls | produce p50, ms | produce p99.9, ms | produce to consume p99.9, ms |",
                   "| --- | --- | ---: | ---: | ---: |"])
     for variant, runs in results.items():
         cells = [spread([result[key] for result in runs], 0 if runs[0][key] > 100 else 2) for key in ("p50_ms", "p999_ms", "consume_p999_ms")]
         notes.append(f"| {variant.name} | {'yes' if variant.stalls else 'no'} | {' | '.join(cells)} |")
     notes.extend(["", f"At least {min(result['samples'] for runs in results.values() for result in runs):,} samples a run."])
-    if Variant("moldau", True) not in results:
-        return
-    for what, key in (("produce", "p999_ms"), ("produce to consume", "consume_p999_ms")):
-        calm, stalled = (statistics.median(result[key] for result in results[Variant("moldau", True, stalls)]) for stalls in (False, True))
-        note_target(f"Quorum topic with stalls, {what} p99.9 in ms", stalled, max(1.5 * calm, calm + 2))
 
 
 def latency(setting: Setting) -> Any:
     """The cluster that isn't measured is stopped, as in cluster-open."""
     options = vars(setting.options)
-    results: dict[Variant, list[dict[str, float]]] = collections.defaultdict(list)
+    secs = max(options["secs"], MIN_SECS)
 
     def warm_and_stop(subject: ClusterSubject) -> None:
         warm(setting, subject)
@@ -116,16 +111,24 @@ def latency(setting: Setting) -> Any:
         subject.thaw()
         loadgen(subject.port, subject.fresh_topic(), OPEN, THAWED_SECS if subject.name == "kafka" else 1)
         for variant in variants(subject.name):
-            results[variant].append(open_loop(subject, variant, options["secs"], "--tail", 1, "--timeline", variant.timeline(setting)))
+            results[variant].append(open_loop(subject, variant, secs, "--tail", 1, "--timeline", variant.timeline(setting)))
         subject.freeze()
         return results[variants(subject.name)[-1]][-1]["p999_ms"]
     runs = _in_turn(setting, warm_and_stop, measure)
-    note_latencies(results)
+    note_latencies()
     if options["plot"]:
         stalled = sorted((variant for variant in results if variant.stalls), key=lambda variant: variant.broker)
         latency_plot.draw(options["plot"], f"One of two followers stops for {STALL_S} s of every {STALL_S + RUN_S}",
                           {variant.name: variant.timeline(setting) for variant in stalled})
     return runs
+
+
+def share_of_limit(key: str, setting: Setting) -> Any:
+    """A quorum topic's latency with stalls may be 1.5 times that without, or 2 ms more."""
+    if not results:
+        latency(moldau_alone(setting))
+    calm, stalled = (results.get(Variant("moldau", True, stalls), []) for stalls in (False, True))
+    return {"moldau": [b[key] / max(1.5 * a[key], a[key] + 2) for a, b in zip(calm, stalled, strict=True)]}
 
 
 def moldau_alone(setting: Setting) -> Setting:
@@ -181,7 +184,11 @@ def failover(setting: Setting) -> Any:
 FIGURES = [
     Figure("quorum", "three nodes: open loop, one follower stalls for 1 s of every 3; quorum.required.acks=2, Kafka acks=all: p99.9",
            "ms", latency),
-    Figure("quorum-cpu", "the same load without stalls and consumers: CPU of a quorum topic", "times acks=all", cpu, at_most=1.1),
+    Figure("quorum-produce", "the same: produce p99.9 of the quorum topic", "of its limit",
+           functools.partial(share_of_limit, "p999_ms"), at_most=1, group="quorum"),
+    Figure("quorum-consume", "the same: produce-to-consume p99.9", "of its limit",
+           functools.partial(share_of_limit, "consume_p999_ms"), at_most=1, group="quorum"),
+    Figure("quorum-cpu", "the same load without stalls and consumers: CPU of a quorum topic", "times acks=all", cpu, at_most=1.1, group="quorum"),
     Figure("quorum-failover", "the leader of 1,000 quorum partitions is killed: from its fencing to the last first acknowledged produce",
-           "times acks=all", failover, at_most=2),
+           "times acks=all", failover, at_most=2, group="quorum"),
 ]
