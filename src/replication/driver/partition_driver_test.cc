@@ -276,6 +276,35 @@ TEST(PartitionDriver, a_fetch_that_waited_in_vain_rests_until_something_happens)
   EXPECT_EQ(same, false) << "the log's start has moved between the two";
 }
 
+TEST(PartitionDriver, each_rise_of_the_high_watermark_wakes_a_consumer) {
+  BrokerBench b(6);
+  b.add_broker(BrokerId(2));
+  b.add_topic("t", 1, test::kSelf, BrokerId(2));
+  b.apply();
+  const auto fetch = [&](int64_t offset, std::optional<ports::FetchingReplica> replica) {
+    auto request = std::make_shared<ports::FetchRequest>();
+    request->parts.push_back({b.id("t"), Offset(offset), 1000});
+    request->replica = replica;
+    request->max_bytes = 1000;
+    request->min_bytes = 20;
+    request->max_wait = 5s;
+    auto answered = std::make_shared<bool>(false);
+    b.node().post([&b, request, answered] {
+      b.process().partitions().fetch(b.process().lane(), request, [answered](auto) { *answered = true; });
+    });
+    b.world().run_for(200ms);
+    return answered;
+  };
+  for (int i = 0; i < 3; ++i) b.begin_produce("t");
+  b.world().run_for(200ms);
+  for (int64_t offset = 0; offset < 3; ++offset) {
+    const auto consumed = fetch(offset, std::nullopt);
+    EXPECT_FALSE(*consumed) << offset;
+    fetch(offset + 1, ports::FetchingReplica{BrokerId(2)});
+    EXPECT_TRUE(*consumed) << offset;
+  }
+}
+
 TEST(PartitionDriver, records_are_deleted_from_the_start_up_to_the_high_watermark) {
   BrokerBench b(5);
   b.add_topic("t");

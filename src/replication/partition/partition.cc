@@ -38,6 +38,7 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
   leader_id_ = host_->self;
   epoch_ = std::max(epoch_, term.epoch);
   if (new_epoch) log_->assign_epoch(term.epoch, log_->log_end());
+  if (!leader_) uncommitted_.restart(log_->log_end());
   const Offset before = leader_ ? leader_->high_watermark() : Offset(-1);
   if (leader_) {
     if (new_epoch && !must_flush_first())
@@ -48,7 +49,7 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
                     log_->log_end(), now, !must_flush_first());
   }
   ++host_->news;
-  if (leader_->high_watermark() != before) grown(std::exchange(hidden_bytes_, 0));
+  if (leader_->high_watermark() != before) grown();
   if (new_epoch) tell_change();
   review_members();
   if (new_epoch && !leader_->is_durable()) flush({});
@@ -62,6 +63,7 @@ bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_wat
     stop_leading();
   else
     high_watermark_ = follower_high_watermark(known_high_watermark, log_->log_start(), log_->log_end());
+  if (new_epoch) uncommitted_.restart(log_->log_end());
   epoch_ = epoch;
   leader_id_ = leader;
   ack_waits_.abandon(known_leader());
@@ -75,7 +77,6 @@ void Partition::stop_leading() {
   high_watermark_ = leader_->high_watermark();
   leader_.reset();
   review_timer_.cancel();
-  hidden_bytes_ = 0;
 }
 
 void Partition::tell_change() {
@@ -203,7 +204,7 @@ ports::AppendOutcome Partition::append_valid(MutableBytes batches, ValidBatch& v
   outcome.log_append_time = appended->duplicate ? appended->duplicate_timestamp : valid.append_time;
   if (appended->rolled) flush({});
   if (!appended->duplicate) {
-    hidden_bytes_ += appended->bytes;
+    uncommitted_.add(appended->bytes);
     const int64_t records = appended->last_offset - appended->first_offset + 1;
     count({.records = static_cast<uint64_t>(records), .bytes = static_cast<uint64_t>(appended->bytes)});
   }
@@ -229,7 +230,7 @@ Result<Offset> Partition::append_own(MutableBytes batch) {
   append_succeeded();
   if (appended->rolled) flush({});
   flush_within(options_.log.flush_ms);
-  hidden_bytes_ += appended->bytes;
+  uncommitted_.add(appended->bytes);
   const Offset end = appended->last_offset + int64_t{1};
   if (must_flush_first())
     flush({});
@@ -280,13 +281,9 @@ void Partition::show(Offset end) {
     for (const FollowerState& follower : leader_->followers())
       if (const auto at = host_->rests.find(follower.id); at != host_->rests.end())
         leader_->on_rest(follower.id, at->second);
-  if (leader_->on_append(end, now)) {
-    const int64_t bytes = std::exchange(hidden_bytes_, 0);
-    grown(bytes);
-    tell_growth(log_end_listeners_, bytes);
-  } else {
-    tell_growth(log_end_listeners_, hidden_bytes_);
-  }
+  const int64_t bytes = uncommitted_.at_most();
+  if (leader_->on_append(end, now)) grown();
+  tell_growth(log_end_listeners_, bytes);
 }
 
 void Partition::tell_growth(Listeners& listeners, int64_t bytes) {
@@ -299,7 +296,8 @@ void Partition::tell_growth(Listeners& listeners, int64_t bytes) {
 }
 
 // The high watermark has risen.
-void Partition::grown(int64_t bytes) {
+void Partition::grown() {
+  const int64_t bytes = uncommitted_.commit(high_watermark(), log_->log_end());
   ++host_->news;
   log_->on_high_watermark(high_watermark());
   if (leader_) ack_waits_.release(*leader_);
@@ -332,8 +330,7 @@ void Partition::update_rules() {
   leader_->set_rules(leader_rules());
   if (!used_quorum && !leader_->uses_quorum()) return;
   ++host_->news;  // resting fetches may be needed for a proposal
-  if (leader_->on_append(leader_->log_end(), host_->lane.clock().now()))
-    grown(std::exchange(hidden_bytes_, 0));
+  if (leader_->on_append(leader_->log_end(), host_->lane.clock().now())) grown();
   review_members();
 }
 
@@ -358,7 +355,7 @@ void Partition::shrink_isr() {
   const Instant now = host_->lane.clock().now();
   propose(leader_->shrink(now));
   // Whom the high watermark waited for may have ceased to count, with nobody else to fetch.
-  if (leader_->on_append(leader_->log_end(), now)) grown(std::exchange(hidden_bytes_, 0));
+  if (leader_->on_append(leader_->log_end(), now)) grown();
   review_members();
 }
 
@@ -367,7 +364,7 @@ void Partition::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
   const auto effect = leader_->on_answer(number, answer, host_->lane.clock().now());
   ++host_->news;
   if (effect.again && host_->propose) host_->propose(identity_.id, *effect.again);
-  if (effect.high_watermark_rose) grown(std::exchange(hidden_bytes_, 0));
+  if (effect.high_watermark_rose) grown();
   review_members();
 }
 

@@ -34,6 +34,7 @@
 #include "replication/partition/cleaning_run.h"
 #include "replication/partition/delayed_removals.h"
 #include "replication/partition/partition_host.h"
+#include "replication/uncommitted_bytes.h"
 
 namespace moldau {
 
@@ -256,7 +257,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void show(Offset end);  // what is below counts towards the high watermark
   using Listeners = std::vector<std::weak_ptr<GrowthListener>>;
   static void tell_growth(Listeners& listeners, int64_t bytes);
-  void grown(int64_t bytes);
+  void grown();
   void propose(const std::optional<IsrChange>& change) const;
   Leader::Rules leader_rules() const {
     return {options_.min_insync_replicas, host_->max_lag, options_.quorum_required_acks,
@@ -328,7 +329,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Listeners listeners_;          // of the high watermark
   Listeners log_end_listeners_;  // followers that wait
   size_t listeners_before_sweep_ = 16;
-  int64_t hidden_bytes_ = 0;  // appended and not shown
+  UncommittedBytes uncommitted_;
   AckWaits ack_waits_{host_->lane};
   io::Timer review_timer_;
   std::vector<std::shared_ptr<DeleteWait>> deletions_;  // that wait for other replicas

@@ -62,8 +62,7 @@ void Partition::start_flush() {
 
 // What a new leader has found in its log counts once it is synced, even if a full disk has refused the epoch file.
 void Partition::on_records_synced() {
-  if (leader_ && leader_->on_durable(log_->synced_end(), host_->lane.clock().now()))
-    grown(std::max<int64_t>(std::exchange(hidden_bytes_, 0), 1));
+  if (leader_ && leader_->on_durable(log_->synced_end(), host_->lane.clock().now())) grown();
   review_members();
 }
 

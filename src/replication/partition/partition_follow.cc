@@ -86,6 +86,7 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
   }
   append_succeeded();
   if (appended->rolled) flush({});
+  uncommitted_.add(appended->bytes);
   if (appended->bytes > 0) flush_within(options_.log.flush_ms);
   follow_high_watermark(fetched.high_watermark);
   const Offset start = std::min(fetched.log_start, high_watermark_);
@@ -101,9 +102,7 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
 
 void Partition::follow_high_watermark(Offset leaders) {
   const Offset now = follower_high_watermark(leaders, log_->log_start(), log_->log_end());
-  const int64_t risen = now - high_watermark_;
-  high_watermark_ = now;
-  if (risen > 0) grown(risen);
+  if (now > std::exchange(high_watermark_, now)) grown();
 }
 
 // ---- cutting

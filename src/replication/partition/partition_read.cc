@@ -121,7 +121,7 @@ void Partition::on_follower_fetch(const ports::FetchRequest& request, const port
   if (effect.error != ErrorCode::kNone) outcome = {.error = effect.error, .leader = known_leader()};
   propose(effect.change);
   if (!deletions_.empty()) release_deletions(ErrorCode::kNone);
-  if (effect.high_watermark_rose) grown(std::exchange(hidden_bytes_, 0));
+  if (effect.high_watermark_rose) grown();
   review_members();
 }
 
