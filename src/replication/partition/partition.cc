@@ -169,11 +169,10 @@ std::optional<ports::AppendOutcome> Partition::validate_and_append(const AppendC
     return acknowledge(ack, std::move(outcome), later);
   }
   // Neither acknowledged nor shown to anybody before it is durable; that holds for a duplicate of it too.
-  flush([self = shared_from_this(), ack, outcome = std::move(outcome),
-         later = later.take()](Status flushed) mutable {
+  flush([this, ack, outcome = std::move(outcome), later = later.take()](Status flushed) mutable {
     if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
-    if (!flushed || !ack || self->is_decided(*ack, outcome)) return later(std::move(outcome));
-    self->ack_waits_.add(*ack, std::move(outcome), std::move(later));
+    if (!flushed || !ack || is_decided(*ack, outcome)) return later(std::move(outcome));
+    ack_waits_.add(*ack, std::move(outcome), std::move(later));
   });
   return std::nullopt;
 }

@@ -21,6 +21,7 @@ void Partition::work_done() {
   if (when_retired_) std::exchange(when_retired_, {})();
 }
 
+// `done` is kept in this partition and called while it lives, so it must not own it.
 void Partition::flush(FlushDone done) {
   flush_waiters_.push_back(std::move(done));
   if (!flushing_ && !cutting_) start_flush();
@@ -30,6 +31,7 @@ void Partition::start_flush() {
   auto waiters = std::exchange(flush_waiters_, {});
   auto work = log_->prepare_flush(log_->log_end());
   if (!work) {  // all is durable, or never will be: a failed sync has fenced the log
+    const auto keep = shared_from_this();
     const Status status =
         log_->fenced() ? Status(fail(ErrorCode::kKafkaStorageError, log_->fenced_reason())) : Status();
     for (FlushDone& done : waiters)

@@ -93,10 +93,10 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
   if (start > log_->log_start() && log_->advance_log_start(start, high_watermark_)) ++host_->news;
   if (!must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
-  flush([self = shared_from_this(), epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
+  flush([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
-    if (!self->follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-    done(self->followed());
+    if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    done(followed());
   });
 }
 

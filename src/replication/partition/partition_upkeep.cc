@@ -32,14 +32,14 @@ void Partition::retain(io::Task done) {
 void Partition::flush_and_retain(Retention check) {
   if (resting() || log_->cleaning()) return check.done();
   if (!log_->flush_due() && !flushing_) return retain_once(std::move(check));
-  flush([self = shared_from_this(), check = std::move(check)](Status flushed) mutable {
-    if (self->resting()) return check.done();
-    if (!flushed && self->log_->shortage() != Shortage::kDiskSpace) {
-      if (!self->log_->fenced()) self->retain_later();
+  flush([this, check = std::move(check)](Status flushed) mutable {
+    if (resting()) return check.done();
+    if (!flushed && log_->shortage() != Shortage::kDiskSpace) {
+      if (!log_->fenced()) retain_later();
       return check.done();
     }
     if (!flushed) check.unflushed = Log::Unflushed::kDelete;
-    self->retain_once(std::move(check));
+    retain_once(std::move(check));
   });
 }
 
@@ -130,13 +130,11 @@ void Partition::find_dirty(std::move_only_function<void(std::optional<CleaningCa
 void Partition::clean(const DirtySection& section, const CleaningOptions& how, CleaningRate rate,
                       std::move_only_function<void(bool)> done) {
   if (!resting() && log_->flush_due()) {  // only what is durable is compacted
-    return flush(
-        [self = shared_from_this(), section, how, rate, done = std::move(done)](Status flushed) mutable {
-          if (!flushed) return done(false);
-          if (self->resting() || self->log_->flush_due())
-            return done(false);  // it grows faster than the disk; later
-          self->clean(section, how, rate, std::move(done));
-        });
+    return flush([this, section, how, rate, done = std::move(done)](Status flushed) mutable {
+      if (!flushed) return done(false);
+      if (resting() || log_->flush_due()) return done(false);  // it grows faster than the disk; later
+      clean(section, how, rate, std::move(done));
+    });
   }
   auto work = resting() || uncleanable_ ? nullptr
                                         : log_->prepare_cleaning(section, how, host_->lane.clock().wall_ms());
