@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+"""Writes docs/reference/cli.md from the --help texts of a binary: cli_reference.py [BINARY], by default build/moldau."""
+import pathlib
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+PAGE = ROOT / "docs" / "reference" / "cli.md"
+COMMON_OPTIONS_FROM = ("topic", "list")
+COMMON_OPTIONS = ("--bootstrap-server", "--format", "--timeout")
+
+INTRODUCTION = """\
+# Commands
+
+`./dev build && python3 tools/cli_reference.py` generates this page from the `--help` texts.
+
+Every command has `--help`. Commands that take `--bootstrap-server` use the Kafka protocol, so they also work with Apache Kafka.
+They support only PLAINTEXT listeners.
+
+| exit code | meaning |
+| ---: | --- |
+| 0 | Success. |
+| 1 | The command was refused or failed, or it could not write its output. Standard error has the reason. |
+| 2 | Wrong usage. |
+
+A closed pipe ends a command with SIGPIPE. Configuration files, reassignment plans and the input of `produce` may have a
+byte-order mark, UTF-16 encoding and any line ending.
+"""
+
+
+def help_text(binary: pathlib.Path, words: tuple[str, ...]) -> str:
+    text = subprocess.run([binary, *words, "--help"], capture_output=True, text=True, check=True).stdout
+    return "".join(f"{line.rstrip()}\n" for line in text.strip().splitlines())
+
+
+def option_entry(text: str, option: str) -> str:
+    """The option's lines in a help text, or an empty string."""
+    match = re.search(rf"^  (?:-\w,)?{option}\s.*\n(?: {{3,}}.*\n)*", text, re.MULTILINE)
+    return match[0] if match else ""
+
+
+def commands(binary: pathlib.Path, words: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], str]]:
+    """Each command with its help text, followed by its subcommands."""
+    text = help_text(binary, words)
+    yield words, text
+    listed = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
+    for name in re.findall(r"^  ([a-z][\w-]*)", listed, re.MULTILINE):
+        yield from commands(binary, (*words, name))
+
+
+def section(words: tuple[str, ...], text: str, common: dict[str, str]) -> str:
+    shared = [option for option, entry in common.items() if entry in text]
+    for entry in [option_entry(text, "--help"), *(common[option] for option in shared)]:
+        text = text.replace(entry, "")
+    text = re.sub(r"\nOptions:\n(?=\n|$)", "", text).strip()
+    note = "\nCommon options: " + ", ".join(f"`{option}`" for option in shared) + ".\n" if shared else ""
+    return f"\n{'###' if len(words) > 1 else '##'} {' '.join(('moldau', *words))}\n\n```\n{text}\n```\n{note}"
+
+
+def page(binary: pathlib.Path) -> str:
+    texts = dict(commands(binary))
+    common = {option: entry for option in COMMON_OPTIONS if (entry := option_entry(texts[COMMON_OPTIONS_FROM], option))}
+    links = "".join(f"* [{words[0]}](#moldau-{words[0]})\n" for words in texts if len(words) == 1)
+    sections = "".join(section(words, text, common) for words, text in texts.items())
+    return f"{INTRODUCTION}\n{links}\n## Common options\n\n```\n{''.join(common.values())}```\n{sections}"
+
+
+if __name__ == "__main__":
+    PAGE.write_text(page(pathlib.Path(sys.argv[1]).absolute() if len(sys.argv) > 1 else ROOT / "build" / "moldau"))
