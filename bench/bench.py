@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Moldau side by side with Apache Kafka 4.4.0 and with the floor: the table of docs/PERFORMANCE.md.
+"""Moldau side by side with Apache Kafka 4.4.0 and with the floor: the table of docs/reference/performance.md.
 
   ./dev bench                     every figure, median of 5, alternating
   ./dev bench produce             one figure
   ./dev bench --runs 1 --secs 3   a quick look
   ./dev bench --kafka none        without Apache Kafka
-How each figure is measured: docs/PERFORMANCE.md.
+How each figure is measured: docs/reference/performance.md.
 """
 import argparse
 import datetime

@@ -2,7 +2,7 @@
 """Makes the C++ tables of configuration keys from schema/config/*.config and broker.effects.
 
 Usage: config_compiler.py SCHEMA_FOLDER OUTPUT.cc
-       config_compiler.py SCHEMA_FOLDER --document docs/CONFIG.md [--check]   the same as a page; --check only compares
+       config_compiler.py SCHEMA_FOLDER --document docs/reference/configuration.md [--check]   the same as a page; --check only compares
 """
 import fnmatch
 import pathlib
@@ -122,60 +122,46 @@ def compile_file(path, out, effects):
     return table
 
 
-HOW = {"read-only": "no", "per-broker": "one broker", "cluster-wide": "yes"}
+HOW = {"read-only": "no", "per-broker": "per broker", "cluster-wide": "yes"}
 DOES = {"force": "", "start": "", "none": "no effect: ", "refuse": "other values are refused: "}
 
 
-READING = """\
-## How the configuration is read
+INTRODUCTION = """\
+# Configuration keys
 
-`moldau start` and `moldau storage` read it the same way and print the same warnings.
+`./dev check --fix` generates this page from `schema/config`. [Configure a node](../operate/configure.md) explains where
+values come from and how to change them.
 
-* A file may be UTF-8, UTF-16 or UTF-32, with a byte-order mark, and with LF, CR LF or CR. A line that is not UTF-8 is
-  Latin-1, as in Kafka. Values are trimmed, also in the environment.
-* As in Kafka, these are taken literally: quotes, a comment after a value, `$NAME`, `~`, and a placeholder that no provider
-  resolves. Of a repeated key the last value counts. Each case gets a warning.
-* `broker.id` stands in for `node.id`, and `log.dir` for `log.dirs`. `KAFKA_KRAFT_CLUSTER_ID` and `KAFKA_CLUSTER_ID` stand in
-  for `CLUSTER_ID`, which `moldau storage format` uses if `--cluster-id` is not given.
-* A value that breaks one of Kafka's rules between keys gets a warning. For example, `replica.fetch.wait.max.ms` may not exceed `replica.lag.time.max.ms`, and
-  `socket.request.max.bytes` may not exceed a positive `queued.max.request.bytes`. Kafka would not start.
+Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau adds three keys:
 
-## Config providers
-
-```
-config.providers=env
-config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
-broker.rack=${env:RACK}
-```
-
-| class | placeholder | `config.providers.NAME.param.…` |
+| key | default | meaning |
 | --- | --- | --- |
-| `EnvVarConfigProvider` | `${NAME:VARIABLE}` | `allowlist.pattern`: a regular expression (ECMAScript syntax) for the variable's whole name |
-| `FileConfigProvider` | `${NAME:/path/of.properties:key}` | `allowed.paths`: absolute paths, compared after resolving symbolic links |
-| `DirectoryConfigProvider` | `${NAME:/directory:file}` | `allowed.paths`, likewise |
+| `moldau.admin.listener` | `127.0.0.1:9404` | `host:port` of the [admin port](../operate/monitor.md), or `none`. Read at startup. |
+| `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
+| `quorum.required.acks` | `-1` (off) | [Acknowledge a record when this many replicas have it](../operate/quorum-acks.md). |
 
-Placeholders are resolved once, at the start; those in dynamic configurations are not resolved. Other classes are refused.
-Warnings and errors about the configuration show the placeholder instead of the value. As in Kafka, DescribeConfigs shows the
-value unless the key is a password, and the log names the addresses and directories that the node uses.
+In the column "valid", `a..b` is a range, `one(…)` is one of the values, `ione(…)` is the same in any letter case,
+`list(…)` is a list of the values, and `list+` is a list that must not be empty.
+
+## Brokers and controllers
+
+The column "dynamic" says whether a key can change while the node runs. An empty last column means that the key is in effect.
+If you set a key that has no effect to a value other than its default, the node logs that once at startup.
+
+| key | type | default | valid | dynamic | in Moldau |
+| --- | --- | --- | --- | --- | --- |
 """
 
 
 def document(folder, effects):
-    """docs/CONFIG.md."""
-    out = ["# Configuration", "",
-           "Generated from schema/config by tools/config_compiler.py; `./dev check` holds it to that.", "",
-           "Keys, types, defaults and valid values are Apache Kafka 4.4's. A value counts from the first place that has it: set for",
-           "this broker while it runs, set for all brokers while they run, `--override`, the environment (`KAFKA_LOG_DIRS` is",
-           "`log.dirs`; `KAFKA_CFG_…` means the same), the file, the default. An unknown key is a line in the log at the start.", "",
-           *READING.splitlines(), "",
-           "## Brokers and controllers", "",
-           "*While it runs*: whether kafka-configs can change it. A key without effect is named once at the start, if it is set.", "",
-           "| key | type | default | valid | while it runs | in Moldau |", "| --- | --- | --- | --- | --- | --- |"]
+    """docs/reference/configuration.md."""
+    out = INTRODUCTION.splitlines()
     for name, kind, default, valid, _, *rest in rows(folder / "broker.config"):
         effect, reason = effect_of(effects, name)
         how = "no" if effect == "start" else HOW.get(rest[0] if rest else "", "no")
         out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} | {how} | {DOES[effect]}{reason} |")
-    for title, file, column in (("Topics", "topic", "falls back on"), ("Groups", "group", "falls back on"),
+    for title, file, column in (("Replication throttles (dynamic broker keys)", "broker_quota", None),
+                                ("Topics", "topic", "broker default"), ("Groups", "group", "broker default"),
                                 ("Client metrics subscriptions", "client_metrics", None)):
         out += ["", f"## {title}", "", "| key | type | default | valid |" + (f" {column} |" if column else ""),
                 "| --- | --- | --- | --- |" + (" --- |" if column else "")]

@@ -128,12 +128,12 @@ def check_format(findings):
 
 def config_document(*arguments):
     return subprocess.run([sys.executable, str(ROOT / "tools" / "config_compiler.py"), str(ROOT / "schema" / "config"), "--document",
-                           str(ROOT / "docs" / "CONFIG.md"), *arguments], capture_output=True, text=True)
+                           str(ROOT / "docs" / "reference" / "configuration.md"), *arguments], capture_output=True, text=True)
 
 
 def check_config_document(findings):
     if config_document("--check").returncode:
-        findings.append("docs/CONFIG.md: isn't what schema/config says; run ./dev check --fix")
+        findings.append("docs/reference/configuration.md: isn't what schema/config says; run ./dev check --fix")
 
 
 def fix_format():

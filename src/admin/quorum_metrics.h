@@ -1,4 +1,4 @@
-// The metrics of quorum acknowledgements (docs/QUORUM_ACKS.md).
+// The metrics of quorum acknowledgements (docs/operate/quorum-acks.md).
 #pragma once
 #include "admin/node_sample.h"
 #include "metrics/prometheus_text.h"

@@ -1,5 +1,5 @@
 // Entries that a request names more than once. Kafka responds to each, so a small request can ask for the same large group
-// or configuration until memory is exhausted. See docs/LIMITS.md.
+// or configuration until memory is exhausted. See docs/reference/limits.md.
 #pragma once
 #include <cstddef>
 #include <set>

@@ -1,4 +1,4 @@
-// Crash at every step; the outcomes are a table in docs/CONTROLLER.md (documentation_test.cc).
+// Crash at every step; the outcomes are a table in docs/internals/controller-crashes.md (documentation_test.cc).
 #include <gtest/gtest.h>
 
 #include "controller/testdata/crash_table.h"

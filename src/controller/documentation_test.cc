@@ -1,4 +1,4 @@
-// docs/CONTROLLER.md prints the tables that the code has. MOLDAU_REWRITE=1 writes them.
+// The pages in kPages contain tables that are generated from the code. MOLDAU_REWRITE=1 writes them.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -15,7 +15,9 @@
 namespace moldau {
 namespace {
 
-constexpr const char* kPath = MOLDAU_TESTDATA "/../../../docs/CONTROLLER.md";
+constexpr const char* kPath = MOLDAU_TESTDATA "/../../../docs/internals/controller.md";
+constexpr const char* kPages[] = {kPath, MOLDAU_TESTDATA "/../../../docs/internals/controller-crashes.md",
+                                  MOLDAU_TESTDATA "/../../../tests/REQUIREMENTS.md"};
 
 std::string row(std::initializer_list<std::string_view> cells) {
   std::string line = "|";
@@ -36,7 +38,7 @@ std::string diagram(const Table& table) {
 template <class Table>
 std::string transitions(const Table& table) {
   std::string text =
-      row({"from", "to", "when", "records", "instead of"}) + row({"---", "---", "---", "---", "---"});
+      row({"from", "to", "when", "records", "replaces"}) + row({"---", "---", "---", "---", "---"});
   for (const auto& t : table) text += row({name_of(t.from), name_of(t.to), t.when, t.records, t.replaces});
   return text + diagram(table);
 }
@@ -51,13 +53,13 @@ std::string table(const std::string& name) {
       text += row({name_of(t.from), name_of(t.to), t.when, t.records});
   }
   if (name == "selectors") {
-    text = row({"election", "first", "then", "at last", "instead of"}) +
+    text = row({"election", "first", "then", "last resort", "replaces"}) +
            row({"---", "---", "---", "---", "---"});
     for (const LeaderSelector& s : kLeaderSelectors)
       text += row({s.name, s.first, s.then, s.at_last, s.replaces});
   }
   if (name == "requirements") {
-    text = row({"", "what", "shown by", "with real nodes"}) + row({"---", "---", "---", "---"});
+    text = row({"id", "requirement", "tests", "checked with real nodes"}) + row({"---", "---", "---", "---"});
     const auto tests = test::tests_by_requirement(MOLDAU_TESTDATA "/../../..");
     for (const test::Requirement& r : test::kRequirements) {
       std::string names;
@@ -67,8 +69,8 @@ std::string table(const std::string& name) {
     }
   }
   if (name == "crashes") {
-    text =
-        row({"operation", "step", "crash before its commit", "after it"}) + row({"---", "---", "---", "---"});
+    text = row({"operation", "batch", "crash before commit", "crash after commit"}) +
+           row({"---", "---", "---", "---"});
     test::CrashExploration exploration;
     for (const test::CrashOperation& operation : test::crash_operations()) {
       int number = 0;
@@ -97,13 +99,14 @@ std::string filled(const std::string& page) {
 }
 
 TEST(Documentation, the_page_about_the_controller_has_the_codes_tables) {
-  std::ifstream in(kPath);
-  const std::string page{std::istreambuf_iterator<char>(in), {}};
-  ASSERT_FALSE(page.empty()) << kPath;
-  if (std::getenv("MOLDAU_REWRITE"))
-    std::ofstream(kPath) << filled(page);
-  else
-    EXPECT_EQ(page, filled(page)) << "run with MOLDAU_REWRITE=1";
+  for (const char* path : kPages) {
+    const std::string page = test::contents_of(path);
+    ASSERT_TRUE(page.contains("<!-- end -->")) << path;
+    if (std::getenv("MOLDAU_REWRITE"))
+      std::ofstream(path) << filled(page);
+    else
+      EXPECT_EQ(page, filled(page)) << path << ": run with MOLDAU_REWRITE=1";
+  }
 }
 
 TEST(Documentation, the_functions_and_stories_that_the_steps_name_are_there) {

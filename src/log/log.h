@@ -1,4 +1,4 @@
-// Log: one replica's records, in Apache Kafka's files (docs/ON_DISK.md).
+// Log: one replica's records, in Apache Kafka's files (docs/internals/storage.md).
 //
 // Owner: one lane at a time. Three kinds of calls:
 //   on the lane   everything that isn't marked otherwise. May append to the page cache, create or open a file, read what

@@ -1,5 +1,5 @@
 // LogCleaning: one compaction of one log, as a work that takes turns between the pool and the log's lane. It reads closed
-// segments that are durable, and while it runs nothing else takes segments away. docs/ON_DISK.md, "Compaction".
+// segments that are durable, and while it runs nothing else takes segments away. docs/internals/storage.md, "Compaction".
 //
 //   Turn      who acts                     what it does
 //   kPool     run(), in the pool           map     keys of the dirty section and their latest offsets

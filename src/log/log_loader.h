@@ -1,4 +1,4 @@
-// LogLoader: opens a log's directory. Blocking; one use. docs/ON_DISK.md tells the same for the person who looks at
+// LogLoader: opens a log's directory. Blocking; one use. docs/internals/storage.md tells the same for the person who looks at
 // the files.
 //
 //   tidy        removes what earlier processes meant to remove, completes or drops an interrupted compaction

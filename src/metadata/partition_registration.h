@@ -36,7 +36,7 @@ struct PartitionRegistration {
   LeaderEpoch leader_epoch{0};
   PartitionEpoch partition_epoch{0};
   LeaderRecoveryState recovery_state = LeaderRecoveryState::kRecovered;
-  int8_t slack = 0;        // how many clean members may lack a committed record (docs/QUORUM_ACKS.md)
+  int8_t slack = 0;  // how many clean members may lack a committed record (docs/internals/quorum-acks.md)
   bool hand_over = false;  // a preferred election waits for slack 0
 
   bool operator==(const PartitionRegistration&) const = default;

@@ -1,4 +1,4 @@
-// quorum.required.acks (KIP-250) as brokers and controllers read it from the image. See docs/QUORUM_ACKS.md.
+// quorum.required.acks (KIP-250) as brokers and controllers read it from the image. See docs/operate/quorum-acks.md.
 #pragma once
 #include <cstdint>
 #include <string>

@@ -1,4 +1,4 @@
-// A JSON text as a tree, and the small pieces of writing one. Only for tools and tests: nothing on the wire is JSON.
+// A JSON text as a tree, and the small pieces of writing one. For commands, tests and small files such as quorum-state.
 #pragma once
 #include <optional>
 #include <string>

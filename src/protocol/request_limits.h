@@ -1,4 +1,4 @@
-// Limits on a decoded request as a whole; docs/LIMITS.md gives the reasons. decode() applies them to every request.
+// Limits on a decoded request as a whole; docs/reference/limits.md gives the reasons. decode() applies them to every request.
 #pragma once
 #include <cstddef>
 

@@ -14,7 +14,7 @@ struct LeaderTerm {
   PartitionEpoch partition_epoch;
   std::vector<BrokerId> replicas;
   std::vector<BrokerId> isr;
-  // Quorum acknowledgements (docs/QUORUM_ACKS.md).
+  // Quorum acknowledgements (docs/internals/quorum-acks.md).
   int8_t slack = 0;
   std::vector<BrokerId> other_members = {};  // outside the ISR; empty without slack
   bool hand_over = false;

@@ -1,4 +1,4 @@
-// The leader's rules for quorum acknowledgements (docs/QUORUM_ACKS.md), one by one.
+// The leader's rules for quorum acknowledgements (docs/internals/quorum-acks.md), one by one.
 #include <gtest/gtest.h>
 
 #include "replication/ack_policy.h"

@@ -1,4 +1,4 @@
-// The leader's rules for quorum acknowledgements (docs/QUORUM_ACKS.md): how far a partition with slack is committed, and
+// The leader's rules for quorum acknowledgements (docs/internals/quorum-acks.md): how far a partition with slack is committed, and
 // which ISR and slack to propose. Pure.
 //
 // Invariants

@@ -1,4 +1,4 @@
-"""What has broken elsewhere, by the numbers of docs/KNOWN_BREAKAGES.md: with real clients, and with directories that fail."""
+"""What has broken elsewhere, by the numbers of tests/KNOWN_BREAKAGES.md: with real clients, and with directories that fail."""
 import http.client
 import os
 import subprocess

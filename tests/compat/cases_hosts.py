@@ -73,8 +73,8 @@ def three_hosts(context, **options):
 
 
 def first_example(name, number):
-    """The first file of docs/CLUSTER.md, with the node id and the advertised host of this machine."""
-    text = re.search(r"```\n(.*?)```", (ROOT / "docs" / "CLUSTER.md").read_text(), re.DOTALL)[1]
+    """The first file of docs/start/first-cluster.md, with the node id and the advertised host of this machine."""
+    text = re.search(r"```\n(.*?)```", (ROOT / "docs" / "start" / "first-cluster.md").read_text(), re.DOTALL)[1]
     return text.replace("node.id=1", f"node.id={number}").replace("PLAINTEXT://a:", f"PLAINTEXT://{name}:")
 
 

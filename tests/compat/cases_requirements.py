@@ -1,4 +1,4 @@
-"""What the controller's description asks of brokers that replicate, by its numbers (docs/CONTROLLER.md, Requirements): four
+"""What the controller's description asks of brokers that replicate, by its numbers (tests/REQUIREMENTS.md): four
 nodes."""
 import threading
 

@@ -2,7 +2,7 @@
 reason. One that nothing needs any more is a failure of the case."""
 UNSAID = "Kafka fails (UNKNOWN_SERVER_ERROR); ours says INVALID_REQUEST or INVALID_RECORD"
 SILENT = "Kafka fails and never answers"
-OFFSETS = "docs/COMPATIBILITY.md: ours refuses offsets that fall or have gaps"
+OFFSETS = "docs/reference/differences.md: ours refuses offsets that fall or have gaps"
 
 ALLOWED = {
     "Produce": [
@@ -15,7 +15,7 @@ ALLOWED = {
         (r"isolation_level = -?\d+: \S*error_code is 42, Kafka's -1", UNSAID),
         (r"session_id = (-2147483648|2147483647): ", "Kafka fails at session ids outside the range that it gives"),
         (r"a new session: topics\[0\].topic_id = id 0: ", "Kafka fails at a session with the zero id; ours says UNKNOWN_TOPIC_ID"),
-        (r"a new session: topics\[0\].topic = 'nnn.*session_id is 0", "docs/COMPATIBILITY.md: ours keeps no session with an overlong name"),
+        (r"a new session: topics\[0\].topic = 'nnn.*session_id is 0", "docs/reference/differences.md: ours keeps no session with an overlong name"),
     ],
     "JoinGroup": [
         (r"protocols = doubled: ", "Kafka's coordinator fails at a protocol that is named twice, and leaves the group rebalancing"),

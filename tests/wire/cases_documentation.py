@@ -1,4 +1,4 @@
-"""docs/COMPATIBILITY.md has the APIs that a node advertises. MOLDAU_REWRITE=1 writes them."""
+"""docs/reference/apis.md has the APIs that a node advertises. MOLDAU_REWRITE=1 writes them."""
 import os
 
 from harness import ROOT
@@ -6,7 +6,7 @@ from harness.cases import case
 from harness.client import call
 from harness.messages import Apis
 
-PAGE = ROOT / "docs" / "COMPATIBILITY.md"
+PAGE = ROOT / "docs" / "reference" / "apis.md"
 MARK = "<!-- generated from here on: tests/wire/cases_documentation.py -->\n"
 
 

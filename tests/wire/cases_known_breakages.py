@@ -1,4 +1,4 @@
-"""What has broken elsewhere, by the numbers of docs/KNOWN_BREAKAGES.md: what is no comparison of answers."""
+"""What has broken elsewhere, by the numbers of tests/KNOWN_BREAKAGES.md: what is no comparison of answers."""
 import struct
 import threading
 import time

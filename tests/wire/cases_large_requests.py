@@ -1,5 +1,5 @@
 """Every array of every served API gets 100,000 equal and 100,000 distinct entries. The node's CPU time and memory stay
-bounded, and it still serves. docs/LIMITS.md has the limits; `--api NAME` selects one API."""
+bounded, and it still serves. docs/reference/limits.md has the limits; `--api NAME` selects one API."""
 import pathlib
 import re
 import select

@@ -1,4 +1,4 @@
-"""What has broken elsewhere, by the numbers of docs/KNOWN_BREAKAGES.md: scenarios, so the answers are Apache Kafka's."""
+"""What has broken elsewhere, by the numbers of tests/KNOWN_BREAKAGES.md: scenarios, so the answers are Apache Kafka's."""
 from bodies import create, fetch, list_offsets, produce
 from bodies_admin import SET, TOPIC, alter, delete_records
 from harness.batches import batch

@@ -1,4 +1,4 @@
-"""The schema texts as values. The notation is described in docs/WIRE.md."""
+"""The schema texts as values. The notation is described in docs/internals/protocol.md."""
 import re
 from dataclasses import dataclass, field as dataclass_field
 from pathlib import Path

@@ -1,4 +1,4 @@
-// The election of a partition with slack, from its members' log ends (docs/QUORUM_ACKS.md). Pure.
+// The election of a partition with slack, from its members' log ends (docs/internals/quorum-acks.md). Pure.
 //
 // At most `slack` clean members lack a committed record, so the longest log of any slack + 1 of them has every one.
 #pragma once

@@ -1,4 +1,4 @@
-// How the members and the leader of a partition with slack change (docs/QUORUM_ACKS.md). Pure.
+// How the members and the leader of a partition with slack change (docs/internals/quorum-acks.md). Pure.
 //
 // Invariants
 //   S1  only the leader's proposal or an unclean election removes a member or changes the slack

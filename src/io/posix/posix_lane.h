@@ -4,7 +4,7 @@
 // has posted to other lanes, let Asio run what is ready (sockets, timers): one of them if nothing is queued,
 // asleep until there is one; otherwise a few, and only every kLookEvery, because a look is a system call.
 //
-// Posts don't go through Asio's own queue: docs/decisions/0004 has the measurements.
+// Posts don't go through Asio's own queue: docs/internals/decisions.md has the measurements.
 #pragma once
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>

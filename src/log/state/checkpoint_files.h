@@ -1,4 +1,4 @@
-// The small text files of a data directory: parsing and formatting only, no I/O. Pure. Formats in docs/ON_DISK.md.
+// The small text files of a data directory: parsing and formatting only, no I/O. Pure. Formats in docs/internals/storage.md.
 // A parser's error is a sentence that names the line; the caller knows the file.
 #pragma once
 #include <map>

@@ -1,4 +1,4 @@
-// PartitionLedger: all that the replicas of one partition have ever shown, together: I1 to I8 and I11 of docs/SIMULATION.md.
+// PartitionLedger: all that the replicas of one partition have ever shown, together: I1 to I8 and I11 of docs/internals/simulation.md.
 #pragma once
 #include <map>
 #include <memory>

@@ -1,4 +1,4 @@
-// Directed scenarios of quorum acknowledgements (docs/QUORUM_ACKS.md) on a whole simulated cluster: three controllers, brokers
+// Directed scenarios of quorum acknowledgements (docs/internals/quorum-acks.md) on a whole simulated cluster: three controllers, brokers
 // of their own, and one partition with a consumer and a producer of each kind. All invariants are on. Each script asserts that
 // its situation arose and what came of it; then all heals and the clients' history is checked, as in any run.
 #pragma once
