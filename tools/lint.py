@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Holds the tree to the house's rules: layers, pure folders, names that are given twice, file sizes, sleeps in tests, format,
-durations. New files also pass clang-tidy, ruff and mypy.
+durations, links. New files also pass clang-tidy, ruff and mypy.
 
 Prints one line a finding and exits with 1 if there is any.
 """
@@ -12,6 +12,7 @@ import sys
 
 import new_files
 from clang_tidy import check_clang_tidy
+from doc_links import check_links
 from duration_rule import check_durations
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -164,6 +165,7 @@ def main():
     check_tests(findings)
     check_format(findings)
     check_config_document(findings)
+    findings += check_links(ROOT)
     check_new_files(findings)
     for finding in findings:
         print(finding)
