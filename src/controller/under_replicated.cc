@@ -4,6 +4,7 @@
 
 #include "controller/state/topic_configs.h"
 #include "controller/topic_assignment.h"
+#include "metadata/quorum_acks.h"
 
 namespace moldau {
 namespace {
@@ -66,10 +67,13 @@ Result<Placed> place_new_partitions(const ControllerView& view, int32_t count, i
     if (all_have_active(view.image, placed, static_cast<size_t>(least))) return placed;
     return place(active, count, replication_factor, random);
   }
-  if (active.size() < static_cast<size_t>(least))
+  if (active.size() < static_cast<size_t>(least)) {
+    const bool may_have_k = view.image.feature_level(kQuorumAcksFeature) > 0;
     return unable(replication_factor, "Only " + std::to_string(active.size()) +
-                                          " broker(s) are active, min.insync.replicas requires " +
+                                          " broker(s) are active, min.insync.replicas" +
+                                          (may_have_k ? " or quorum.required.acks" : "") + " requires " +
                                           std::to_string(least) + ".");
+  }
   TRY_ASSIGN(Placed placed, place(active, count, static_cast<int16_t>(active.size()), random));
   for (std::vector<int32_t>& replicas : placed)
     for (int32_t id = -1; replicas.size() < wanted; --id) replicas.push_back(id);
