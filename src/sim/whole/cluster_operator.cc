@@ -24,7 +24,7 @@ std::optional<Reply<typename Request::Response>> ClusterOperator::call(const Req
   });
   if (broker == cluster_.nodes().end()) return std::nullopt;
   const auto state = std::make_shared<Call>();
-  auto on_open = [state, &request, version](std::shared_ptr<KafkaConnection> connection) {
+  auto on_open = [state, &request, version](const std::shared_ptr<KafkaConnection>& connection) {
     if (!connection) state->done = true;
     if (state->done) return;  // `request` may be gone
     state->connection = std::move(connection);
