@@ -7,6 +7,8 @@
 
 #include "base/text_decoder.h"
 #include "cli/client/reassignments.h"
+#include "cli/client/throttles.h"
+#include "cli/client/transfer.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
 #include "cli/reassign_plan.h"
@@ -40,6 +42,8 @@ struct PlanOptions {
   std::vector<int32_t> from, to;
   int32_t replication_factor = 0;
   std::string file;
+  bool balance = false;
+  int64_t throttle = 0;  // bytes per second; 0: none
 };
 
 // Of a partition that moves, those that it will have: what runs is replaced, and is what is wished for now.
@@ -59,9 +63,9 @@ Status look_at_targets(Session& session, std::vector<TopicInfo>& topics) {
 
 Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options) {
   if (!options.file.empty()) return read_plan(session, options.file);
-  if (options.from.empty() && options.to.empty() && options.replication_factor == 0)
+  if (options.from.empty() && options.to.empty() && options.replication_factor == 0 && !options.balance)
     return fail(ErrorCode::kInvalidRequest,
-                "say what is to move: --from, --to, --replication-factor, or --file with a plan");
+                "say what is to move: --from, --to, --replication-factor, --balance, or --file with a plan");
   TRY_ASSIGN(auto topics, all_topics(session.cluster));  // also for what the brokers carry
   TRY(look_at_targets(session, topics));
   for (const std::string& name : options.topics)
@@ -72,7 +76,14 @@ Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options
   MoveWish wish{
       options.topics, {options.from.begin(), options.from.end()}, {options.to.begin(), options.to.end()}, {}};
   if (options.replication_factor > 0) wish.replication_factor = options.replication_factor;
-  return plan_moves(topics, brokers, wish);
+  if (!options.balance) return plan_moves(topics, brokers, wish);
+  TRY_ASSIGN(BalancedPlan balanced, plan_balanced_moves(topics, brokers, wish));
+  if (balanced.pinned > 0)
+    session.warn(
+        fmt::format("partitions left as they are because a replica is a placeholder, or on a fenced or "
+                    "excluded broker: {}",
+                    balanced.pinned));
+  return std::move(balanced.moves);
 }
 
 Status plan(Session& session, const PlanOptions& options) {
@@ -117,14 +128,46 @@ Status alter(Session& session, const std::vector<ReassignmentWish>& wishes, bool
   return {};
 }
 
+// Waits until no reassignment runs, then removes the replication throttles.
+Status await_reassignments(Session& session) {
+  for (std::string reported;; session.cluster.wire().pause(std::chrono::milliseconds(500))) {
+    auto running = running_reassignments(session.cluster);
+    for (Retry retry(session.cluster); !running && retry.again(running.error().code);)
+      running = running_reassignments(session.cluster);
+    if (!running) return std::unexpected(running.error());
+    if (running->empty()) {
+      TRY_ASSIGN(const bool removed, remove_throttles(session.cluster));
+      if (removed) return {};
+      continue;
+    }
+    std::string line = transfer_summary(session.cluster, *running);
+    if (line != reported) session.warn(line);
+    reported = std::move(line);
+  }
+}
+
+Status wait_for_moves(Session& session) {
+  TRY(await_reassignments(session));
+  print(session.out, session.format, Description{{{"running_reassignments", 0}, {"throttled", false}}, {}});
+  return {};
+}
+
 Status start(Session& session, const PlanOptions& options) {
   TRY_ASSIGN(const auto moves, make_plan(session, options));
   std::vector<ReassignmentWish> wishes;
   for (const Move& move : moves) wishes.push_back({move.topic, move.partition, move.replicas});
-  return alter(session, wishes, true,
-               {{"topic", "partition", "target"}, [&](size_t i) {
-                  return std::vector<Cell>{moves[i].topic, moves[i].partition, moves[i].replicas};
-                }});
+  const Outcome shown{{"topic", "partition", "target"}, [&](size_t i) {
+                        return std::vector<Cell>{moves[i].topic, moves[i].partition, moves[i].replicas};
+                      }};
+  if (options.throttle == 0) return alter(session, wishes, true, shown);
+  Status done = set_throttles(session.cluster, wishes, options.throttle);
+  if (done) done = alter(session, wishes, true, shown);
+  if (done) {
+    session.warn("waiting to remove the throttle; after an interruption, `moldau reassign wait` does that");
+    done = await_reassignments(session);
+  }
+  if (!done) session.warn("the throttle may still be set; `moldau reassign wait` removes it");
+  return done;
 }
 
 // ---- list, cancel
@@ -188,6 +231,8 @@ void add_plan_options(CLI::App& app, PlanOptions& options) {
       ->check(CLI::Range(1, 32767));
   app.add_option("-f,--file", options.file,
                  "a plan in the JSON of kafka-reassign-partitions instead; -: from standard input");
+  app.add_flag("--balance", options.balance, "even out replicas and preferred leaders over brokers and racks")
+      ->excludes("--file");
 }
 
 }  // namespace
@@ -199,9 +244,15 @@ void add_reassign_actions(CommandLine& line) {
                [planned](Session& s) { return plan(s, *planned); }),
       *planned);
   auto started = std::make_shared<PlanOptions>();
-  add_plan_options(line.add("start", "move replicas; what runs for a partition is replaced",
-                            [started](Session& s) { return start(s, *started); }),
-                   *started);
+  CLI::App& start_app = line.add("start", "move replicas; what runs for a partition is replaced",
+                                 [started](Session& s) { return start(s, *started); });
+  add_plan_options(start_app, *started);
+  start_app
+      .add_option(
+          "--throttle", started->throttle,
+          "limit the moves to this many bytes per second on each broker; waits, then removes the limit")
+      ->check(CLI::Range(int64_t{1}, INT64_MAX));
+  line.add("wait", "wait until no reassignment runs, then remove the replication throttles", wait_for_moves);
   line.add("list", "reassignments that run", list_reassignments);
   auto file = std::make_shared<std::string>();
   auto watched = std::make_shared<std::shared_ptr<WatchOptions>>();

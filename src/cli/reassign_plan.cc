@@ -7,6 +7,7 @@
 #include <map>
 #include <tuple>
 
+#include "cli/balance/balance.h"
 #include "cli/client/json_input.h"
 #include "protocol/json_value.h"
 
@@ -54,13 +55,21 @@ Result<Move> parse_move(const JsonValue& json) {
   return move;
 }
 
+bool may_use(const MoveWish& wish, int32_t id) {
+  return !wish.from.contains(id) && (wish.to.empty() || wish.to.contains(id));
+}
+
+bool is_chosen(const MoveWish& wish, const TopicInfo& topic) {
+  return wish.topics.empty() || std::ranges::find(wish.topics, topic.name) != wish.topics.end();
+}
+
 class Planner {
  public:
   Planner(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers, const MoveWish& wish)
       : wish_(wish) {
     for (const Broker& broker : brokers) {
       racks_[broker.id.value] = broker.rack;
-      if (may_use(broker.id.value)) load_[broker.id.value] = {};
+      if (may_use(wish, broker.id.value)) load_[broker.id.value] = {};
     }
     for (const TopicInfo& topic : topics)
       for (const PartitionInfo& p : topic.partitions) note(p.replicas, 1);
@@ -94,9 +103,6 @@ class Planner {
     int64_t replicas = 0, preferred = 0;
   };
 
-  bool may_use(int32_t id) const {
-    return wish_.to.empty() ? !wish_.from.contains(id) : wish_.to.contains(id) && !wish_.from.contains(id);
-  }
   bool must_leave(int32_t id) const {
     return wish_.from.contains(id) || (wish_.from.empty() && !wish_.to.empty() && !wish_.to.contains(id));
   }
@@ -184,13 +190,41 @@ Result<std::vector<Move>> plan_moves(const std::vector<TopicInfo>& topics, const
   Planner planner(topics, brokers, wish);
   std::vector<Move> moves;
   for (const TopicInfo& topic : topics) {
-    if (!wish.topics.empty() && std::ranges::find(wish.topics, topic.name) == wish.topics.end()) continue;
+    if (!is_chosen(wish, topic)) continue;
     for (const PartitionInfo& partition : topic.partitions) {
       TRY_ASSIGN(auto move, planner.plan(topic.name, partition));
       if (move) moves.push_back(std::move(*move));
     }
   }
   return moves;
+}
+
+Result<BalancedPlan> plan_balanced_moves(const std::vector<TopicInfo>& topics,
+                                         const std::vector<Broker>& brokers, const MoveWish& wish) {
+  TRY_ASSIGN(const auto required, plan_moves(topics, brokers, wish));
+  BrokerRacks racks;
+  for (const Broker& broker : brokers)
+    if (may_use(wish, broker.id.value)) racks[broker.id.value] = broker.rack.value_or("");
+  std::vector<const PartitionInfo*> current;
+  std::vector<BalancedPartition> partitions;
+  auto next = required.begin();  // in the same order
+  for (size_t t = 0; t < topics.size(); ++t) {
+    if (!is_chosen(wish, topics[t])) continue;
+    for (const PartitionInfo& p : topics[t].partitions) {
+      const bool moves =
+          next != required.end() && next->topic == topics[t].name && next->partition == p.index;
+      current.push_back(&p);
+      partitions.push_back({t, moves ? (next++)->replicas : p.replicas});
+    }
+  }
+  partitions = balance(std::move(partitions), racks);
+  BalancedPlan plan;
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    plan.pinned += is_pinned(partitions[i], racks);
+    if (partitions[i].replicas != current[i]->replicas)
+      plan.moves.push_back({topics[partitions[i].topic].name, current[i]->index, partitions[i].replicas});
+  }
+  return plan;
 }
 
 }  // namespace moldau::cli

@@ -37,4 +37,13 @@ struct MoveWish {
 Result<std::vector<Move>> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
                                      const MoveWish& wish);
 
+struct BalancedPlan {
+  std::vector<Move> moves;
+  int64_t pinned =
+      0;  // partitions that were not balanced: they have a placeholder, or a broker that may not be used
+};
+// plan_moves(), then balance() of the chosen topics over the brokers that may be used. Other topics do not count.
+Result<BalancedPlan> plan_balanced_moves(const std::vector<TopicInfo>& topics,
+                                         const std::vector<Broker>& brokers, const MoveWish& wish);
+
 }  // namespace moldau::cli

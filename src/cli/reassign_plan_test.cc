@@ -43,6 +43,16 @@ TEST(ReassignPlan, ReplicasGoToTheBrokersThatAreNamed) {
   EXPECT_EQ(leaders[4], 1) << "3 is preferred already once";
 }
 
+TEST(ReassignPlan, BalancingFollowsTheRequiredMovesAndKeepsToTheNamedTopics) {
+  const auto plan = plan_balanced_moves({topic("other", {{2}, {2}}), topic("t", {{1}, {2}, {2}, {3, -1}})},
+                                        kFour, {.topics = {"t"}, .from = {1}, .to = {2, 4}});
+  ASSERT_TRUE(plan);
+  EXPECT_EQ(plan->moves, (std::vector<Move>{{"t", 0, {4}}}));
+  EXPECT_EQ(plan->pinned, 1);
+  EXPECT_EQ(plan_balanced_moves({topic("t", {{1}, {1}, {2}, {3}})}, kFour, {})->moves,
+            (std::vector<Move>{{"t", 0, {4}}}));
+}
+
 TEST(ReassignPlan, OnlyOfTopicsThatAreNamedButBesideAllOthers) {
   const auto moves = plan_moves({topic("busy", {{3}, {3}, {3}}), topic("t", {{1}, {1}})}, kFour,
                                 {.topics = {"t"}, .from = {1, 2}});

@@ -1,0 +1,35 @@
+// Replication throttles for reassignments (KIP-73), with the configuration keys that kafka-reassign-partitions uses.
+#pragma once
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "cli/client/reassignments.h"
+
+namespace moldau::cli {
+
+struct ThrottlePlan {
+  struct Replicas {
+    std::string leaders, followers;  // "partition:broker,...": the sources and the destinations of the copies
+  };
+  std::map<std::string, Replicas> topics;
+  std::set<int32_t> brokers;
+};
+
+// Covers the running reassignments and the new `targets`, which replace those of the same partition. `topics` are sorted by
+// name. Pure.
+ThrottlePlan plan_throttles(const std::vector<TopicInfo>& topics, std::span<const Reassignment> running,
+                            std::span<const ReassignmentWish> targets);
+
+// Call it before the reassignments start. `rate` is in bytes per second, for each broker and direction.
+Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets, int64_t rate);
+
+// Deletes the rates of all active brokers and the replica lists of all topics, except the list "*", which no tool sets.
+// false: reassignments are running, so nothing was deleted.
+Result<bool> remove_throttles(Cluster& cluster);
+inline constexpr std::string_view kThrottleRemains =
+    "other reassignments are running, so the throttle stays; `moldau reassign wait` removes it after them";
+
+}  // namespace moldau::cli
