@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "base/escape.h"
-#include "cli/client_command.h"
+#include "cli/operate/all_commands.h"
 #include "cli/protocol_command.h"
 #include "cmd/client.h"
 #include "cmd/standard_output.h"
@@ -33,7 +33,7 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
                    "key=value, over what the file says; may be given several times")
       ->allow_extra_args(false);
 
-  for (const cli::ClientCommand& command : cli::client_commands()) {
+  for (const cli::ClientCommand& command : cli::all_commands()) {
     CLI::App* sub = app.add_subcommand(std::string(command.name), std::string(command.description));
     sub->set_help_flag();  // its own, and its actions', are the command's
     sub->prefix_command();
@@ -65,7 +65,7 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   if (*protocol_app)
     return cli::run_protocol_command(protocol_app->remaining(), std::cin, std::cout, std::cerr);
   if (*version_app) std::cout << "moldau " << cmd::kVersion << '\n';
-  for (const cli::ClientCommand& command : cli::client_commands()) {
+  for (const cli::ClientCommand& command : cli::all_commands()) {
     const CLI::App* sub = app.get_subcommand(std::string(command.name));
     if (*sub) return cmd::run_client(command, sub->remaining());
   }

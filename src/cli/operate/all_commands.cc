@@ -1,0 +1,121 @@
+#include "cli/operate/all_commands.h"
+
+#include <CLI/CLI.hpp>
+
+#include "cli/commands.h"
+#include "cli/operate/decommission.h"
+#include "cli/operate/elect_action.h"
+#include "cli/operate/health_actions.h"
+#include "cli/operate/quorum_actions.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr double kCheckTimeoutSeconds = 5;
+
+void add_check_options(CLI::App& app, WaitOptions& options, const std::string& goal) {
+  CLI::Option* wait = app.add_flag("--wait", options.wait, "repeat the check until " + goal);
+  add_seconds_option(app, "--max-wait", options.max_wait_s, 0, "seconds after which --wait gives up");
+  app.get_option("--max-wait")->needs(wait);
+  // The actions of a command share one timeout, so it is changed only when this action is chosen.
+  app.preparse_callback([&app](size_t) { app.get_option("--timeout")->default_val(kCheckTimeoutSeconds); });
+}
+
+void add_node_id(CLI::App& app, int32_t& id, const std::string& description) {
+  app.add_option("ID", id, description)->required()->check(CLI::Range(0, INT32_MAX));
+}
+
+void add_cluster_actions_with_health(CommandLine& line) {
+  add_cluster_actions(line);
+  auto options = std::make_shared<WaitOptions>();
+  add_check_options(line.add("health", "check controllers, brokers and partitions; exit code 1 if unhealthy",
+                             [options](Session& s) { return check_health(s, *options); }),
+                    *options, "the cluster is healthy");
+}
+
+void add_safe_to_stop(CommandLine& line) {
+  auto node = std::make_shared<int32_t>(0);
+  auto options = std::make_shared<WaitOptions>();
+  CLI::App& app = line.add("safe-to-stop",
+                           "check that partitions and the quorum can do without a node; exit code 1 if not",
+                           [node, options](Session& s) { return check_safe_to_stop(s, *node, *options); });
+  add_node_id(app, *node, "the node id of a broker or controller");
+  add_check_options(app, *options, "it is safe");
+}
+
+void add_decommission(CommandLine& line) {
+  auto options = std::make_shared<DecommissionOptions>();
+  CLI::App& app =
+      line.add("decommission", "move all replicas off a broker, and unregister it once it has stopped",
+               [options](Session& s) { return decommission_broker(s, *options); });
+  add_node_id(app, options->broker, "the broker's id");
+  app.add_option("--throttle", options->throttle,
+                 "limit the moves to this many bytes per second on each broker")
+      ->check(CLI::Range(int64_t{1}, INT64_MAX));
+  app.add_flag("--drain-only", options->drain_only,
+               "end when the broker has no replicas; leave it registered");
+  app.add_flag("--dry-run", options->dry_run, "show the moves and change nothing");
+}
+
+void add_broker_actions(CommandLine& line) {
+  add_safe_to_stop(line);
+  add_decommission(line);
+}
+
+void add_election(CommandLine& line, const std::string& name, const std::string& description,
+                  ElectionType type) {
+  auto scope = std::make_shared<ElectionScope>();
+  CLI::App& app =
+      line.add(name, description, [type, scope](Session& s) { return elect_leaders(s, type, *scope); });
+  app.add_option("TOPIC", scope->topics, "topics whose partitions get an election");
+  app.add_option("-p,--partition", scope->partitions, "only these partitions of the topic, as in 0,3")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  app.add_flag("--all", scope->all, "all partitions of all topics");
+}
+
+void add_elect_actions(CommandLine& line) {
+  add_election(line, "preferred", "make the first replica the leader, if it is in sync",
+               ElectionType::kPreferred);
+  add_election(line, "unclean",
+               "give offline partitions a leader that is not in sync; may lose acknowledged records",
+               ElectionType::kUnclean);
+}
+
+void add_quorum_actions(CommandLine& line) {
+  line.add("describe", "the leader, the voters and the observers", show_quorum);
+  auto options = std::make_shared<VoterOptions>();
+  CLI::App& add = line.add("add", "make a running controller a voter",
+                           [options](Session& s) { return add_voter(s, *options); });
+  add.add_option("--listener", options->listeners,
+                 "its controller listener, NAME://host:port; may be repeated")
+      ->required()
+      ->allow_extra_args(false);
+  CLI::App& remove = line.add("remove", "remove a voter, unless the others would have no majority",
+                              [options](Session& s) { return remove_voter(s, *options); });
+  for (CLI::App* app : {&add, &remove}) {
+    add_node_id(*app, options->id, "the controller's node id");
+    app->add_option("--directory-id", options->directory_id,
+                    "its directory id; default: the one that the leader knows");
+  }
+}
+
+std::vector<ClientCommand> list_commands() {
+  std::vector<ClientCommand> commands(client_commands().begin(), client_commands().end());
+  for (ClientCommand& command : commands)
+    if (command.add_actions == add_cluster_actions) command.add_actions = add_cluster_actions_with_health;
+  commands.push_back(
+      {"broker", "take a broker out of service: safe-to-stop | decommission", add_broker_actions});
+  commands.push_back({"elect", "elect partition leaders: preferred | unclean", add_elect_actions});
+  commands.push_back({"quorum", "the controller quorum: describe | add | remove", add_quorum_actions});
+  return commands;
+}
+
+}  // namespace
+
+std::span<const ClientCommand> all_commands() {
+  static const std::vector<ClientCommand> commands = list_commands();
+  return commands;
+}
+
+}  // namespace moldau::cli

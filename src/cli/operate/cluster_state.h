@@ -1,0 +1,54 @@
+// ClusterState: what a survey has found out about a cluster. Its metadata is at least as new as the start of the survey.
+#pragma once
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/operate/quorum_view.h"
+
+namespace moldau::cli {
+
+enum class BrokerCondition : uint8_t {
+  kUp,
+  kFenced,
+  kUnresponsive,  // not fenced yet, but it did not return a response of the active controller in time
+  kLagging,       // it responds, but does not follow the metadata log
+};
+
+struct SurveyedBroker {
+  BrokerCondition condition = BrokerCondition::kUp;
+  std::optional<std::string> rack;
+};
+
+struct SurveyedPartition {
+  std::string topic;
+  int32_t index = 0;
+  int32_t leader = -1;
+  std::vector<int32_t> replicas;  // negative: a placeholder
+  std::vector<int32_t> isr;
+  std::vector<int32_t> adding, removing;  // of a running reassignment
+  int64_t min_insync_replicas = 1;
+  int64_t quorum_required_acks = -1;  // -1: off
+
+  // The ISR size below which acks=all fails.
+  int64_t min_isr() const {
+    return std::min(std::max(min_insync_replicas, quorum_required_acks),
+                    static_cast<int64_t>(replicas.size()));
+  }
+  bool has_replica_on(int32_t broker) const { return std::ranges::find(replicas, broker) != replicas.end(); }
+};
+
+struct ClusterState {
+  QuorumView quorum;                          // confirmed
+  std::map<int32_t, SurveyedBroker> brokers;  // all that are registered
+  std::vector<SurveyedPartition> partitions;  // by topic and index
+
+  bool is_up(int32_t broker) const {
+    const auto at = brokers.find(broker);
+    return at != brokers.end() && at->second.condition == BrokerCondition::kUp;
+  }
+};
+
+}  // namespace moldau::cli

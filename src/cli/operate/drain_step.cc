@@ -1,0 +1,44 @@
+#include "cli/operate/drain_step.h"
+
+namespace moldau::cli {
+namespace {
+
+// With the replicas that each partition has once its reassignment is complete.
+std::vector<TopicInfo> target_assignments(const ClusterState& state) {
+  std::vector<TopicInfo> topics;
+  for (const SurveyedPartition& p : state.partitions) {
+    if (topics.empty() || topics.back().name != p.topic) topics.push_back({.name = p.topic});
+    PartitionInfo target{.index = p.index, .replicas = p.replicas};
+    for (const int32_t id : p.removing) std::erase(target.replicas, id);
+    topics.back().partitions.push_back(std::move(target));
+  }
+  return topics;
+}
+
+}  // namespace
+
+Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker) {
+  using enum DrainStep::Kind;
+  std::vector<Broker> usable;
+  for (const auto& [id, known] : state.brokers)
+    if (state.is_up(id)) usable.push_back({BrokerId(id), {}, known.rack});
+  DrainStep step;
+  auto moves = plan_moves(target_assignments(state), usable, {.from = {broker}});
+  if (!moves)
+    return fail(moves.error().code, moves.error().message +
+                                        ". Add a broker, or lower the replication factor with "
+                                        "`moldau reassign start --replication-factor`");
+  step.moves = std::move(*moves);
+  for (const SurveyedPartition& p : state.partitions)
+    if (std::ranges::find(p.removing, broker) != p.removing.end())
+      step.running.push_back({p.topic, p.index, p.replicas, p.adding, p.removing});
+  if (!step.moves.empty())
+    step.kind = kStartMoves;
+  else if (!step.running.empty())
+    step.kind = kAwaitMoves;
+  else if (const auto at = state.brokers.find(broker); at != state.brokers.end())
+    step.kind = at->second.condition == BrokerCondition::kFenced ? kUnregister : kAwaitStop;
+  return step;
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,28 @@
+// The next step of a broker's decommissioning. It depends only on the cluster's state, so an interrupted run needs no
+// memory. Pure.
+#pragma once
+#include <vector>
+
+#include "cli/client/reassignments.h"
+#include "cli/operate/cluster_state.h"
+#include "cli/reassign_plan.h"
+
+namespace moldau::cli {
+
+struct DrainStep {
+  enum class Kind : uint8_t {
+    kStartMoves,
+    kAwaitMoves,
+    kAwaitStop,  // the broker is empty; if it were unregistered while it runs, it would register again
+    kUnregister,
+    kFinished,
+  };
+  Kind kind = Kind::kFinished;
+  std::vector<Move> moves;            // to start
+  std::vector<Reassignment> running;  // those that take a replica from the broker
+};
+
+// Replicas go only to brokers that are up. INVALID_REPLICATION_FACTOR: there are too few of them.
+Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker);
+
+}  // namespace moldau::cli

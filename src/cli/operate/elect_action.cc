@@ -1,0 +1,51 @@
+#include "cli/operate/elect_action.h"
+
+#include <fmt/format.h>
+
+#include <ostream>
+
+namespace moldau::cli {
+namespace {
+
+Status send_elections(Session& session, const protocol::ElectLeadersRequest& request, Table& elected) {
+  // Version 0 has no election type.
+  TRY_ASSIGN(const auto reply,
+             session.cluster.ask(request, {1, protocol::ElectLeadersRequest::kVersions.last}));
+  if (reply->error_code != 0) return std::unexpected(answer_error("the election", reply->error_code));
+  for (const auto& topic : reply->replica_election_results) {
+    for (const auto& p : topic.partition_result) {
+      if (p.error_code == 0)
+        elected.rows.push_back({topic.topic, p.partition_id, "elected"});
+      else if (static_cast<ErrorCode>(p.error_code) != ErrorCode::kElectionNotNeeded)
+        session.failed(
+            answer_error(fmt::format("{}-{}", topic.topic, p.partition_id), p.error_code, p.error_message));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Status elect_leaders(Session& session, ElectionType type, const ElectionScope& scope) {
+  TRY(check_scope(scope));
+  TRY_ASSIGN(const auto topics, all_topics(session.cluster));
+  TRY_ASSIGN(auto requests, election_requests(topics, scope));
+  Table elected{"elections", {"topic", "partition", "result"}, {}};
+  for (protocol::ElectLeadersRequest& request : requests) {
+    request.election_type = static_cast<int8_t>(type);
+    request.timeout_ms = session.cluster.timeout_ms();
+    if (const Status sent = send_elections(session, request, elected); !sent) {
+      session.failed(sent.error());
+      break;
+    }
+  }
+  if (!elected.rows.empty() || session.format == Format::kJson)
+    print(session.out, session.format, elected);
+  else if (session.exit_code == kDone)
+    session.out << "no partition needs an election\n";
+  if (type == ElectionType::kUnclean && !elected.rows.empty())
+    session.warn("the new leaders may lack records that were acknowledged");
+  return {};
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,13 @@
+// `moldau elect preferred | unclean`.
+#pragma once
+#include "cli/operate/election_scope.h"
+#include "cli/session.h"
+
+namespace moldau::cli {
+
+enum class ElectionType : int8_t { kPreferred = 0, kUnclean = 1 };  // as in ElectLeaders
+
+// Prints the partitions that got a new leader. A partition that needs no election is no error.
+Status elect_leaders(Session& session, ElectionType type, const ElectionScope& scope);
+
+}  // namespace moldau::cli

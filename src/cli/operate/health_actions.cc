@@ -1,0 +1,78 @@
+#include "cli/operate/health_actions.h"
+
+#include <fmt/format.h>
+
+#include <ostream>
+
+#include "cli/operate/survey.h"
+#include "cli/operate/verdict.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr Duration kCheckInterval = std::chrono::milliseconds(250);
+constexpr size_t kMaxPartitionRows = 20;  // in a table; JSON has all
+
+void print_verdict(Session& session, Description description, const Verdict& verdict) {
+  Table reasons{"reasons", {"reason", "message"}, {}};
+  for (const Verdict::Reason& reason : verdict.reasons) reasons.rows.push_back({reason.kind, reason.message});
+  Table partitions{
+      "affected_partitions", {"topic", "partition", "reason", "leader", "replicas", "isr", "min_isr"}, {}};
+  for (const auto& [kind, p] : verdict.partitions) {
+    if (session.format == Format::kTable && partitions.rows.size() == kMaxPartitionRows) break;
+    partitions.rows.push_back({p->topic, p->index, kind, p->leader < 0 ? Cell() : Cell(p->leader),
+                               p->replicas, p->isr, p->min_isr()});
+  }
+  const size_t omitted = verdict.partitions.size() - partitions.rows.size();
+  description.tables = {std::move(reasons), std::move(partitions)};
+  print(session.out, session.format, description);
+  if (omitted > 0) session.out << "... and " << omitted << " more; --format json lists all\n";
+}
+
+using Judge = std::function<Result<Verdict>(const ClusterState&)>;
+using Fields = std::function<std::vector<Description::Field>(bool good, const ClusterState* state)>;
+
+Status run_check(Session& session, const WaitOptions& options, const Judge& judge, const Fields& fields) {
+  Wire& wire = session.cluster.wire();
+  const Instant until = wire.now() + from_seconds(options.max_wait_s);
+  for (std::string reported;; wire.pause(kCheckInterval)) {
+    const Result<ClusterState> state = survey_cluster(session.cluster);
+    TRY_ASSIGN(const Verdict verdict, state ? judge(*state) : verdict_without_state(state.error()));
+    const bool good = verdict.reasons.empty();
+    if (good || !options.wait || wire.now() >= until) {
+      print_verdict(session, {fields(good, state ? &*state : nullptr), {}}, verdict);
+      if (!good) session.exit_code = kRefused;
+      if (!good && options.wait)
+        session.warn(fmt::format("gave up after {:g} s (--max-wait)", options.max_wait_s));
+      return {};
+    }
+    std::string line;
+    for (const Verdict::Reason& reason : verdict.reasons)
+      line += (line.empty() ? "waiting: " : "; ") + reason.message;
+    if (line != reported) session.warn(line);
+    reported = std::move(line);
+  }
+}
+
+}  // namespace
+
+Status check_health(Session& session, const WaitOptions& options) {
+  return run_check(session, options, judge_health, [](bool good, const ClusterState* state) {
+    return std::vector<Description::Field>{
+        {"healthy", good},
+        {"controller", state ? Cell(state->quorum.leader) : Cell()},
+        {"voters", state ? Cell(state->quorum.voter_count()) : Cell()},
+        {"brokers", state ? Cell(static_cast<int64_t>(state->brokers.size())) : Cell()},
+        {"partitions", state ? Cell(static_cast<int64_t>(state->partitions.size())) : Cell()}};
+  });
+}
+
+Status check_safe_to_stop(Session& session, int32_t node, const WaitOptions& options) {
+  return run_check(
+      session, options, [node](const ClusterState& state) { return judge_stop(state, node); },
+      [node](bool good, const ClusterState*) {
+        return std::vector<Description::Field>{{"broker", node}, {"safe_to_stop", good}};
+      });
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,93 @@
+#include "cli/operate/quorum_actions.h"
+
+#include <fmt/format.h>
+
+#include "cli/endpoints.h"
+#include "cli/operate/survey.h"
+#include "cli/operate/voter_change.h"
+#include "protocol/messages/add_raft_voter.h"
+#include "protocol/messages/remove_raft_voter.h"
+
+namespace moldau::cli {
+namespace {
+
+Result<std::optional<Uuid>> given_directory_id(const VoterOptions& options) {
+  if (options.directory_id.empty()) return std::optional<Uuid>();
+  if (const auto id = Uuid::parse(options.directory_id)) return id;
+  return invalid_request(
+      fmt::format("--directory-id {}: must be 22 characters, as directory.id in the node's meta.properties",
+                  options.directory_id));
+}
+
+Result<io::Endpoint> listener_address(const std::string& text) {
+  const size_t separator = text.find("://");
+  TRY_ASSIGN(const auto addresses, parse_endpoints("--listener", text, 0));
+  if (separator == 0 || separator == std::string::npos || addresses.size() != 1 || addresses[0].port == 0)
+    return invalid_request(
+        fmt::format("--listener {}: must be NAME://host:port, as in CONTROLLER://c4:9093", text));
+  return addresses[0];
+}
+
+template <class Request>
+Status change_voters(Session& session, Request request, std::string_view result) {
+  request.cluster_id.reset();
+  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
+  if (reply->error_code != 0) {
+    session.failed(
+        answer_error(fmt::format("node {}", request.voter_id), reply->error_code, reply->error_message));
+    return {};
+  }
+  print(session.out, session.format,
+        Description{{{"node", request.voter_id},
+                     {"directory_id", request.voter_directory_id.text()},
+                     {"result", result}},
+                    {}});
+  return {};
+}
+
+}  // namespace
+
+Status show_quorum(Session& session) {
+  TRY_ASSIGN(const QuorumSurvey survey, survey_quorum(session.cluster));
+  const QuorumView& view = survey.view;
+  Table members{"members", {"node", "role", "directory_id", "log_end_offset", "caught_up"}, {}};
+  for (const QuorumMember& m : view.members) {
+    const char* role = m.id == view.leader ? "leader" : "follower";
+    members.rows.push_back({m.id, m.is_voter ? role : "observer",
+                            m.directory_id.is_zero() ? Cell() : Cell(m.directory_id.text()),
+                            m.log_end < 0 ? Cell() : Cell(m.log_end), m.caught_up});
+  }
+  print(session.out, session.format,
+        Description{{{"leader", view.leader}, {"epoch", view.epoch}, {"high_watermark", view.high_watermark}},
+                    {std::move(members)}});
+  return {};
+}
+
+Status add_voter(Session& session, const VoterOptions& options) {
+  TRY_ASSIGN(const auto directory_id, given_directory_id(options));
+  std::vector<io::Endpoint> addresses;
+  for (const std::string& text : options.listeners) {
+    TRY_ASSIGN(addresses.emplace_back(), listener_address(text));
+  }
+  protocol::AddRaftVoterRequest request;
+  request.timeout_ms = session.cluster.timeout_ms();
+  request.voter_id = options.id;
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    const std::string_view text = options.listeners[i];
+    request.listeners.push_back({text.substr(0, text.find("://")), addresses[i].host, addresses[i].port});
+  }
+  TRY_ASSIGN(const QuorumSurvey survey, survey_quorum(session.cluster));
+  TRY_ASSIGN(request.voter_directory_id, choose_new_voter(survey.view, options.id, directory_id));
+  return change_voters(session, std::move(request), "added");
+}
+
+Status remove_voter(Session& session, const VoterOptions& options) {
+  TRY_ASSIGN(const auto directory_id, given_directory_id(options));
+  TRY_ASSIGN(const QuorumSurvey survey, survey_quorum(session.cluster));
+  protocol::RemoveRaftVoterRequest request;
+  request.voter_id = options.id;
+  TRY_ASSIGN(request.voter_directory_id, choose_leaving_voter(survey.view, options.id, directory_id));
+  return change_voters(session, request, "removed");
+}
+
+}  // namespace moldau::cli

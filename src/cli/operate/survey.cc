@@ -1,0 +1,219 @@
+#include "cli/operate/survey.h"
+
+#include <fmt/format.h>
+
+#include <tuple>
+
+#include "cli/client/configs.h"
+#include "config/value.h"
+#include "metadata/topic_names.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/describe_configs.h"
+#include "protocol/messages/describe_quorum.h"
+#include "protocol/messages/list_partition_reassignments.h"
+
+namespace moldau::cli {
+namespace {
+
+// Followers of an idle metadata log fetch every 500 ms.
+constexpr Duration kMinFetchWindow = std::chrono::seconds(1);
+constexpr Duration kQuorumPollInterval = std::chrono::milliseconds(50);
+constexpr std::string_view kMinIsrKey = "min.insync.replicas", kQuorumAcksKey = "quorum.required.acks";
+
+Duration step_limit(const Cluster& cluster) {
+  return cluster.timeout() / 4;
+}
+
+std::unexpected<Error> no_controller(std::string_view why) {
+  return fail(
+      ErrorCode::kNotController,
+      fmt::format("no active controller is confirmed: {}. Check that a majority of the controllers runs",
+                  why));
+}
+
+std::optional<QuorumView> read_quorum(const protocol::DescribeQuorumResponse& response) {
+  if (response.error_code != 0 || response.topics.empty() || response.topics[0].partitions.empty())
+    return std::nullopt;
+  const auto& partition = response.topics[0].partitions[0];
+  if (partition.error_code != 0) return std::nullopt;
+  QuorumView view{partition.leader_id, partition.leader_epoch, partition.high_watermark, {}};
+  for (const auto* list : {&partition.current_voters, &partition.observers})
+    for (const auto& m : *list)
+      view.members.push_back({m.replica_id, m.replica_directory_id, list == &partition.current_voters,
+                              m.log_end_offset, m.last_fetch_timestamp});
+  return view;
+}
+
+// The views of those brokers that return one in time.
+std::map<int32_t, QuorumView> describe_quorum(Cluster& cluster, const std::vector<int32_t>& brokers) {
+  using Ask = Cluster::Ask<protocol::DescribeQuorumRequest>;
+  protocol::DescribeQuorumRequest request;
+  request.topics.push_back({kClusterMetadataTopic, {{0}}});
+  std::vector<Ask> asks;
+  asks.reserve(brokers.size());
+  for (const int32_t id : brokers) asks.push_back({BrokerId(id), request});
+  const auto replies = cluster.ask_each(std::span<const Ask>(asks), {1, 2}, step_limit(cluster));
+  std::map<int32_t, QuorumView> views;
+  for (size_t i = 0; i < replies.size(); ++i)
+    if (auto view = replies[i] ? read_quorum(replies[i]->message) : std::nullopt)
+      views.emplace(brokers[i], std::move(*view));
+  return views;
+}
+
+Result<QuorumView> confirm_quorum(Cluster& cluster, int32_t broker, QuorumView first) {
+  const Duration window = std::max(step_limit(cluster), kMinFetchWindow);
+  for (const Instant until = cluster.wire().now() + window;;) {
+    cluster.wire().pause(kQuorumPollInterval);
+    const auto views = describe_quorum(cluster, {broker});
+    if (views.empty())
+      return no_controller(fmt::format("controller {} has stopped responding", first.leader));
+    QuorumView view = mark_caught_up(first, views.begin()->second);
+    if (view.epoch != first.epoch || first.high_watermark < 0) first = view;
+    if (expects_more_fetches(view, window) && cluster.wire().now() < until) continue;
+    if (view.is_confirmed()) return view;
+    return no_controller(fmt::format("only {} of {} voters follow controller {}",
+                                     view.caught_up_voter_count(), view.voter_count(), view.leader));
+  }
+}
+
+// Reads the metadata of one broker into a ClusterState.
+class StateReader {
+ public:
+  StateReader(Cluster& cluster, int32_t broker, const QuorumSurvey& quorum)
+      : cluster_(cluster), broker_(broker), quorum_(quorum) {}
+
+  Result<ClusterState> read() {
+    state_.quorum = quorum_.view;
+    TRY(read_brokers());
+    TRY(read_partitions());
+    TRY(read_reassignments());
+    TRY(read_min_isr());
+    return std::move(state_);
+  }
+
+ private:
+  template <class Request>
+  Result<Reply<typename Request::Response>> send(Request request) {
+    const Cluster::Ask<Request> ask{broker_, std::move(request)};
+    return std::move(cluster_.ask_each(std::span(&ask, 1)).front());
+  }
+
+  auto partitions_of(std::string_view topic) {
+    return std::ranges::equal_range(state_.partitions, topic, {},
+                                    [](const SurveyedPartition& p) { return std::string_view(p.topic); });
+  }
+
+  Status read_brokers() {
+    protocol::DescribeClusterRequest request;
+    request.include_fenced_brokers = true;
+    TRY_ASSIGN(const auto reply, send(request));
+    if (reply->error_code != 0)
+      return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
+    for (const auto& listed : reply->brokers) {
+      SurveyedBroker& broker = state_.brokers[listed.broker_id];
+      if (listed.rack) broker.rack = std::string(*listed.rack);
+      if (listed.is_fenced)
+        broker.condition = BrokerCondition::kFenced;
+      else if (!quorum_.responding.contains(listed.broker_id))
+        broker.condition = BrokerCondition::kUnresponsive;
+      else if (!quorum_.view.is_caught_up(listed.broker_id))
+        broker.condition = BrokerCondition::kLagging;
+    }
+    return {};
+  }
+
+  Status read_partitions() {
+    protocol::MetadataRequest request;
+    request.topics.reset();
+    TRY_ASSIGN(const auto reply, send(request));
+    if (reply->error_code != 0) return std::unexpected(answer_error("metadata", reply->error_code));
+    for (const auto& topic : reply->topics)
+      for (const auto& p : topic.partitions)
+        state_.partitions.push_back({std::string(topic.name.value_or("")), p.partition_index, p.leader_id,
+                                     p.replica_nodes, p.isr_nodes});
+    std::ranges::sort(state_.partitions, {},
+                      [](const SurveyedPartition& p) { return std::tie(p.topic, p.index); });
+    return {};
+  }
+
+  Status read_reassignments() {
+    protocol::ListPartitionReassignmentsRequest request;
+    request.timeout_ms = cluster_.timeout_ms();
+    TRY_ASSIGN(const auto reply, send(request));
+    if (reply->error_code != 0)
+      return std::unexpected(answer_error("reassignments", reply->error_code, reply->error_message));
+    for (const auto& topic : reply->topics) {
+      const auto partitions = partitions_of(topic.name);
+      for (const auto& running : topic.partitions) {
+        const auto p =
+            std::ranges::lower_bound(partitions, running.partition_index, {}, &SurveyedPartition::index);
+        if (p == partitions.end() || p->index != running.partition_index) continue;
+        p->replicas = running.replicas;
+        p->adding = running.adding_replicas;
+        p->removing = running.removing_replicas;
+      }
+    }
+    return {};
+  }
+
+  Status read_min_isr() {
+    protocol::DescribeConfigsRequest request;
+    for (const SurveyedPartition& p : state_.partitions)
+      if (request.resources.empty() || request.resources.back().resource_name != p.topic)
+        request.resources.push_back(
+            {static_cast<int8_t>(ConfigKind::kTopic), p.topic, std::vector{kMinIsrKey, kQuorumAcksKey}});
+    if (request.resources.empty()) return {};
+    TRY_ASSIGN(const auto reply, send(std::move(request)));
+    for (const auto& result : reply->results) {
+      const auto error = static_cast<ErrorCode>(result.error_code);
+      if (error != ErrorCode::kNone && error != ErrorCode::kUnknownTopicOrPartition)  // deleted meanwhile
+        return std::unexpected(answer_error(result.resource_name, result.error_code, result.error_message));
+      for (const auto& entry : result.configs) {
+        const auto value = config::parse_integer(entry.value.value_or(""));
+        if (!value) continue;
+        for (SurveyedPartition& p : partitions_of(result.resource_name)) {
+          if (entry.name == kMinIsrKey) p.min_insync_replicas = *value;
+          if (entry.name == kQuorumAcksKey) p.quorum_required_acks = *value;
+        }
+      }
+    }
+    return {};
+  }
+
+  Cluster& cluster_;
+  const BrokerId broker_;
+  const QuorumSurvey& quorum_;
+  ClusterState state_;
+};
+
+}  // namespace
+
+Result<QuorumSurvey> survey_quorum(Cluster& cluster) {
+  TRY_ASSIGN(const auto listed, cluster.metadata({}));  // only for addresses: it may be stale
+  std::vector<int32_t> brokers;
+  for (const auto& broker : listed->brokers) brokers.push_back(broker.node_id);
+  const auto views = describe_quorum(cluster, brokers);
+  if (views.empty()) return no_controller("no broker gets a response from one");
+  // Of the brokers that know the newest leader, that leader itself is the least likely to be in trouble.
+  const auto best = std::ranges::max_element(views, {}, [](const auto& entry) {
+    return std::pair(entry.second.epoch, entry.first == entry.second.leader);
+  });
+  QuorumSurvey survey;
+  TRY_ASSIGN(survey.view, confirm_quorum(cluster, best->first, best->second));
+  for (const auto& [id, view] : views) survey.responding.insert(id);
+  return survey;
+}
+
+Result<ClusterState> survey_cluster(Cluster& cluster) {
+  TRY_ASSIGN(const QuorumSurvey quorum, survey_quorum(cluster));
+  std::optional<int32_t> source;
+  for (const int32_t id : quorum.responding)
+    if (quorum.view.is_caught_up(id) && (!source || id == quorum.view.leader)) source = id;
+  if (!source)
+    return fail(
+        ErrorCode::kBrokerNotAvailable,
+        fmt::format("no responding broker has the current metadata of controller {}", quorum.view.leader));
+  return StateReader(cluster, *source, quorum).read();
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,120 @@
+#include "cli/operate/verdict.h"
+
+#include <fmt/format.h>
+
+#include <span>
+
+namespace moldau::cli {
+namespace {
+
+struct PartitionFault {
+  std::string_view kind, text;
+};
+
+constexpr PartitionFault kHealthFaults[] = {{"offline", "without a leader"},
+                                            {"under_min_isr", "below the min ISR, so acks=all fails"},
+                                            {"under_replicated", "under-replicated"}};
+constexpr const PartitionFault *kOffline = &kHealthFaults[0], *kUnderMinIsr = &kHealthFaults[1],
+                               *kUnderReplicated = &kHealthFaults[2];
+
+constexpr PartitionFault kStopFaults[] = {
+    {"too_few_replicas", "with no replica to spare: raise the replication factor or lower the min ISR"},
+    {"would_be_offline", "would have no leader"},
+    {"would_be_under_min_isr", "would be below the min ISR"},
+    {"needed_for_recovery", "already offline or below the min ISR, and waiting for this broker's replica"}};
+constexpr const PartitionFault *kTooFewReplicas = &kStopFaults[0], *kWouldBeOffline = &kStopFaults[1],
+                               *kWouldBeUnderMinIsr = &kStopFaults[2], *kNeededForRecovery = &kStopFaults[3];
+
+// One reason for each fault that `fault_of` finds, in the order of `faults`.
+void add_partitions(Verdict& verdict, const ClusterState& state, std::span<const PartitionFault> faults,
+                    const auto& fault_of) {
+  for (const PartitionFault& fault : faults) {
+    const size_t before = verdict.partitions.size();
+    for (const SurveyedPartition& p : state.partitions)
+      if (fault_of(p) == &fault) verdict.partitions.push_back({fault.kind, &p});
+    if (const size_t count = verdict.partitions.size() - before; count > 0)
+      verdict.reasons.push_back(
+          {fault.kind, fmt::format("{} partition{} {}", count, count == 1 ? "" : "s", fault.text)});
+  }
+}
+
+const PartitionFault* health_fault(const SurveyedPartition& p) {
+  if (p.leader < 0) return kOffline;
+  if (std::ssize(p.isr) < p.min_isr()) return kUnderMinIsr;
+  const auto assigned = std::ranges::count_if(p.replicas, [](int32_t id) { return id >= 0; });
+  return std::ssize(p.isr) < assigned - std::ssize(p.adding) ? kUnderReplicated : nullptr;
+}
+
+const PartitionFault* stop_fault(const ClusterState& state, const SurveyedPartition& p, int32_t broker) {
+  if (!p.has_replica_on(broker)) return nullptr;
+  const auto stays = [&](int32_t id) { return id != broker && state.is_up(id); };
+  const int64_t left = std::ranges::count_if(p.isr, stays);
+  if (std::ranges::find(p.isr, broker) == p.isr.end())
+    return state.is_up(broker) && (p.leader < 0 || left < p.min_isr()) ? kNeededForRecovery : nullptr;
+  if (std::ssize(p.replicas) <= p.min_isr()) return kTooFewReplicas;
+  if (left == 0 || p.leader < 0) return kWouldBeOffline;
+  if (left < p.min_isr()) return kWouldBeUnderMinIsr;
+  // With quorum acknowledgements, all but k members of the ISR may lack a record. An election needs one more than those.
+  const bool needs_log_ends = p.quorum_required_acks > 0 && !stays(p.leader);
+  return needs_log_ends && left <= std::ssize(p.isr) - p.min_isr() ? kWouldBeOffline : nullptr;
+}
+
+}  // namespace
+
+Verdict judge_health(const ClusterState& state) {
+  Verdict verdict;
+  for (const QuorumMember& member : state.quorum.members)
+    if (member.is_voter && !member.caught_up)
+      verdict.reasons.push_back(
+          {"lagging_voter", fmt::format("voter {} is not caught up with active controller {}", member.id,
+                                        state.quorum.leader)});
+  for (const auto& [id, broker] : state.brokers) {
+    switch (broker.condition) {
+      case BrokerCondition::kUp: break;
+      case BrokerCondition::kFenced:
+        verdict.reasons.push_back({"fenced_broker", fmt::format("broker {} is fenced", id)});
+        break;
+      case BrokerCondition::kUnresponsive:
+        verdict.reasons.push_back(
+            {"unresponsive_broker",
+             fmt::format("broker {} does not respond, or cannot reach the active controller", id)});
+        break;
+      case BrokerCondition::kLagging:
+        verdict.reasons.push_back(
+            {"lagging_broker", fmt::format("broker {} lags behind the metadata log", id)});
+        break;
+    }
+  }
+  add_partitions(verdict, state, kHealthFaults, health_fault);
+  return verdict;
+}
+
+Result<Verdict> judge_stop(const ClusterState& state, int32_t node) {
+  const QuorumMember* voter = state.quorum.voter(node);
+  if (!voter && !state.brokers.contains(node))
+    return fail(
+        ErrorCode::kBrokerIdNotRegistered,
+        fmt::format("node {} is neither a registered broker nor a voter; `moldau cluster brokers` and "
+                    "`moldau quorum describe` list them",
+                    node));
+  Verdict verdict;
+  const int64_t voters = state.quorum.voter_count();
+  if (voter) {
+    const int64_t left = state.quorum.caught_up_voter_count() - (voter->caught_up ? 1 : 0);
+    if (left < majority_of(voters))
+      verdict.reasons.push_back(
+          {"would_lose_quorum", fmt::format("the controller quorum needs {} of {} voters, and would have {}",
+                                            majority_of(voters), voters, left)});
+  }
+  add_partitions(verdict, state, kStopFaults,
+                 [&](const SurveyedPartition& p) { return stop_fault(state, p, node); });
+  return verdict;
+}
+
+Verdict verdict_without_state(const Error& why) {
+  return {
+      {{why.code == ErrorCode::kNotController ? "no_active_controller" : "no_current_metadata", why.message}},
+      {}};
+}
+
+}  // namespace moldau::cli
