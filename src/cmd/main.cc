@@ -7,6 +7,7 @@
 
 #include "base/escape.h"
 #include "cli/operate/all_commands.h"
+#include "cli/playground/command.h"
 #include "cli/protocol_command.h"
 #include "cmd/client.h"
 #include "cmd/standard_output.h"
@@ -38,6 +39,9 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
     sub->set_help_flag();  // its own, and its actions', are the command's
     sub->prefix_command();
   }
+  CLI::App* playground_app = app.add_subcommand("playground", std::string(cli::playground::kDescription));
+  playground_app->set_help_flag();
+  playground_app->prefix_command();
   CLI::App* storage_app = app.add_subcommand("storage",
                                              "a node's directories before it runs: format | info | "
                                              "random-uuid | version-mapping | feature-dependencies");
@@ -61,6 +65,7 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
     return app.exit(error) == 0 ? 0 : 2;
   }
   if (*start_app) node = start;
+  if (*playground_app) return cli::playground::run_command(playground_app->remaining(), std::cout, std::cerr);
   if (*storage_app) return cmd::run_storage(storage_app->remaining(), start.environment);
   if (*protocol_app)
     return cli::run_protocol_command(protocol_app->remaining(), std::cin, std::cout, std::cerr);

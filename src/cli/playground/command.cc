@@ -1,0 +1,173 @@
+#include "cli/playground/command.h"
+
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <ostream>
+#include <thread>
+
+#include "base/escape.h"
+#include "cli/command_line.h"
+#include "cli/playground/folder.h"
+#include "cli/playground/sockets.h"
+#include "cli/playground/supervisor.h"
+
+namespace moldau::cli::playground {
+namespace {
+
+class Command {
+ public:
+  Command(std::ostream& out, std::ostream& err) : out_(out), err_(err) {}
+
+  int run(std::span<const std::string> args) {
+    CLI::App app(std::string(kDescription), name_);
+    add_options(app);
+    try {
+      app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
+    } catch (const CLI::ParseError& error) {
+      return app.exit(error, out_, err_) == 0 ? kDone : kWrongUse;
+    }
+    if (verb_) name_ += fmt::format(" {}", name_of(*verb_));
+    const Status done = execute();
+    if (done) return kDone;
+    warn(done.error().message);
+    return done.error().code == ErrorCode::kInvalidRequest ? kWrongUse : kRefused;
+  }
+
+ private:
+  void add_common_options(CLI::App& app) {
+    app.add_option("--dir", setup_.folder,
+                   "the playground's folder; default: ~/.local/state/moldau/playground");
+    app.add_option("--format", format_, "table or json")
+        ->check(CLI::IsMember({"table", "json"}))
+        ->capture_default_str();
+  }
+
+  void add_options(CLI::App& app) {
+    app.failure_message([](const CLI::App*, const CLI::Error& error) {
+      return escape_controls(error.what()) + "\nRun with --help for more information.\n";
+    });
+    app.require_subcommand(0, 1);
+    add_common_options(app);
+    app.add_option("--port", setup_.ports.bootstrap, "the bootstrap port; the nodes use the next six")
+        ->capture_default_str();
+    app.add_option("--admin-port", setup_.ports.admin,
+                   "the port of the active controller's pages; the nodes use the next three")
+        ->capture_default_str();
+    app.add_option("--override", setup_.overrides, "key=value for all nodes; may be given several times")
+        ->allow_extra_args(false);
+    app.add_flag("--fresh", setup_.fresh, "delete the data of earlier runs first");
+    constexpr std::pair<Verb, const char*> kActions[] = {
+        {Verb::kStatus, "show the nodes of a running playground"},
+        {Verb::kStop, "stop a node cleanly (SIGTERM)"},
+        {Verb::kKill, "kill a node (SIGKILL)"},
+        {Verb::kPause, "freeze a node (SIGSTOP)"},
+        {Verb::kResume, "let a paused node continue"},
+        {Verb::kStart, "start a node that was stopped or killed"}};
+    for (const auto& entry : kActions) {
+      const Verb verb = entry.first;
+      CLI::App& action = *app.add_subcommand(std::string(name_of(verb)), entry.second);
+      action.callback([this, verb] { verb_ = verb; });
+      if (verb != Verb::kStatus)
+        action.add_option("NODE", node_, "1, 2 or 3")->required()->check(CLI::Range(1, kNodeCount));
+      add_common_options(action);
+      add_seconds_option(action, "--timeout", timeout_s_, 0.001, "seconds to wait for the result");
+    }
+  }
+
+  Status execute() {
+    TRY_ASSIGN(setup_.folder, resolve_folder(setup_.folder));
+    if (!verb_) return run_playground();
+    if (setup_.fresh || !setup_.overrides.empty() || setup_.ports != Ports{})
+      return invalid_request(
+          "--fresh, --override and the ports apply only to `moldau playground` without an action");
+    return control({*verb_, node_});
+  }
+
+  Status run_playground() {
+    TRY(check_ports(setup_.ports));
+    TRY(check_overrides(setup_.overrides));
+    std::error_code error;
+    setup_.program = std::filesystem::read_symlink("/proc/self/exe", error).string();
+    if (error)
+      return fail(ErrorCode::kUnknownServerError,
+                  "cannot find this program: /proc/self/exe: " + error.message());
+    const auto on_ready = [this](const Snapshot& snapshot) {
+      print_snapshot(snapshot);
+      if (format_ == "table")
+        out_ << "\nThe playground is ready. Ctrl-C ends it. In another terminal, try:\n"
+             << "  moldau cluster health"
+             << (setup_.ports.bootstrap == Ports{}.bootstrap
+                     ? ""
+                     : " -b " + loopback_address(setup_.ports.bootstrap))
+             << "\n  moldau playground --help\n";
+      out_.flush();
+    };
+    return supervise(setup_, {on_ready, [this](const std::string& event) { warn(event); }});
+  }
+
+  Result<Snapshot> call(const Request& request) const {
+    TRY_ASSIGN(const std::string response,
+               call_control(setup_.folder, encode_request(request), from_seconds(timeout_s_)));
+    return decode_response(response);
+  }
+
+  Status control(const Request& request) {
+    const Instant until = monotonic_now() + from_seconds(timeout_s_);
+    TRY_ASSIGN(Snapshot snapshot, call(request));
+    while (progress_of(request, snapshot) == Progress::kPending && monotonic_now() < until) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(25));
+      TRY_ASSIGN(snapshot, call({}));
+    }
+    print_snapshot(snapshot);
+    const Progress progress = progress_of(request, snapshot);
+    if (progress == Progress::kNeedsMajority)
+      warn(fmt::format("node {} becomes ready once a second node runs: the quorum needs two", request.node));
+    if (progress == Progress::kDone || progress == Progress::kNeedsMajority) return {};
+    const std::string log = node_log(setup_.folder, request.node);
+    const std::string what =
+        progress == Progress::kEnded
+            ? "has ended"
+            : fmt::format("is still {} after {:g} s", name_of(snapshot.node(request.node).state), timeout_s_);
+    return fail(ErrorCode::kBrokerNotAvailable, fmt::format("node {} {}. Its log {} ends with: {}",
+                                                            request.node, what, log, last_line_of(log)));
+  }
+
+  void print_snapshot(const Snapshot& snapshot) {
+    const Ports& ports = snapshot.ports;
+    Table nodes{"nodes", {"node", "state", "pid", "broker", "admin", "log"}, {}};
+    for (int id = 1; id <= kNodeCount; ++id) {
+      const Snapshot::Node& node = snapshot.node(id);
+      nodes.rows.push_back({id, name_of(node.state), node.pid > 0 ? Cell(node.pid) : Cell(),
+                            loopback_address(ports.broker_of(id)), loopback_address(ports.admin_of(id)),
+                            node_log(setup_.folder, id)});
+    }
+    print(out_, format_ == "json" ? Format::kJson : Format::kTable,
+          Description{{{"bootstrap_server", loopback_address(ports.bootstrap)},
+                       {"admin", loopback_address(ports.admin)},
+                       {"folder", setup_.folder}},
+                      {std::move(nodes)}});
+  }
+
+  void warn(std::string_view message) {
+    out_.flush();
+    err_ << name_ << ": " << escape_controls(message) << '\n';
+  }
+
+  std::ostream& out_;
+  std::ostream& err_;
+  std::string name_ = "moldau playground", format_ = "table";
+  Setup setup_;
+  std::optional<Verb> verb_;  // none: run the playground
+  int node_ = 0;
+  double timeout_s_ = 60;
+};
+
+}  // namespace
+
+int run_command(std::span<const std::string> args, std::ostream& out, std::ostream& err) {
+  return Command(out, err).run(args);
+}
+
+}  // namespace moldau::cli::playground

@@ -1,0 +1,16 @@
+// `moldau playground`: a cluster of three nodes on this machine, and the commands that stop, kill, pause, resume and start them.
+#pragma once
+#include <iosfwd>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace moldau::cli::playground {
+
+inline constexpr std::string_view kDescription =
+    "run three nodes on this machine; stop, kill, pause and start them";
+
+// Returns the exit code: 0 done, 1 refused or failed, 2 wrong use.
+int run_command(std::span<const std::string> args, std::ostream& out, std::ostream& err);
+
+}  // namespace moldau::cli::playground

@@ -1,0 +1,36 @@
+// The ports, files and configuration of the playground's three nodes. Pure.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+namespace moldau::cli::playground {
+
+inline constexpr int kNodeCount = 3;  // their ids are 1, 2 and 3
+
+// The playground itself listens on the two first ports and forwards to a node that runs. The nodes use the ports that follow.
+struct Ports {
+  int bootstrap = 9092;
+  int admin = 9404;
+
+  int broker_of(int node) const { return bootstrap + node; }
+  int controller_of(int node) const { return bootstrap + kNodeCount + node; }
+  int admin_of(int node) const { return admin + node; }
+  bool operator==(const Ports&) const = default;
+};
+
+// INVALID_REQUEST: the two ranges overlap or leave 1 to 65535.
+Status check_ports(const Ports& ports);
+// INVALID_REQUEST: an override is not key=value, or sets a key that the layout depends on.
+Status check_overrides(const std::vector<std::string>& overrides);
+
+std::string loopback_address(int port);
+// Paths in it are relative to the node's folder.
+std::string node_properties(const Ports& ports, int node);
+// Whether the environment entry (NAME=value) would configure a node. The nodes don't inherit those.
+bool configures_node(std::string_view variable);
+
+}  // namespace moldau::cli::playground

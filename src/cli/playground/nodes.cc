@@ -1,0 +1,96 @@
+#include "cli/playground/nodes.h"
+
+#include <sys/wait.h>
+
+#include <csignal>
+
+#include "cli/playground/folder.h"
+#include "cli/playground/sockets.h"
+
+namespace moldau::cli::playground {
+namespace {
+
+constexpr Duration kProbeLimit = std::chrono::seconds(2);
+
+NodeState state_after(int wait_status) {
+  if (WIFEXITED(wait_status)) return WEXITSTATUS(wait_status) == 0 ? NodeState::kStopped : NodeState::kFailed;
+  if (WTERMSIG(wait_status) == SIGTERM) return NodeState::kStopped;  // before it had a handler
+  return WTERMSIG(wait_status) == SIGKILL ? NodeState::kKilled : NodeState::kFailed;
+}
+
+}  // namespace
+
+Status Nodes::check_ports_are_free(int node) const {
+  const Ports& ports = setup_.ports;
+  for (const int port : {ports.broker_of(node), ports.controller_of(node), ports.admin_of(node)})
+    TRY(listen_on_loopback(port));
+  return {};
+}
+
+Status Nodes::start(int id) {
+  TRY(check_ports_are_free(id));
+  const std::string folder = node_folder(setup_.folder, id);
+  std::vector<std::string> arguments{setup_.program, "start", folder + "/server.properties"};
+  for (const std::string& setting : setup_.overrides) arguments.push_back("--override=" + setting);
+  TRY(node(id).process.start(std::move(arguments), folder, node_log(setup_.folder, id)));
+  node(id).state = NodeState::kStarting;
+  return {};
+}
+
+Status Nodes::perform(const Request& request) {
+  if (request.verb == Verb::kStatus) return {};
+  TRY_ASSIGN(const bool needed, needs_action(request, snapshot().node(request.node).state));
+  if (!needed) return {};
+  Node& target = node(request.node);
+  switch (request.verb) {
+    case Verb::kStatus: break;
+    case Verb::kStart: return start(request.node);
+    case Verb::kStop:
+      target.state = NodeState::kStopping;
+      target.process.signal(SIGTERM);
+      target.process.signal(SIGCONT);  // a paused process cannot stop
+      break;
+    case Verb::kKill: target.process.signal(SIGKILL); break;
+    case Verb::kPause: target.process.signal(SIGSTOP); break;
+    case Verb::kResume: target.process.signal(SIGCONT); break;
+  }
+  return {};
+}
+
+void Nodes::update() {
+  for (int id = 1; id <= kNodeCount; ++id) {
+    Node& each = node(id);
+    if (const auto status = each.process.update()) each.state = state_after(*status);
+    if (each.state == NodeState::kStarting && !each.process.is_paused() &&
+        http_get(setup_.ports.admin_of(id), "/ready", kProbeLimit).starts_with("HTTP/1.1 204"))
+      each.state = NodeState::kRunning;
+  }
+}
+
+Snapshot Nodes::snapshot() const {
+  Snapshot snapshot{setup_.ports, {}};
+  for (size_t i = 0; i < nodes_.size(); ++i)
+    snapshot.nodes[i] = {nodes_[i].process.is_paused() ? NodeState::kPaused : nodes_[i].state,
+                         nodes_[i].process.pid()};
+  return snapshot;
+}
+
+std::optional<int> Nodes::any_running() const {
+  const Snapshot now = snapshot();
+  for (int id = 1; id <= kNodeCount; ++id)
+    if (now.node(id).state == NodeState::kRunning) return id;
+  return std::nullopt;
+}
+
+std::optional<int> Nodes::active_controller() const {
+  const Snapshot now = snapshot();
+  for (int id = 1; id <= kNodeCount; ++id) {
+    const NodeState state = now.node(id).state;
+    if (has_process(state) && state != NodeState::kPaused &&
+        http_get(setup_.ports.admin_of(id), "/controller", kProbeLimit).contains(R"("active":true)"))
+      return id;
+  }
+  return std::nullopt;
+}
+
+}  // namespace moldau::cli::playground

@@ -1,0 +1,48 @@
+// Nodes: the three node processes of a playground, and their states.
+#pragma once
+#include <array>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/playground/child_process.h"
+#include "cli/playground/control.h"
+
+namespace moldau::cli::playground {
+
+struct Setup {
+  std::string program;  // the path of this program
+  std::string folder;
+  Ports ports;
+  std::vector<std::string> overrides;  // key=value, for each node
+  bool fresh = false;
+};
+
+class Nodes {
+ public:
+  explicit Nodes(const Setup& setup) : setup_(setup) {}
+
+  Status check_ports_are_free(int node) const;
+  // Begins the action; snapshot() shows when it is done.
+  Status perform(const Request& request);
+  // Takes notice of processes that have paused or ended, and probes the nodes that are starting.
+  void update();
+  Snapshot snapshot() const;
+
+  // Where new connections go: a running node, or the active controller if there is one.
+  std::optional<int> any_running() const;
+  std::optional<int> active_controller() const;
+
+ private:
+  struct Node {
+    ChildProcess process;
+    NodeState state = NodeState::kStopped;  // never kPaused: the process knows that
+  };
+  Status start(int id);
+  Node& node(int id) { return nodes_.at(static_cast<size_t>(id - 1)); }
+
+  const Setup& setup_;
+  std::array<Node, kNodeCount> nodes_;
+};
+
+}  // namespace moldau::cli::playground
