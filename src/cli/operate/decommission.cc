@@ -23,11 +23,7 @@ class Decommission {
   Status run() {
     using enum DrainStep::Kind;
     for (bool first = true;; first = false) {
-      TRY_ASSIGN(const ClusterState state, survey(first));
-      TRY_ASSIGN(const DrainStep step, next_drain_step(state, options_.broker));
-      if (first && state.quorum.voter(options_.broker))
-        session_.warn(fmt::format("node {0} is also a voter, and stays one until `moldau quorum remove {0}`",
-                                  options_.broker));
+      TRY_ASSIGN(const DrainStep step, settled_step(first));
       if (options_.dry_run) return print_result("dry run: nothing was changed", step.moves);
       if (step.kind == kStartMoves) {
         TRY(start_moves(step.moves));
@@ -56,16 +52,29 @@ class Decommission {
     return state;
   }
 
+  // A reassignment that completes during a survey can show its old and new replicas together. A plan made from that would
+  // raise the replication factor, or fail for lack of brokers. So two surveys in a row must agree on new moves and on errors.
+  Result<DrainStep> settled_step(bool first) {
+    for (std::optional<Result<DrainStep>> previous;; first = false) {
+      TRY_ASSIGN(const ClusterState state, survey(first));
+      if (first && state.quorum.voter(options_.broker))
+        session_.warn(fmt::format("node {0} is also a voter, and stays one until `moldau quorum remove {0}`",
+                                  options_.broker));
+      Result<DrainStep> step = next_drain_step(state, options_.broker);
+      if (step && step->moves.empty()) return step;
+      if (previous && previous->has_value() == step.has_value() &&
+          (!step || (*previous)->moves == step->moves))
+        return step;
+      previous = std::move(step);
+    }
+  }
+
   void report(std::string line) {
     if (line != reported_) session_.warn(line);
     reported_ = std::move(line);
   }
 
   Status start_moves(const std::vector<Move>& moves) {
-    // A reassignment that completes during a survey can show its old and new replicas together. A plan made from that
-    // would raise the replication factor, so two surveys in a row must give the same plan.
-    if (std::exchange(proposed_, moves) != moves) return {};
-    proposed_.clear();
     std::vector<ReassignmentWish> targets;
     targets.reserve(moves.size());
     for (const Move& move : moves) targets.push_back({move.topic, move.partition, move.replicas});
@@ -124,7 +133,7 @@ class Decommission {
   Session& session_;
   Cluster& cluster_;
   const DecommissionOptions& options_;
-  std::vector<Move> proposed_, started_;
+  std::vector<Move> started_;
   std::string reported_;
   bool throttled_ = false, removed_throttle_ = false;
 };
