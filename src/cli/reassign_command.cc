@@ -159,7 +159,7 @@ Status start(Session& session, const PlanOptions& options) {
   const Outcome shown{{"topic", "partition", "target"}, [&](size_t i) {
                         return std::vector<Cell>{moves[i].topic, moves[i].partition, moves[i].replicas};
                       }};
-  if (options.throttle == 0) return alter(session, wishes, true, shown);
+  if (options.throttle == 0 || wishes.empty()) return alter(session, wishes, true, shown);
   Status done = set_throttles(session.cluster, wishes, options.throttle);
   if (done) done = alter(session, wishes, true, shown);
   if (done) {

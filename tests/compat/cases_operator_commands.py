@@ -135,7 +135,10 @@ def a_broker_is_filled_by_balance_and_emptied_by_decommission(context):
     records = "".join(f"{n}:{'x' * 10_000}\n" for n in range(1800)).encode()
     moldau(cluster, "produce t --key-separator :", input=records)
 
+    moldau(cluster, "config alter topic t --set leader.replication.throttled.replicas=*")
     moldau(cluster, "reassign start --balance --throttle 1000000000")
+    assert '"*"' in json.dumps(moldau(cluster, "config describe topic t")), "a list of all replicas stays"
+    moldau(cluster, "config alter topic t --delete leader.replication.throttled.replicas")
     moldau(cluster, "cluster health --wait")
     replicas = [p["replica_nodes"] for p in cluster.in_sync("t", 2).values()]
     assert collections.Counter(n for each in replicas for n in each) == {1: 4, 2: 4, 3: 4}

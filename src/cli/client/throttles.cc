@@ -111,13 +111,25 @@ Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets
   TRY_ASSIGN(const auto running, running_reassignments(cluster));
   const ThrottlePlan plan = plan_throttles(topics, running, targets);
   TRY(alter_broker_rates(cluster, &plan.brokers, std::to_string(rate)));
+  std::vector<ConfigResource> resources;
+  resources.reserve(plan.topics.size());
+  for (const auto& [name, replicas] : plan.topics) resources.push_back({ConfigKind::kTopic, name});
+  TRY_ASSIGN(const auto configs, describe_configs(cluster, resources));
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
-  changes.reserve(plan.topics.size());
-  for (const auto& [name, replicas] : plan.topics)
-    changes.push_back({static_cast<int8_t>(ConfigKind::kTopic),
-                       name,
-                       {throttle_change(kLeaderReplicas, replicas.leaders),
-                        throttle_change(kFollowerReplicas, replicas.followers)}});
+  size_t next = 0;
+  for (const auto& [name, replicas] : plan.topics) {
+    const std::vector<ConfigEntry>& entries = configs[next++].entries;
+    const auto covers_all = [&](std::string_view key) {
+      return std::ranges::any_of(entries,
+                                 [&](const ConfigEntry& e) { return e.name == key && e.value == "*"; });
+    };
+    ThrottleRequest::AlterConfigsResource change{static_cast<int8_t>(ConfigKind::kTopic), name, {}};
+    if (!covers_all(kLeaderReplicas))
+      change.configs.push_back(throttle_change(kLeaderReplicas, replicas.leaders));
+    if (!covers_all(kFollowerReplicas))
+      change.configs.push_back(throttle_change(kFollowerReplicas, replicas.followers));
+    if (!change.configs.empty()) changes.push_back(std::move(change));
+  }
   return alter_topic_throttles(cluster, changes);
 }
 

@@ -129,6 +129,12 @@ TEST(SafeToStop, TheQuorumMustKeepItsMajority) {
   EXPECT_EQ(judge_stop(state, 9).error().code, ErrorCode::kBrokerIdNotRegistered);
 }
 
+TEST(SafeToStop, AVoterWhoseBrokerIsFencedDoesNotCount) {
+  ClusterState state = cluster_with({});
+  state.brokers[3].condition = BrokerCondition::kFenced;
+  EXPECT_EQ(kinds(judge_stop(state, 2).value()), Kinds{"would_lose_quorum"});
+}
+
 TEST(VoterChange, OnlyACaughtUpObserverIsAdded) {
   QuorumView view = cluster_with({}).quorum;
   EXPECT_EQ(choose_new_voter(view, 4, {}).value(), (Uuid{1, 4}));
@@ -182,6 +188,16 @@ TEST(DrainStep, FollowsFromTheClusterStateAlone) {
   state.brokers.erase(4);
   EXPECT_EQ(next_drain_step(state, 4)->kind, kFinished);
   EXPECT_EQ(next_drain_step(state, 5).error().code, ErrorCode::kInvalidReplicationFactor);
+}
+
+TEST(DrainStep, NamesWhatStandsInItsWay) {
+  ClusterState state = cluster_with({partition({4}, {})});
+  EXPECT_EQ(next_drain_step(state, 4).error().code, ErrorCode::kLeaderNotAvailable);
+  EXPECT_TRUE(next_drain_step(state, 1)->is_voter);
+  state.partitions[0] = {"t", 0, 4, {5, 4}, {4}, {5}, {4}};
+  EXPECT_EQ(next_drain_step(state, 4)->stopped_destination, std::nullopt);
+  state.brokers[5].condition = BrokerCondition::kFenced;
+  EXPECT_EQ(next_drain_step(state, 4)->stopped_destination, 5);
 }
 
 TEST(Throttles, CoverSourcesAndDestinationsOfNewAndRunningMoves) {

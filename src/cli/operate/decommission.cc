@@ -30,14 +30,18 @@ class Decommission {
         continue;
       }
       if (step.kind == kAwaitMoves) {
-        TRY(await_moves(step.running));
+        TRY(await_moves(step));
       } else {
-        TRY(remove_own_throttle());
+        if (step.kind != kFinished || throttled_) TRY(remove_own_throttle());
         if (step.kind == kFinished) return print_result("not registered", started_);
         if (options_.drain_only) return print_result("drained", started_);
         if (step.kind == kUnregister) return unregister();
-        report(fmt::format("broker {} has no replicas. Stop it now; it is unregistered once it is fenced",
-                           options_.broker));
+        const std::string next =
+            step.is_voter
+                ? fmt::format("It is a voter: run `moldau quorum remove {}`, then stop it", options_.broker)
+                : "Stop it now";
+        report(fmt::format("broker {} has no replicas. {}; it is unregistered once it is fenced",
+                           options_.broker, next));
       }
       cluster_.wire().pause(kDrainPollInterval);
     }
@@ -90,9 +94,15 @@ class Decommission {
     return {};
   }
 
-  Status await_moves(const std::vector<Reassignment>& running) {
+  Status await_moves(const DrainStep& step) {
     if (!throttled_) TRY(throttle({}));  // moves of an earlier run get this run's rate
-    report(transfer_summary(cluster_, running));
+    if (step.stopped_destination)
+      report(
+          fmt::format("waiting for broker {}, which is down. If it will not return, undo its moves with "
+                      "`moldau reassign cancel`",
+                      *step.stopped_destination));
+    else
+      report(transfer_summary(cluster_, step.running));
     return {};
   }
 

@@ -1,5 +1,7 @@
 #include "cli/operate/drain_step.h"
 
+#include <fmt/format.h>
+
 namespace moldau::cli {
 namespace {
 
@@ -22,16 +24,25 @@ Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker) {
   std::vector<Broker> usable;
   for (const auto& [id, known] : state.brokers)
     if (state.is_up(id)) usable.push_back({BrokerId(id), {}, known.rack});
-  DrainStep step;
+  DrainStep step{.is_voter = state.quorum.voter(broker) != nullptr};
   auto moves = plan_moves(target_assignments(state), usable, {.from = {broker}});
   if (!moves)
     return fail(moves.error().code, moves.error().message +
                                         ". Add a broker, or lower the replication factor with "
                                         "`moldau reassign start --replication-factor`");
   step.moves = std::move(*moves);
-  for (const SurveyedPartition& p : state.partitions)
-    if (std::ranges::find(p.removing, broker) != p.removing.end())
+  for (const SurveyedPartition& p : state.partitions) {
+    if (std::ranges::find(p.removing, broker) != p.removing.end()) {
       step.running.push_back({p.topic, p.index, p.replicas, p.adding, p.removing});
+      for (const int32_t id : p.adding)
+        if (id >= 0 && !state.is_up(id)) step.stopped_destination = id;
+    } else if (p.leader < 0 && p.has_replica_on(broker)) {
+      return fail(
+          ErrorCode::kLeaderNotAvailable,
+          fmt::format("{}-{} has no leader to copy from. Start one of its brokers, or delete the topic",
+                      p.topic, p.index));
+    }
+  }
   if (!step.moves.empty())
     step.kind = kStartMoves;
   else if (!step.running.empty())

@@ -18,11 +18,14 @@ struct DrainStep {
     kFinished,
   };
   Kind kind = Kind::kFinished;
-  std::vector<Move> moves;            // to start
-  std::vector<Reassignment> running;  // those that take a replica from the broker
+  std::vector<Move> moves;                     // to start
+  std::vector<Reassignment> running;           // those that take a replica from the broker
+  std::optional<int32_t> stopped_destination;  // one of those waits for this broker
+  bool is_voter = false;
 };
 
 // Replicas go only to brokers that are up. INVALID_REPLICATION_FACTOR: there are too few of them.
+// LEADER_NOT_AVAILABLE: a partition has no leader, and an unclean election could replace its data with an empty log.
 Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker);
 
 }  // namespace moldau::cli

@@ -100,7 +100,11 @@ Result<Verdict> judge_stop(const ClusterState& state, int32_t node) {
   Verdict verdict;
   const int64_t voters = state.quorum.voter_count();
   if (voter) {
-    const int64_t left = state.quorum.caught_up_voter_count() - (voter->caught_up ? 1 : 0);
+    // A node that is shutting down still fetches the metadata log after its broker is fenced.
+    const int64_t left = std::ranges::count_if(state.quorum.members, [&](const QuorumMember& m) {
+      return m.is_voter && m.caught_up && m.id != node &&
+             (!state.brokers.contains(m.id) || state.is_up(m.id));
+    });
     if (left < majority_of(voters))
       verdict.reasons.push_back(
           {"would_lose_quorum", fmt::format("the controller quorum needs {} of {} voters, and would have {}",

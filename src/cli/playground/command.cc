@@ -38,7 +38,9 @@ class Command {
  private:
   void add_common_options(CLI::App& app) {
     app.add_option("--dir", setup_.folder,
-                   "the playground's folder; default: ~/.local/state/moldau/playground");
+                   "the playground's folder; default: ~/.local/state/moldau/playground")
+        ->check(
+            [](const std::string& folder) { return std::string(folder.empty() ? "must not be empty" : ""); });
     app.add_option("--format", format_, "table or json")
         ->check(CLI::IsMember({"table", "json"}))
         ->capture_default_str();
