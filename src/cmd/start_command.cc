@@ -14,6 +14,7 @@
 
 #include "base/planted_bug.h"
 #include "cmd/read_node_options.h"
+#include "cmd/service_manager.h"
 #include "cmd/version.h"
 #include "io/posix/posix_runtime.h"
 #include "server/node.h"
@@ -118,16 +119,25 @@ int run_start(const StartCommand& command) {
   bool was_running = false;
   std::unique_ptr<server::Node> node;
   std::unique_ptr<io::PosixRuntime> runtime;
+  const ServiceManager service_manager(std::getenv("NOTIFY_SOCKET"));
+  const auto notify = [&](std::string_view state) {
+    if (const Status sent = service_manager.notify(state); !sent)
+      runtime->logger().warn("server", sent.error().message);
+  };
   io::PosixOptions posix;
   posix.listen_backlog = static_cast<int>(options->integer("socket.listen.backlog.size"));
   // There are still threads for the syncs of the metadata log.
   posix.pool_threads += server::Node::busy_with_logs(*options);
-  posix.on_stop_signal = [&](int) { node->stop(); };
+  posix.on_stop_signal = [&](int) {
+    notify("STOPPING=1");
+    node->stop();
+  };
   runtime = io::make_posix_runtime(std::move(posix));
   server::NodeEvents events;
   events.on_running = [&] {
     was_running = true;
     runtime->output().write(ready_banner(*node));
+    notify("READY=1");
   };
   events.on_stopped = [&] { runtime->stop(); };
   events.on_failed = [&](const Error& error) {
