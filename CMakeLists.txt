@@ -57,6 +57,10 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_link_libraries(moldau PRIVATE mimalloc)  # in the place of the malloc of libc; sanitizers bring their own
 endif()
 set_target_properties(moldau PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${MOLDAU_BINARY_DIRECTORY})
+include(cmake/install.cmake)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  include(cmake/portable.cmake)
+endif()
 
 if(MOLDAU_TESTS)
   add_executable(moldau_sim_run src/sim/whole/main.cc)

@@ -1,0 +1,30 @@
+#!/usr/bin/env python3
+"""document_commands.py PROGRAM SHARE: writes the man page and the shell completions under the folder SHARE, and prints their paths in it."""
+import os
+import pathlib
+import sys
+
+from packager import completions
+from packager.command_tree import read_commands
+from packager.man_page import man_page
+from packager.programs import run
+from packager.release import PACKAGING, put
+
+
+def main() -> None:
+    if len(sys.argv) != 3:
+        raise SystemExit(__doc__)
+    program, share = (pathlib.Path(argument).absolute() for argument in sys.argv[1:])
+    root = read_commands(program)
+    files = {"man/man1/moldau.1": man_page((PACKAGING / "moldau.1.in").read_text(), root, run(program, "--version").strip()),
+             "bash-completion/completions/moldau": completions.bash(root),
+             "zsh/site-functions/_moldau": completions.zsh(root),
+             "fish/vendor_completions.d/moldau.fish": completions.fish(root)}
+    os.umask(0o022)
+    for name, text in files.items():
+        put(share / name, text)
+        print(name)
+
+
+if __name__ == "__main__":
+    main()

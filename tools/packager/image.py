@@ -1,0 +1,96 @@
+"""The container image, made with umoci and no engine. Its settings are read from packaging/Containerfile, so both ways give one image."""
+import datetime
+import json
+import pathlib
+import re
+import shlex
+import shutil
+from collections.abc import Iterator
+
+from packager.notices import common_licences, copyright_text
+from packager.programs import run
+from packager.release import PACKAGING, Release, put, write_tar
+
+NAME = "moldau"
+MAX_BYTES = 25_000_000
+USER_ID = 1000  # appuser of apache/kafka, so that its volumes stay writable
+USER_FOLDERS = ("var/lib/kafka/data", "mnt/shared/config", "etc/kafka/secrets", "home/appuser")
+# Testcontainers starts the node through sh and a bash script. Both shells and their libraries are this machine's.
+SHELLS = (pathlib.Path("/bin/bash"), pathlib.Path("/bin/busybox"))
+DEBIAN_PACKAGES = ("bash", "busybox", "libc6", "libtinfo6")
+OPTIONS = {"USER": "user", "WORKDIR": "workingdir", "ENV": "env", "EXPOSE": "exposedports", "VOLUME": "volume", "CMD": "cmd", "LABEL": "label"}
+
+
+def build_image(release: Release, work: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
+    """Returns the archive. Its one layer is left in output/image, which is the Containerfile's context."""
+    root, layout, layer = work / "image", work / "oci", output / "image" / "root.tar"
+    _add_system(root)
+    _add_moldau(release, root)
+    layer.parent.mkdir()
+    write_tar(layer, root, release.time, owners=dict.fromkeys(USER_FOLDERS, USER_ID))
+    image = f"--image={layout}:{NAME}"
+    created = datetime.datetime.fromtimestamp(release.time, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    run("umoci", "init", f"--layout={layout}")
+    run("umoci", "new", image)
+    run("umoci", "raw", "add-layer", image, f"--history.created={created}", layer)
+    run("umoci", "config", image, "--no-history", f"--created={created}", *_settings(),
+        f"--config.label=org.opencontainers.image.version={release.version}")
+    run("umoci", "gc", f"--layout={layout}")
+    _add_docker_manifest(layout)
+    for path in layout.rglob("*"):
+        path.chmod(0o755 if path.is_dir() else 0o644)
+    archive = output / f"moldau-{release.version}-oci.tar"
+    write_tar(archive, layout, release.time)
+    if archive.stat().st_size > MAX_BYTES:
+        raise SystemExit(f"{archive} has {archive.stat().st_size} bytes; the limit is {MAX_BYTES}")
+    return archive
+
+
+def _add_system(root: pathlib.Path) -> None:
+    libraries = re.findall(r"(/\S+) \(0x", run("ldd", *SHELLS, "/lib/x86_64-linux-gnu/libm.so.6"))
+    for path in {*SHELLS, *map(pathlib.Path, libraries), pathlib.Path("/lib/x86_64-linux-gnu/libm.so.6")}:
+        put(root / path.relative_to("/"), path, 0o755)
+    (root / "usr/bin").mkdir(parents=True, exist_ok=True)
+    for applet in run("/bin/busybox", "--list").split():
+        if not (root / "bin" / applet).exists():
+            (root / "bin" / applet).symlink_to("busybox")
+    (root / "usr/bin/env").symlink_to("../../bin/busybox")
+    for package in DEBIAN_PACKAGES:  # their licences, and their versions where vulnerability scanners look
+        put(root / f"usr/share/doc/{package}/copyright", copyright_text(package))
+        put(root / f"var/lib/dpkg/status.d/{package}", run("dpkg-query", "--status", f"{package}:amd64"))
+        for path in common_licences(copyright_text(package)):
+            put(root / path.relative_to("/"), path)
+    put(root / "etc/os-release", pathlib.Path("/etc/os-release"))
+    put(root / "etc/passwd", f"root:x:0:0:root:/:/bin/sh\nappuser:x:{USER_ID}:{USER_ID}::/home/appuser:/bin/bash\n")
+    put(root / "etc/group", f"root:x:0:\nappuser:x:{USER_ID}:\n")
+    put(root / "etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n")
+    # The user's folders are writable for group 0 too: OpenShift runs a container with any user id and that group.
+    for folder, mode in {"dev": 0o755, "proc": 0o755, "sys": 0o755, "tmp": 0o1777, **dict.fromkeys(USER_FOLDERS, 0o775)}.items():
+        (root / folder).mkdir(parents=True)
+        (root / folder).chmod(mode)
+
+
+def _add_moldau(release: Release, root: pathlib.Path) -> None:
+    put(root / "usr/bin/moldau", release.program, 0o755)
+    put(root / "etc/kafka/docker/run", PACKAGING / "image/run", 0o755)
+    shutil.copytree(release.tree / "share/doc/moldau", root / "usr/share/doc/moldau", ignore=shutil.ignore_patterns("examples"))
+
+
+def _settings() -> Iterator[str]:
+    for line in (PACKAGING / "Containerfile").read_text().splitlines():
+        instruction, _, rest = line.partition(" ")
+        if instruction in OPTIONS:
+            for value in json.loads(rest) if rest.startswith("[") else shlex.split(rest):
+                yield f"--config.{OPTIONS[instruction]}={value}"
+        elif line and not line.startswith("#") and line not in ("FROM scratch", "ADD root.tar /"):
+            raise SystemExit(f"packaging/Containerfile: an image that is made without an engine can't follow '{line}'")
+
+
+def _add_docker_manifest(layout: pathlib.Path) -> None:
+    """`docker load` without containerd's image store reads this file instead of index.json."""
+    def blob(descriptor: dict[str, str]) -> str:
+        return "blobs/" + descriptor["digest"].replace(":", "/")
+
+    manifest = json.loads((layout / blob(json.loads((layout / "index.json").read_text())["manifests"][0])).read_text())
+    put(layout / "manifest.json", json.dumps([{"Config": blob(manifest["config"]), "RepoTags": [f"{NAME}:latest"],
+                                               "Layers": [blob(layer) for layer in manifest["layers"]]}]))

@@ -1,0 +1,29 @@
+"""The notices that the licences of the libraries in the portable program require, from Debian's copyright files."""
+import pathlib
+import re
+
+from packager.programs import installed_source
+
+LIBRARIES = ("libabsl-dev", "libcli11-dev", "libfmt-dev", "libisal-dev", "liblz4-dev", "libmimalloc-dev", "libsnappy-dev", "libzstd-dev",
+             "zlib1g-dev")
+INTRODUCTION = """\
+The moldau program contains the libraries below, as Debian builds or distributes them.
+It also contains parts of Boost (Boost Software License 1.0) and of GCC's runtime
+libraries (GPL 3 with the GCC Runtime Library Exception).
+"""
+
+
+def copyright_text(package: str) -> str:
+    return pathlib.Path(f"/usr/share/doc/{package}/copyright").read_text()
+
+
+def common_licences(text: str) -> list[pathlib.Path]:
+    """The licence files that a Debian copyright file refers to instead of quoting them."""
+    paths = {pathlib.Path(name) for name in re.findall(r"/usr/share/common-licenses/[\w.-]*\w", text)}
+    return sorted(path for path in paths if path.exists())
+
+
+def third_party_notices() -> str:
+    parts = [(" ".join(installed_source(package)), copyright_text(package)) for package in LIBRARIES]
+    parts += [(str(path), path.read_text()) for path in common_licences("".join(text for _, text in parts))]
+    return INTRODUCTION + "".join(f"\n{'=' * 79}\n{title}\n{'=' * 79}\n\n{text}" for title, text in parts)
