@@ -75,9 +75,13 @@ def mirror():
     return (listed.stdout.split() or [""])[0]
 
 
-def make_root(folder):
-    subprocess.run(["debootstrap", "--variant=minbase", "--include=ca-certificates,sudo,git", "bookworm", str(folder), *filter(None, [mirror()])],
+def bootstrap(folder, *options):
+    subprocess.run(["debootstrap", "--variant=minbase", *options, "bookworm", str(folder), *filter(None, [mirror()])],
                    check=True, stdout=subprocess.DEVNULL)
+
+
+def make_root(folder):
+    bootstrap(folder, "--include=ca-certificates,sudo,git")
     (folder / "etc/apt/sources.list").unlink(missing_ok=True)  # debootstrap's own: this machine's take its place
     for setting in map(pathlib.Path, SETTINGS):
         target = folder / setting.relative_to("/")
