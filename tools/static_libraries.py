@@ -18,13 +18,20 @@ PRODUCTS = ("mimalloc.o", "libisal.a", "libfmt.a")
 FLAGS = ("-O2", "-DNDEBUG", "-fPIC", "-fstack-protector-strong", "-D_FORTIFY_SOURCE=2")
 
 
+def source_repositories() -> list[str]:
+    """A deb-src line for each of the machine's Debian repositories."""
+    query = ["apt-get", "indextargets", "--format", "deb-src $(REPO_URI) $(RELEASE) main", "Created-By: Packages"]
+    lines = run(*query, "Origin: Debian").splitlines()
+    if not lines:  # apt has no package lists, as in many containers, so it knows no origins
+        lines = [line for line in run(*query, "--no-release-info", "Component: main").splitlines() if " bookworm" in line]
+    if not lines:
+        raise SystemExit("apt knows no Debian mirror to fetch source packages from: run apt-get update")
+    return list(dict.fromkeys(lines))
+
+
 def fetch_sources(work: pathlib.Path) -> list[pathlib.Path]:
     """Returns the unpacked source tree of each of INSTALLED."""
-    repositories = run("apt-get", "indextargets", "--format", "deb-src $(REPO_URI) $(RELEASE) main", "Created-By: Packages", "Origin: Debian")
-    if not repositories.strip():
-        raise SystemExit("apt knows no Debian mirror to fetch source packages from: run apt-get update")
-    lines = dict.fromkeys(repositories.splitlines())
-    (work / "sources.list").write_text("".join(f"{line}\n" for line in lines))
+    (work / "sources.list").write_text("".join(f"{line}\n" for line in source_repositories()))
     (work / "lists" / "partial").mkdir(parents=True)
     settings = {"Dir::Etc::SourceList": work / "sources.list", "Dir::Etc::SourceParts": "/dev/null", "Dir::State::Lists": work / "lists",
                 "Dir::Cache": work}
