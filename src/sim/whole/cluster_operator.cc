@@ -27,7 +27,7 @@ std::optional<Reply<typename Request::Response>> ClusterOperator::call(const Req
   auto on_open = [state, &request, version](const std::shared_ptr<KafkaConnection>& connection) {
     if (!connection) state->done = true;
     if (state->done) return;  // `request` may be gone
-    state->connection = std::move(connection);
+    state->connection = connection;
     state->connection->call(request, version, [state](Result result) {
       state->result = std::move(result);
       state->done = true;
