@@ -99,6 +99,33 @@ TEST(PartitionDriver, a_follower_that_is_given_what_it_has_says_where_it_is) {
   }
 }
 
+TEST(PartitionDriver, a_follower_that_ends_where_the_leader_starts_inside_a_batch_starts_again) {
+  BrokerBench b(4);
+  b.add_topic("t", 1, BrokerId(2));
+  b.apply();
+  b.wait([&] { return b.partition("t") != nullptr; });
+  // The leader returns a batch of two records; `offset` is also its log start.
+  const auto log_end_after = [&](Offset offset, Offset base_offset) {
+    BatchOptions options;
+    options.base_offset = base_offset;
+    BatchBuilder batch(options);
+    for (int i = 0; i < 2; ++i) batch.add(1, std::nullopt, as_bytes(std::string_view("value")));
+    const Buffer records = Buffer::copy_of(as_bytes(batch.build()));
+    Partition::Followed outcome;
+    b.on_partition("t", [&](Partition& partition, io::Task done) {
+      partition.append_fetched({LeaderEpoch(0), offset, records, records, offset, offset},
+                               [&, done = std::move(done)](Partition::Followed followed) mutable {
+                                 outcome = followed;
+                                 done();
+                               });
+    });
+    EXPECT_EQ(outcome.error, ErrorCode::kNone);
+    return outcome.position.end;
+  };
+  EXPECT_EQ(log_end_after(Offset(0), Offset(0)), Offset(2));
+  EXPECT_EQ(log_end_after(Offset(2), Offset(1)), Offset(3));
+}
+
 TEST(PartitionDriver, what_is_cut_while_it_waits_for_its_flush_is_not_acknowledged) {
   BrokerBench b(1, 1);
   b.options.log.flush_messages = 1;

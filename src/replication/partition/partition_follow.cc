@@ -56,7 +56,9 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
   }
   fetched.records = *whole;
   // The leader's log may start inside a batch, where records were deleted: this log begins with the whole of it.
-  if (!whole->empty() && !is_legacy(*whole) && log_->log_start() == log_->log_end()) {
+  // What this log holds below the leader's start is deleted there, and its batches may end at other offsets.
+  if (!whole->empty() && !is_legacy(*whole) &&
+      std::max(log_->log_start(), fetched.log_start) >= log_->log_end()) {
     const BatchHeader first(whole->data());
     if (first.base_offset() < log_->log_end() && first.last_offset() >= log_->log_end()) {
       return cut([at = first.base_offset()](Log& log,
