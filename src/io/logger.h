@@ -39,9 +39,12 @@ class Logger {
  public:
   virtual ~Logger() = default;
   // `component` is the folder's name (log, controller, …); callable on any lane. Never throws, never waits
-  // long. Whatever the level: the three below ask for it.
+  // long. Whatever the level: the functions below ask for it.
   virtual void write(Level level, std::string_view component, std::string_view line) = 0;
 
+  // Ask before formatting a line that is usually not written.
+  bool enabled(Level level, std::string_view component) const { return level >= levels_.of(component); }
+  void debug(std::string_view component, std::string_view line) { log(Level::kDebug, component, line); }
   void info(std::string_view component, std::string_view line) { log(Level::kInfo, component, line); }
   void warn(std::string_view component, std::string_view line) { log(Level::kWarn, component, line); }
   void error(std::string_view component, std::string_view line) { log(Level::kError, component, line); }

@@ -2,6 +2,7 @@
 // driver from a connection down to the log takes its parts from here and can't tell which it is.
 #pragma once
 #include <span>
+#include <string_view>
 
 #include "io/blocking_pool.h"
 #include "io/clock.h"
@@ -16,12 +17,17 @@ namespace moldau::io {
 class Runtime {
  public:
   virtual ~Runtime() = default;
-  virtual std::span<Lane* const> lanes() = 0;  // at least one; lane 0 hosts the controller
+  virtual std::span<Lane* const> lanes() = 0;  // at least one; they own the partitions and client connections
+  // The lane of the quorum, the controller, the metadata and heartbeats. A runtime may give it a thread of its own.
+  virtual Lane& control_lane() { return *lanes().front(); }
   virtual Clock& clock() = 0;
   virtual Random& random() = 0;
   virtual FileSystem& files() = 0;
   virtual Transport& transport() = 0;
   virtual BlockingPool& pool() = 0;
+  // Where work for one disk waits. A runtime may keep these apart, so that a stalled disk holds up no other.
+  virtual BlockingPool& metadata_pool() { return pool(); }
+  virtual BlockingPool& directory_pool(std::string_view /*log_directory*/) { return pool(); }
   virtual Logger& logger() = 0;
 };
 
