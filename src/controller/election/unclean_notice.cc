@@ -6,14 +6,17 @@
 
 namespace moldau {
 
+bool is_unclean_election(const PartitionRegistration& before, const PartitionRegistration& after) {
+  if (!after.has_leader() || after.leader == before.leader) return false;
+  if (before.awaits_log_ends()) return after.slack == 0;
+  // The record that completes a reassignment may add a replica to the ISR and elect it. That replica is not recovering.
+  return !before.is_clean_member(after.leader) && after.recovery_state == LeaderRecoveryState::kRecovering;
+}
+
 std::string describe_unclean_election(const ControllerView& view, const TopicImage& topic,
                                       PartitionId partition, const PartitionRegistration& before,
                                       const PartitionRegistration& after) {
-  if (!after.has_leader() || after.leader == before.leader) return {};
-  const bool unclean = before.awaits_log_ends()
-                           ? after.slack == 0
-                           : !before.isr.contains(after.leader) && !before.elr.contains(after.leader);
-  if (!unclean) return {};
+  if (!is_unclean_election(before, after)) return {};
   std::string line = fmt::format("unclean election of broker {} for {}-{}: committed records may be lost",
                                  after.leader.value, topic.name, partition.value);
   if (!before.awaits_log_ends()) return line;
