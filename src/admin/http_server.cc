@@ -95,11 +95,11 @@ bool HttpServer::Connection::take_request() {
   const size_t used = parser.put(boost::beast::net::const_buffer(in_.data(), in_.size()), error);
   if (error == http::error::need_more && in_.size() < kLongestHead) return false;
   if (error || !parser.is_header_done()) {
-    answer(refusal(400, "this is no HTTP request that can be answered here"), false, true);
+    answer(refusal(400, "malformed or oversized HTTP request"), false, true);
     return true;
   }
   if (!parser.is_done()) {
-    answer(refusal(413, "a request with a body is not answered here"), false, true);
+    answer(refusal(413, "requests with a body are not supported"), false, true);
     return true;
   }
   in_.erase(0, used);
@@ -111,7 +111,7 @@ void HttpServer::Connection::handle(const Parser::value_type& request) {
   const bool keep = request.keep_alive();
   const bool head = request.method() == http::verb::head;
   if (!head && request.method() != http::verb::get)
-    return answer(refusal(405, "only GET and HEAD are answered here"), keep, true);
+    return answer(refusal(405, "only GET and HEAD are supported"), keep, true);
   const std::string_view target(request.target().data(), request.target().size());
   const std::string_view path = target.substr(0, target.find('?'));
   const std::string_view query =

@@ -42,18 +42,18 @@ void one(PrometheusText& out, std::string_view name, std::string_view type, std:
 // ---- requests
 
 void write_requests(PrometheusText& out, const RequestWindow& requests) {
-  out.family("kafka_network_requestmetrics_requests_total", "counter", "requests answered");
+  out.family("kafka_network_requestmetrics_requests_total", "counter", "completed requests");
   for (const auto& [key, api] : requests.total())
     out.sample().label("request", api_name(key)).value(api.requests());
   out.family("kafka_network_requestmetrics_requestbytes_total", "counter", "bytes of requests");
   for (const auto& [key, api] : requests.total())
     out.sample().label("request", api_name(key)).value(api.bytes_in);
-  out.family("kafka_network_requestmetrics_responsebytes_total", "counter", "bytes of answers");
+  out.family("kafka_network_requestmetrics_responsebytes_total", "counter", "bytes of responses");
   for (const auto& [key, api] : requests.total())
     out.sample().label("request", api_name(key)).value(api.bytes_out);
-  out.family(
-      "kafka_network_requestmetrics_totaltimems", "summary",
-      "milliseconds from a request's arrival to the last byte of its answer; quantiles of the last minutes");
+  out.family("kafka_network_requestmetrics_totaltimems", "summary",
+             "milliseconds from a request's arrival to the last byte of its response; quantiles of the last "
+             "minutes");
   for (const auto& [key, api] : requests.total()) {
     const metrics::Histogram recent = requests.recent(key);
     for (const Quantile& quantile : kQuantiles) {
@@ -68,7 +68,8 @@ void write_requests(PrometheusText& out, const RequestWindow& requests) {
         .value(static_cast<double>(api.total_time.sum_us()) / 1000);
     out.sample("_count").label("request", api_name(key)).value(api.requests());
   }
-  out.family("moldau_request_duration_seconds", "histogram", "the same since the start, in buckets");
+  out.family("moldau_request_duration_seconds", "histogram",
+             "time from a request's arrival to the last byte of its response");
   for (const auto& [key, api] : requests.total()) {
     for (size_t i = 0; i < std::size(kLatencyBuckets); ++i)
       out.sample("_bucket")
@@ -95,8 +96,8 @@ void write_connections(PrometheusText& out, const NodeSample& sample) {
           .value(count);
   uint64_t used = 0, limit = 0;
   for (const LaneSample& lane : sample.lanes) used += lane.request_memory, limit += lane.request_memory_limit;
-  one(out, "moldau_request_memory_bytes", "gauge", "bytes of requests received and not answered", used);
-  one(out, "moldau_request_memory_limit_bytes", "gauge", "how many there may be (queued.max.request.bytes)",
+  one(out, "moldau_request_memory_bytes", "gauge", "bytes of requests in progress", used);
+  one(out, "moldau_request_memory_limit_bytes", "gauge", "limit of request memory (queued.max.request.bytes)",
       limit);
 }
 
@@ -104,13 +105,13 @@ void write_connections(PrometheusText& out, const NodeSample& sample) {
 
 void write_vacancies(PrometheusText& out, const VacancySample& vacancies) {
   one(out, "kafka_controller_kafkacontroller_placeholderreplicacount", "gauge",
-      "places of replicas that no broker has taken (KIP-409)", vacancies.vacancies);
-  one(out, "kafka_controller_kafkacontroller_placeholderpartitioncount", "gauge", "partitions with such",
-      vacancies.partitions);
+      "placeholder replicas (KIP-409)", vacancies.vacancies);
+  one(out, "kafka_controller_kafkacontroller_placeholderpartitioncount", "gauge",
+      "partitions with placeholder replicas", vacancies.partitions);
   one(out, "kafka_controller_kafkacontroller_placeholderfillcount", "gauge",
-      "replicas that took one and have still to catch up", vacancies.catching_up);
+      "replicas that replaced a placeholder and are catching up", vacancies.catching_up);
   one(out, "kafka_controller_kafkacontroller_placeholderfills_total", "counter",
-      "places taken by brokers since this node became the active controller", vacancies.filled);
+      "placeholders filled since this node became the active controller", vacancies.filled);
 }
 
 std::string_view quorum_role(const NodeSample& sample) {
@@ -144,11 +145,14 @@ void write_controller(PrometheusText& out, const NodeSample& sample) {
       global(static_cast<int64_t>(image.topics().size())));
   one(out, "kafka_controller_kafkacontroller_globalpartitioncount", "gauge", "partitions",
       global(image.partition_count()));
-  one(out, "kafka_controller_kafkacontroller_activebrokercount", "gauge", "brokers that aren't fenced",
+  one(out, "kafka_controller_kafkacontroller_activebrokercount", "gauge", "unfenced brokers",
       global(active_brokers));
   one(out, "kafka_controller_kafkacontroller_fencedbrokercount", "gauge", "fenced brokers", global(fenced));
   one(out, "kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "gauge",
-      "partitions that their first replica does not lead", active ? count_imbalanced(image) : 0);
+      "partitions not led by their preferred replica", active ? count_imbalanced(image) : 0);
+  one(out, "kafka_controller_controllerstats_uncleanleaderelections_total", "counter",
+      "unclean leader elections since this node became the active controller",
+      sample.log_end_elections.all_unclean);
   write_vacancies(out, sample.vacancies);
   out.family("kafka_server_raftmetrics_current_state", "gauge", "the role in the metadata quorum");
   out.sample().label("current_state", quorum_role(sample)).value(int64_t{1});
@@ -184,17 +188,18 @@ void write_process(PrometheusText& out, const NodeSample& sample) {
   gauge("process_resident_memory_bytes", "memory in use", process.resident_bytes);
   gauge("process_virtual_memory_bytes", "address space in use", process.virtual_bytes);
   gauge("process_open_fds", "open descriptors", process.open_fds);
-  gauge("process_max_fds", "how many may be open", process.max_fds);
+  gauge("process_max_fds", "limit of open descriptors", process.max_fds);
   gauge("process_threads", "threads", process.threads);
   if (sample.idle) {
     one(out, "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", "gauge",
         "0 to 1: how idle the lanes were since the last scrape", *sample.idle);
-    one(out, "kafka_network_socketserver_networkprocessoravgidle_percent", "gauge", "the same", *sample.idle);
+    one(out, "kafka_network_socketserver_networkprocessoravgidle_percent", "gauge",
+        "0 to 1: how idle the lanes were since the last scrape", *sample.idle);
   }
-  one(out, "process_start_time_seconds", "gauge", "when it started, in seconds since 1970",
-      sample.start_time_s);
-  gauge("kafka_server_kafkaserver_linux_disk_read_bytes", "read from disks", process.disk_read_bytes);
-  gauge("kafka_server_kafkaserver_linux_disk_write_bytes", "written to disks", process.disk_write_bytes);
+  one(out, "process_start_time_seconds", "gauge", "start time, in seconds since 1970", sample.start_time_s);
+  gauge("kafka_server_kafkaserver_linux_disk_read_bytes", "bytes read from disks", process.disk_read_bytes);
+  gauge("kafka_server_kafkaserver_linux_disk_write_bytes", "bytes written to disks",
+        process.disk_write_bytes);
   out.family("moldau_build_info", "gauge", "the release");
   out.sample().label("version", sample.version).value(int64_t{1});
   out.family("moldau_node_info", "gauge", "the node");

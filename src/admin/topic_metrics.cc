@@ -115,13 +115,13 @@ void write_traffic(PrometheusText& out, const NodeSample& sample, const Rows& ro
         [](const TopicRow& r) { return r.produced.bytes; });
   write("bytesout", "bytes of records sent to consumers", fetched.bytes,
         [](const TopicRow& r) { return r.fetched.bytes; });
-  write("totalproducerequests", "produced parts, one for each partition of a request", produced.requests,
+  write("totalproducerequests", "produce requests, counted once for each partition", produced.requests,
         [](const TopicRow& r) { return r.produced.requests; });
-  write("failedproducerequests", "produced parts that were refused", produced.failed,
+  write("failedproducerequests", "failed produce requests, counted once for each partition", produced.failed,
         [](const TopicRow& r) { return r.produced.failed; });
-  write("totalfetchrequests", "fetched parts, one for each partition of a request", fetched.requests,
+  write("totalfetchrequests", "fetch requests, counted once for each partition", fetched.requests,
         [](const TopicRow& r) { return r.fetched.requests; });
-  write("failedfetchrequests", "fetched parts that were refused", fetched.failed,
+  write("failedfetchrequests", "failed fetch requests, counted once for each partition", fetched.failed,
         [](const TopicRow& r) { return r.fetched.failed; });
 }
 
@@ -144,12 +144,12 @@ void write_counts(PrometheusText& out, const NodeSample& sample, const Rows& row
   };
   const bool controls = sample.quorum_leader == sample.node_id;
   one("kafka_server_replicamanager_partitioncount", "replicas on this node", hosted);
-  one("kafka_server_replicamanager_leadercount", "partitions that it leads", led);
-  one("kafka_server_replicamanager_underreplicatedpartitions", "of those: with replicas out of the ISR",
-      under_replicated);
+  one("kafka_server_replicamanager_leadercount", "partitions that this node leads", led);
+  one("kafka_server_replicamanager_underreplicatedpartitions",
+      "partitions led here with replicas out of the ISR", under_replicated);
   one("kafka_server_replicamanager_underminisrpartitioncount",
-      "of those: with fewer than min.insync.replicas", under_min);
-  one("kafka_server_replicamanager_atminisrpartitioncount", "of those: with just min.insync.replicas",
+      "partitions led here whose ISR is below the min ISR", under_min);
+  one("kafka_server_replicamanager_atminisrpartitioncount", "partitions led here whose ISR is at the min ISR",
       at_min);
   one("kafka_server_replicamanager_offlinereplicacount", "replicas whose log directory failed or is full",
       static_cast<int64_t>(sample.offline_replicas));
@@ -180,15 +180,15 @@ void write_partitions(PrometheusText& out, const Rows& rows) {
              [](const Row& r) { return r.hosted->log_end.value; });
   write_each(out, rows, "kafka_cluster_partition_underreplicated", "replicas are out of the ISR", led,
              [](const Row& r) { return int64_t{r.under_replicated()}; });
-  write_each(out, rows, "kafka_cluster_partition_underminisr", "fewer in sync than min.insync.replicas", led,
+  write_each(out, rows, "kafka_cluster_partition_underminisr", "1: the ISR is below the min ISR", led,
              [](const Row& r) { return int64_t{r.under_min_isr()}; });
-  write_each(out, rows, "kafka_cluster_partition_atminisr", "just min.insync.replicas in sync", led,
+  write_each(out, rows, "kafka_cluster_partition_atminisr", "1: the ISR is at the min ISR", led,
              [](const Row& r) { return int64_t{r.at_min_isr()}; });
   write_each(out, rows, "kafka_cluster_partition_insyncreplicascount", "replicas in sync", led,
              [](const Row& r) { return r.isr(); });
   write_each(out, rows, "kafka_cluster_partition_replicascount", "replicas", led,
              [](const Row& r) { return r.replicas(); });
-  write_each(out, rows, "kafka_topic_partition_current_offset", "where consumers find the end", led_here,
+  write_each(out, rows, "kafka_topic_partition_current_offset", "high watermark", led_here,
              [](const Row& r) { return r.hosted->high_watermark.value; });
   write_each(out, rows, "kafka_topic_partition_oldest_offset", "first offset", led_here,
              [](const Row& r) { return r.hosted->log_start.value; });

@@ -41,7 +41,7 @@ struct AdminSide::Collection {
 
 AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors)
     : runtime_(runtime),
-      home_(*runtime.lanes().front()),
+      home_(runtime.control_lane()),
       options_(options),
       start_time_s_(static_cast<double>(runtime.clock().wall_ms()) / 1000),
       sampled_at_(runtime.clock().now()),
@@ -58,11 +58,13 @@ Status AdminSide::listen() {
   }
   const std::string at = options_.admin_listener->text();
   if (options_.is_set(kAdminListenerKey))
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("{}: {}. Stop what uses the address, or give another one, or none.",
-                            kAdminListenerKey, bound.error().message));
+    return fail(
+        ErrorCode::kInvalidConfig,
+        fmt::format("{}: {}. Stop the process that uses the address, or set another address or `none`.",
+                    kAdminListenerKey, bound.error().message));
   runtime_.logger().warn(
-      "server", fmt::format("no metrics: {} is taken; {} names another address", at, kAdminListenerKey));
+      "server",
+      fmt::format("the admin port is off: {} is in use. Set {} to another address", at, kAdminListenerKey));
   return {};
 }
 
@@ -104,7 +106,7 @@ void AdminSide::answer_live(Done done) {
   round->timer = home_.after(kLiveWithin, [weak = std::weak_ptr(round)] {
     const auto alive = weak.lock();
     if (alive && std::exchange(alive->missing, 0) > 0)
-      alive->done(json(503, "{\"live\":false,\"reason\":\"a lane is stuck\"}\n"));
+      alive->done(json(503, "{\"live\":false,\"reason\":\"an event loop is blocked\"}\n"));
   });
   for (io::Lane* lane : runtime_.lanes()) {
     lane->post([round, &home = home_]() mutable {
@@ -145,7 +147,7 @@ void AdminSide::answer_partition(std::string_view query, Done done) {
   auto history = parts_->controller ? parts_->controller->history(topic, partition) : std::nullopt;
   if (!history) return done(json(200, standby_json(options_.node_id, parts_->quorum.leader(home_))));
   if (!history->now && history->transitions.empty())
-    return done(json(404, "{\"error\":\"there is no such partition, and none was deleted lately\"}\n"));
+    return done(json(404, "{\"error\":\"the partition does not exist and was not deleted recently\"}\n"));
   answer_with([history = std::move(*history)] { return history_json(history); }, std::move(done));
 }
 

@@ -32,6 +32,8 @@ class AdminSide final : public admin::HttpHandler {
     ports::QuorumPort& quorum;
     std::vector<metrics::FetchCounters>& fetch_counters;  // by lane
     std::string cluster_id;
+    RaftDriver& raft;
+    ports::PeersPort& peers;
   };
 
   AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors);

@@ -226,7 +226,7 @@ void Node::Core::running() {
   start_limit_.cancel();
   discovery_->stop();
   admin_.serve({clients_, broker_.get(), controllers_->own(), follower_->images(), *quorum_,
-                services_->fetch_counters, cluster_id()});
+                services_->fetch_counters, cluster_id(), *storage_->raft, peers_});
   if (broker_) broker_->start_upkeep();
   if (events_.on_running) events_.on_running();
 }

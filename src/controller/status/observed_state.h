@@ -1,6 +1,7 @@
 // ObservedState: the derived state of the controller, and what it remembers for whoever watches it: the last transitions, the
 // operations that run, and the vacancies. Pure. Owner: the controller's lane.
 #pragma once
+#include "controller/election/unclean_notice.h"
 #include "controller/state/derived_state.h"
 #include "controller/status/running_operations.h"
 #include "controller/status/transition_ring.h"
@@ -47,6 +48,7 @@ class ObservedState : public DerivedState {
     vacancies_.note(topic, partition, before, after);
     if (before && before->awaits_log_ends() && after.has_leader())
       ++(after.slack > 0 ? elections_.clean : elections_.unclean);
+    if (before && is_unclean_election(*before, after)) ++elections_.all_unclean;
   }
   void on_replaced(const ClusterImage& image) override { rebuild(image); }
 
