@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "admin/quorum_metrics.h"
+#include "admin/raft_metrics.h"
 #include "admin/topic_metrics.h"
 #include "io/transport.h"
 #include "metrics/prometheus_text.h"
@@ -114,12 +115,6 @@ void write_vacancies(PrometheusText& out, const VacancySample& vacancies) {
       "placeholders filled since this node became the active controller", vacancies.filled);
 }
 
-std::string_view quorum_role(const NodeSample& sample) {
-  if (sample.quorum_leader == sample.node_id) return "leader";
-  if (!sample.is_controller) return "observer";
-  return sample.quorum_leader == kNoBroker ? "unattached" : "follower";
-}
-
 // As in Kafka, a partition without a leader counts too.
 int64_t count_imbalanced(const ClusterImage& image) {
   int64_t count = 0;
@@ -154,13 +149,6 @@ void write_controller(PrometheusText& out, const NodeSample& sample) {
       "unclean leader elections since this node became the active controller",
       sample.log_end_elections.all_unclean);
   write_vacancies(out, sample.vacancies);
-  out.family("kafka_server_raftmetrics_current_state", "gauge", "the role in the metadata quorum");
-  out.sample().label("current_state", quorum_role(sample)).value(int64_t{1});
-  one(out, "kafka_server_raftmetrics_current_leader", "gauge", "its leader's id, -1: none known",
-      int64_t{sample.quorum_leader.value});
-  one(out, "kafka_server_raftmetrics_current_epoch", "gauge", "its epoch", int64_t{image.epoch().value});
-  one(out, "kafka_server_raftmetrics_high_watermark", "gauge", "metadata records committed and applied",
-      image.offset().value + 1);
   // Other nodes give no sample rather than 0, which would fire alerts such as kafka_brokers < 3.
   if (!active) return;
   one(out, "kafka_brokers", "gauge", "live (unfenced) brokers", active_brokers);
@@ -218,6 +206,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
   write_process(out, sample);
   write_requests(out, requests);
   write_connections(out, sample);
+  if (sample.raft) write_raft(out, *sample.raft);
   if (sample.image) {
     write_controller(out, sample);
     write_topics(out, sample);

@@ -162,7 +162,6 @@ TEST(MetricsText, ANodeThatIsNotTheControllerLeavesTheClusterToIt) {
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_offlinepartitionscount 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_globaltopiccount 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_preferredreplicaimbalancecount 0"));
-  EXPECT_TRUE(has_line(text, "kafka_server_raftmetrics_current_state{current_state=\"observer\"} 1"));
   EXPECT_EQ(text.find("\nkafka_broker"), std::string::npos);
   EXPECT_FALSE(has_line(text, "kafka_topic_partition_leader{topic=\"orders\",partition=\"3\"} -1"));
 }

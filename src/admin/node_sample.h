@@ -11,6 +11,7 @@
 
 #include "metadata/cluster_image.h"
 #include "metrics/election_counts.h"
+#include "metrics/raft_sample.h"
 #include "metrics/request_metrics.h"
 #include "metrics/traffic.h"
 
@@ -57,6 +58,7 @@ struct NodeSample {
   size_t offline_directories = 0;   // of log.dirs
   size_t offline_replicas = 0;      // of this node, which it can't serve
   std::shared_ptr<const ClusterImage> image;
+  std::optional<metrics::RaftSample> raft;
   VacancySample vacancies;
   metrics::ElectionCounts log_end_elections;
   std::vector<LaneSample> lanes;

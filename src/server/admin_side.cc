@@ -167,6 +167,7 @@ void AdminSide::scrape(Done done) {
   if (!parts_) return render(collecting_);
   sample.cluster_id = parts_->cluster_id;
   sample.quorum_leader = parts_->quorum.leader(home_);
+  sample.raft = parts_->raft.sample();
   sample.image = parts_->images.shared(home_);
   if (parts_->controller) sample.log_end_elections = parts_->controller->log_end_elections();
   if (const auto found = parts_->controller ? parts_->controller->vacancies() : std::nullopt)

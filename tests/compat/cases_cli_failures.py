@@ -112,7 +112,8 @@ def metrics_summed_over_nodes_are_right(context):
            replicas + "underreplicatedpartitions": 0, "kafka_topic_partition_in_sync_replica{*}": 9, "kafka_log_log_logendoffset{*}": 6,
            traffic + "messagesin_total": 2, traffic + "messagesin_total{*}": 2, traffic + "totalproducerequests_total": 1,
            traffic + "bytesout_total": traffic + "bytesin_total", traffic + "bytesout_total{*}": traffic + "bytesin_total{*}",
-           'kafka_server_raftmetrics_current_state{current_state="follower"}': 2})
+           'kafka_server_raftmetrics_current_state{current_state="follower"}': 2,
+           "kafka_server_raftmetrics_log_end_offset": "kafka_server_raftmetrics_high_watermark"})
     cluster.brokers[1].kill9()
     check({**always, "kafka_brokers": 2, "kafka_broker_info{*}": 2, controller + "activebrokercount": 2, controller + "fencedbrokercount": 1,
            controller + "preferredreplicaimbalancecount": 1, replicas + "partitioncount": 6, replicas + "underreplicatedpartitions": 3,

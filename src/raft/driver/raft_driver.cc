@@ -218,6 +218,7 @@ void RaftDriver::when_settled(io::Task task) {
 
 void RaftDriver::perform() {
   quorum_.poll(lane_.clock().now());
+  meter_.on_role(quorum_.role(), lane_.clock().now());
   QuorumOutput out = quorum_.take();
   if (!out.persist) {
     perform_rest(std::move(out));
@@ -253,6 +254,7 @@ void RaftDriver::perform_rest(QuorumOutput out) {
   for (io::Task& answer : std::exchange(answers_, {})) answer();
   if (out.committed) {
     committed_ = std::max(committed_, *out.committed);
+    meter_.on_commit(committed_, lane_.clock().now());
     voters_changed();
     deliver();
   }
@@ -338,6 +340,12 @@ const std::vector<VoterEndpoint>& RaftDriver::leader_endpoints() const {
   return quorum_.role() == Quorum::Role::kLeader ? options_.own_endpoints : quorum_.leader_endpoints();
 }
 
+metrics::RaftSample RaftDriver::sample() const {
+  metrics::RaftSample sample = meter_.sample(quorum_, options_.node_id, end_, lane_.clock().now());
+  sample.channel = channel_.counts();
+  return sample;
+}
+
 // ---- appending
 
 Status RaftDriver::check_appends(LeaderEpoch epoch) const {
@@ -380,6 +388,7 @@ Status RaftDriver::write_batch(Buffer batch) {
   how.now_ms = runtime_.clock().wall_ms();
   TRY(log_->append_as_leader(batch.span(), how));
   on_log_end();
+  meter_.on_append(base, end_.offset, lane_.clock().now());
   if (BatchHeader(batch.span().data()).is_control()) note_voters(batch);
   appended_.push_back({base, std::move(batch)});
   flush_soon();

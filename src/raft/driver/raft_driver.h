@@ -41,12 +41,14 @@
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/fetch_snapshot.h"
 #include "raft/cluster_identity.h"
+#include "raft/driver/raft_channel.h"
 #include "raft/driver/raft_listener.h"
 #include "raft/driver/raft_options.h"
 #include "raft/driver/snapshot_store.h"
 #include "raft/fetch_position.h"
 #include "raft/observers.h"
 #include "raft/quorum.h"
+#include "raft/quorum_meter.h"
 #include "raft/voter_changes.h"
 
 namespace moldau {
@@ -97,6 +99,7 @@ class RaftDriver {
   int64_t log_bytes() const { return log_->size(); }
   const std::vector<SnapshotInfo>& snapshots() const { return snapshots_; }
   const std::string& directory() const { return directory_; }
+  metrics::RaftSample sample() const;
 
   bool takes_part() const { return attached_ && !ended(); }  // started, and not about to stop
 
@@ -299,6 +302,8 @@ class RaftDriver {
   std::vector<RaftListener*> listeners_;
   std::function<void(const Error&)> on_fault_;
   std::shared_ptr<Life> life_;
+  RaftChannel channel_{lane_, options_.peers, options_.node_id};
+  QuorumMeter meter_;
 
   bool attached_ = false;
   bool lost_log_ = false;    // until it has caught up: is_metadata_log_lost()

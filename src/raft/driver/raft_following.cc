@@ -35,11 +35,7 @@ void RaftDriver::fetch_more() {
 }
 
 void RaftDriver::send_fetch(const FetchTarget& target) {
-  const io::Endpoint at{target.at.host, target.at.port};
-  if (!fetch_peer_)
-    fetch_peer_ = options_.peers->open(lane_, at, {.client_id = raft_client_id(options_.node_id)});
-  else if (fetch_peer_->at() != at)
-    fetch_peer_->move_to(at);
+  channel_.connect(fetch_peer_, {target.at.host, target.at.port});
   ports::Kept<protocol::FetchRequest> request;
   protocol::FetchRequest& message = request.message;
   message.cluster_id = cluster_.own();
@@ -146,6 +142,7 @@ bool RaftDriver::append_fetched(Bytes records, LeaderEpoch epoch) {
     not_appended(appended.error());
     return quorum_.on_fetch_lost(lane_.clock().now()), false;
   }
+  meter_.on_fetched(log_->log_end() - end_.offset, lane_.clock().now());
   on_log_end();
   note_voters(*batches);
   flush_soon();

@@ -154,6 +154,36 @@ TEST(RaftQuorumTest, three_nodes_elect_one_and_all_hear_what_is_committed) {
   EXPECT_TRUE(q.oracle.faults.empty());
 }
 
+TEST(RaftQuorumTest, MetricsShowRolesRatesLatenciesAndTraffic) {
+  QuorumOfDrivers q(1, 3, 1, test::counting_options());
+  q.restart_missing();
+  ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 60s));
+  const metrics::RaftSample leader = q.process(q.leader()).raft()->sample();
+  EXPECT_EQ(leader.state, "leader");
+  EXPECT_EQ(leader.vote, BrokerId(q.leader()));
+  EXPECT_GT(leader.appended_records_per_s, 0);
+  ASSERT_TRUE(leader.commit_latency && leader.election_latency);
+  EXPECT_GT(leader.commit_latency->average_ms, 0);
+  EXPECT_GE(leader.commit_latency->max_ms, leader.commit_latency->average_ms);
+  EXPECT_EQ(q.process(q.leader() % 3 + 1).raft()->sample().state, "follower");
+
+  const metrics::RaftSample observer = q.process(4).raft()->sample();
+  EXPECT_EQ(observer.state, "observer");
+  EXPECT_EQ(observer.leader, BrokerId(q.leader()));
+  EXPECT_GE(observer.log_end.offset, Offset(40));
+  EXPECT_GT(observer.fetched_records_per_s, 0);
+  EXPECT_FALSE(observer.commit_latency);
+  EXPECT_GT(observer.channel.responses, 0u);
+  EXPECT_GE(observer.channel.requests, observer.channel.responses);
+  EXPECT_GT(observer.channel.incoming_bytes, 40u);
+  EXPECT_GT(observer.channel.outgoing_bytes, 0u);
+
+  q.world().run_for(70s);
+  const metrics::RaftSample idle = q.process(q.leader()).raft()->sample();
+  EXPECT_EQ(idle.appended_records_per_s, 0);
+  EXPECT_FALSE(idle.commit_latency);
+}
+
 TEST(RaftQuorumTest, another_leads_soon_after_the_leader_has_said_goodbye) {
   QuorumOfDrivers q(2, 3, 0, options());
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40; }, 10s));

@@ -65,13 +65,7 @@ void RaftDriver::end_epoch(const EpochLeader& leader, std::vector<ReplicaKey> su
 ports::Peer* RaftDriver::voter_peer(BrokerId id) {
   const std::vector<VoterEndpoint> endpoints = quorum_.known_endpoints(id);
   if (!options_.peers || endpoints.empty()) return nullptr;
-  const io::Endpoint at{endpoints.front().host, endpoints.front().port};
-  auto& peer = voter_peers_[id];
-  if (!peer)
-    peer = options_.peers->open(lane_, at, {.client_id = raft_client_id(options_.node_id)});
-  else if (peer->at() != at)
-    peer->move_to(at);
-  return peer.get();
+  return &channel_.connect(voter_peers_[id], {endpoints.front().host, endpoints.front().port});
 }
 
 void RaftDriver::send_vote(BrokerId to, const VoteRequest& asked) {

@@ -118,8 +118,7 @@ void RaftDriver::add_voter(const VoterNode& voter, bool ack_when_committed, Vote
 
 void RaftDriver::ask_new_voter(const VoterNode& voter, bool ack_when_committed) {
   const VoterEndpoint at = preferred_endpoint(voter.endpoints, options_.listener);
-  new_voter_peer_ =
-      options_.peers->open(lane_, {at.host, at.port}, {.client_id = raft_client_id(options_.node_id)});
+  channel_.connect(new_voter_peer_, {at.host, at.port});
   ports::Kept<protocol::ApiVersionsRequest> request;
   request.message.client_software_name = "moldau";
   request.message.client_software_version = "1";
@@ -249,11 +248,7 @@ void RaftDriver::report_if_due() {
   if (now < *report_at_) return;
   report_at_ = now + options_.times.fetch_timeout;
   const VoterEndpoint leader = quorum_.leader_endpoints().front();
-  const io::Endpoint at{leader.host, leader.port};
-  if (!report_peer_)
-    report_peer_ = options_.peers->open(lane_, at, {.client_id = raft_client_id(options_.node_id)});
-  else if (report_peer_->at() != at)
-    report_peer_->move_to(at);
+  channel_.connect(report_peer_, {leader.host, leader.port});
   if (what == Report::kUpdate) {
     ports::Kept<protocol::UpdateRaftVoterRequest> request;
     request.message.cluster_id = cluster_.own();

@@ -1,0 +1,10 @@
+// The metrics of the metadata quorum, under the names that Strimzi's JMX exporter rules give them.
+#pragma once
+#include "metrics/prometheus_text.h"
+#include "metrics/raft_sample.h"
+
+namespace moldau::admin {
+
+void write_raft(metrics::PrometheusText& out, const metrics::RaftSample& raft);
+
+}  // namespace moldau::admin
