@@ -50,9 +50,8 @@ struct ProcessSample {  // what the system tells of it; nothing where it doesn't
 struct NodeSample {
   BrokerId node_id;
   std::string cluster_id, version;
-  double start_time_s = 0;     // since 1970
-  bool running = false;        // serves clients
-  bool is_controller = false;  // has that role
+  double start_time_s = 0;  // since 1970
+  bool running = false;     // serves clients
   BrokerId quorum_leader = kNoBroker;
   int32_t min_insync_replicas = 1;  // where neither topic nor cluster have set it
   size_t offline_directories = 0;   // of log.dirs

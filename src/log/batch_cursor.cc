@@ -40,9 +40,9 @@ Result<std::optional<BatchCursor::Found>> BatchCursor::next() {
   const Bytes head = at_hand();
   const auto frame = parse_batch_frame(head.first(std::min(head.size(), kBatchHeaderSize)));
   if (!frame) return damaged("no batch begins there");
-  if (position_ + frame->size > end_) return damaged("the batch isn't whole");
+  if (position_ + frame->size > end_) return damaged("the batch is incomplete");
   TRY(fill(frame->size));
-  if (static_cast<int64_t>(at_hand().size()) < frame->size) return damaged("the batch isn't whole");
+  if (static_cast<int64_t>(at_hand().size()) < frame->size) return damaged("the batch is incomplete");
   const Bytes bytes = at_hand().first(static_cast<size_t>(frame->size));
   if (!stored_crc_matches(bytes)) return damaged("the checksum is wrong");
   position_ += frame->size;

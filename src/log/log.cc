@@ -51,7 +51,7 @@ void Log::fence(const std::string& why) {
   if (fenced_) return;
   fenced_ = true;
   fenced_reason_ = why;
-  logger_.error("log", name() + ": takes no more records until it is opened anew: " + why);
+  logger_.error("log", name() + ": accepts no more records until the log is reopened: " + why);
 }
 
 std::unexpected<Error> Log::storage_error(const std::string& doing, const io::IoError& error, bool fences) {

@@ -54,7 +54,7 @@ Result<AppendResult> Log::append_as_leader(MutableBytes batches, const AppendOpt
   Offset next = log_end_;
   for (size_t at = 0; at < batches.size();) {
     if (!whole_batch(batches.subspan(at)))
-      return fail(ErrorCode::kInvalidRecord, name() + ": the append contains something that isn't a batch");
+      return fail(ErrorCode::kInvalidRecord, name() + ": the appended bytes are not valid record batches");
     stamp_batch(batches.data() + at, next, how.leader_epoch);
     if (!parse_batch_frame(batches.subspan(at)))
       return fail(ErrorCode::kInvalidRecord, name() + ": the batch's offsets exceed the largest offset");
@@ -80,7 +80,7 @@ Result<AppendResult> Log::append_as_follower(Bytes batches, const AppendOptions&
   for (size_t at = 0; at < batches.size();) {
     const auto batch = parse_batch_frame(batches.subspan(at));
     if (!batch || static_cast<size_t>(batch->size) > batches.size() - at)
-      return fail(ErrorCode::kInvalidRecord, name() + ": the append contains something that isn't a batch");
+      return fail(ErrorCode::kInvalidRecord, name() + ": the appended bytes are not valid record batches");
     if (how.leader_epoch.value >= 0 && batch->leader_epoch > how.leader_epoch) {
       // Of a leader that this replica doesn't follow yet: it will be fetched again when it does.
       a.bytes = batches.first(at);
@@ -237,7 +237,7 @@ Status Log::begin_segment(Offset base, WallMs now_ms) {
   ASSERT(base > active().base, "a segment begins where another one does");
   auto fresh = std::make_unique<Segment>(base);
   auto file = files_.open(fresh->path(directory_, kLogSuffix), io::OpenMode::kTruncate);
-  if (!file) return storage_error("begin a segment", file.error(), !may_heal(file.error()));
+  if (!file) return storage_error("create a segment", file.error(), !may_heal(file.error()));
   names_pending_ = true;
 
   add_time_entry(*active().growing,

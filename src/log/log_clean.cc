@@ -69,7 +69,7 @@ void DirtyScan::run() {
 Result<DirtySection> Log::complete_dirty_scan(std::unique_ptr<DirtyScan> scan, WallMs now_ms,
                                               Offset high_watermark) {
   if (scan->error_ && may_heal(*scan->error_)) return DirtySection{};  // nothing to clean until the next scan
-  if (scan->error_) return storage_error("look for what to compact", *scan->error_, false);
+  if (scan->error_) return storage_error("find the segments to compact", *scan->error_, false);
   if (scan->layout_ == layout_) {
     for (const DirtyScan::Unknown& unknown : scan->unknown_) {
       const size_t index = segment_floor(unknown.view.base);
@@ -85,9 +85,10 @@ Result<DirtySection> Log::complete_dirty_scan(std::unique_ptr<DirtyScan> scan, W
   const DirtySection section = dirty_section(facts, rules_of(options_), now_ms);
   if (section.checkpoint_was_wrong) {
     if (*cleaned_to_ > log_end_ || !options_.cleanup_delete)
-      logger_.warn("log", name() + ": was compacted up to " + std::to_string(cleaned_to_->value) +
-                              ", outside of the log; it is compacted from its start " +
-                              std::to_string(log_start_.value) + " on");
+      logger_.warn("log", name() + ": the cleaner checkpoint is at offset " +
+                              std::to_string(cleaned_to_->value) +
+                              ", outside the log; compacting from the log start offset " +
+                              std::to_string(log_start_.value));
     cleaned_to_ = section.first_dirty;
   }
   return section;

@@ -45,7 +45,8 @@ Status LogCleaning::check(const io::IoStatus& done) {
 }
 
 std::unexpected<Error> LogCleaning::search_failed(const Miss& miss) {
-  if (!miss.error) return fail(ErrorCode::kKafkaStorageError, "a search in the pool asked for the pool");
+  if (!miss.error)
+    return fail(ErrorCode::kKafkaStorageError, "internal error: a blocking segment search did not finish");
   passes_ = may_heal(*miss.error);
   return std::unexpected(
       io::IoError(*miss.error)

@@ -175,7 +175,7 @@ io::IoStatus LogDirectory::list() {
     if (!parsed) {
       rejected_.push_back(
           path_of(entry.name) +
-          " is left alone: its name isn't <topic>-<partition>, so it is no partition's directory");
+          " is ignored: it isn't named <topic>-<partition>, so it isn't a partition's directory");
       logger_.warn("log", rejected_.back());
       continue;
     }
@@ -243,7 +243,7 @@ Result<std::unique_ptr<Log>> LogDirectory::create(std::string_view topic, Partit
   };
   const auto exists = files_.exists(path);
   if (!exists) return refused(exists.error());
-  if (*exists) return fail(ErrorCode::kTopicAlreadyExists, path + " is there already");
+  if (*exists) return fail(ErrorCode::kTopicAlreadyExists, path + " already exists");
   if (const auto made = make(); !made) {
     (void)files_.remove_all(path);
     return refused(made.error());

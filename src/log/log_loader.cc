@@ -111,7 +111,7 @@ io::IoStatus LogLoader::complete_swap(const std::vector<std::string>& swaps) {
                scan_segment(*file, 0, size, {.base = base, .check_sums = false}, [](const ScannedBatch&) {}));
     if (!first || base < *first) first = base;
     if (!end || std::max(scanned.next, base) > *end) end = std::max(scanned.next, base);
-    warn("completes an interrupted compaction: " + name);
+    warn("completing an interrupted compaction: " + name);
   }
   for (const std::string& name : names_) {
     const auto offset = offset_of_file_name(name);
@@ -138,7 +138,7 @@ io::IoStatus LogLoader::find_segments() {
     if (!is_log && !is_snapshot) continue;
     const auto offset = offset_of_file_name(name);
     if (!offset || name.size() != offset_file_name(*offset, is_log ? kLogSuffix : kSnapshotSuffix).size()) {
-      warn(name + " is left alone: its name isn't an offset in 20 digits");
+      warn(name + " is ignored: its name isn't an offset in 20 digits");
       continue;
     }
     if (is_snapshot) {
@@ -163,7 +163,7 @@ io::IoStatus LogLoader::remove_orphans() {
     const bool is_index = name.ends_with(kOffsetIndexSuffix) || name.ends_with(kTimeIndexSuffix) ||
                           name.ends_with(kTxnIndexSuffix);
     if (!offset || !is_index || names_.contains(offset_file_name(*offset, kLogSuffix))) continue;
-    warn("removes " + name + ": its segment isn't there");
+    warn("deleting " + name + ": its segment is missing");
     if (const auto removed = files_.remove(path(name)); !removed && !not_found(removed)) return removed;
     names_.erase(name);  // an empty segment of that offset may follow
   }
@@ -174,7 +174,7 @@ io::IoStatus LogLoader::read_epochs() {
   const auto text = files_.read_whole(path(kLeaderEpochFile));
   if (!text && text.error().kind != io::IoError::Kind::kNotFound) return std::unexpected(text.error());
   const auto entries =
-      text ? parse_leader_epochs(*text) : fail(ErrorCode::kResourceNotFound, "it isn't there");
+      text ? parse_leader_epochs(*text) : fail(ErrorCode::kResourceNotFound, "the file is missing");
   if (entries)
     for (const EpochEntry& entry : *entries) log_->epochs_.assign(entry.epoch, entry.start);
   // What the file holds is what was assigned; anything else is written with the next flush.
@@ -249,7 +249,7 @@ io::IoStatus LogLoader::finish() {
   } else if (log_start > log.log_end_) {
     // Records that were deleted on request are gone for good, and so are their offsets, whatever else was lost.
     warn("log start " + std::to_string(log_start.value) + " is beyond the last record, " +
-         std::to_string(log.log_end_.value - 1) + ": the log begins anew there");
+         std::to_string(log.log_end_.value - 1) + ": the log restarts empty at that offset");
     TRY(log.drop_segments_from(0));
     TRY(start_empty(log_start));
     log.active().growing = std::make_unique<GrowingIndexes>();

@@ -212,7 +212,7 @@ TEST_P(LogModel, AgreesWithAList) {
         const auto found = stored_batches(world.disk, *node->log);
         const Offset end = node->log->log_end();
         std::erase_if(world.model.all, [&](const StoredBatch& b) { return b.last >= end; });
-        if (node->lines.contains("begins anew")) world.model.all.clear();
+        if (node->lines.contains("restarts empty")) world.model.all.clear();
         if (world.model.all.empty()) world.model.first_base = end;
         world.model.maybe.reset();
         world.model.front_low = world.model.front_high = node->log->segments().front().base;

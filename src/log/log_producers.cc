@@ -41,7 +41,9 @@ io::IoResult<Offset> Log::restore_snapshot(Offset up_to, WallMs now_ms) {
       return offset;
     } else {
       logger_.warn(
-          "log", path + " is ignored, an earlier one and the records replace it: " + entries.error().message);
+          "log", path +
+                     " is ignored; rebuilding the producer state from an earlier snapshot and the records: " +
+                     entries.error().message);
     }
     snapshots_.erase(snapshots_.begin() + static_cast<ptrdiff_t>(i));
     if (const auto removed = files_.remove(path);

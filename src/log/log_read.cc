@@ -82,8 +82,8 @@ void Log::install(ColdRead& answered) {
     if (!lookup.done || segment.base != lookup.view.base) continue;
     if (lookup.index_damaged)
       logger_.warn("log", segment.path(directory_, kOffsetIndexSuffix) +
-                              " doesn't fit its segment: searches read the segment instead. Removing the "
-                              "file while the node is stopped has it rebuilt");
+                              " is corrupt; lookups will scan the segment. To rebuild it, stop the "
+                              "node and delete the file");
     if (!segment.files) segment.files = std::make_unique<SegmentFiles>();
     const auto keep = [&](FileSlot& slot, std::shared_ptr<const io::File>& file) {
       if (file && !slot.open_file()) slot.put(std::const_pointer_cast<io::File>(file), cache_);

@@ -87,7 +87,7 @@ io::IoStatus LogLoader::check_txn_index(size_t index) {
   }
   segment.txn_entries = static_cast<int32_t>(bytes.size() / TxnEntry::kSize);
   if (sound) return {};
-  warn(segment.path("", kTxnIndexSuffix) + " is rebuilt: it doesn't fit its segment");
+  warn(segment.path("", kTxnIndexSuffix) + " doesn't match its segment; rebuilding it");
   return rebuild_indexes(index);
 }
 
@@ -130,15 +130,15 @@ io::IoStatus LogLoader::load_clean() {
              scan_segment(*file, fits ? from : 0, active.size, {.base = active.base, .check_sums = false},
                           [](const ScannedBatch&) {}));
   if (!end.problem.empty()) {
-    warn("the stop wasn't clean after all (" + end.problem + " at byte " + std::to_string(end.valid_bytes) +
-         "): recovering");
+    warn("the log is damaged despite a clean shutdown (" + end.problem + " at byte " +
+         std::to_string(end.valid_bytes) + "): recovering");
     return recover();
   }
   log.log_end_ = std::max(end.next, active.base);
   for (size_t i = 0; i <= last; ++i) {
     const Segment& segment = *log.segments_[i];
     if ((i == last && !fits) || !has(segment, kOffsetIndexSuffix) || !has(segment, kTimeIndexSuffix)) {
-      if (segment.size > 0) warn("rebuilds the indexes of segment " + std::to_string(segment.base.value));
+      if (segment.size > 0) warn("rebuilding the indexes of segment " + std::to_string(segment.base.value));
       TRY(rebuild_indexes(i));
     } else {
       TRY(check_txn_index(i));
@@ -201,8 +201,7 @@ io::IoStatus LogLoader::recover() {
   for (size_t i = first; i < log.segments_.size(); ++i) {
     if (i > first && hole_before(i, next)) {
       warn("offsets " + std::to_string(next.value) + " to " +
-           std::to_string(log.segments_[i]->base.value - 1) +
-           " are missing: the segments behind them are dropped");
+           std::to_string(log.segments_[i]->base.value - 1) + " are missing: deleting the later segments");
       TRY(log.drop_segments_from(i));
       break;
     }
@@ -210,9 +209,9 @@ io::IoStatus LogLoader::recover() {
     if (i > first && next == log.segments_[i]->base) take_snapshot(i);
     TRY_ASSIGN(const ScanEnd end, recover_segment(i, next, epoch));
     if (!end.problem.empty()) {
-      warn("cut at offset " + std::to_string(std::max(end.next, log.segments_[i]->base).value) + ", byte " +
-           std::to_string(end.valid_bytes) + " of segment " + std::to_string(log.segments_[i]->base.value) +
-           ": " + end.problem);
+      warn("truncating at offset " + std::to_string(std::max(end.next, log.segments_[i]->base).value) +
+           ", byte " + std::to_string(end.valid_bytes) + " of segment " +
+           std::to_string(log.segments_[i]->base.value) + ": " + end.problem);
       TRY(cut_after(i, end.valid_bytes));
     }
     next = std::max(end.next, log.segments_[i]->base), epoch = end.epoch;

@@ -288,7 +288,7 @@ TEST_F(Recovery, ATornTailAfterACleanMarkerIsFound) {
   ASSERT_TRUE((*tail)->write_at(*(*tail)->size(), as_bytes("torn")));
   ASSERT_TRUE(open(Offset(1000), true));
   EXPECT_EQ(stored_batches(*disk, *log), batches);
-  EXPECT_TRUE(lines.contains("wasn't clean"));
+  EXPECT_TRUE(lines.contains("despite a clean shutdown"));
   check();
 }
 

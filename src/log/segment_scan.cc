@@ -98,7 +98,7 @@ Verdict judge(const BatchFrame& frame, const ScanRules& rules, const Neighbours&
   if (frame.base_offset < lowest)
     return {offsets + " are not above " + std::to_string(lowest.value - 1), n.jumped_offset};
   if (frame.last_offset - rules.base > std::numeric_limits<int32_t>::max())
-    return {offsets + " are too far from the segment's", false};
+    return {offsets + " are too far from the segment's base offset", false};
   if (skips_offsets(frame, n) && n.next >= rules.contiguous_from)
     return {offsets + " don't follow " + std::to_string(n.next.value - 1), false};
   const bool both = frame.leader_epoch.value >= 0 && n.epoch.value >= 0;
@@ -134,7 +134,7 @@ io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t t
     if (!frame)
       verdict.problem = "no batch begins there";
     else if (position + frame->size > to)
-      verdict.problem = "the batch isn't whole";
+      verdict.problem = "the batch is incomplete";
     ScannedBatch batch;
     if (verdict.problem.empty()) {
       batch = {.frame = *frame, .position = position, .marker = std::nullopt};

@@ -13,7 +13,7 @@ std::unexpected<Error> as_error(const Miss& miss) {
     return std::unexpected(
         io::IoError(*miss.error)
             .to_error(miss.corrupt ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError));
-  return fail(ErrorCode::kKafkaStorageError, "a search in the pool asked for the pool");
+  return fail(ErrorCode::kKafkaStorageError, "internal error: a blocking segment search did not finish");
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ Result<ElectionState> parse_election_state(std::string_view text) {
   TRY_ASSIGN(const int32_t version, number(*object, "data_version"));
   if (version < 0 || version > 1)
     return fail(ErrorCode::kUnsupportedVersion,
-                "quorum-state has version " + std::to_string(version) + ", this release knows 0 and 1");
+                "quorum-state has version " + std::to_string(version) + ", this release supports 0 and 1");
   ElectionState state;
   state.version = static_cast<int16_t>(version);
   TRY_ASSIGN(const int32_t leader, number(*object, "leaderId"));

@@ -29,8 +29,8 @@ Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& 
   if (stored && !start.dynamic_voters && stored->version == 0 && !stored->voters.empty() && !voters.empty() &&
       stored->voters != voters)
     return fail(ErrorCode::kInconsistentVoterSet,
-                "quorum-state was written by a quorum with other voters than "
-                "controller.quorum.voters names. Set it to the former voters");
+                "quorum-state was written by a quorum whose voters differ from "
+                "controller.quorum.voters. Set it to the former voters");
   Quorum q(std::move(start));
   q.log_end_ = log_end;
   q.persisted_ = stored;

@@ -85,9 +85,9 @@ Result<VoterSet> plan_update_voter(const VoterChangeView& view, const VoterNode&
   else if (!view.high_watermark)
     return wait("leader to establish HWM and fence previous voter changes");
   if (!can_follow(voter, view.history.kraft_version()))
-    return fail(ErrorCode::kInvalidRequest, "the voter can't follow at the cluster's kraft.version");
+    return fail(ErrorCode::kInvalidRequest, "the voter doesn't support the cluster's kraft.version");
   if (dynamic ? !voters.contains(voter.key) : !voters.find(voter.key.id))
-    return fail(ErrorCode::kVoterNotFound, text_of(voter.key) + " is no voter");
+    return fail(ErrorCode::kVoterNotFound, text_of(voter.key) + " is not a voter");
   return with_voter(voters, voter);
 }
 
@@ -103,7 +103,7 @@ Result<std::optional<VoterSet>> plan_kraft_version(const VoterHistory& history, 
     if (voter.key.directory_id == Uuid() || !can_follow(voter, version))
       return fail(ErrorCode::kInvalidUpdateVersion,
                   what + " because not all of the voters support it: voter " + std::to_string(id.value) +
-                      " hasn't said that it does");
+                      " hasn't reported support for it");
   return told;
 }
 

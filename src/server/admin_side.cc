@@ -159,7 +159,6 @@ void AdminSide::scrape(Done done) {
   collecting_ = std::make_shared<Collection>();
   admin::NodeSample& sample = collecting_->sample;
   sample.node_id = options_.node_id;
-  sample.is_controller = options_.is_controller;
   sample.version = options_.version;
   sample.start_time_s = start_time_s_;
   sample.running = parts_.has_value() && !shutting_down_;

@@ -249,7 +249,7 @@ void Node::Core::shut_down() {
   // leader of the quorum the cluster would have no controller meanwhile.
   if (controllers_ && controllers_->own() && !options_.is_only_voter())
     return controllers_->own()->retire([self = shared_from_this()] {
-      self->storage_->raft->resign(self->storage_->raft->leader().epoch, "the node stops");
+      self->storage_->raft->resign(self->storage_->raft->leader().epoch, "the node is stopping");
       self->close_clients();
     });
   close_clients();

@@ -314,7 +314,7 @@ def a_partition_that_cannot_be_followed_holds_up_no_other(context):
     rdkafka.produce_all(cluster, intact, [{"value": str(n)} for n in range(100)], acks="all")
     assert len(set(records(cluster, intact, 0).values())) == 1
     assert records(cluster, damaged, 0)[2] == b"" and cluster.partitions(damaged)[0]["isr_nodes"] == [1]
-    follower.process.wait_for_line(f"{damaged}-0: what was fetched at offset 0 is damaged", 30)
+    follower.process.wait_for_line(f"{damaged}-0: the records fetched at offset 0 are damaged", 30)
 
 
 @case()

@@ -104,7 +104,7 @@ Result<BatchCleaner::Kept> BatchCleaner::count_kept(const BatchHeader& batch) {
     kept.tombstone |= !record.value;
     return Visit::kNext;
   });
-  if (!rising) return unreadable(batch, "its records' offsets don't rise within the batch");
+  if (!rising) return unreadable(batch, "its records' offsets don't increase within the batch");
   if (!outcome.ok()) return unreadable(batch, to_error(outcome).message);
   counts_.records_read += outcome.records;
   counts_.records_kept += kept.records;
@@ -174,7 +174,7 @@ Status BatchCleaner::clean_legacy(Bytes message, const LegacyRules& rules, std::
     kept.tombstone |= !record.value;
     return Visit::kNext;
   });
-  if (outcome.stopped) return unreadable(last, "its records' offsets don't rise within the batch");
+  if (outcome.stopped) return unreadable(last, "its records' offsets don't increase within the batch");
   if (!outcome.ok()) return unreadable(last, to_error(outcome).message);
   counts_.records_read += outcome.records;
   counts_.records_kept += kept.records;

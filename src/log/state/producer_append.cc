@@ -79,7 +79,7 @@ Result<std::optional<DuplicateBatch>> ProducerAppend::add(const BatchHeader& bat
       return fail(ErrorCode::kInvalidProducerEpoch, describe(id, batch.base_offset()) + " has epoch " +
                                                         std::to_string(batch.producer_epoch().value) +
                                                         ", but epoch " + std::to_string(p.entry.epoch.value) +
-                                                        " was seen already");
+                                                        " is the current one");
     if (rules_.verify_transactions && !batch.is_control()) {
       auto running = state_.verifications_.find(id);
       if (running == state_.verifications_.end() || running->second.guard != rules_.guard)
@@ -117,7 +117,7 @@ Status ProducerAppend::check_sequence(const Pending& p, const BatchHeader& batch
       return out_of_order("but a transaction of version 2 begins with sequence 0");
     if (first > running->second.lowest_sequence)
       return out_of_order("but sequence " + std::to_string(running->second.lowest_sequence) +
-                          " is on its way");
+                          " was sent earlier and is pending");
   }
   if (!p.existed && entry.epoch == kNoProducerEpoch)
     return {};  // unknown, or expired: any sequence (KIP-360)
@@ -128,7 +128,7 @@ Status ProducerAppend::check_sequence(const Pending& p, const BatchHeader& batch
     return {};
   }
   if (p.existed && !follows(entry.last_sequence(), first))
-    return out_of_order("but " + std::to_string(entry.last_sequence()) + " was the last");
+    return out_of_order("but " + std::to_string(entry.last_sequence()) + " is the last appended sequence");
   return {};
 }
 
@@ -137,7 +137,7 @@ Status ProducerAppend::add_data(Pending& p, const BatchHeader& batch) {
   if (batch.producer_epoch() < p.entry.epoch && !odd())
     return fail(ErrorCode::kInvalidProducerEpoch,
                 describe(p.id, first) + " has epoch " + std::to_string(batch.producer_epoch().value) +
-                    ", but epoch " + std::to_string(p.entry.epoch.value) + " was seen already");
+                    ", but epoch " + std::to_string(p.entry.epoch.value) + " is the current one");
   if (rules_.origin == AppendOrigin::kClient) TRY(check_sequence(p, batch));
   if (p.entry.in_transaction() && !batch.is_transactional() && !odd())
     return fail(ErrorCode::kInvalidTxnState,
@@ -169,7 +169,7 @@ Status ProducerAppend::add_marker(Pending& p, const BatchHeader& batch, const En
     return fail(ErrorCode::kInvalidProducerEpoch,
                 describe(p.id, batch.base_offset()) + ": the marker has epoch " +
                     std::to_string(epoch.value) + ", but epoch " + std::to_string(p.entry.epoch.value) +
-                    " was seen already");
+                    " is the current one");
   if (p.entry.coordinator_epoch > marker.coordinator_epoch && !odd())
     return fail(ErrorCode::kTransactionCoordinatorFenced,
                 describe(p.id, batch.base_offset()) + ": the marker comes from coordinator epoch " +

@@ -58,7 +58,7 @@ Result<std::vector<SnapshotEntry>> parse_producer_snapshot(Bytes content) {
     return fail(ErrorCode::kCorruptMessage, "the producer snapshot's checksum is wrong");
   if (count < 0 || in.remaining() != static_cast<size_t>(count) * kEntrySize)
     return fail(ErrorCode::kCorruptMessage,
-                "the producer snapshot's size doesn't fit its " + std::to_string(count) + " entries");
+                "the producer snapshot's size doesn't match its " + std::to_string(count) + " entries");
 
   std::vector<SnapshotEntry> entries(static_cast<size_t>(count));
   for (SnapshotEntry& entry : entries) {

@@ -87,7 +87,7 @@ void RaftDriver::remove_old_snapshots(const OffsetAndEpoch& keep) {
   std::erase_if(snapshots_,
                 [&](const SnapshotInfo& s) { return s.id < keep && (gone.push_back(s.id), true); });
   if (gone.empty()) return;
-  runtime_.logger().info(kComponent, "removes " + std::to_string(gone.size()) +
+  runtime_.logger().info(kComponent, "deleting " + std::to_string(gone.size()) +
                                          " snapshots that end before offset " +
                                          std::to_string(keep.offset.value));
   auto outcome = std::make_shared<Status>();

@@ -44,7 +44,7 @@ void RaftDriver::load_chunk(std::shared_ptr<SnapshotReader> reader,
             const std::string name = "snapshot " + snapshot_name(loading->id);
             if (loading->chunk->empty()) {
               if (!loading->ended)
-                return fault({ErrorCode::kKafkaStorageError, name + " has no end: it is cut off"});
+                return fault({ErrorCode::kKafkaStorageError, name + " is truncated: it has no footer"});
               return snapshot_loaded(loading->last_timestamp.value_or(-1));
             }
             BatchVisitor visitor;

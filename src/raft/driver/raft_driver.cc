@@ -65,7 +65,7 @@ Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& o
     if (log->log_start() > Offset(0))
       return fail(ErrorCode::kKafkaStorageError,
                   "the metadata log begins at offset " + std::to_string(log->log_start().value) +
-                      " and there is no snapshot of what was before. Restore " + directory);
+                      " and no snapshot has the earlier records. Restore " + directory);
     return log;
   }
   const OffsetAndEpoch newest = snapshots.back().id;
@@ -310,18 +310,18 @@ void RaftDriver::begin_epoch_in_log(const LeaderChange& change) {
       build_leader_change(change, voters_to_write_down(), epoch_start_, runtime_.clock().wall_ms()))));
   if (!written) {
     resign(change.epoch,
-           "couldn't begin epoch " + std::to_string(change.epoch.value) + ": " + written.error().message);
+           "cannot begin epoch " + std::to_string(change.epoch.value) + ": " + written.error().message);
     return;
   }
-  runtime_.logger().info(kComponent,
-                         "leads the metadata quorum in epoch " + std::to_string(change.epoch.value));
+  runtime_.logger().info(kComponent, "this node is the leader of the metadata quorum in epoch " +
+                                         std::to_string(change.epoch.value));
 }
 
 void RaftDriver::resign(LeaderEpoch epoch, const std::string& why) {
   enter([this, epoch, why] {
     if (quorum_.role() != Quorum::Role::kLeader || quorum_.epoch() != epoch) return;
     runtime_.logger().warn(kComponent,
-                           "gives up the leadership of epoch " + std::to_string(epoch.value) + ": " + why);
+                           "resigning as the leader of epoch " + std::to_string(epoch.value) + ": " + why);
     quorum_.resign(lane_.clock().now());
   });
 }
@@ -363,7 +363,7 @@ Result<Offset> RaftDriver::append(LeaderEpoch epoch, std::span<const Bytes> reco
   for (Bytes record : records) bytes += record.size();
   if (bytes > kMaxRaftBatchBytes)
     return fail(ErrorCode::kRecordListTooLarge, "an operation would write " + std::to_string(bytes) +
-                                                    " bytes, allowed are " +
+                                                    " bytes; the limit is " +
                                                     std::to_string(kMaxRaftBatchBytes));
   BatchBuilder batch({.base_offset = end_.offset, .leader_epoch = epoch});
   const WallMs now = runtime_.clock().wall_ms();
@@ -430,7 +430,7 @@ void RaftDriver::flushed(std::unique_ptr<FlushWork> work) {
     if (stopping_) return;  // the closing tries once more
     runtime_.logger().limited(
         io::Level::kWarn, kComponent,
-        "will sync again in a second: " + done.error().message);  // a full disk may heal
+        "retrying the sync of the metadata log in 1 s: " + done.error().message);  // a full disk may heal
     flush_timer_ = lane_.after(kFlushAgainAfter, [this] { flush(); });
     return;
   }
@@ -520,7 +520,8 @@ void RaftDriver::on_follower_fetch(const ReplicaKey& follower, Offset offset, bo
 
 void RaftDriver::stop(io::Task done) {
   on_stopped_ = std::move(done);
-  if (quorum_.role() == Quorum::Role::kLeader && options_.peers) resign(quorum_.epoch(), "the node stops");
+  if (quorum_.role() == Quorum::Role::kLeader && options_.peers)
+    resign(quorum_.epoch(), "the node is stopping");
   // The others are told before, but not waited for: their own timeouts find out.
   lane_.post([this, life = std::weak_ptr(life_)] {
     if (life.expired()) return;

@@ -183,12 +183,12 @@ void RaftDriver::truncate(const OffsetAndEpoch& diverging) {
   if (to < committed_)
     return fault({ErrorCode::kKafkaStorageError,
                   "the leader of epoch " + std::to_string(quorum_.epoch().value) +
-                      " has another record before offset " + std::to_string(committed_.value) +
-                      ", up to which this node's log is committed: it has lost data, "
-                      "or belongs to another cluster. Stop it, and see which log is right"});
-  runtime_.logger().info(kComponent, "cuts its log to offset " + std::to_string(to.value) +
-                                         ": the leader of epoch " + std::to_string(quorum_.epoch().value) +
-                                         " has no more of it");
+                      " has different records below offset " + std::to_string(committed_.value) +
+                      ", up to which this node's log is committed. The leader has lost data "
+                      "or belongs to another cluster. Stop it and check which log is correct"});
+  runtime_.logger().info(kComponent, "truncating the metadata log to offset " + std::to_string(to.value) +
+                                         ": it diverges from the leader's log (epoch " +
+                                         std::to_string(quorum_.epoch().value) + ")");
   cut_log([to](Log& log, WallMs now) { return log.truncate_to(to, now); },
           [this] {
             on_log_end();  // before `to`, if that lay inside a batch
@@ -208,7 +208,7 @@ void RaftDriver::fetch_snapshot(const OffsetAndEpoch& id) {
   if (id.offset <= committed_ && !snapshots_.empty() && snapshots_.back().id >= id)
     return quorum_.on_fetch_lost(lane_.clock().now());
   runtime_.logger().limited(io::Level::kInfo, kComponent,
-                            "fetches the leader's snapshot " + snapshot_name(id));
+                            "fetching the leader's snapshot " + snapshot_name(id));
   auto fetching = std::make_shared<SnapshotFetching>(SnapshotFetching{id, quorum_.epoch(), nullptr});
   snapshot_fetch_ = fetching;
   auto opened = std::make_shared<Result<std::unique_ptr<SnapshotReceiver>>>();

@@ -155,8 +155,7 @@ TEST(RaftQuorumTest, three_nodes_elect_one_and_all_hear_what_is_committed) {
 }
 
 TEST(RaftQuorumTest, MetricsShowRolesRatesLatenciesAndTraffic) {
-  QuorumOfDrivers q(1, 3, 1, test::counting_options());
-  q.restart_missing();
+  QuorumOfDrivers q(1, 3, 1, options());
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 60s));
   const metrics::RaftSample leader = q.process(q.leader()).raft()->sample();
   EXPECT_EQ(leader.state, "leader");

@@ -16,7 +16,7 @@ std::string apart(const std::string& who, std::string_view theirs, const std::st
 
 // `whose`: of the one that is refused; `id`: of the other cluster.
 std::string way_out(const std::string& whose, std::string_view id) {
-  return ": name the right controllers in " + whose +
+  return ". Set the correct controllers in " + whose +
          " configuration, or format empty directories there for the other cluster: "
          "moldau storage format --cluster-id " +
          std::string(id) + " --config FILE";
@@ -30,8 +30,8 @@ ErrorCode RaftDriver::hear(const RaftSender& sender) {
     if (strangers_.size() < kMostStrangers && strangers_.emplace(sender.id, *sender.cluster_id).second) {
       const std::string who = sender.id == kNoBroker ? "a node" : "node " + std::to_string(sender.id.value);
       runtime_.logger().limited(io::Level::kError, kComponent,
-                                apart(who, *sender.cluster_id, *cluster_.own()) + ", which refuses it" +
-                                    way_out(who + "'s", *cluster_.own()));
+                                apart(who, *sender.cluster_id, *cluster_.own()) +
+                                    " and rejects its requests" + way_out(who + "'s", *cluster_.own()));
     }
     return error;
   }
@@ -58,8 +58,8 @@ void RaftDriver::ask_which_cluster(ports::Peer& peer) {
         if (life.expired() || !reply || reply->message.error_code != 0 || !cluster_.own()) return;
         const std::string_view theirs = reply->message.cluster_id;
         refused_by_ = apart(at, theirs, *cluster_.own());
-        runtime_.logger().error(kComponent,
-                                refused_by_ + ", which it refuses" + way_out("this node's", theirs));
+        runtime_.logger().error(
+            kComponent, refused_by_ + ", so its requests are rejected" + way_out("this node's", theirs));
       },
       kWithEndpointType);
 }

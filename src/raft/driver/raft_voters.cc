@@ -158,7 +158,7 @@ void RaftDriver::go_on_adding(const VoterNode& voter, bool ack_when_committed, c
     return end_change(
         fail(ErrorCode::kRequestTimedOut,
              "Aborted add voter operation for " + text_of(voter.key) + " since it is lagging behind"));
-  runtime_.logger().limited(io::Level::kInfo, kComponent, "makes " + text_of(voter.key) + " a voter");
+  runtime_.logger().limited(io::Level::kInfo, kComponent, "adding " + text_of(voter.key) + " to the voters");
   append_voters(*voters);
   if (ack_when_committed || !voter_change_) return;
   if (const auto done = std::exchange(voter_change_->done, nullptr)) done({});
@@ -171,7 +171,8 @@ void RaftDriver::remove_voter(const ReplicaKey& voter, VoterChangeDone done) {
       return done(fail(ErrorCode::kInvalidRequest, "Remove voter request didn't include a valid voter"));
     const auto voters = plan_remove_voter(change_view(), voter);
     if (!voters) return done(std::unexpected(voters.error()));
-    runtime_.logger().limited(io::Level::kInfo, kComponent, text_of(voter) + " is to be a voter no longer");
+    runtime_.logger().limited(io::Level::kInfo, kComponent,
+                              "removing " + text_of(voter) + " from the voters");
     begin_change(std::move(done));
     append_voters(*voters);
   });
@@ -195,7 +196,8 @@ Status RaftDriver::raise_kraft_version(LeaderEpoch epoch, int16_t version, bool 
   TRY(check_appends(epoch));
   TRY_ASSIGN(const auto voters, plan_kraft_version(history_, told_voters_, version));
   if (!voters || !write) return {};
-  runtime_.logger().info(kComponent, "writes down the voters: kraft.version is " + std::to_string(version));
+  runtime_.logger().info(
+      kComponent, "writing the voters to the metadata log for kraft.version " + std::to_string(version));
   return write_batch(Buffer::copy_of(
       as_bytes(build_voters({version, voters}, end_.offset, epoch, runtime_.clock().wall_ms()))));
 }
@@ -216,7 +218,7 @@ void RaftDriver::leave_if_removed() {
   if (quorum_.role() != Quorum::Role::kLeader || quorum_.is_voter()) return;
   const auto at = history_.voters_offset();
   const auto committed = quorum_.high_watermark();
-  if (at && committed && *committed > *at) resign(quorum_.epoch(), "it is a voter no longer");
+  if (at && committed && *committed > *at) resign(quorum_.epoch(), "this node was removed from the voters");
 }
 
 // ---- what this node tells its leader of itself

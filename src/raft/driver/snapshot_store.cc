@@ -215,7 +215,7 @@ Result<Buffer> SnapshotReader::next() {
     if (next.what != BatchFound::kTruncated || length < want)
       return fail(
           ErrorCode::kKafkaStorageError,
-          "snapshot " + file_->path() + " is cut off or damaged at byte " + std::to_string(position_));
+          "snapshot " + file_->path() + " is truncated or damaged at byte " + std::to_string(position_));
   }
 }
 

@@ -210,7 +210,7 @@ TEST(LogCleaner, ADamagedLogIsLeftAloneAndOthersGoOn) {
   broker.world.run_for(10s);
   EXPECT_EQ(broker.size(bad), before);
   EXPECT_LT(broker.size(good), 6000);
-  EXPECT_TRUE(broker.said("it isn't tried again before the next start"));
+  EXPECT_TRUE(broker.said("compaction of this partition stops until the next restart"));
   EXPECT_TRUE(broker.failures.empty());
 }
 

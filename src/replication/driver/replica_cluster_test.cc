@@ -154,7 +154,7 @@ void storm(uint64_t seed, bool power, int& truncations) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   ReplicaCluster c({.seed = seed});
   c.world().on_log([&](sim::SimNode&, io::Level, std::string_view, std::string_view line) {
-    if (line.find("truncates from") != line.npos) ++truncations;
+    if (line.find("truncating from") != line.npos) ++truncations;
   });
   sim::Prng dice(seed, "storm");
   for (int step = 0; step < 120 && !testing::Test::HasFailure(); ++step) {

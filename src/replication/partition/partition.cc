@@ -318,7 +318,7 @@ void Partition::add_listener(std::weak_ptr<GrowthListener> listener, bool log_en
 void Partition::propose(const std::optional<IsrChange>& change) const {
   if (!change || !host_->propose) return;
   host_->logger.info("replication",
-                     fmt::format("{}: proposes the ISR {}{}", identity_.text(), text(change->isr),
+                     fmt::format("{}: proposing the ISR {}{}", identity_.text(), text(change->isr),
                                  change->slack ? fmt::format(" with slack {}", *change->slack) : ""));
   host_->propose(identity_.id, *change);
 }

@@ -58,7 +58,7 @@ void Partition::hold_appends_until_checkpoint() {
 
 Error Partition::appends_held() const {
   return {ErrorCode::kKafkaStorageError,
-          identity_.text() + " takes no records until the checkpoint files of its directory are written"};
+          identity_.text() + " accepts no records until the checkpoint files of its directory are written"};
 }
 
 // ---- P8

@@ -50,8 +50,8 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
   const auto whole = whole_batches(fetched.records);
   if (!whole) {
     host_->logger.limited(io::Level::kError, "replication",
-                          fmt::format("{}: what was fetched at offset {} is damaged: {}", identity_.text(),
-                                      fetched.offset.value, whole.error().message));
+                          fmt::format("{}: the records fetched at offset {} are damaged: {}",
+                                      identity_.text(), fetched.offset.value, whole.error().message));
     return done({.error = ErrorCode::kCorruptMessage});
   }
   fetched.records = *whole;
@@ -82,7 +82,7 @@ void Partition::append_batches(Fetched fetched, FollowDone done) {
   if (!appended) {
     append_failed(appended.error());
     host_->logger.limited(io::Level::kError, "replication",
-                          fmt::format("{}: what was fetched can't be appended: {} {}", identity_.text(),
+                          fmt::format("{}: cannot append the fetched records: {} {}", identity_.text(),
                                       error_name(appended.error().code), appended.error().message));
     return done({.error = appended.error().code});
   }
@@ -116,7 +116,7 @@ void Partition::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, FollowDon
   const Offset to = truncation_offset(leader, own, log_->log_end());
   host_->logger.info(
       "replication",
-      fmt::format("{}: truncates from {} to {}: the leader's epoch {} ends at {}", identity_.text(),
+      fmt::format("{}: truncating from offset {} to {}: the leader's epoch {} ends at {}", identity_.text(),
                   log_->log_end().value, to.value, leader.epoch.value, leader.end.value));
   cut([to](Log& log, WallMs now) { return log.truncate_to(to, now); }, std::move(done));
 }
@@ -130,8 +130,9 @@ void Partition::restart_in(LeaderEpoch epoch, LeaderRange leader, FollowDone don
     return done({.error = ErrorCode::kKafkaStorageError});
   host_->logger.warn(
       "replication",
-      fmt::format("{}: ends at {}, outside of the leader's {} to {}: goes on from {}", identity_.text(),
-                  log_->log_end().value, leader.start.value, leader.end.value, point.at.value));
+      fmt::format(
+          "{}: the log ends at offset {}, outside the leader's range {} to {}; continuing from offset {}",
+          identity_.text(), log_->log_end().value, leader.start.value, leader.end.value, point.at.value));
   cut(
       [point](Log& log, WallMs now) {
         return point.what == RestartPoint::What::kTruncate ? log.truncate_to(point.at, now)

@@ -165,7 +165,8 @@ bool Partition::cleaned(LogCleaning& over) {
   uncleanable_ = status.error().code != ErrorCode::kKafkaStorageError;
   host_->logger.limited(
       io::Level::kError, "log",
-      status.error().message + (uncleanable_ ? "; it isn't tried again before the next start" : ""));
+      status.error().message +
+          (uncleanable_ ? "; compaction of this partition stops until the next restart" : ""));
   if (log_->fenced()) broke(status.error());
   return false;
 }
