@@ -11,7 +11,7 @@ function(moldau_target_name folder out)
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS server cli/client cli/balance cli cli/operate cli/playground cmd)
+set(COLD_FOLDERS server server/format cli/client cli/balance cli cli/operate cli/playground cmd)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
 set(PARSING_FOLDERS base protocol record log/state log/cleaner)
@@ -110,7 +110,9 @@ set(TEST_USES_controller_client moldau_net_peers moldau_net moldau_sim)
 set(TEST_USES_replication_driver moldau_sim)
 set(TEST_USES_net moldau_sim)
 set(TEST_USES_net_peers moldau_net moldau_sim moldau_io_posix)
-set(TEST_USES_server moldau_sim)
+set(TEST_USES_server moldau_server_format moldau_sim)
+set(TEST_USES_server_format moldau_sim)
+set(TEST_USES_sim_cluster moldau_server_format)
 set(TEST_USES_admin moldau_sim)
 set(TEST_USES_cli moldau_sim_cluster)
 

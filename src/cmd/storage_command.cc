@@ -10,8 +10,8 @@
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/posix_sources.h"
-#include "server/format_storage.h"
-#include "server/release_levels.h"
+#include "server/format/format_storage.h"
+#include "server/format/release_levels.h"
 
 namespace moldau::cmd {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_directory.h"
-#include "server/format_storage.h"
+#include "server/format/format_storage.h"
 #include "sim/sim_world.h"
 
 namespace moldau::server {

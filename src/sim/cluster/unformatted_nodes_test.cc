@@ -10,7 +10,7 @@
 #include "metadata/driver/metadata_follower.h"
 #include "protocol/messages/update_features.h"
 #include "raft/driver/raft_driver.h"
-#include "server/format_storage.h"
+#include "server/format/format_storage.h"
 #include "sim/cluster/kafka_connection.h"
 #include "sim/cluster/node_process.h"
 #include "sim/prng.h"

@@ -9,7 +9,7 @@
 #include "metadata/bootstrap_records.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
-#include "server/format_storage.h"
+#include "server/format/format_storage.h"
 
 namespace moldau::sim {
 namespace {

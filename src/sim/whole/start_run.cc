@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "log/state/checkpoint_files.h"
-#include "server/format_storage.h"
+#include "server/format/format_storage.h"
 #include "sim/cluster/node_process.h"
 #include "sim/invariants/image_ledger.h"
 #include "sim/invariants/quorum_ledger.h"

@@ -1,4 +1,4 @@
-#include "server/release_levels.h"
+#include "server/format/release_levels.h"
 
 #include <fmt/format.h>
 

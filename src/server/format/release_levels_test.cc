@@ -1,8 +1,8 @@
-#include "server/release_levels.h"
+#include "server/format/release_levels.h"
 
 #include <gtest/gtest.h>
 
-#include "server/format_storage.h"
+#include "server/format/format_storage.h"
 
 namespace moldau::server {
 namespace {

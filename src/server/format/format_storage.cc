@@ -1,4 +1,4 @@
-#include "server/format_storage.h"
+#include "server/format/format_storage.h"
 
 #include <algorithm>
 #include <limits>
