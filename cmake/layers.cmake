@@ -117,7 +117,7 @@ set(TEST_USES_admin moldau_sim)
 set(TEST_USES_cli moldau_sim_cluster)
 
 file(GLOB config_schemas CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/schema/config/*.config
-     ${CMAKE_SOURCE_DIR}/schema/config/*.effects)
+     ${CMAKE_SOURCE_DIR}/schema/config/*.effects ${CMAKE_SOURCE_DIR}/schema/config/*.descriptions)
 set(GENERATED_config ${CMAKE_BINARY_DIR}/generated/config/key_tables.cc)
 add_custom_command(OUTPUT ${GENERATED_config}
   COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tools/config_compiler.py ${CMAKE_SOURCE_DIR}/schema/config ${GENERATED_config}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes the C++ tables of configuration keys from schema/config/*.config and broker.effects.
+"""Makes the C++ tables of configuration keys from schema/config/*.config, *.descriptions and broker.effects.
 
 Usage: config_compiler.py SCHEMA_FOLDER OUTPUT.cc
        config_compiler.py SCHEMA_FOLDER --document docs/reference/configuration.md [--check]   the same as a page; --check only compares
@@ -74,6 +74,46 @@ def check_effects(folder, effects):
             raise SystemExit(f"config_compiler: broker.effects: no key is left for {pattern}")
 
 
+def read_descriptions(path):
+    """{key: sentence} from the file beside `path`, which must describe exactly the keys of `path`."""
+    file, sentences = path.with_suffix(".descriptions"), {}
+    for line in file.read_text().splitlines():
+        if not line.strip() or line.startswith("#"):
+            continue
+        name, _, sentence = line.strip().partition(" ")
+        if name in sentences or not sentence.endswith(".") or "|" in sentence:
+            raise SystemExit(f"config_compiler: {file.name}: {name} needs one line, with a sentence that ends in a period and has no |")
+        sentences[name] = sentence.strip()
+    names = {name for name, *_ in rows(path)}
+    if missing := sorted(names - sentences.keys()):
+        raise SystemExit(f"config_compiler: add a sentence to schema/config/{file.name} for: {', '.join(missing)}")
+    if extra := sorted(sentences.keys() - names):
+        raise SystemExit(f"config_compiler: {file.name} describes keys that {path.name} lacks: {', '.join(extra)}")
+    return sentences
+
+
+# For the keys of these tables, the effect is that of one broker key.
+EFFECT_LIKE = {"client_metrics": "telemetry.max.bytes", "ip_quota": "quota.window.num", "user_client_quota": "quota.window.num"}
+NOTES = {"none": "No effect in Moldau: {}.", "refuse": "Only the default is accepted: {}"}
+
+
+def documentation(path, effects):
+    """{key: text}: the key's sentence, and a second one if Moldau ignores or refuses the key."""
+    table, texts = path.stem, read_descriptions(path)
+    if table == "broker_quota":
+        return texts
+    for name, _, _, _, _, *rest in rows(path):
+        like = EFFECT_LIKE.get(table, name)
+        if table in ("topic", "group") and rest[0] not in ("-", "internal"):
+            like = rest[0].split(",")[0]  # the broker key that holds its default
+        elif not any(fnmatch.fnmatchcase(like, pattern) for pattern, *_ in effects):
+            continue
+        effect, reason = effect_of(effects, like)
+        if effect in NOTES:
+            texts[name] += " " + NOTES[effect].format(reason)
+    return texts
+
+
 def compile_file(path, out, effects):
     table = path.stem
     keys, extras = [], []
@@ -119,18 +159,21 @@ def compile_file(path, out, effects):
     out.append(f"constexpr Key k_{table}_keys[] = {{")
     out += ["    {" + ", ".join(fields) + "}," for _, fields in keys]
     out.append("};\n")
+    texts = documentation(path, effects)
+    out.append(f"constexpr std::string_view k_{table}_documentation[] = {{")
+    out += [f"    {quoted(texts[name])}," for name, _ in keys]
+    out.append("};\n")
     return table
 
 
 HOW = {"read-only": "no", "per-broker": "per broker", "cluster-wide": "yes"}
-DOES = {"force": "", "start": "", "none": "no effect: ", "refuse": "other values are refused: "}
 
 
 INTRODUCTION = """\
 # Configuration keys
 
 `./dev check --fix` generates this page from `schema/config`. [Configure a node](../operate/configure.md) explains where
-values come from and how to change them.
+values come from and how to change them. DescribeConfigs returns the same descriptions when a client requests documentation.
 
 Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau adds three keys:
 
@@ -145,10 +188,10 @@ In the column "valid", `a..b` is a range, `one(…)` is one of the values, `ione
 
 ## Brokers and controllers
 
-The column "dynamic" says whether a key can change while the node runs. An empty last column means that the key is in effect.
+The column "dynamic" says whether a key can change while the node runs. A key is in effect unless its description says otherwise.
 If you set a key that has no effect to a value other than its default, the node logs that once at startup.
 
-| key | type | default | valid | dynamic | in Moldau |
+| key | type | default | valid | dynamic | description |
 | --- | --- | --- | --- | --- | --- |
 """
 
@@ -156,19 +199,29 @@ If you set a key that has no effect to a value other than its default, the node 
 def document(folder, effects):
     """docs/reference/configuration.md."""
     out = INTRODUCTION.splitlines()
+    texts = documentation(folder / "broker.config", effects)
     for name, kind, default, valid, _, *rest in rows(folder / "broker.config"):
-        effect, reason = effect_of(effects, name)
+        effect, _ = effect_of(effects, name)
         how = "no" if effect == "start" else HOW.get(rest[0] if rest else "", "no")
-        out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} | {how} | {DOES[effect]}{reason} |")
+        out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} | {how} | {cell(texts[name])} |")
     for title, file, column in (("Replication throttles (dynamic broker keys)", "broker_quota", None),
                                 ("Topics", "topic", "broker default"), ("Groups", "group", "broker default"),
-                                ("Client metrics subscriptions", "client_metrics", None)):
-        out += ["", f"## {title}", "", "| key | type | default | valid |" + (f" {column} |" if column else ""),
-                "| --- | --- | --- | --- |" + (" --- |" if column else "")]
+                                ("Client metrics subscriptions", "client_metrics", None),
+                                ("Quotas of users and client ids", "user_client_quota", None),
+                                ("Quotas of addresses", "ip_quota", None)):
+        texts = documentation(folder / f"{file}.config", effects)
+        out += ["", f"## {title}", "", "| key | type | default | valid |" + (f" {column} |" if column else "") + " description |",
+                "| --- | --- | --- | --- | --- |" + (" --- |" if column else "")]
         for name, kind, default, valid, _, *rest in rows(folder / f"{file}.config"):
             synonyms = rest[0] if rest and rest[0] not in ("-", "internal") else ""
-            out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} |" + (f" {synonyms.replace(',', ', ')} |" if column else ""))
+            out.append(f"| {name} | {kind} | {shown(default)} | {shown(valid)} |" + (f" {synonyms.replace(',', ', ')} |" if column else "")
+                       + f" {cell(texts[name])} |")
     return "\n".join(out) + "\n"
+
+
+def cell(text):
+    """Puts the names of internal topics in backticks, because Markdown takes __ for emphasis."""
+    return re.sub(r"\b__\w+", r"`\g<0>`", text)
 
 
 def shown(text):
@@ -186,11 +239,14 @@ def main():
             return 0 if page.exists() and page.read_text() == text else 1
         page.write_text(text)
         return 0
-    out = ["// Generated from schema/config by tools/config_compiler.py.", '#include "config/keys.h"', "",
+    out = ["// Generated from schema/config by tools/config_compiler.py.", '#include "config/documentation.h"', '#include "config/keys.h"', "",
            "namespace moldau::config {", "namespace {", ""]
     tables = [compile_file(path, out, effects) for path in sorted(folder.glob("*.config"))]
     out.append("}  // namespace\n")
     out += [f"std::span<const Key> {t}_keys() {{ return k_{t}_keys; }}" for t in tables]
+    out.append("\nstd::string_view documentation(const Key& key) {")
+    out += [f"  if (find(k_{t}_keys, key.name) == &key) return k_{t}_documentation[&key - k_{t}_keys];" for t in tables]
+    out.append("  return {};\n}")
     out.append("\n}  // namespace moldau::config")
     text = "\n".join(out) + "\n"
     target.parent.mkdir(parents=True, exist_ok=True)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/alteration.h"
+#include "config/documentation.h"
 #include "config/keys.h"
 #include "config/properties.h"
 #include "config/value.h"
@@ -26,6 +27,17 @@ TEST(Keys, EveryTableIsSortedAndEveryDefaultIsValid) {
   }
   EXPECT_EQ(broker_keys().size(), 381u) << "379 of Apache Kafka, and two of ours";
   EXPECT_EQ(topic_keys().size(), 39u);
+}
+
+TEST(Keys, DocumentationBelongsToTheTableAndNamesKeysWithoutEffect) {
+  const auto text = [](std::span<const Key> keys, std::string_view name) {
+    return documentation(*find(keys, name));
+  };
+  EXPECT_TRUE(text(broker_keys(), "min.insync.replicas").starts_with("Default of the topic key"));
+  EXPECT_TRUE(text(topic_keys(), "min.insync.replicas").starts_with("ISR size"));
+  EXPECT_FALSE(text(topic_keys(), "retention.ms").contains("No effect"));
+  EXPECT_TRUE(text(topic_keys(), "preallocate").contains("No effect in Moldau: "));
+  EXPECT_TRUE(text(broker_keys(), "num.io.threads").contains("No effect in Moldau: "));
 }
 
 TEST(Keys, SuggestsWhatWasMeant) {

@@ -27,7 +27,7 @@ ALLOWED = {
         (r"partition_index = 2147483647: \.(topics|next_cursor)", "Kafka's sum of cursor and limit overflows"),
     ],
     "DescribeConfigs": [
-        (r"include_documentation = True: .*\.documentation is null", "the words of Kafka's documentation are not ours to give"),
+        (r"include_documentation = True: .*\.documentation is (?!null)", "docs/reference/differences.md: Moldau has its own descriptions"),
     ],
 }
 

@@ -9,6 +9,7 @@
 #include "api/repeats.h"
 #include "api/services.h"
 #include "base/arena.h"
+#include "config/documentation.h"
 #include "config/resolution.h"
 #include "config/value.h"
 #include "metadata/quorum_acks.h"
@@ -49,12 +50,13 @@ struct Described {
 
 class Description {
  public:
-  Description(Services& services, const io::Lane& lane, bool with_synonyms)
+  Description(Services& services, const io::Lane& lane, const DescribeConfigsRequest& request)
       : services_(services),
         image_(services.image(lane)),
         node_name_(std::to_string(services.node.id.value)),
         broker_(ports::broker_values(services.configs.given(), image_, services.node.id)),
-        with_synonyms_(with_synonyms) {}
+        with_synonyms_(request.include_synonyms),
+        with_documentation_(request.include_documentation) {}
 
   Status describe(const Resource& resource, Answer& answer) {
     const auto type = static_cast<ConfigType>(resource.resource_type);
@@ -199,6 +201,7 @@ class Description {
     entry.config_source = static_cast<int8_t>(source);
     entry.config_type = described.key ? static_cast<int8_t>(described.key->type) : int8_t{0};
     entry.documentation.reset();
+    if (with_documentation_ && described.key) entry.documentation = config::documentation(*described.key);
     if (!with_synonyms_) return;
     for (const Setting& place : described.places) {
       auto& synonym = entry.synonyms.emplace_back();
@@ -220,6 +223,7 @@ class Description {
   std::string node_name_;
   BrokerValues broker_;
   bool with_synonyms_;
+  bool with_documentation_;
   Arena arena_;
   size_t default_entries_ = 0;
   Answer* answer_ = nullptr;
@@ -265,7 +269,7 @@ void handle_describe_configs(Services& services, Call call) {
   if (!request) return;
   merge_excess_repeats(request->resources);
   const auto stranger = std::ranges::find_if_not(request->resources, is_known_type, &Resource::resource_type);
-  Description description(services, call.lane(), request->include_synonyms);
+  Description description(services, call.lane(), *request);
   DescribeConfigsResponse response;
   Arena errors;
   for (const Resource& resource : request->resources) {

@@ -8,7 +8,7 @@ namespace moldau::api {
 
 struct Services;
 // Serves both kinds of listeners; a node answers for itself only. Entries come by name, those that are not
-// always shown first; Kafka has no order. There is no documentation of keys: it is null when asked for.
+// always shown first; Kafka has no order. The documentation of a key is from schema/config.
 void handle_describe_configs(Services& services, Call call);
 
 }  // namespace moldau::api

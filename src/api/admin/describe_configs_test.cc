@@ -188,6 +188,20 @@ TEST_F(DescribeConfigsTest, AResourceThatComesTwiceIsAnsweredTwice) {
   EXPECT_EQ(response.results.at(1).configs.at(0).name, "segment.ms");
 }
 
+TEST_F(DescribeConfigsTest, DocumentsEveryKnownKeyOnRequest) {
+  for (const auto& [type, name] :
+       {std::pair{kOfTopic, "t"}, {kOfBroker, "1"}, {kOfBroker, ""}, {kMetrics, "m"}, {kGroup, "g"}}) {
+    DescribeConfigsRequest request = describe(type, name);
+    request.include_documentation = true;
+    const auto response = bench.ask(request, 4);
+    ASSERT_FALSE(response.results.at(0).configs.empty()) << name;
+    for (const auto& entry : response.results[0].configs) {
+      const bool is_known = entry.config_type != 0;
+      EXPECT_EQ(entry.documentation.value_or("").ends_with('.'), is_known) << entry.name;
+    }
+  }
+}
+
 TEST_F(DescribeConfigsTest, EveryVersionOnBothListeners) {
   for (const auto kind : {protocol::ListenerKind::kBroker, protocol::ListenerKind::kController}) {
     TestBench either(kind);
