@@ -15,6 +15,7 @@
 
 #include "base/arena.h"
 #include "base/time.h"
+#include "coordinator/group_events.h"
 #include "coordinator/group_record.h"
 #include "protocol/messages/join_group.h"
 #include "protocol/messages/sync_group.h"
@@ -62,6 +63,7 @@ struct Effects {
   std::optional<Storing> storing;
   std::vector<JoinReply> joins;
   std::vector<SyncReply> syncs;
+  std::vector<GroupEvent> events;
 };
 
 // An operation with an answer of its own. The response's views point into the request or `arena`.

@@ -44,8 +44,8 @@ protocol::DescribeGroupsResponse::DescribedGroup GroupShard::describe(std::strin
   return out;
 }
 
-protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(std::string_view group,
-                                                                              Effects& out) const {
+protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(
+    std::string_view group, Effects& out, const GroupClient& client) const {
   protocol::DeleteGroupsResponse::DeletableGroupResult result;
   result.group_id = group;
   const ClassicGroup* found = find(group);
@@ -56,6 +56,7 @@ protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(st
     error = ErrorCode::kNonEmptyGroup;
   result.error_code = static_cast<int16_t>(error);
   if (error != ErrorCode::kNone) return result;
+  const size_t before = out.records.size();
   out.replay = true;
   out.atomic = false;  // they may exceed one batch; a group's own tombstone follows those of its offsets
   if (const OffsetStore::Topics* committed = offsets_.of_group(group)) {
@@ -67,6 +68,7 @@ protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(st
     if (!offsets_.find(group, topic, partition))
       out.records.push_back(offset_tombstone(group, topic, partition));
   });
+  out.events.push_back(group_deleted(group, out.records.size() - before, client));
   out.records.push_back(group_tombstone(group));
   return result;
 }

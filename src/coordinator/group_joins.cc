@@ -5,6 +5,7 @@
 #include "base/java_text.h"
 #include "coordinator/group_replies.h"
 #include "coordinator/group_shard.h"
+#include "coordinator/subscription.h"
 
 namespace moldau {
 namespace {
@@ -26,6 +27,17 @@ std::vector<ClassicProtocol> protocols_of(const protocol::JoinGroupRequest& requ
 
 bool same_protocols(const ClassicMember& member, const protocol::JoinGroupRequest& request) {
   return member.protocols == protocols_of(request);
+}
+
+// Why a known member's JoinGroup starts a rebalance. A consumer's metadata has more than its topics, such as owned partitions.
+std::string_view rejoin_action(const ClassicGroup& group, const ClassicMember& member,
+                               const protocol::JoinGroupRequest& request) {
+  if (same_protocols(member, request)) return "rejoined as the leader";
+  std::set<std::string, std::less<>> before, after;
+  const bool readable = group.uses_consumer_protocol() &&
+                        add_subscribed_topics(as_bytes(member.protocols.front().metadata), before) &&
+                        add_subscribed_topics(request.protocols.front().metadata, after);
+  return readable && before != after ? "changed its subscription" : "rejoined with new metadata";
 }
 
 }  // namespace
@@ -146,7 +158,7 @@ void GroupShard::add_member(ClassicGroup& group, const JoinRequest& request, con
     group.member_was_added = true;
   const ClassicMember& added = group.add(std::move(member), request.protocol_type);
   expect_heartbeat(group, added.id, kNewMemberJoinTimeoutMs, now);
-  rebalance_or_complete(group, now, out);
+  rebalance_or_complete(group, member_cause(added, "joined", request.reason), now, out);
 }
 
 void GroupShard::update_member(ClassicGroup& group, ClassicMember& member, const JoinRequest& request,
@@ -154,11 +166,14 @@ void GroupShard::update_member(ClassicGroup& group, ClassicMember& member, const
   // It asks again while its first question waits: only one answer can be the right one, and the client knows the last call.
   if (const auto earlier = group.take_join(member))
     out.joins.push_back(join_error(*earlier, member.id, ErrorCode::kRebalanceInProgress));
+  const std::string cause = group.is(GroupState::kPreparingRebalance)
+                                ? std::string()
+                                : member_cause(member, rejoin_action(group, member, request), request.reason);
   group.set_protocols(member, protocols_of(request));
   member.rebalance_timeout_ms = request.rebalance_timeout_ms;
   member.session_timeout_ms = request.session_timeout_ms;
   group.await_join(member, call);
-  rebalance_or_complete(group, now, out);
+  rebalance_or_complete(group, cause, now, out);
 }
 
 void GroupShard::answer_generation(const ClassicGroup& group, const ClassicMember& member, CallId call,
@@ -190,9 +205,15 @@ void GroupShard::replace_static_member(ClassicGroup& group, const JoinRequest& r
   group.await_join(member, call);
   expect_heartbeat(group, member.id, member.session_timeout_ms, now);
 
-  if (group.is(GroupState::kCompletingRebalance)) return prepare_rebalance(group, now, out);
+  if (group.is(GroupState::kCompletingRebalance))
+    return prepare_rebalance(
+        group, member_cause(member, "replaced a static member before the assignment", request.reason), now,
+        out);
   if (!group.is(GroupState::kStable)) return maybe_complete_join(group, now, out);
-  if (group.protocol_name() != group.choose_protocol()) return rebalance_or_complete(group, now, out);
+  if (group.protocol_name() != group.choose_protocol())
+    return rebalance_or_complete(
+        group, member_cause(member, "replaced a static member and changed the protocol", request.reason), now,
+        out);
   // The same member with the same wishes: it gets what it had, and nobody else notices.
   std::map<std::string, std::string, std::less<>> assignment;
   for (const auto& [id, m] : group.members()) assignment.emplace(id, m.assignment);

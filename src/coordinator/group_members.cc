@@ -56,7 +56,8 @@ Effects GroupShard::assignment_stored(const NewAssignment& what, ErrorCode error
   if (error != ErrorCode::kNone) {
     for (const auto& [id, member] : group.members()) group.set_assignment(id, {});
     answer_syncs(group, storing_error(error), now, out);
-    rebalance_or_complete(group, now, out);
+    rebalance_or_complete(group, "the assignment could not be stored: " + std::string(error_name(error)), now,
+                          out);
     return out;
   }
   for (const auto& [id, member] : group.members()) {
@@ -64,6 +65,7 @@ Effects GroupShard::assignment_stored(const NewAssignment& what, ErrorCode error
     group.set_assignment(id, at == what.by_member.end() ? std::string() : at->second);
   }
   group.move_to(GroupState::kStable, now.wall_ms);
+  out.events.push_back(rebalance_completed(group));
   answer_syncs(group, ErrorCode::kNone, now, out);
   return out;
 }
@@ -102,6 +104,11 @@ Outcome<protocol::LeaveGroupResponse> GroupShard::leave(const protocol::LeaveGro
   }
   ClassicGroup* group = find(request.group_id);
   bool left = false;
+  std::string cause;  // names the first member that leaves
+  const auto note = [&](std::string_view member_id, std::string_view action,
+                        std::optional<std::string_view> reason) {
+    if (cause.empty()) cause = member_cause(*group->member(member_id), action, reason);
+  };
   for (const auto& leaving : request.members) {
     auto& answer = out.response.members.emplace_back();
     answer.member_id = leaving.member_id;
@@ -110,6 +117,7 @@ Outcome<protocol::LeaveGroupResponse> GroupShard::leave(const protocol::LeaveGro
     if (group && leaving.member_id.empty()) {  // an administrator removes a static member by its instance id
       const std::string* member =
           leaving.group_instance_id ? group->static_member(*leaving.group_instance_id) : nullptr;
+      if (member) note(*member, "was removed by its instance id", leaving.reason);
       if (member) answer_and_remove(*group, std::string(*member), out.effects), error = ErrorCode::kNone;
     } else if (group && group->is_pending(leaving.member_id)) {
       forget_heartbeat(*group, leaving.member_id);
@@ -117,13 +125,15 @@ Outcome<protocol::LeaveGroupResponse> GroupShard::leave(const protocol::LeaveGro
       error = ErrorCode::kNone;
     } else if (group) {
       error = group->validate(leaving.member_id, leaving.group_instance_id);
+      if (error == ErrorCode::kNone) note(leaving.member_id, "left", leaving.reason);
       if (error == ErrorCode::kNone) answer_and_remove(*group, std::string(leaving.member_id), out.effects);
     }
     answer.error_code = static_cast<int16_t>(error);
     left = left || error == ErrorCode::kNone;
   }
   if (!left || group->is(GroupState::kEmpty)) return out;
-  rebalance_or_complete(*group, now, out.effects);
+  rebalance_or_complete(*group, cause.empty() ? "a client left before it completed its first join" : cause,
+                        now, out.effects);
   return out;
 }
 

@@ -144,7 +144,7 @@ protocol::OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
 // ---- deleting
 
 Outcome<protocol::OffsetDeleteResponse> GroupShard::delete_offsets(
-    const protocol::OffsetDeleteRequest& request) const {
+    const protocol::OffsetDeleteRequest& request, const GroupClient& client) const {
   Outcome<protocol::OffsetDeleteResponse> out;
   const auto refuse = [&](ErrorCode error) {
     out.response.error_code = static_cast<int16_t>(error);
@@ -171,6 +171,8 @@ Outcome<protocol::OffsetDeleteResponse> GroupShard::delete_offsets(
         out.effects.records.push_back(offset_tombstone(request.group_id, topic.name, p.partition_index));
     }
   }
+  if (const size_t deleted = out.effects.records.size(); deleted > 0)
+    out.effects.events.push_back(offsets_deleted(request.group_id, deleted, client));
   return out;
 }
 
@@ -179,11 +181,14 @@ Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
   out.atomic = false;
   out.replay = true;
   for (const auto& [group, of_group] : offsets_.groups()) {
+    const size_t before = out.records.size();
     for (const auto& [topic, partitions] : of_group) {
       for (const auto& [partition, offset] : partitions)
         if (is_deleted(topic, offset.topic_id))
           out.records.push_back(offset_tombstone(group, topic, partition));
     }
+    if (out.records.size() > before)
+      out.events.push_back(offsets_of_deleted_topics_removed(group, out.records.size() - before));
   }
   return out;
 }
@@ -228,8 +233,12 @@ bool GroupShard::expire_some_offsets(Moment now, Effects& out) {
   auto at = groups_.lower_bound(expired_up_to_);
   for (int looked_at = 0; at != groups_.end() && looked_at < kGroupsPerExpiry; ++at, ++looked_at) {
     const ClassicGroup& group = at->second;
-    const bool nothing_left = expire_group_offsets(group, now.wall_ms, out.records);
-    if (nothing_left && group.is(GroupState::kEmpty)) out.records.push_back(group_tombstone(group.id()));
+    const size_t before = out.records.size();
+    const bool removed =
+        expire_group_offsets(group, now.wall_ms, out.records) && group.is(GroupState::kEmpty);
+    if (const size_t expired = out.records.size() - before; expired > 0 || removed)
+      out.events.push_back(offsets_expired(group.id(), expired, removed));
+    if (removed) out.records.push_back(group_tombstone(group.id()));
   }
   expired_up_to_ = at == groups_.end() ? std::string() : at->first;
   return at == groups_.end();

@@ -13,12 +13,14 @@ constexpr int32_t kMinJoinRetryMs = 100;
 
 }  // namespace
 
-void GroupShard::rebalance_or_complete(ClassicGroup& group, Moment now, Effects& out) {
+void GroupShard::rebalance_or_complete(ClassicGroup& group, std::string_view cause, Moment now,
+                                       Effects& out) {
   if (group.is(GroupState::kPreparingRebalance)) return maybe_complete_join(group, now, out);
-  prepare_rebalance(group, now, out);
+  prepare_rebalance(group, cause, now, out);
 }
 
-void GroupShard::prepare_rebalance(ClassicGroup& group, Moment now, Effects& out) {
+void GroupShard::prepare_rebalance(ClassicGroup& group, std::string_view cause, Moment now, Effects& out) {
+  out.events.push_back(rebalance_started(group, cause));
   // Those who wait for an assignment of the old generation have to join again.
   if (group.is(GroupState::kCompletingRebalance)) {
     for (const auto& [id, member] : group.members()) group.set_assignment(id, {});
@@ -58,10 +60,15 @@ void GroupShard::maybe_complete_join(ClassicGroup& group, Moment now, Effects& o
 }
 
 // Dynamic members that haven't joined by now are gone; static ones stay until their session ends.
-void GroupShard::remove_absent(ClassicGroup& group) {
+void GroupShard::remove_absent(ClassicGroup& group, Effects& out) {
   std::vector<std::string> absent;
   for (const auto& [id, member] : group.members())
     if (!member.awaiting_join && !member.instance_id) absent.push_back(id);
+  if (absent.empty()) return;
+  const std::string action = "did not rejoin within the rebalance timeout of " +
+                             std::to_string(group.rebalance_timeout_ms()) + " ms";
+  out.events.push_back(
+      members_removed(group, members_cause(*group.member(absent.front()), absent.size(), action)));
   for (const std::string& id : absent) {
     forget_heartbeat(group, id);
     group.remove(id);
@@ -72,7 +79,7 @@ void GroupShard::complete_join(ClassicGroup& group, Moment now, Effects& out) {
   cancel(Timer::kJoin, group);
   cancel(Timer::kInitialJoin, group);
   if (!group.is(GroupState::kPreparingRebalance)) return;
-  remove_absent(group);
+  remove_absent(group, out);
   if (!group.elect_joined_leader() && group.size() > 0) {
     // Only silent static members are left: their sessions have to end first, or one of them comes back.
     return expect(Timer::kJoin, group, std::max(group.rebalance_timeout_ms(), kMinJoinRetryMs), now);
@@ -80,6 +87,7 @@ void GroupShard::complete_join(ClassicGroup& group, Moment now, Effects& out) {
   group.begin_generation(now.wall_ms);
   if (group.is(GroupState::kEmpty)) {
     out.records.push_back(group_record(group.id(), group.to_record({})));
+    out.events.push_back(rebalance_completed(group));
     return;
   }
   std::vector<std::string> ids;
@@ -100,11 +108,16 @@ void GroupShard::remove_unsynced(ClassicGroup& group, Moment now, Effects& out) 
   if (!group.is(GroupState::kCompletingRebalance) && !group.is(GroupState::kStable)) return;
   const std::vector<std::string> silent(group.pending_syncs().begin(), group.pending_syncs().end());
   if (silent.empty()) return;
+  // A static member that came back under a new id leaves its old id here.
+  constexpr std::string_view kAction = "sent no SyncGroup within the rebalance timeout";
+  const ClassicMember* first = group.member(silent.front());
+  const std::string cause = first ? members_cause(*first, silent.size(), kAction)
+                                  : "a replaced static member " + std::string(kAction);
   for (const std::string& id : silent) {
     forget_heartbeat(group, id);
     group.remove(id);
   }
-  prepare_rebalance(group, now, out);
+  prepare_rebalance(group, cause, now, out);
 }
 
 void GroupShard::expire_member(ClassicGroup& group, const std::string& member_id, Moment now, Effects& out) {
@@ -117,8 +130,13 @@ void GroupShard::expire_member(ClassicGroup& group, const std::string& member_id
   if (!member) return;
   // Who waits for an answer can't heartbeat; a new member that waits may have gone long ago.
   if (!member->is_new && (member->awaiting_join || member->awaiting_sync)) return;
+  const std::string cause =
+      member_cause(*member, member->is_new ? "timed out waiting for its first JoinGroup response"
+                                           : "sent no heartbeat within its session timeout of " +
+                                                 std::to_string(member->session_timeout_ms) + " ms");
   answer_and_remove(group, member_id, out);
-  if (!group.is(GroupState::kPreparingRebalance)) return rebalance_or_complete(group, now, out);
+  if (!group.is(GroupState::kPreparingRebalance)) return rebalance_or_complete(group, cause, now, out);
+  out.events.push_back(members_removed(group, cause));
   if (group.all_joined()) complete_join(group, now, out);
 }
 

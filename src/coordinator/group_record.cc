@@ -86,7 +86,7 @@ GroupRecord group_tombstone(std::string_view group) {
 Result<AnyGroupRecord> decode_group_record(Bytes key, std::optional<Bytes> value) {
   protocol::Decoder in(key);
   const int16_t type = in.i16();
-  if (!in.ok()) return fail(ErrorCode::kCorruptMessage, "a group record without a whole key");
+  if (!in.ok()) return fail(ErrorCode::kCorruptMessage, "the key of a group record is truncated");
   switch (static_cast<protocol::GroupRecordType>(type)) {
     case protocol::GroupRecordType::kLegacyOffsetCommit: return decode_legacy(key, value);
     case protocol::GroupRecordType::kOffsetCommit:

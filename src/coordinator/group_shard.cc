@@ -59,7 +59,8 @@ Effects GroupShard::loaded(Moment now) {
     for (const auto& [member_id, member] : group.members())
       expect_heartbeat(group, member_id, member.session_timeout_ms, now);
     // Only if group.max.size was lowered: members get the chance to commit before some of them have to go.
-    if (group.size() > static_cast<size_t>(options_.max_size)) prepare_rebalance(group, now, out);
+    if (group.size() > static_cast<size_t>(options_.max_size))
+      prepare_rebalance(group, "it has more members than group.max.size", now, out);
   }
   deadlines_.set({Timer::kOffsets, {}, {}}, now.now + options_.offsets_check_interval);
   return out;

@@ -74,7 +74,8 @@ class GroupShard {
   protocol::OffsetFetchResponse::OffsetFetchResponseGroup fetch(
       const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable,
       Arena& arena) const;
-  Outcome<protocol::OffsetDeleteResponse> delete_offsets(const protocol::OffsetDeleteRequest& request) const;
+  Outcome<protocol::OffsetDeleteResponse> delete_offsets(const protocol::OffsetDeleteRequest& request,
+                                                         const GroupClient& client = {}) const;
   Effects forget_topics(const IsTopicDeleted& is_deleted) const;
 
   // ---- administration
@@ -85,8 +86,8 @@ class GroupShard {
   protocol::DescribeGroupsResponse::DescribedGroup describe(std::string_view group, int16_t version,
                                                             Arena& arena) const;
   // Adds the tombstones to `out`, which may have those of other groups.
-  protocol::DeleteGroupsResponse::DeletableGroupResult remove_group(std::string_view group,
-                                                                    Effects& out) const;
+  protocol::DeleteGroupsResponse::DeletableGroupResult remove_group(std::string_view group, Effects& out,
+                                                                    const GroupClient& client = {}) const;
 
   // ---- what happens by itself
   std::optional<Instant> next_deadline() const { return deadlines_.next(); }
@@ -127,12 +128,12 @@ class GroupShard {
                          bool with_members, Effects& out) const;
   Effects static_member_stored(const NewStaticMember& what, ErrorCode error, Moment now);
 
-  // rebalancing
-  void rebalance_or_complete(ClassicGroup& group, Moment now, Effects& out);
-  void prepare_rebalance(ClassicGroup& group, Moment now, Effects& out);
+  // rebalancing; `cause` is for the log, if a rebalance starts
+  void rebalance_or_complete(ClassicGroup& group, std::string_view cause, Moment now, Effects& out);
+  void prepare_rebalance(ClassicGroup& group, std::string_view cause, Moment now, Effects& out);
   void maybe_complete_join(ClassicGroup& group, Moment now, Effects& out);
   void complete_join(ClassicGroup& group, Moment now, Effects& out);
-  void remove_absent(ClassicGroup& group);
+  void remove_absent(ClassicGroup& group, Effects& out);
   void extend_initial_rebalance(ClassicGroup& group, Moment now, Effects& out);
   void remove_unsynced(ClassicGroup& group, Moment now, Effects& out);
   void expire_member(ClassicGroup& group, const std::string& member_id, Moment now, Effects& out);

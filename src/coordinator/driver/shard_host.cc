@@ -11,6 +11,20 @@ namespace {
 // How many deadlines are dealt with before others on the lane have their turn.
 constexpr int kDeadlinesPerTask = 200;
 
+// The logger limits each call site separately. At DEBUG no line is dropped.
+void log_event(io::Logger& logger, const GroupEvent& event) {
+  constexpr std::string_view kComponent = "coordinator";
+  if (logger.enabled(io::Level::kDebug, kComponent)) return logger.info(kComponent, event.text);
+  using enum GroupEvent::Kind;
+  switch (event.kind) {  // NOLINTBEGIN(bugprone-branch-clone): the call sites differ
+    case kRebalanceStarted: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kRebalanceCompleted: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kMembersRemoved: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kDeleted: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kExpired: return logger.limited(io::Level::kInfo, kComponent, event.text);
+  }  // NOLINTEND(bugprone-branch-clone)
+}
+
 }  // namespace
 
 ShardHost::ShardHost(io::Runtime& runtime, io::Lane& lane, std::shared_ptr<Partition> partition,
@@ -48,18 +62,18 @@ void ShardHost::on_loaded(Status loaded) {
     state_ = State::kFailed;
     if (loaded.error().code == ErrorCode::kNotLeaderOrFollower)
       return;  // a new epoch began meanwhile: its host loads them
-    runtime_.logger().error(
-        "coordinator", fmt::format("the groups of {} could not be loaded: {}", partition_->identity().text(),
-                                   loaded.error().message));
+    runtime_.logger().error("coordinator",
+                            fmt::format("failed to load the groups of {}: {}", partition_->identity().text(),
+                                        loaded.error().message));
     return;
   }
   state_ = State::kActive;
   partition_->add_listener(weak_from_this());
   const size_t groups = shard_->groups().size();
   if (groups > 0) {
-    runtime_.logger().info(
-        "coordinator", fmt::format("{}: {} groups and {} offsets are loaded", partition_->identity().text(),
-                                   groups, shard_->offsets().size()));
+    runtime_.logger().info("coordinator",
+                           fmt::format("loaded {} groups and {} offsets from {}", groups,
+                                       shard_->offsets().size(), partition_->identity().text()));
   }
   perform(shard_->loaded(moment()));
   for (const IsTopicDeleted& is_deleted : std::exchange(deleted_topics_, {})) remove_offsets(is_deleted);
@@ -103,7 +117,10 @@ ErrorCode ShardHost::perform(Effects effects) {
     const ErrorCode stored = append(effects);
     if (!first) first = stored;
     if (stored != ErrorCode::kNone && effects.storing && std::holds_alternative<NewGroup>(*effects.storing))
-      effects.joins.clear();
+      effects.joins.clear(), effects.events.clear();
+    // Changes of membership take effect even if their record is not stored; those that are replayed do not.
+    if (stored == ErrorCode::kNone || !effects.replay)
+      for (const GroupEvent& event : effects.events) log_event(runtime_.logger(), event);
     for (JoinReply& join : effects.joins) reply(joins_, join);
     for (SyncReply& sync : effects.syncs) reply(syncs_, sync);
     if (!effects.storing) break;
@@ -155,7 +172,7 @@ ErrorCode ShardHost::append_batch(const std::vector<GroupRecord>& records, size_
     if (end.error().code != ErrorCode::kNotLeaderOrFollower) {
       runtime_.logger().limited(
           io::Level::kWarn, "coordinator",
-          fmt::format("{}: {} records could not be stored: {} {}", partition_->identity().text(), count,
+          fmt::format("failed to append {} records to {}: {} {}", count, partition_->identity().text(),
                       error_name(end.error().code), end.error().message));
     }
     return end.error().code;

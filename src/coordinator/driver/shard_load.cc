@@ -26,7 +26,7 @@ void ShardLoad::next(std::shared_ptr<ColdRead> answered) {
   if (!done_) return;
   // The partition may have stopped leading, or been deleted, while the pool worked.
   if (!partition_->leads())
-    return finish(fail(ErrorCode::kNotLeaderOrFollower, "it is led by another broker by now"));
+    return finish(fail(ErrorCode::kNotLeaderOrFollower, "this broker is no longer the leader"));
   if (next_ >= end_) return finish({});
   ReadRequest request;
   request.offset = next_;
@@ -101,8 +101,8 @@ void ShardLoad::finish(Status outcome) {
   if (!done_) return;
   if (skipped_ > 0) {
     runtime_.logger().warn("coordinator",
-                           fmt::format("{}: {} records could not be understood and were left out",
-                                       partition_->identity().text(), skipped_));
+                           fmt::format("skipped {} records that cannot be decoded while loading {}", skipped_,
+                                       partition_->identity().text()));
   }
   auto done = std::exchange(done_, {});
   if (outcome)

@@ -3,13 +3,14 @@
 //
 //   option max_size=2 delay=3 retention=3600 check=600 metadata=10
 //   join CALL [group=g] [member=M1] [instance=i] [client=c] [protocols=range,sticky] [type=consumer] [topics=t,u]
-//        [session=10] [rebalance=60] [version=5]
+//        [session=10] [rebalance=60] [version=5] [reason=text]
 //   sync CALL member=M1 generation=1 [assign=M1:a;M2:b] [instance=i] [protocol=range] [type=consumer]
 //   heartbeat member=M1 generation=1 [instance=i]     leave M1 M2 i:instance pending:M3
 //   commit t-0=5 [t-1=6:metadata] [generation=1 member=M1] [version=9] [retain=seconds]
 //   fetch [t-0 t-1] [stable]      forget t-0       delete g     describe [g]     list [state]
 //   topic-deleted t               wait SECONDS     fail ERROR    (the next append)
 //   txn 7 t-0=5                   txn-end 7 commit|abort          as Apache Kafka's log may have it
+//   events                        shows the lines for the broker's log from here on
 //   restart                       a new shard that replays the log
 // Everything takes group=NAME; default g.
 #pragma once
@@ -36,7 +37,7 @@ class GroupScenario {
     in >> command;
     for (std::string word; in >> word;) words_.push_back(word);
     execute(command);
-    return shown(out_.str());
+    return shown(out_.str() + std::exchange(events_, {}));
   }
 
  private:
@@ -122,6 +123,8 @@ class GroupScenario {
       if (!first) first = stored;
       if (stored != ErrorCode::kNone && effects.storing && std::holds_alternative<NewGroup>(*effects.storing))
         effects.joins.clear();
+      if (show_events_)
+        for (const GroupEvent& e : effects.events) events_ += "log: " + e.text + "\n";
       for (const JoinReply& j : effects.joins) print_join(j);
       for (const SyncReply& s : effects.syncs) print_sync(s);
       if (!effects.storing) return *first;
@@ -194,6 +197,7 @@ class GroupScenario {
     if (command == "fail") return fail_next();
     if (command == "txn") return transaction();
     if (command == "txn-end") return end_transaction();
+    if (command == "events") return void(show_events_ = true);
     if (command == "restart") return start();
     out_ << "unknown command\n";
   }
@@ -229,6 +233,8 @@ class GroupScenario {
     if (instance) request.group_instance_id = *instance;
     for (const std::string& p : protocols)
       if (p != "none") request.protocols.push_back({p, as_bytes(metadata)});
+    const auto reason = value("reason");
+    if (reason) request.reason = *reason;
     request.session_timeout_ms = static_cast<int32_t>(number("session", 10)) * 1000;
     request.rebalance_timeout_ms = static_cast<int32_t>(number("rebalance", 60)) * 1000;
     const GroupClient who{client, "/1.2.3.4", static_cast<int16_t>(number("version", 5))};
@@ -351,7 +357,7 @@ class GroupScenario {
     size_t i = 0;
     for (const std::string& w : words_)
       if (w.find('-') != w.npos) request.topics.push_back({topics[i++], {{partition_of(w).second}}});
-    auto forgotten = shard_->delete_offsets(request);
+    auto forgotten = shard_->delete_offsets(request, {"admin", "/1.2.3.4"});
     perform(std::move(forgotten.effects));
     if (forgotten.response.error_code)
       return print_error(static_cast<ErrorCode>(forgotten.response.error_code));
@@ -362,7 +368,7 @@ class GroupScenario {
   }
   void remove() {
     Effects effects;
-    const auto removed = shard_->remove_group(words_.at(0), effects);
+    const auto removed = shard_->remove_group(words_.at(0), effects, {"admin", "/1.2.3.4"});
     perform(std::move(effects));
     print_error(static_cast<ErrorCode>(removed.error_code));
   }
@@ -434,6 +440,8 @@ class GroupScenario {
   std::vector<std::string> ids_;
   std::vector<std::string> words_;
   std::ostringstream out_;
+  bool show_events_ = false;
+  std::string events_;
 };
 
 }  // namespace moldau::test
