@@ -37,6 +37,7 @@ struct AdminSide::Collection {
   size_t missing;                                                   // lanes
   Instant at;
   std::string text;
+  std::string group_text;
 };
 
 AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors)
@@ -178,7 +179,13 @@ void AdminSide::scrape(Done done) {
   const size_t lanes = runtime_.lanes().size();
   sample.lanes.resize(lanes);
   collecting_->partitions.resize(lanes);
-  collecting_->missing = lanes;
+  collecting_->missing = lanes + (parts_->broker ? 1 : 0);
+  if (parts_->broker) {
+    parts_->broker->group_lag().collect(home_, [this, collection = collecting_](std::string text) {
+      collection->group_text = std::move(text);
+      if (--collection->missing == 0) render(collection);
+    });
+  }
   for (size_t i = 0; i < lanes; ++i)
     runtime_.lanes()[i]->post([this, collection = collecting_, i] { sample_lane(collection, i); });
 }
@@ -242,7 +249,7 @@ void AdminSide::render(const std::shared_ptr<Collection>& collection) {
         collection->sample.process = sample_process(runtime_.files());
         note_idle(*collection);
         requests_.update(collection->sample.lanes, collection->at);
-        collection->text = admin::metrics_text(collection->sample, requests_);
+        collection->text = admin::metrics_text(collection->sample, requests_) + collection->group_text;
         collection->sample.lanes.clear();
       },
       [this, collection] {

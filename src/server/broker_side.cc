@@ -117,6 +117,8 @@ void BrokerSide::build_partitions() {
   }
   groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, parts_.follower.images(),
                                                options_.node_id, coordinator_options(options_));
+  group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
+      runtime_, *groups_, *partitions_, parts_.peers, options_.node_id, options_.inter_broker_listener_name});
   std::vector<LogDirReader::Dir> dirs;
   for (const std::string& dir : options_.log_dirs) {
     auto& [path, root] = dirs.emplace_back(absolute_path(dir));
@@ -302,6 +304,7 @@ void BrokerSide::stop_upkeep() {
 }
 
 void BrokerSide::close(std::function<void()> done) {
+  group_lag_->close();
   groups_->close([this, done = std::move(done)] {
     assignment_->close(lifecycle_->epoch().value, [this, done](Status closed) {
       if (!closed) runtime_.logger().error("log", closed.error().message);

@@ -12,6 +12,7 @@
 #include "api/data/producer_id_blocks.h"
 #include "api/services.h"
 #include "coordinator/driver/group_coordinator.h"
+#include "coordinator/lag/group_lag.h"
 #include "metadata/driver/broker_lifecycle_driver.h"
 #include "metadata/driver/metadata_follower.h"
 #include "replication/driver/assignment.h"
@@ -55,6 +56,7 @@ class BrokerSide final : public ImageSubscriber {
   // From on_running on: what runs beside requests.
   void start_upkeep();
   api::BrokerPorts ports() { return {*partitions_, producer_ids_, *groups_, *log_dirs_}; }
+  GroupLag& group_lag() { return *group_lag_; }
   Partitions& partitions() { return *partitions_; }
   const DataDirectories& directories() const { return *directories_; }
   const Assignment& assignment() const { return *assignment_; }
@@ -91,6 +93,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<LogRetention> retention_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<GroupCoordinator> groups_;
+  std::unique_ptr<GroupLag> group_lag_;
   std::unique_ptr<BrokerLifecycleDriver> lifecycle_;
   std::unique_ptr<DirectoryReports> reports_;
   api::ProducerIdBlocks producer_ids_;

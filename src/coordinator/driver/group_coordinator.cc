@@ -12,6 +12,7 @@ namespace moldau {
 namespace {
 
 constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
+constexpr size_t kItemsPerSample = 8192;  // groups and offsets; well under a millisecond
 constexpr Duration kLookAgain = std::chrono::seconds(1);
 
 int16_t code(ErrorCode error) {
@@ -116,6 +117,7 @@ void GroupCoordinator::at_shard(std::optional<Place> place, Visit visit) {
 // ---- what the metadata log says
 
 void GroupCoordinator::apply(ImageChange change, io::Task done) {
+  image_ = change.image;
   const TopicImage* topic = change.image->topic(kOffsetsTopic);
   if (!topic || topic->id != placement_.topic_id) {
     for (const auto& [partition, epoch] : std::exchange(led_, {})) end(partition);
@@ -327,8 +329,8 @@ void GroupCoordinator::delete_offsets(ports::GroupCaller caller,
                                       ports::Answer<protocol::OffsetDeleteResponse> answer) {
   const std::string_view group = request.message.group_id;
   operate(std::move(caller), group, std::move(request), std::move(answer),
-          [](GroupShard& shard, const auto& message, const auto&, Moment) {
-            return shard.delete_offsets(message);
+          [](GroupShard& shard, const auto& message, const auto& who, Moment) {
+            return shard.delete_offsets(message, client_of(who));
           });
 }
 
@@ -453,9 +455,11 @@ void GroupCoordinator::remove(ports::GroupCaller caller, ports::Kept<protocol::D
   auto gather = gathering<Removing>(std::move(caller), std::move(request), std::move(answer));
   const auto& groups = gather->request.message.groups_names;
   gather->response.message.results.resize(groups.size());
-  each_group(gather, groups, [&groups](GroupShard& shard, size_t i, Arena&, Effects& effects) {
-    return shard.remove_group(groups[i], effects);
-  });
+  each_group(
+      gather, groups,
+      [&groups, client = client_of(gather->caller)](GroupShard& shard, size_t i, Arena&, Effects& effects) {
+        return shard.remove_group(groups[i], effects, client);
+      });
 }
 
 void GroupCoordinator::list(ports::GroupCaller caller, ports::Kept<protocol::ListGroupsRequest> request,
@@ -481,6 +485,49 @@ void GroupCoordinator::list(ports::GroupCaller caller, ports::Kept<protocol::Lis
       took_one(Outcome<Listing::Piece>{});
     });
   }
+}
+
+// ---- metrics
+
+struct GroupCoordinator::Sampling {
+  TakeSamples take;
+  io::Task done;
+  size_t missing;  // shards
+  int32_t partitions;
+};
+
+void GroupCoordinator::sample(TakeSamples take, io::Task done) {
+  if (led_.empty()) return done();
+  const auto sampling =
+      std::make_shared<Sampling>(std::move(take), std::move(done), led_.size(), placement_.partitions);
+  for (const auto& [partition, epoch] : led_)
+    sample_from(sampling, {partitions_.lane_of({placement_.topic_id, partition}), partition}, {});
+}
+
+void GroupCoordinator::sample_from(const std::shared_ptr<Sampling>& sampling, Place place, std::string from) {
+  ShardHost::Answer<GroupSamples> take = [this, sampling, place](Result<Outcome<GroupSamples>> got) {
+    runtime_.control_lane().post([this, sampling, place, got = std::move(got)]() mutable {
+      if (got) sampling->take(std::move(got->response.groups));
+      if (got && got->response.next) return sample_from(sampling, place, std::move(*got->response.next));
+      if (--sampling->missing == 0) sampling->done();
+    });
+  };
+  runtime_.lanes()[place.lane]->post([this, place, partitions = sampling->partitions, from = std::move(from),
+                                      take = std::move(take)]() mutable {
+    at_shard(place, [&](ShardHost* host) {
+      if (!host) return take(fail(ErrorCode::kNotCoordinator));
+      host->operate<GroupSamples>(
+          [&](GroupShard& shard, Moment) {
+            Outcome<GroupSamples> out{sample_groups(shard, from, kItemsPerSample), {}, {}};
+            // After __consumer_offsets has grown, a group's former partition still has an outdated copy.
+            std::erase_if(out.response.groups, [&](const GroupSample& group) {
+              return coordinator_partition(group.id, partitions) != place.partition.value;
+            });
+            return out;
+          },
+          std::move(take));
+    });
+  });
 }
 
 }  // namespace moldau

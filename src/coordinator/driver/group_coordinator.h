@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "coordinator/driver/shard_host.h"
+#include "coordinator/group_sample.h"
 #include "io/runtime.h"
 #include "metadata/driver/image_subscriber.h"
 #include "ports/groups.h"
@@ -25,6 +26,13 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
 
   // No request is served after that; `done` on lane 0.
   void close(io::Task done);
+
+  // Copies the groups of all loaded shards, a slice for each task. `take` gets each slice once its offsets are committed, and
+  // `done` follows the last. All on the control lane.
+  using TakeSamples = std::function<void(std::vector<GroupSample>)>;
+  void sample(TakeSamples take, io::Task done);
+  // The newest image, on the control lane; null before the first.
+  const std::shared_ptr<const ClusterImage>& image() const { return image_; }
 
   // ports::GroupsPort
   PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
@@ -87,6 +95,9 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   template <class Gather, class Plan>
   void each_group(std::shared_ptr<Gather> gather, const std::vector<std::string_view>& groups, Plan plan);
 
+  struct Sampling;
+  void sample_from(const std::shared_ptr<Sampling>& sampling, Place place, std::string from);
+
   void begin(const TopicPartition& id);
   void host(size_t lane, TopicPartition id);
   void end(PartitionId partition);
@@ -100,6 +111,7 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   const CoordinatorOptions options_;
   std::vector<Shards> shards_;  // by lane
   // Lane 0: what is led, and since when.
+  std::shared_ptr<const ClusterImage> image_;
   Placement placement_;
   size_t seen_partitions_ = 0;
   std::map<PartitionId, LeaderEpoch> led_;
