@@ -175,11 +175,12 @@ INTRODUCTION = """\
 `./dev check --fix` generates this page from `schema/config`. [Configure a node](../operate/configure.md) explains where
 values come from and how to change them. DescribeConfigs returns the same descriptions when a client requests documentation.
 
-Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau adds three keys:
+Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau adds these keys:
 
 | key | default | meaning |
 | --- | --- | --- |
 | `moldau.admin.listener` | `127.0.0.1:9404` | `host:port` of the [admin port](../operate/monitor.md), or `none`. Read at startup. |
+| `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
 | `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
 | `quorum.required.acks` | `-1` (off) | [Acknowledge a record when this many replicas have it](../operate/quorum-acks.md). |
 

@@ -201,7 +201,7 @@ TEST(PosixLogger, WritesAsKafkaDoesAndLetsNobodyForgeALine) {
   EXPECT_FALSE(logger.levels().set("no such component", Level::kInfo));
   EXPECT_FALSE(logger.levels().set("root", std::nullopt));
   const std::string out = ::testing::internal::GetCapturedStdout();
-  const std::string time = R"(\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\])";
+  const std::string time = R"(\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}[+-]\d\d:\d\d\])";
   const std::regex expected(
       time + R"( INFO orders-3: rolled at 1,073,741,824 bytes \(log\)\n)" + time +
       R"( WARN client \\x1b\[31mred\\n\[2026-01-01 00:00:00,000\] INFO forged\\x00 \(net\)\n)" + time +

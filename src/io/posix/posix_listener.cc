@@ -96,8 +96,8 @@ class PosixListener final : public Listener {
     const Instant now = home.clock().now();
     if (warned_ == Instant{} || now - warned_ > kWarnEvery) {
       warned_ = now;
-      logger_.warn("io", "accepting on " + local_.text() +
-                             " pauses: " + system_error(error, "accept").error().message);
+      logger_.warn("io", "pausing new connections on " + local_.text() + ": " +
+                             system_error(error, "accept").error().message);
     }
     again_ = home.after(kPause, [this] { wait(); });
   }

@@ -23,7 +23,7 @@ class ReactorRuntime final : public PosixRuntime {
  public:
   explicit ReactorRuntime(PosixOptions options)
       : options_(std::move(options)),
-        logger_(options_.log_level),
+        logger_(options_.log_level, options_.log_style),
         pool_(options_.pool_threads),
         transport_(logger_, options_.listen_backlog) {
     ::signal(SIGPIPE, SIG_IGN);

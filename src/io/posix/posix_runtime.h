@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 
+#include "io/posix/log_line.h"
 #include "io/posix/output_queue.h"
 #include "io/runtime.h"
 
@@ -19,6 +20,7 @@ struct PosixOptions {
   int pool_threads = 4;     // at most; made when they are needed
   int listen_backlog = 50;  // connections that wait to be accepted (Kafka's socket.listen.backlog.size)
   Level log_level = Level::kInfo;
+  LogStyle log_style;
   // SIGTERM, SIGINT or SIGHUP arrived; runs on lane 0. Without it they kill the process, as ever.
   std::function<void(int signal)> on_stop_signal;
 };
