@@ -178,6 +178,7 @@ void BrokerSide::build_lifecycle() {
   lifecycle_ = std::make_unique<BrokerLifecycleDriver>(runtime_, parts_.controller, parts_.follower,
                                                        std::move(lifecycle),
                                                        [this](BrokerState state) { on_state(state); });
+  lifecycle_->set_config_arguments(options_.config_arguments);
   lifecycle_->set_log_end_source([this](protocol::BrokerHeartbeatRequest& heartbeat) {
     heartbeat.log_ends = assignment_->log_ends().take();
     return assignment_->log_ends().has_unsent();

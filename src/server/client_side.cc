@@ -92,8 +92,8 @@ Status ClientSide::listen() {
       const bool taken = bound.error().kind == io::IoError::Kind::kBusy;
       return fail(ErrorCode::kInvalidConfig,
                   fmt::format("the listener {}: {}. {} in listeners.", listener.name, bound.error().message,
-                              taken ? "Stop what uses the address, or give this node another one"
-                                    : "Give this node an address of its own"));
+                              taken ? "Stop the process that uses the address, or set another address"
+                                    : "Set an address of this machine"));
     }
     listeners_.push_back(std::move(*bound));
   }

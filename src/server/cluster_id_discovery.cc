@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "metadata/driver/suggested_command.h"
+
 namespace moldau::server {
 namespace {
 
@@ -68,7 +70,7 @@ std::string ClusterIdDiscovery::how_to_format() const {
   const RaftDriver& raft = *parts_.storage.raft;
   const auto hint = raft.cluster().hints().find(raft.leader().leader);
   const bool is_told = hint != raft.cluster().hints().end();
-  return (is_told ? "" : ", which moldau storage info --config FILE shows on a node that is formatted") +
+  return (is_told ? "" : " (moldau storage info shows it on a formatted node)") +
          std::string(": moldau storage format --cluster-id ") + (is_told ? hint->second.cluster_id : "ID") +
          " --config FILE";
 }
@@ -94,7 +96,9 @@ void ClusterIdDiscovery::store(const std::string& id) {
 }
 
 void ClusterIdDiscovery::say() {
-  if (state_ != State::kKnown || !has_leader()) parts_.runtime.logger().warn(kComponent, waits_for());
+  if (state_ != State::kKnown || !has_leader())
+    parts_.runtime.logger().warn(
+        kComponent, "the node " + with_config_arguments(waits_for(), parts_.options.config_arguments));
   say_timer_ = home_.after(kSayEvery, [this] { say(); });
 }
 
@@ -112,19 +116,19 @@ std::string ClusterIdDiscovery::without_leader() const {
   if (!raft.refused_by().empty()) return raft.refused_by();
   if (!options.voters.empty()) {
     const BrokerId named = raft.leader().leader;
-    std::string none = named == kNoBroker || named == options.node_id
-                           ? "no voter of controller.quorum.voters leads yet"
-                           : "node " + std::to_string(named.value) + " led last, and doesn't answer";
+    std::string none =
+        named == kNoBroker || named == options.node_id
+            ? "no voter in controller.quorum.voters is the leader yet"
+            : "node " + std::to_string(named.value) + " was the last leader, and does not respond";
     std::vector<BrokerId> missing;
     if (raft.quorum().is_voter())
       for (const Voter& voter : options.voters)
         if (voter.id != options.node_id && !raft.cluster().has_heard(voter.id)) missing.push_back(voter.id);
-    return missing.empty() ? none : none + "; not heard: " + names_of(missing, options);
+    return missing.empty() ? none : none + "; no response from " + names_of(missing, options);
   }
-  const std::string none = "none of controller.quorum.bootstrap.servers knows a controller that leads";
+  const std::string none = "none of controller.quorum.bootstrap.servers reports a leader";
   if (!options.is_controller || state_ == State::kKnown) return none;
-  return none +
-         ". A new quorum without controller.quorum.voters is begun by formatting its first controller: " +
+  return none + ". To start a new quorum without controller.quorum.voters, format its first controller: " +
          "moldau storage format --standalone --cluster-id ID --config FILE";
 }
 
@@ -134,24 +138,24 @@ std::string ClusterIdDiscovery::waits_for() const {
   if (state_ == State::kKnown) return "is starting";
   if (state_ == State::kStoring) return "is writing the cluster id into its directories";
   const RaftDriver& raft = *parts_.storage.raft;
-  const std::string waits = "waits for the cluster id, which the metadata log has: ";
+  const std::string waits = "waits for the cluster id from the metadata log: ";
   const auto& fresh = raft.quorum().fresh();
   const bool silent = fresh && !fresh->missing().empty();
   if (!has_leader() && silent)
     return waits +
-           "this voter was never formatted, and votes only when it has heard every other voter; not heard: " +
+           "this voter was never formatted, and votes only after every other voter has responded; no "
+           "response from " +
            names_of(fresh->missing(), parts_.options) +
-           ". If what they had is lost for good, stop all and begin a new cluster with a majority of the "
-           "voters, each formatted "
+           ". If their data is permanently lost, stop all nodes and begin a new cluster with a majority of "
+           "the voters. Never start the lost voters on their old disks again. Format each remaining voter "
            "with the same id, which moldau storage random-uuid makes: moldau storage format --cluster-id ID "
-           "--release-version moldau-1.0-IV0 --config FILE; never "
-           "start the lost ones on their old disks again";
+           "--release-version moldau-1.0-IV0 --config FILE";
   if (!has_leader()) return waits + without_leader();
   const auto committed = raft.high_watermark();
-  return waits + "node " + std::to_string(raft.leader().leader.value) + " leads, and " +
+  return waits + "node " + std::to_string(raft.leader().leader.value) + " is the leader, and " +
          (committed ? "this node has its log up to offset " + std::to_string(raft.next_offset().value) +
                           " of " + std::to_string(committed->value)
-                    : "hasn't said yet what is committed");
+                    : "has not reported its high watermark yet");
 }
 
 }  // namespace moldau::server

@@ -53,7 +53,7 @@ Result<io::Endpoint> parse_address(std::string_view key, std::string_view entry,
   if (host.starts_with('[') && host.ends_with(']'))
     host = host.substr(1, host.size() - 2);
   else if (host.find(':') != host.npos)
-    return refuse(key, entry, "an IPv6 address stands in brackets, as in PLAINTEXT://[::1]:9092");
+    return refuse(key, entry, "an IPv6 address must be in brackets, as in PLAINTEXT://[::1]:9092");
   out.host = host;
   out.port = static_cast<uint16_t>(*port);
   return out;
@@ -94,7 +94,7 @@ Result<std::vector<Listener>> parse_listeners(std::string_view key, std::string_
     const auto protocol = map.find(listener.name);
     if (protocol == map.end()) {
       return refuse(key, entry,
-                    fmt::format("no security protocol is given for {}. Add {}:PLAINTEXT, or what fits, to "
+                    fmt::format("no security protocol is given for {}. Add {}:PLAINTEXT to "
                                 "listener.security.protocol.map",
                                 listener.name, listener.name));
     }

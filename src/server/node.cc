@@ -6,6 +6,7 @@
 #include "metadata/driver/metadata_follower.h"
 #include "metadata/driver/snapshot_maker.h"
 #include "metadata/driver/stored_metadata.h"
+#include "metadata/driver/suggested_command.h"
 #include "raft/driver/metadata_log_server.h"
 #include "raft/driver/voting_server.h"
 #include "replication/driver/data_directories.h"
@@ -141,9 +142,9 @@ void Node::Core::limit_start() {
   const int64_t limit_ms = options_.integer(kStartLimit);
   if (from_ms(limit_ms) == kForever) return;
   start_limit_ = home_.after(from_ms(limit_ms), [this, limit_ms] {
-    fail({ErrorCode::kRequestTimedOut, "the node hasn't started within " + std::string(kStartLimit) + "=" +
-                                           std::to_string(limit_ms) + ": it " +
-                                           (discovery_ ? discovery_->waits_for() : "opens its directories")});
+    fail({ErrorCode::kRequestTimedOut,
+          "the node hasn't started within " + std::string(kStartLimit) + "=" + std::to_string(limit_ms) +
+              ": it " + (discovery_ ? discovery_->waits_for() : "is still opening its directories")});
   });
 }
 
@@ -272,7 +273,8 @@ void Node::Core::close_logs() {
 
 void Node::Core::fail(const Error& error) {
   if (std::exchange(failed_, true)) return;
-  if (events_.on_failed) events_.on_failed(error);
+  if (events_.on_failed)
+    events_.on_failed({error.code, with_config_arguments(error.message, options_.config_arguments)});
 }
 
 int Node::busy_with_logs(const NodeOptions& options) {

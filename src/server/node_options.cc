@@ -71,8 +71,8 @@ Status check_effect(NodeOptions& options, const config::Key& key, const std::str
 Status check_selector(std::string_view name, const std::string& value) {
   constexpr std::string_view kByRack = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
   if (name != "replica.selector.class" || value.empty() || value == kByRack) return {};
-  return invalid_config(fmt::format(
-      "{}={}: classes of others can't be loaded; {} can be named here, or nothing.", name, value, kByRack));
+  return invalid_config(fmt::format("{}={}: Moldau cannot load Java classes. Use {}, or remove the key.",
+                                    name, value, kByRack));
 }
 
 Status check_values(NodeOptions& options) {
@@ -145,7 +145,7 @@ Status read_identity(NodeOptions& options) {
                        "Set it to broker, controller, or broker,controller for both in one process.");
   if (options.is_set("broker.id")) options.given.try_emplace("node.id", options.text("broker.id"));
   if (!options.is_set("node.id"))
-    return missing_key(options, "node.id", "Give each node of the cluster a number of its own, from 0.");
+    return missing_key(options, "node.id", "Give each node of the cluster a unique id, 0 or greater.");
   const int64_t id = options.integer("node.id");
   if (options.is_set("broker.id") && options.integer("broker.id") != id)
     return invalid_config(
@@ -168,7 +168,7 @@ Status read_voters(NodeOptions& options) {
     const BrokerId id(static_cast<int32_t>(*config::parse_integer(entry.substr(0, at))));
     if (contains(options.voters, id, &Voter::id))
       return invalid_config(
-          fmt::format("controller.quorum.voters={} has node {} twice. Each voter has an id of its own.",
+          fmt::format("controller.quorum.voters={} has node {} twice. Each voter needs a unique id.",
                       options.text("controller.quorum.voters"), id.value));
     options.voters.push_back(
         {id, {host, static_cast<uint16_t>(*config::parse_integer(entry.substr(colon + 1)))}});
@@ -187,7 +187,7 @@ Status read_voters(NodeOptions& options) {
   if (options.is_controller && !is_voter && !options.voters.empty()) {
     return invalid_config(fmt::format(
         "node.id={} is not in controller.quorum.voters={}, but process.roles has controller. Add it "
-        "there, or take the role away.",
+        "there, or remove the role.",
         options.node_id.value, options.text("controller.quorum.voters")));
   }
   if (!options.is_controller && is_voter) {
@@ -208,9 +208,10 @@ Status check_controller_listeners(NodeOptions& options, const ProtocolMap& map, 
                       "{}:PLAINTEXT there.",
                       name, name));
     if (options.is_controller && !contains(options.listeners, name, &Listener::name))
-      return invalid_config(fmt::format(
-          "controller.listener.names={} has {}, which listeners={} lacks. A controller needs each.", names,
-          name, listeners));
+      return invalid_config(
+          fmt::format("controller.listener.names={} has {}, which listeners={} lacks. A controller must "
+                      "listen on each of them.",
+                      names, name, listeners));
   }
   if (options.is_controller) return {};
   if (any)
@@ -253,7 +254,7 @@ Status read_listeners(NodeOptions& options) {
   }
   if (options.controller_listener_names.empty()) {
     return missing_key(options, "controller.listener.names",
-                       "Name the listener on which controllers speak, as in CONTROLLER.");
+                       "Set it to the name of the controllers' listener, such as CONTROLLER.");
   }
   TRY_ASSIGN(options.listeners, parse_listeners("listeners", options.text("listeners"), map, false));
   if (options.listeners.empty())
@@ -266,7 +267,7 @@ Status read_listeners(NodeOptions& options) {
   if (!options.is_broker && !std::ranges::all_of(options.listeners, is_controllers)) {
     return invalid_config(fmt::format(
         "listeners={} names a listener that isn't in controller.listener.names={}, but process.roles "
-        "lacks broker. Take it away, or add the role.",
+        "lacks broker. Remove the listener, or add the role.",
         options.text("listeners"), options.text("controller.listener.names")));
   }
   if (options.is_set("advertised.listeners")) {
@@ -329,10 +330,10 @@ Status read_admin_listener(NodeOptions& options) {
 Status refuse_what_is_missing(const NodeOptions& options) {
   for (const Listener& l : options.listeners) {
     if (l.protocol != SecurityProtocol::kPlaintext) {
-      return invalid_config(fmt::format(
-          "the listener {} asks for {}, which is not supported yet. It is not started in plain text "
-          "instead; give it PLAINTEXT in listener.security.protocol.map if that is what you want.",
-          l.name, protocol_name(l.protocol)));
+      return invalid_config(
+          fmt::format("the listener {} asks for {}, which is not supported yet. To run it without security, "
+                      "map it to PLAINTEXT in listener.security.protocol.map.",
+                      l.name, protocol_name(l.protocol)));
     }
   }
   return {};
@@ -367,7 +368,7 @@ Status check_offsets_codec(const NodeOptions& options) {
   const int64_t codec = options.integer("offsets.topic.compression.codec");
   if (codec >= 0 && codec <= 4) return {};
   return invalid_config(
-      fmt::format("offsets.topic.compression.codec={} names no codec. It is 0 (none), 1 (gzip), 2 (snappy), "
+      fmt::format("offsets.topic.compression.codec={} names no codec. Use 0 (none), 1 (gzip), 2 (snappy), "
                   "3 (lz4) or 4 (zstd).",
                   codec));
 }

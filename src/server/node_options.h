@@ -14,6 +14,7 @@ namespace moldau::server {
 
 // An HTTP port of ours, for metrics and health: host:port, or none.
 inline constexpr std::string_view kAdminListenerKey = "moldau.admin.listener";
+inline constexpr std::string_view kLogFormatKey = "moldau.log.format";  // text or json
 
 struct Voter {
   BrokerId id;
@@ -37,6 +38,8 @@ struct NodeOptions {
   std::optional<io::Endpoint> admin_listener;
   std::string version = "unknown";  // of this program; whoever starts the node knows it
   size_t descriptor_limit = 0;      // of the process, likewise; 0: none
+  // The arguments that give `moldau storage` this configuration, for commands in error messages.
+  std::string config_arguments;
 
   std::optional<std::string> cluster_id;  // of a cluster that is new; nullopt: any
   std::vector<std::pair<std::string, std::string>>

@@ -156,7 +156,7 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
              {"listener.security.protocol.map", "OUT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"},
              {"inter.broker.listener.name", "OUT"}}),
        "asks for SASL_PLAINTEXT, which is not supported yet"},
-      {with({{"listeners", "PLAINTEXT://::1:9092,CONTROLLER://h:1"}}), "an IPv6 address stands in brackets"},
+      {with({{"listeners", "PLAINTEXT://::1:9092,CONTROLLER://h:1"}}), "an IPv6 address must be in brackets"},
       {with({{"remote.log.storage.system.enable", "true"}}), "tiered storage is not supported"},
       {with({{"metadata.log.dir", ""}}), "metadata.log.dir is empty"},
       {with({{"listener.name.plaintext.max.connections", "many"}}),

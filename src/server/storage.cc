@@ -61,15 +61,15 @@ Status check_logs(const std::vector<std::unique_ptr<LogDirectory>>& directories)
       const std::string path = directory->path_of(log.name);
       if (!log.topic_id_problem.empty())
         return fail(ErrorCode::kKafkaStorageError,
-                    log.topic_id_problem + ". It says which topic the log in " + path +
-                        " belongs to. Restore the file, or move the directory away");
+                    log.topic_id_problem + ". This file identifies the topic of the log in " + path +
+                        ". Restore the file, or move the directory away");
       const auto [other, first] = paths.emplace(Key{kind, log.parsed.topic, log.parsed.partition}, path);
       if (!first)
         return fail(ErrorCode::kKafkaStorageError,
                     "Duplicate log directories for " +
                         partition_directory_name(log.parsed.topic, log.parsed.partition) + ": " +
                         other->second + " and " + path +
-                        ". Remove the one that is out of date: mostly the one on the disk that had failed");
+                        ". Remove the outdated one, which is usually on the disk that failed");
     }
   }
   return {};
@@ -94,7 +94,8 @@ Status prepare_standalone_quorum(io::Runtime& runtime, const NodeOptions& option
   if (options.boolean("controller.quorum.auto.join.enable")) return {};  // it expects a quorum to join
   io::FileSystem& files = runtime.files();
   identity.is_voter = true;
-  TRY_ASSIGN(const auto properties, load_meta_properties(files, options.metadata_log_dir, options.node_id));
+  TRY_ASSIGN(const auto properties,
+             load_meta_properties(files, options.metadata_log_dir, configured_identity(options)));
   if (properties && !properties->cluster_id.empty()) return {};
   TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
   if (stored.has_records) return {};
@@ -119,10 +120,9 @@ Status check_only_copy(io::FileSystem& files, const NodeOptions& options, const 
   if (!lost) return {};
   TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
   if (stored.has_records) return {};
-  return invalid_config(
-      raft_directory(options.metadata_log_dir) +
-      " is missing or empty, and no other voter has a copy. Restore it. To begin an empty cluster, "
-      "move the partitions' directories out of log.dirs");
+  return invalid_config(raft_directory(options.metadata_log_dir) +
+                        " is missing or empty, and no other voter has a copy. Restore it. To start an empty "
+                        "cluster instead, move the partition directories out of log.dirs");
 }
 
 // The levels that formatting chose. They count only for a node that is sure to begin the cluster.
@@ -147,8 +147,12 @@ std::vector<io::Endpoint> other_controllers(const NodeOptions& options) {
   return out;
 }
 
+IdentityOptions configured_identity(const NodeOptions& options) {
+  return {options.node_id, options.is_controller, options.log_dirs, options.metadata_log_dir};
+}
+
 Status check_storage(io::FileSystem& files, const NodeOptions& options) {
-  const auto properties = load_meta_properties(files, options.metadata_log_dir, options.node_id);
+  const auto properties = load_meta_properties(files, options.metadata_log_dir, configured_identity(options));
   if (!properties || !*properties) return {};  // new, or damaged: open_storage decides
   TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
   if (!stored.has_records) return check_bootstrap_levels(files, options);

@@ -20,6 +20,9 @@ struct Storage {
   std::unique_ptr<RaftDriver> raft;
 };
 
+// The node's id, role and directories, as configured.
+IdentityOptions configured_identity(const NodeOptions& options);
+
 // Blocking and read-only. The refusal that the node would otherwise reach only after it has opened the metadata log and
 // begun an epoch: UNSUPPORTED_VERSION for feature levels, or a record that can't be replayed, or another cluster's id.
 Status check_storage(io::FileSystem& files, const NodeOptions& options);

@@ -137,7 +137,7 @@ def a_refused_start_changes_nothing(context):
     broker.properties = right
     meta = broker.data / "meta.properties"
     meta.write_text(meta.read_text().replace("cluster.id=", "cluster.id=x"))
-    assert "the metadata log is of cluster" in refusal(broker)
+    assert "the metadata log belongs to cluster" in refusal(broker)
 
 
 @case()

@@ -140,7 +140,7 @@ def s41_two_of_three_wait_for_the_third_and_say_so(context):
     for node in early:
         node.launch()
     for node in early:
-        node.process.wait_for_line(f"not heard: 3@127.0.0.1:{late.controller_port}", 30)
+        node.process.wait_for_line(f"no response from 3@127.0.0.1:{late.controller_port}", 30)
         assert "with the same id, which moldau storage random-uuid makes" in node.log_tail(), node.log_tail()
     late.launch()
     for node in cluster.brokers.values():

@@ -1,5 +1,6 @@
 #include "metadata/driver/broker_lifecycle_driver.h"
 
+#include "metadata/driver/suggested_command.h"
 #include "metadata/registration_refusals.h"
 
 namespace moldau {
@@ -102,7 +103,9 @@ void BrokerLifecycleDriver::log_refusal(const Error& error) {
     if (now() < log_duplicate_at_) return;
     log_duplicate_at_ = now() + broker_.options().session_timeout;
   }
-  runtime_.logger().limited(io::Level::kWarn, kComponent, "not registered: " + why_refused(error));
+  runtime_.logger().limited(
+      io::Level::kWarn, kComponent,
+      "not registered: " + with_config_arguments(why_refused(error), config_arguments_));
 }
 
 // Another node's controller says the code only; the cause is in the metadata log.

@@ -22,6 +22,7 @@ class BrokerLifecycleDriver final : public RaftListener {
 
   // All on lane 0.
   void set_cluster_id(std::string id) { broker_.set_cluster_id(std::move(id)); }  // before start()
+  void set_config_arguments(std::string arguments) { config_arguments_ = std::move(arguments); }
   void start();
   void set_ready();       // the logs are loaded
   void begin_shutdown();  // kShuttingDown follows
@@ -52,6 +53,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   BrokerLifecycle broker_;
   OnState on_state_;
   LogEndSource log_ends_;
+  std::string config_arguments_;  // for with_config_arguments()
   BrokerState logged_ = BrokerState::kNotRunning;
   Instant log_duplicate_at_{};
   io::Timer timer_;

@@ -1,5 +1,7 @@
 #include "metadata/driver/node_identity.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cctype>
 #include <set>
@@ -7,6 +9,8 @@
 #include "log/log_directory.h"
 #include "log/state/checkpoint_files.h"
 #include "metadata/bootstrap_records.h"
+#include "metadata/driver/stored_metadata.h"
+#include "metadata/driver/suggested_command.h"
 #include "raft/driver/batch_contents.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
@@ -52,22 +56,46 @@ bool is_name(std::string_view text) {
   });
 }
 
-// With the command that writes it anew, and keeps what is legible.
-std::unexpected<Error> refuse_damaged(const std::string& file, const std::string& how, std::string_view text,
-                                      BrokerId node_id) {
-  const std::string cluster = legible(text, "cluster.id"), node = legible(text, "node.id");
-  const auto directory = Uuid::parse(legible(text, "directory.id"));
-  const bool is_waiting = legible(text, "version") == "2" && cluster.empty();  // the log will say it
-  const bool has_cluster = is_name(cluster) && cluster != "ID";
+// The metadata directory first: it decides what cluster this is.
+std::vector<std::string> paths_of(const IdentityOptions& options) {
+  std::vector<std::string> paths{options.metadata_log_dir};
+  for (const std::string& path : options.log_dirs)
+    if (std::ranges::find(paths, path) == paths.end()) paths.push_back(path);
+  return paths;
+}
+
+// How to recreate the meta.properties of `directory`. The ids come from what is legible of its `text`, from the node's other
+// directories and from the metadata log.
+std::string recreation_advice(io::FileSystem& files, const std::string& directory, std::string_view text,
+                              const IdentityOptions& node) {
+  const auto is_cluster_id = [](const std::string& id) { return is_name(id) && id != "ID"; };
+  const StoredMetadata stored = read_stored_metadata(files, node.metadata_log_dir).value_or(StoredMetadata());
+  std::string cluster = stored.cluster_id.value_or("");
+  for (const std::string& path : paths_of(node))
+    if (!is_cluster_id(cluster) && path != directory)
+      cluster = legible(files.read_whole(properties_path(path)).value_or(""), "cluster.id");
+  if (!is_cluster_id(cluster)) cluster = legible(text, "cluster.id");
+  const bool has_cluster = is_cluster_id(cluster);
+  const bool is_waiting = !has_cluster && legible(text, "version") == "2";  // the leader's log will have it
+
+  // The only voter of a dynamic quorum can lead only under its former directory id.
+  auto directory_id = Uuid::parse(legible(text, "directory.id"));
+  const VoterNode* voter = stored.voters.size() == 1 ? stored.voters.find(node.node_id) : nullptr;
+  if ((!directory_id || directory_id->is_reserved()) && voter && directory == node.metadata_log_dir)
+    directory_id = voter->key.directory_id;
+
+  const std::string node_id = legible(text, "node.id");
   std::string lines = is_waiting ? "version=2" : "version=1\\ncluster.id=" + (has_cluster ? cluster : "ID");
-  lines += "\\nnode.id=" + (is_number(node) ? node : std::to_string(node_id.value)) + "\\n";
-  if (directory && !directory->is_reserved()) lines += "directory.id=" + directory->text() + "\\n";
-  return invalid_config(file + " is damaged, " + how + ": write it anew" +
-                        (is_waiting || has_cluster
-                             ? ""
-                             : ", with the ID that moldau storage info --config FILE shows on "
-                               "another node of the cluster") +
-                        ": printf '" + lines + "' > " + file);
+  lines += "\\nnode.id=" + (is_number(node_id) ? node_id : std::to_string(node.node_id.value)) + "\\n";
+  if (directory_id && !directory_id->is_reserved()) lines += "directory.id=" + directory_id->text() + "\\n";
+  return fmt::format(
+      "{}: printf '{}' > {}",
+      is_waiting || has_cluster
+          ? "Recreate it"
+          : "Recreate it, with the cluster id in place of ID. In a cluster of one node, any id "
+            "from moldau storage random-uuid works; otherwise use the id that moldau storage "
+            "info shows on another node",
+      lines, shell_word(properties_path(directory)));
 }
 
 // Formatting leaves none of these: the log, its snapshots, a vote.
@@ -78,7 +106,7 @@ bool is_of_a_running_quorum(const io::DirectoryEntry& entry) {
 }
 
 // A directory without meta.properties must be without data too: we don't adopt what we don't know.
-Status check_new(io::FileSystem& files, const std::string& path, BrokerId node_id) {
+Status check_new(io::FileSystem& files, const std::string& path, const IdentityOptions& node) {
   auto entries = files.list(path);
   if (!entries) return storage_error(std::move(entries).error());
   for (const io::DirectoryEntry& entry : *entries) {
@@ -90,11 +118,9 @@ Status check_new(io::FileSystem& files, const std::string& path, BrokerId node_i
       if (std::ranges::none_of(*inside, &is_of_a_running_quorum)) continue;
     }
     return invalid_config(
-        path + " holds " + entry.name +
-        " but no meta.properties: name an empty directory, or, if what it holds is this node's, "
-        "write the file "
-        "anew: printf 'version=2\\nnode.id=" +
-        std::to_string(node_id.value) + "\\n' > " + properties_path(path));
+        fmt::format("{} holds {} but no meta.properties. If this is not the node's data, configure an empty "
+                    "directory. If it is, the file was lost. {}",
+                    path, entry.name, recreation_advice(files, path, "", node)));
   }
   return {};
 }
@@ -120,11 +146,11 @@ Status make_directory(io::FileSystem& files, const std::string& path) {
   return {};
 }
 
-Result<Directory> look_at(io::FileSystem& files, const std::string& path, BrokerId node_id) {
-  TRY_ASSIGN(auto properties, load_meta_properties(files, path, node_id));
+Result<Directory> look_at(io::FileSystem& files, const std::string& path, const IdentityOptions& node) {
+  TRY_ASSIGN(auto properties, load_meta_properties(files, path, node));
   if (!properties) {
     TRY(make_directory(files, path));
-    TRY(check_new(files, path, node_id));
+    TRY(check_new(files, path, node));
   }
   return Directory{path, std::move(properties)};
 }
@@ -133,8 +159,9 @@ Status check_node_id(const Directory& directory, BrokerId node_id) {
   const int32_t stored = *directory.properties->node_id;
   if (stored == node_id.value) return {};
   return invalid_config("the stored node id " + std::to_string(stored) + " in " +
-                        properties_path(directory.path) + " differs from node.id=" +
-                        std::to_string(node_id.value) + ". Set node.id to it, or name other directories");
+                        properties_path(directory.path) +
+                        " differs from node.id=" + std::to_string(node_id.value) +
+                        ". Set node.id to the stored id, or configure other directories");
 }
 
 // One cluster, and every directory itself only once.
@@ -149,12 +176,12 @@ Result<std::string> common_cluster_id(const std::vector<Directory>& directories,
     if (!cluster_id.empty() && !p.cluster_id.empty() && p.cluster_id != cluster_id)
       return invalid_config(directory.path + " belongs to cluster " + p.cluster_id + ", " + where +
                             " to cluster " + cluster_id +
-                            ": leave the wrong one out of log.dirs, or empty it");
+                            ": remove the wrong one from log.dirs, or empty it");
     if (!p.cluster_id.empty()) cluster_id = p.cluster_id, where = directory.path;
     if (p.directory_id && !ids.insert(*p.directory_id).second)
       return invalid_config("two directories have directory.id " + p.directory_id->text() +
                             ", one of them is " + directory.path +
-                            ": one is a copy of the other. Name only one");
+                            ": one is a copy of the other. Remove one from log.dirs");
   }
   return cluster_id;
 }
@@ -183,14 +210,6 @@ Status write_bootstrap_checkpoint(io::FileSystem& files, const std::string& meta
   return writer.finish();
 }
 
-// The metadata directory first: it decides what cluster this is.
-std::vector<std::string> paths_of(const IdentityOptions& options) {
-  std::vector<std::string> paths{options.metadata_log_dir};
-  for (const std::string& path : options.log_dirs)
-    if (std::ranges::find(paths, path) == paths.end()) paths.push_back(path);
-  return paths;
-}
-
 // The data records of a checkpoint; none if it isn't there, or has none.
 Result<RecordBuffer> read_checkpoint(io::FileSystem& files, const std::string& path) {
   RecordBuffer records;
@@ -214,7 +233,8 @@ Result<RecordBuffer> read_checkpoint(io::FileSystem& files, const std::string& p
 }  // namespace
 
 Result<std::optional<MetaProperties>> load_meta_properties(io::FileSystem& files,
-                                                           const std::string& directory, BrokerId node_id) {
+                                                           const std::string& directory,
+                                                           const IdentityOptions& node) {
   const std::string file = properties_path(directory);
   const auto text = files.read_whole(file);
   if (!text && text.error().kind == io::IoError::Kind::kNotFound) return std::nullopt;
@@ -223,19 +243,21 @@ Result<std::optional<MetaProperties>> load_meta_properties(io::FileSystem& files
   const std::string version = legible(*text, "version");
   const auto other_version = [&](std::string_view way_out) {
     return invalid_config(file + " has version " + (version.empty() ? "0" : version) +
-                          ", this release knows 1 and 2: " + std::string(way_out));
+                          ", but this release supports only 1 and 2: " + std::string(way_out));
+  };
+  const auto damaged = [&](std::string_view how) {
+    return invalid_config(
+        fmt::format("{} is damaged: {}. {}", file, how, recreation_advice(files, directory, *text, node)));
   };
   if (!properties && is_number(version) && version != "1" && version != "2")
     return other_version("start the release that wrote it");
-  if (!properties) return refuse_damaged(file, properties.error().message, *text, node_id);
+  if (!properties) return damaged(properties.error().message);
   if (properties->version == 0 && properties->node_id)
-    return other_version("bring the cluster from ZooKeeper to KRaft first, with Apache Kafka 3.9");
-  if (properties->version == 0) return refuse_damaged(file, "version is missing", *text, node_id);
-  if (properties->version == 1 && properties->cluster_id.empty())
-    return refuse_damaged(file, "cluster.id is missing", *text, node_id);
+    return other_version("migrate the cluster from ZooKeeper to KRaft first, with Apache Kafka 3.9");
+  if (properties->version == 0) return damaged("version is missing");
+  if (properties->version == 1 && properties->cluster_id.empty()) return damaged("cluster.id is missing");
   if (properties->directory_id && properties->directory_id->is_reserved())
-    return refuse_damaged(file, "directory.id=" + properties->directory_id->text() + " is reserved", *text,
-                          node_id);
+    return damaged("directory.id=" + properties->directory_id->text() + " is reserved");
   return *properties;
 }
 
@@ -243,18 +265,18 @@ Result<NodeIdentity> establish_identity(io::FileSystem& files, io::Random& rando
                                         const IdentityOptions& options, WallMs now) {
   std::vector<Directory> directories;
   for (const std::string& path : paths_of(options)) {
-    TRY_ASSIGN(Directory directory, look_at(files, path, options.node_id));
+    TRY_ASSIGN(Directory directory, look_at(files, path, options));
     directories.push_back(std::move(directory));
   }
   NodeIdentity identity;
   TRY_ASSIGN(identity.cluster_id, common_cluster_id(directories, options));
   if (!identity.cluster_id.empty() && options.is_voter && !directories.front().properties)
-    return invalid_config(
-        "the metadata log directory " + options.metadata_log_dir + " is empty, but " +
-        directories.back().path + " belongs to cluster " + identity.cluster_id +
-        ": its metadata is lost. Restore it; or, if the other voters have it all, make the directory anew: "
-        "moldau storage format --ignore-formatted --cluster-id " +
-        identity.cluster_id + " --config FILE");
+    return invalid_config("the metadata log directory " + options.metadata_log_dir + " is empty, but " +
+                          directories.back().path + " belongs to cluster " + identity.cluster_id +
+                          ": its metadata is lost. Restore it. Or, if the other voters have the whole log, "
+                          "format the directory again: "
+                          "moldau storage format --ignore-formatted --cluster-id " +
+                          identity.cluster_id + " --config FILE");
   const bool is_given = identity.cluster_id.empty() && options.cluster_id;  // it is formatted
   if (is_given) identity.cluster_id = *options.cluster_id;
   const bool is_formatting = is_given || options.is_formatting;
@@ -296,14 +318,14 @@ Status store_cluster_id(io::FileSystem& files, const IdentityOptions& options, c
   for (const std::string& path : paths_of(options)) {
     const auto known = identity.directory_ids.find(path);
     if (known == identity.directory_ids.end()) continue;
-    TRY_ASSIGN(auto properties, load_meta_properties(files, path, options.node_id));
-    if (!properties) return invalid_config(properties_path(path) + " is gone: start the node again");
+    TRY_ASSIGN(auto properties, load_meta_properties(files, path, options));
+    if (!properties) return invalid_config(properties_path(path) + " has disappeared. Restart the node");
     Directory directory{path, std::move(properties)};
     TRY(check_node_id(directory, options.node_id));
     if (directory.properties->cluster_id == cluster_id && directory.properties->version == 1) continue;
     if (!directory.properties->cluster_id.empty() && directory.properties->cluster_id != cluster_id)
       return invalid_config(path + " belongs to cluster " + directory.properties->cluster_id +
-                            ", the metadata log is of cluster " + cluster_id);
+                            ", but the metadata log belongs to cluster " + cluster_id);
     directory.properties->cluster_id = cluster_id;
     directory.properties->version = version_of(cluster_id);
     TRY(write_properties(files, directory));
@@ -315,12 +337,12 @@ Status check_cluster_id(const std::string& of_log, const std::string& of_propert
                         const std::string& metadata_log_dir) {
   if (of_log == of_properties) return {};
   const std::string file = properties_path(metadata_log_dir);
-  return fail(
-      ErrorCode::kInconsistentClusterId,
-      "the metadata log is of cluster " + of_log + ", " + file + " of cluster " + of_properties +
-          ": name the controllers of the node's own cluster in its configuration, or, if only the file is "
-          "wrong, correct it: sed -i 's/^cluster.id=.*/cluster.id=" +
-          of_log + "/' " + file);
+  return fail(ErrorCode::kInconsistentClusterId,
+              "the metadata log belongs to cluster " + of_log + ", but " + file + " has cluster id " +
+                  of_properties +
+                  ". Configure the controllers of the node's own cluster. Or, if only the file is wrong, "
+                  "correct it: sed -i 's/^cluster.id=.*/cluster.id=" +
+                  of_log + "/' " + shell_word(file));
 }
 
 Result<RecordBuffer> read_bootstrap_records(io::FileSystem& files, const std::string& metadata_log_dir,

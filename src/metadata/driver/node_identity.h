@@ -50,7 +50,8 @@ struct NodeIdentity {
 // What a directory of this node says of itself; nullopt: it has no meta.properties. One that is damaged, or of an unknown version, is
 // refused in a sentence with the way out.
 Result<std::optional<MetaProperties>> load_meta_properties(io::FileSystem& files,
-                                                           const std::string& directory, BrokerId node_id);
+                                                           const std::string& directory,
+                                                           const IdentityOptions& node);
 
 // Blocking; the directories are locked by the caller. Everything that it writes is durable when it returns; a
 // crash in between leaves what the next start completes. Refuses, in a sentence with the way out: an id that

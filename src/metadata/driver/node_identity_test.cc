@@ -140,13 +140,13 @@ TEST_F(NodeIdentityTest, refusals_name_the_thing_and_the_way_out) {
   other.node_id = BrokerId(2);
   EXPECT_EQ(refusal(other),
             "the stored node id 1 in /disk1/data/meta.properties differs from node.id=2. Set "
-            "node.id to it, or name other "
+            "node.id to the stored id, or configure other "
             "directories");
 
   const std::string good = read("/disk2/data/meta.properties");
   write("/disk2/data/meta.properties", "version=1\nnode.id=1\ncluster.id=other\n");
   EXPECT_EQ(refusal(), "/disk2/data belongs to cluster other, /disk1/data to cluster " + cluster +
-                           ": leave the wrong one out of log.dirs, or empty it");
+                           ": remove the wrong one from log.dirs, or empty it");
   write("/disk2/data/meta.properties", read("/disk1/data/meta.properties"));
   EXPECT_NE(refusal().find("one is a copy of the other"), std::string::npos);
   write("/disk2/data/meta.properties", "version=0\nbroker.id=1\n");
@@ -168,25 +168,31 @@ TEST_F(NodeIdentityTest, a_damaged_meta_properties_is_refused_with_the_line_that
   const std::string file = "/disk1/data/meta.properties", cluster = "cluster.id=" + kCluster;
   const std::string id = "directory.id=4oKvu851IEgN1FnTg1OY2g";
   const std::string ask =
-      ", with the ID that moldau storage info --config FILE shows on another node of the cluster";
+      ", with the cluster id in place of ID. In a cluster of one node, any id from moldau storage "
+      "random-uuid "
+      "works; otherwise use the id that moldau storage info shows on another node";
   ASSERT_TRUE(establish());
   const auto damaged = [&](const std::string& how, const std::string& lines) {
-    return file + " is damaged, " + how + ": printf '" + lines + "' > " + file;
+    return file + " is damaged: " + how + ": printf '" + lines + "' > " + file;
   };
+  write(file, "");
+  EXPECT_EQ(refusal(),
+            damaged("version is missing. Recreate it", R"(version=1\n)" + cluster + R"(\nnode.id=1\n)"))
+      << "the other directory has the id";
+  ASSERT_TRUE(files_.remove_all("/disk2/data"));
   const std::pair<std::string, std::string> table[] = {
-      {"", damaged("version is missing: write it anew" + ask, R"(version=1\ncluster.id=ID\nnode.id=1\n)")},
+      {"", damaged("version is missing. Recreate it" + ask, R"(version=1\ncluster.id=ID\nnode.id=1\n)")},
       {"\1\2rubbish\377",
-       damaged("version is missing: write it anew" + ask, R"(version=1\ncluster.id=ID\nnode.id=1\n)")},
-      {"version=1\nnode.id=1\n" + id, damaged("cluster.id is missing: write it anew" + ask,
+       damaged("version is missing. Recreate it" + ask, R"(version=1\ncluster.id=ID\nnode.id=1\n)")},
+      {"version=1\nnode.id=1\n" + id, damaged("cluster.id is missing. Recreate it" + ask,
                                               R"(version=1\ncluster.id=ID\nnode.id=1\n)" + id + R"(\n)")},
       {"version=1\n" + cluster,
-       damaged("node.id is missing: write it anew", R"(version=1\n)" + cluster + R"(\nnode.id=1\n)")},
+       damaged("node.id is missing. Recreate it", R"(version=1\n)" + cluster + R"(\nnode.id=1\n)")},
       {"version=1\ncluster.id=prod",
-       damaged("node.id is missing: write it anew", R"(version=1\ncluster.id=prod\nnode.id=1\n)")},
-      {"version=2\nnode.id=x",
-       damaged("node.id=x isn't a number: write it anew", R"(version=2\nnode.id=1\n)")},
+       damaged("node.id is missing. Recreate it", R"(version=1\ncluster.id=prod\nnode.id=1\n)")},
+      {"version=2\nnode.id=x", damaged("node.id=x isn't a number. Recreate it", R"(version=2\nnode.id=1\n)")},
       {"version=7\nnode.id=1\n" + cluster,
-       file + " has version 7, this release knows 1 and 2: start the release that wrote it"},
+       file + " has version 7, but this release supports only 1 and 2: start the release that wrote it"},
   };
   for (const auto& [text, sentence] : table) {
     write(file, text);
@@ -245,7 +251,7 @@ TEST_F(NodeIdentityTest, S25_the_id_is_written_into_every_directory_as_version_1
   EXPECT_TRUE(store_cluster_id(files_, unformatted(), *identity, kCluster)) << "twice is once";
   const Status other = store_cluster_id(files_, unformatted(), *identity, "other");
   EXPECT_EQ(other.error().message,
-            "/disk1/data belongs to cluster " + kCluster + ", the metadata log is of cluster other");
+            "/disk1/data belongs to cluster " + kCluster + ", but the metadata log belongs to cluster other");
 }
 
 TEST_F(NodeIdentityTest, a_crash_between_two_directories_leaves_the_id_in_one) {
@@ -277,12 +283,13 @@ TEST_F(NodeIdentityTest, a_lost_metadata_directory_stops_a_voter_and_no_other) {
   data.metadata_log_dir = "/disk2/data";
   data.log_dirs = {"/disk2/data"};
   ASSERT_TRUE(establish(data));
-  EXPECT_EQ(
-      refusal(unformatted()),
-      "the metadata log directory /disk1/data is empty, but /disk2/data belongs to cluster " + kCluster +
-          ": its metadata is lost. Restore it; or, if the other voters have it all, make the directory anew: "
-          "moldau storage format --ignore-formatted --cluster-id " +
-          kCluster + " --config FILE");
+  EXPECT_EQ(refusal(unformatted()),
+            "the metadata log directory /disk1/data is empty, but /disk2/data belongs to cluster " +
+                kCluster +
+                ": its metadata is lost. Restore it. Or, if the other voters have the whole log, format the "
+                "directory again: "
+                "moldau storage format --ignore-formatted --cluster-id " +
+                kCluster + " --config FILE");
   IdentityOptions observer = unformatted();
   observer.is_voter = false;
   EXPECT_EQ(refusal(observer), "none") << "it fetches the log again";

@@ -63,7 +63,7 @@ void SnapshotMaker::consider() {
     timer_.cancel();
     make(std::make_shared<const ClusterImage>(follower_.replay().image()),
          enough ? std::to_string(bytes_since_) + " bytes were committed since the last one"
-                : "the last one is old");
+                : "metadata.log.max.snapshot.interval.ms has passed");
   } else if (options_.max_interval_ms > 0 && !timer_) {
     timer_ = lane_.at(last_ + interval, [this] {
       timer_.cancel();
@@ -81,7 +81,7 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
   std::shared_ptr<SnapshotWriter> writer = raft_.begin_snapshot(end, image->last_timestamp());
   if (!writer) return;
   making_ = true;
-  runtime_.logger().info("metadata", "makes snapshot " + snapshot_name(writer->id()) + ": " + why);
+  runtime_.logger().info("metadata", "writing snapshot " + snapshot_name(writer->id()) + ": " + why);
   auto outcome = std::make_shared<Status>();
   runtime_.pool().run(
       lane_, [image, writer, outcome] { *outcome = write_snapshot(*image, *writer); },
@@ -96,7 +96,7 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
 }
 
 void SnapshotMaker::retry_later(const std::string& name, const Error& error) {
-  runtime_.logger().error("metadata", "couldn't make snapshot " + name + ": " + error.message);
+  runtime_.logger().error("metadata", "cannot write snapshot " + name + ": " + error.message);
   failed_ = true;
   retry_after_ = std::clamp(2 * retry_after_, kFirstRetry, kMaxRetry);
   retry_timer_ = lane_.after(retry_after_, [this] {

@@ -8,6 +8,7 @@
 #include "protocol/frame.h"
 #include "protocol/messages/api_versions.h"
 #include "raft/driver/batch_contents.h"
+#include "raft/driver/control_batches.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
 
@@ -42,7 +43,7 @@ class StoredMetadataReader {
     TRY(replayed_);
     if (!whole) return StoredMetadata{.has_records = true};
     const ClusterImage& image = replay_.in_transaction() ? replay_.before_transaction() : replay_.image();
-    return StoredMetadata{end_.offset > Offset(0), image.features(), image.cluster_id()};
+    return StoredMetadata{end_.offset > Offset(0), image.features(), image.cluster_id(), voters_};
   }
 
  private:
@@ -50,7 +51,10 @@ class StoredMetadataReader {
     if (end_ == kBootstrapSnapshot) return true;
     const RecordPosition last{end_.offset - int64_t{1}, end_.epoch};
     BatchVisitor visitor;
-    visitor.control = [](const BatchHeader&, const RecordView&) { return Status(); };
+    visitor.control = [&](const BatchHeader&, const RecordView& record) {
+      note_voters(record);
+      return Status();
+    };
     visitor.data = [&](const BatchHeader&, std::span<const Bytes> records) -> Status {
       for (const Bytes record : records) TRY(replay(record, last));
       return Status();
@@ -64,7 +68,10 @@ class StoredMetadataReader {
   // A torn tail is normal in the last segment. Recovery truncates the log there, so the replay ends there too.
   bool read_log(const std::vector<Offset>& segments) {
     BatchVisitor visitor;
-    visitor.control = [&](const BatchHeader& batch, const RecordView&) { return on_batch(batch, {}); };
+    visitor.control = [&](const BatchHeader& batch, const RecordView& record) {
+      note_voters(record);
+      return on_batch(batch, {});
+    };
     visitor.data = [&](const BatchHeader& batch, std::span<const Bytes> records) {
       return on_batch(batch, records);
     };
@@ -89,6 +96,10 @@ class StoredMetadataReader {
     return {};
   }
 
+  void note_voters(const RecordView& record) {
+    if (auto voters = parse_voters(record); voters && *voters) voters_ = std::move(**voters);
+  }
+
   Status replay(Bytes record, const RecordPosition& at) {
     if (!is_about_topics(record)) replayed_ = replay_.replay(record, at);
     return replayed_;
@@ -108,6 +119,7 @@ class StoredMetadataReader {
   ImageReplay replay_;
   OffsetAndEpoch end_ = kBootstrapSnapshot;  // of what is replayed
   Status replayed_;
+  VoterSet voters_;
 };
 
 bool has_supported_levels(const protocol::ApiVersionsResponse& response) {

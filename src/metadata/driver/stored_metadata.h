@@ -8,6 +8,7 @@
 #include "io/runtime.h"
 #include "metadata/features.h"
 #include "ports/peer.h"
+#include "raft/voter_set.h"
 
 namespace moldau {
 
@@ -16,6 +17,7 @@ struct StoredMetadata {
   // Both as of the end of the log. They are empty if the files are damaged, which opening the log reports.
   FeatureLevels features;
   std::optional<std::string> cluster_id;
+  VoterSet voters;  // of a dynamic quorum
 };
 
 // Blocking and read-only. Replays the newest snapshot and the log without the records of topics and configurations.

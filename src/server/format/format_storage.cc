@@ -1,5 +1,7 @@
 #include "server/format/format_storage.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <limits>
 
@@ -10,6 +12,7 @@
 #include "metadata/features.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
+#include "server/storage.h"
 
 namespace moldau::server {
 namespace {
@@ -63,26 +66,26 @@ Result<Found> check_directories(io::FileSystem& files, const NodeOptions& option
           .value_or(false);
   const bool without_id = request.cluster_id.empty() && (has_records || !options.is_controller);
   for (const std::string& directory : all_directories(options)) {
-    if (const std::string lock = directory + "/" + std::string(kLockFile);
+    if (const std::string lock = fmt::format("{}/{}", directory, kLockFile);
         files.exists(lock).value_or(false)) {
       if (const auto held = files.lock(lock); !held && held.error().kind == io::IoError::Kind::kBusy)
-        return invalid_config(directory + " is in use: " + held.error().message +
-                              ". Stop that node, then format, then start it");
+        return invalid_config(fmt::format("{} is in use: {}. Stop that node before you format it", directory,
+                                          held.error().message));
     }
-    TRY_ASSIGN(const auto properties, load_meta_properties(files, directory, options.node_id));
+    TRY_ASSIGN(const auto properties, load_meta_properties(files, directory, configured_identity(options)));
     if (!properties) continue;
     if (properties->cluster_id.empty() && !without_id)
       continue;  // of a node that hasn't found its cluster yet
     if (!cluster_id.empty() && !properties->cluster_id.empty() && properties->cluster_id != cluster_id)
-      return invalid_config(
-          directory + " belongs to cluster " + properties->cluster_id + ", not to " + cluster_id +
-          ": name an empty directory, or format this node for the cluster that it belongs to: "
-          "moldau storage format --ignore-formatted --cluster-id " +
-          properties->cluster_id + " --config FILE");
+      return invalid_config(fmt::format(
+          "{0} belongs to cluster {1}, not to {2}. Configure an empty directory, or format this node for its "
+          "own cluster: moldau storage format --ignore-formatted --cluster-id {1} --config FILE",
+          directory, properties->cluster_id, cluster_id));
     if (!request.ignore_formatted)
-      return invalid_config("Log directory " + directory +
-                            " is already formatted. Use --ignore-formatted to ignore this "
-                            "directory and format the others.");
+      return invalid_config(
+          fmt::format("Log directory {} is already formatted. Use --ignore-formatted to ignore this "
+                      "directory and format the others.",
+                      directory));
     if (cluster_id.empty()) cluster_id = properties->cluster_id;
   }
   return Found{cluster_id, without_id};
@@ -94,11 +97,10 @@ Status check_level_without_id(const FormatRequest& request) {
   const MetadataVersion* version =
       level == request.features.end() ? nullptr : find_metadata_version(level->second);
   if (!version || version->cluster_id) return {};
-  return invalid_config(
-      "metadata.version " + std::string(version->name) +
-      " has no record for the cluster's id: give --cluster-id, which moldau storage random-uuid makes; or "
-      "--release-version moldau-1.0-IV0, at which the first controller makes one and only Moldau's nodes "
-      "can be members");
+  return invalid_config("metadata.version " + std::string(version->name) +
+                        " has no record for the cluster's id: give --cluster-id (moldau storage random-uuid "
+                        "prints a new id). Or give --release-version moldau-1.0-IV0: the first controller "
+                        "then generates the id, and Apache Kafka nodes cannot join");
 }
 
 // What this node's own entry among the voters says.
@@ -158,8 +160,7 @@ Result<std::vector<VoterNode>> parse_initial_controllers(std::string_view text) 
     TRY_ASSIGN(VoterNode voter, parse_initial_controller(one));
     for (const VoterNode& other : out)
       if (other.key.id == voter.key.id)
-        return invalid_config("Node id " + std::to_string(voter.key.id.value) +
-                              " was specified more than once.");
+        return invalid_config(fmt::format("Node id {} was specified more than once.", voter.key.id.value));
     out.push_back(std::move(voter));
   }
   if (out.empty()) return invalid_config("No voters given.");
@@ -171,16 +172,15 @@ Result<std::string> choose_metadata_version(FormatRequest& request) {
   if (request.release.empty()) {
     const int16_t level = request.features.try_emplace(name, kLatestKafkaMetadataVersion).first->second;
     if (const MetadataVersion* version = find_metadata_version(level)) return std::string(version->name);
-    return invalid_config("--feature metadata.version=" + std::to_string(level) + ": this release knows " +
+    return invalid_config("--feature metadata.version=" + std::to_string(level) + ": this release supports " +
                           known_metadata_versions());
   }
   if (request.features.contains(name))
     return invalid_config("give --release-version or --feature metadata.version, not both");
   const MetadataVersion* version = find_metadata_version(std::string_view(request.release));
   if (!version)
-    return invalid_config("--release-version " + request.release + ": this release knows " +
-                          known_metadata_version_names() +
-                          ", at which only Moldau's nodes can be in the cluster");
+    return invalid_config("--release-version " + request.release + ": this release supports " +
+                          known_metadata_version_names() + ", at which Apache Kafka nodes cannot join");
   request.features[name] = version->level;
   return std::string(version->name);
 }
@@ -191,12 +191,11 @@ Result<std::vector<std::string>> format_storage(io::FileSystem& files, io::Rando
   TRY(check_first_voters(options, request));
   if (request.cluster_id == "ID")  // as our sentences have it
     return fail(ErrorCode::kInvalidConfig,
-                "ID stands for the cluster's id: moldau storage random-uuid makes one for a new cluster");
+                "replace ID with the cluster id. For a new cluster, moldau storage random-uuid prints one");
   TRY_ASSIGN(const auto found, check_directories(files, options, request));
   const std::string& cluster_id = found.cluster_id;
   if (cluster_id.empty()) TRY(check_level_without_id(request));
-  IdentityOptions identity{options.node_id, options.is_controller, options.log_dirs,
-                           options.metadata_log_dir};
+  IdentityOptions identity = configured_identity(options);
   identity.is_formatting = !found.is_without_id;
   if (!cluster_id.empty()) identity.cluster_id = cluster_id;
   TRY_ASSIGN(identity.bootstrap, bootstrap_records(request.features, cluster_id));
@@ -226,7 +225,7 @@ StorageInfo describe_storage(io::FileSystem& files, const NodeOptions& options) 
       continue;
     }
     info.directories.push_back(directory);
-    auto properties = load_meta_properties(files, directory, options.node_id);
+    auto properties = load_meta_properties(files, directory, configured_identity(options));
     if (!properties)
       info.problems.push_back(properties.error().message);
     else if (!*properties)
@@ -234,9 +233,9 @@ StorageInfo describe_storage(io::FileSystem& files, const NodeOptions& options) 
     else if (!first || first->cluster_id.empty())
       first = std::move(*properties), first_directory = directory;
     else if (!(*properties)->cluster_id.empty() && first->cluster_id != (*properties)->cluster_id)
-      info.problems.push_back(directory + " belongs to cluster " + (*properties)->cluster_id + ", " +
-                              first_directory + " to cluster " + first->cluster_id +
-                              ": leave the wrong one out of log.dirs, or empty it");
+      info.problems.push_back(fmt::format(
+          "{} belongs to cluster {}, {} to cluster {}: remove the wrong one from log.dirs, or empty it",
+          directory, (*properties)->cluster_id, first_directory, first->cluster_id));
   }
   if (!first) return info;
   if (!first->cluster_id.empty())  // else the node looks for it when it starts

@@ -144,12 +144,13 @@ TEST_F(FormatStorageTest, without_an_id_what_a_start_has_made_ready_gets_the_rec
 TEST_F(FormatStorageTest, a_directory_of_another_cluster_is_refused_with_both_ids) {
   const std::string other = "WVlZWVlZWVlZWVlZWVlZWQ";
   ASSERT_TRUE(format(options(false), {.cluster_id = other}));
+  const std::string expected = "/a belongs to cluster " + other + ", not to " + id_ +
+                               ". Configure an empty directory, or format this node for its own cluster: "
+                               "moldau storage format --ignore-formatted --cluster-id " +
+                               other + " --config FILE";
   for (const bool ignore : {false, true})
     EXPECT_EQ(format(options(false), {.cluster_id = id_, .ignore_formatted = ignore}).error().message,
-              "/a belongs to cluster " + other + ", not to " + id_ +
-                  ": name an empty directory, or format this node for the cluster that it belongs to: moldau "
-                  "storage format --ignore-formatted --cluster-id " +
-                  other + " --config FILE");
+              expected);
 }
 
 TEST_F(FormatStorageTest, what_is_wrong_with_the_directories_is_shown) {

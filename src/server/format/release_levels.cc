@@ -30,7 +30,7 @@ Result<FeatureLevels> levels_of(const MetadataVersion& version) {
 Result<std::vector<std::string>> version_mapping(const std::string& release) {
   const MetadataVersion* version = find_metadata_version(std::string_view(release));
   if (!version)
-    return invalid_config("--release-version " + release + ": this release knows " +
+    return invalid_config("--release-version " + release + ": this release supports " +
                           known_metadata_version_names());
   TRY_ASSIGN(const FeatureLevels levels, levels_of(*version));
   std::vector<std::string> out;
@@ -52,9 +52,9 @@ Result<std::vector<std::string>> feature_dependencies(std::span<const std::strin
     const std::string name = text.substr(0, equals);
     const auto level =
         equals == std::string::npos ? std::nullopt : config::parse_integer(text.substr(equals + 1));
-    if (!level) return invalid_config("--feature " + text + ": a feature's level is given as NAME=LEVEL");
+    if (!level) return invalid_config(fmt::format("--feature {}: expected NAME=LEVEL", text));
     if (!is_supported(name, *level))
-      return invalid_config("--feature " + text + ": this release doesn't support it");
+      return invalid_config(fmt::format("--feature {}: this release doesn't support it", text));
     const auto l = static_cast<int16_t>(*level);
     if (const auto needed = feature_dependency(name, l)) {
       out.push_back(level_text(name, l) + " requires:");

@@ -18,7 +18,7 @@ TEST(ReleaseLevels, S32_a_release_stands_for_levels) {
             (Lines{"metadata.version=1000 (moldau-1.0-IV0)", "eligible.leader.replicas.version=1",
                    "kraft.version=1", "quorum.acks.version=1"}));
   EXPECT_EQ(version_mapping("4.9").error().message,
-            "--release-version 4.9: this release knows 3.3-IV3 to 4.4-IV2, and moldau-1.0-IV0");
+            "--release-version 4.9: this release supports 3.3-IV3 to 4.4-IV2, and moldau-1.0-IV0");
 }
 
 TEST(ReleaseLevels, what_a_level_needs) {
@@ -46,9 +46,9 @@ TEST(ReleaseLevels, S32_S37_formatting_always_resolves_a_level) {
   EXPECT_EQ(chosen("", {{"metadata.version", 1000}}), "moldau-1.0-IV0 1000");
   EXPECT_EQ(chosen("4.4", {{"metadata.version", 33}}),
             "give --release-version or --feature metadata.version, not both");
-  EXPECT_NE(chosen("5.0").find("this release knows 3.3-IV3 to 4.4-IV2, and moldau-1.0-IV0"),
+  EXPECT_NE(chosen("5.0").find("this release supports 3.3-IV3 to 4.4-IV2, and moldau-1.0-IV0"),
             std::string::npos);
-  EXPECT_NE(chosen("", {{"metadata.version", 34}}).find("this release knows 7 to 33 and 1000"),
+  EXPECT_NE(chosen("", {{"metadata.version", 34}}).find("this release supports 7 to 33 and 1000"),
             std::string::npos);
 }
 

@@ -203,7 +203,7 @@ TEST_P(UnformattedNodes, two_of_three_begin_nothing_and_say_whom_they_miss) {
   controllers(3);
   kill(3);
   EXPECT_FALSE(until([&] { return leader() != 0; }, 30s));
-  EXPECT_TRUE(said(1, "not heard: 3@node3:9093"));
+  EXPECT_TRUE(said(1, "no response from 3@node3:9093"));
   EXPECT_TRUE(said(1, "moldau storage format"));
   EXPECT_EQ(properties(1).version, 2);
   start(3);
@@ -281,8 +281,8 @@ TEST_P(UnformattedNodes, one_that_was_formatted_says_what_it_waits_for) {
   lines_.clear();
   EXPECT_FALSE(until([&] { return is_running(1); }, 11s));
   EXPECT_EQ(times_said(1, "waits for a leader of the metadata quorum: "), 2);
-  EXPECT_EQ(times_said(1, "; not heard: 2@node2:9093, 3@node3:9093"), 2);
-  EXPECT_EQ(times_said(4, "waits for the cluster id, which the metadata log has: no"), 2);
+  EXPECT_EQ(times_said(1, "; no response from 2@node2:9093, 3@node3:9093"), 2);
+  EXPECT_EQ(times_said(4, "waits for the cluster id from the metadata log: no"), 2);
   start(2);
   ASSERT_TRUE(until([&] { return is_running(1) && is_running(4); }));
   lines_.clear();
@@ -501,7 +501,7 @@ TEST_P(UnformattedNodes, S31_at_a_level_without_the_id_they_ask_to_be_formatted)
   ASSERT_TRUE(until([&] { return process(4).failure().has_value(); }));
   EXPECT_TRUE(process(4).failure()->message.ends_with(
       level +
-      ", which moldau storage info --config FILE shows on a node that is formatted: moldau storage "
+      " (moldau storage info shows it on a formatted node): moldau storage "
       "format --cluster-id ID --config FILE"))
       << process(4).failure()->message;
   EXPECT_EQ(properties(1).version, 2) << "the file stays as it is";
