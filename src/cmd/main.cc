@@ -33,6 +33,10 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
       ->add_option("--override", start.overrides,
                    "key=value, over what the file says; may be given several times")
       ->allow_extra_args(false);
+  start_app
+      ->add_option("--log-format", start.log_format,
+                   "format of the node's output; overrides moldau.log.format")
+      ->check(CLI::IsMember({"text", "json"}));
 
   for (const cli::ClientCommand& command : cli::all_commands()) {
     CLI::App* sub = app.add_subcommand(std::string(command.name), std::string(command.description));

@@ -12,7 +12,9 @@
 #include "config/environment.h"
 #include "config/odd_values.h"
 #include "config/providers.h"
+#include "config/resolution.h"
 #include "config/value.h"
+#include "metadata/driver/suggested_command.h"
 
 namespace moldau::cmd {
 namespace {
@@ -38,6 +40,20 @@ Status check_latin1_directory(const std::string& path) {
                   latin1, path));
 }
 
+std::string config_arguments(const NodeConfiguration& command) {
+  std::error_code error;
+  const std::string file =
+      command.file.empty() ? "" : std::filesystem::absolute(command.file, error).string();
+  std::string arguments = "--config " + shell_word(file);
+  for (const std::string& override : command.overrides) {
+    // The arguments are logged, so they leave out values that may be secret.
+    const config::Key* key =
+        config::find_broker_key(config::trim(std::string_view(override).substr(0, override.find('='))));
+    if (key && key->type != config::Type::kPassword) arguments += " --override " + shell_word(override);
+  }
+  return arguments;
+}
+
 class NodeOptionsReader {
  public:
   explicit NodeOptionsReader(const NodeConfiguration& command) : command_(command) {}
@@ -53,7 +69,19 @@ class NodeOptionsReader {
     for (std::string& warning : warnings_) warning = escape_controls(warning);
     for (const std::string& warning : options->warnings) warnings_.push_back(printable(warning));
     options->warnings = std::move(warnings_);
+    options->config_arguments = config_arguments(command_);
     return options;
+  }
+
+  bool wants_json_log() {
+    const auto environment = config::read_environment(command_.environment).value_or(config::Environment());
+    const config::Properties given = merge(environment).value_or(environment.properties);
+    std::string format;
+    if (const auto at = given.find(server::kLogFormatKey); at != given.end()) format = at->second;
+    const std::string prefix = fmt::format("{}=", server::kLogFormatKey);
+    for (const std::string& override : command_.overrides)  // they count even if the file is unreadable
+      if (override.starts_with(prefix)) format = override.substr(prefix.size());
+    return config::trim(format) == "json";
   }
 
  private:
@@ -100,10 +128,10 @@ class NodeOptionsReader {
     if (command_.file.empty()) return config::Properties();
     const auto bytes = read_file(command_.file);
     if (!bytes) {
-      return invalid_config(fmt::format(
-          "{} can't be read. Give the path of a server.properties file, or none for one node with "
-          "defaults. ({})",
-          command_.file, bytes.error().message));
+      return invalid_config(
+          fmt::format("cannot read {}. Give the path of a server.properties file, or no path to run a single "
+                      "node with defaults. ({})",
+                      command_.file, bytes.error().message));
     }
     auto file = config::read_properties_file(*bytes);
     if (!file) return invalid_config(fmt::format("{}: {}", command_.file, file.error().message));
@@ -129,6 +157,10 @@ class NodeOptionsReader {
 
 Result<server::NodeOptions> read_node_options(const NodeConfiguration& configuration) {
   return NodeOptionsReader(configuration).read();
+}
+
+bool wants_json_log(const NodeConfiguration& configuration) {
+  return NodeOptionsReader(configuration).wants_json_log();
 }
 
 }  // namespace moldau::cmd

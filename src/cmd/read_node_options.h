@@ -15,5 +15,7 @@ struct NodeConfiguration {
 };
 
 Result<server::NodeOptions> read_node_options(const NodeConfiguration& configuration);
+// Whether the configuration asks for a JSON log, as far as it can be read: errors are reported in that format too.
+bool wants_json_log(const NodeConfiguration& configuration);
 
 }  // namespace moldau::cmd

@@ -10,24 +10,31 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 
 #include "base/planted_bug.h"
 #include "cmd/read_node_options.h"
+#include "cmd/ready_banner.h"
 #include "cmd/service_manager.h"
 #include "cmd/version.h"
 #include "io/posix/posix_runtime.h"
+#include "io/posix/posix_sources.h"
 #include "server/node.h"
 
 namespace moldau::cmd {
 namespace {
 
-int report_failure(const std::string& sentence, bool was_running = false) {
+// Text outside the log's own format: the banner and the last error.
+std::string as_output(const io::LogStyle& style, io::Level level, const std::string& text) {
+  if (!style.json) return text + "\n";
+  return io::format_log_line(style, io::PosixClock().wall_ms(), level, "server", text);
+}
+
+int report_failure(const io::LogStyle& style, const std::string& sentence, bool was_running = false) {
   const bool is_full = sentence.ends_with(std::strerror(ENOSPC));
-  io::OutputQueue(STDERR_FILENO)
-      .write(
-          fmt::format("{}: {}{}\n", was_running ? "cannot continue" : "cannot start", sentence,
-                      is_full ? ". Make room on that disk or enlarge it, then start the node again." : ""));
+  const std::string text =
+      fmt::format("{}: {}{}", was_running ? "cannot continue" : "cannot start", sentence,
+                  is_full ? ". Free space on that disk or enlarge it, then start the node again." : "");
+  io::OutputQueue(STDERR_FILENO).write(as_output(style, io::Level::kFatal, text));
   return 1;
 }
 
@@ -49,50 +56,6 @@ size_t raise_descriptor_limit() {
   return limit.rlim_cur;
 }
 
-std::string ready_banner(const server::Node& node) {
-  const server::NodeOptions& options = node.options();
-  std::string listeners, data, client;
-  const auto bound = node.bound();
-  for (size_t i = 0; i < bound.size(); ++i) {
-    const std::string& name = options.listeners[i].name;
-    listeners += fmt::format("{}{}://{}", i ? ", " : "", name, bound[i].text());
-    if (client.empty() && options.is_broker && name == options.advertised.front().name) {
-      io::Endpoint at = options.advertised.front().address;
-      if (at.port == 0) at.port = bound[i].port;
-      client = at.text();
-    }
-  }
-  for (const std::string& dir : options.log_dirs)
-    data += (data.empty() ? "" : ", ") + std::filesystem::absolute(dir).string();
-  std::string metadata = node.metadata_version();
-  if (metadata.starts_with("moldau-"))
-    metadata +=
-        " (nodes of Apache Kafka can't be members; they can of a cluster that moldau storage format "
-        "--release-version 4.4-IV2 has begun)";
-  const auto admin = node.admin_bound();
-  const std::string metrics = admin ? fmt::format("http://{}/metrics", admin->text()) : "none";
-  std::string banner = fmt::format(
-      "\nMoldau {} is ready\n"
-      "  node id     {} ({})\n"
-      "  cluster id  {}\n"
-      "  metadata    {}\n"
-      "  listeners   {}\n"
-      "  data        {}\n"
-      "  metrics     {}\n"
-      "  stop        Ctrl-C, or kill {}\n",
-      kVersion, options.node_id.value,
-      !options.is_broker      ? "controller"
-      : options.is_controller ? "broker, controller"
-                              : "broker",
-      node.cluster_id(), metadata, listeners, data, metrics, getpid());
-  if (options.is_broker)
-    banner += fmt::format(
-        "  try         echo hello | kcat -b {} -P -t greetings\n"
-        "              kcat -b {} -C -t greetings -o beginning -e\n",
-        client, client);
-  return banner + "\n";
-}
-
 #ifdef MOLDAU_PLANTED_BUGS
 // A build with planted bugs makes the one whose number the environment names.
 void choose_planted_bug() {
@@ -111,8 +74,12 @@ void choose_planted_bug() {}
 int run_start(const StartCommand& command) {
   prepare_process();
   choose_planted_bug();
-  auto options = read_node_options({command.file, command.overrides, command.environment});
-  if (!options) return report_failure(options.error().message);
+  NodeConfiguration configuration{command.file, command.overrides, command.environment};
+  if (!command.log_format.empty())
+    configuration.overrides.push_back(fmt::format("{}={}", server::kLogFormatKey, command.log_format));
+  auto options = read_node_options(configuration);
+  if (!options) return report_failure({.json = wants_json_log(configuration)}, options.error().message);
+  const io::LogStyle style{options->text(server::kLogFormatKey) == "json", options->node_id.value};
   options->version = kVersion;
 
   int exit_code = 0;
@@ -125,6 +92,7 @@ int run_start(const StartCommand& command) {
       runtime->logger().warn("server", sent.error().message);
   };
   io::PosixOptions posix;
+  posix.log_style = style;
   posix.listen_backlog = static_cast<int>(options->integer("socket.listen.backlog.size"));
   // There are still threads for the syncs of the metadata log.
   posix.pool_threads += server::Node::busy_with_logs(*options);
@@ -136,13 +104,13 @@ int run_start(const StartCommand& command) {
   server::NodeEvents events;
   events.on_running = [&] {
     was_running = true;
-    runtime->output().write(ready_banner(*node));
+    runtime->output().write(as_output(style, io::Level::kInfo, ready_banner(*node, style.json)));
     notify("READY=1");
   };
   events.on_stopped = [&] { runtime->stop(); };
   events.on_failed = [&](const Error& error) {
     runtime->output().flush();
-    exit_code = report_failure(error.message, was_running);
+    exit_code = report_failure(style, error.message, was_running);
     // What is acknowledged is on disk; nothing that still runs may touch a directory that has failed.
     std::_Exit(exit_code);
   };

@@ -9,6 +9,7 @@ namespace moldau::cmd {
 struct StartCommand {
   std::string file;                           // server.properties; empty: the defaults of one node
   std::vector<std::string> overrides;         // key=value
+  std::string log_format;                     // overrides moldau.log.format, unless it is empty
   std::vector<std::string_view> environment;  // NAME=value: between the file and the overrides
 };
 

@@ -10,6 +10,7 @@
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/posix_sources.h"
+#include "metadata/driver/suggested_command.h"
 #include "server/format/format_storage.h"
 #include "server/format/release_levels.h"
 
@@ -18,7 +19,7 @@ namespace {
 
 struct Given {
   std::string config, cluster_id, release, initial_controllers;
-  std::vector<std::string> features, scram;
+  std::vector<std::string> features, scram, overrides;
   bool ignore_formatted = false, standalone = false, no_initial_controllers = false;
 };
 
@@ -30,7 +31,7 @@ int refuse(const std::string& sentence) {
 // Reads the configuration as `moldau start` does, and prints the same warnings or error.
 std::optional<server::NodeOptions> read_configuration(const Given& given,
                                                       const std::vector<std::string_view>& environment) {
-  auto options = read_node_options({given.config, {}, environment});
+  auto options = read_node_options({given.config, given.overrides, environment});
   if (!options) {
     std::cerr << options.error().message << '\n';
     return std::nullopt;
@@ -52,8 +53,7 @@ Result<server::FormatRequest> format_request(const Given& given) {
     const auto level =
         equals == std::string::npos ? std::nullopt : config::parse_integer(feature.substr(equals + 1));
     if (!level || *level < 0 || *level > std::numeric_limits<int16_t>::max())
-      return fail(ErrorCode::kInvalidConfig,
-                  "--feature " + feature + ": a feature's level is given as NAME=LEVEL");
+      return fail(ErrorCode::kInvalidConfig, "--feature " + feature + ": expected NAME=LEVEL");
     request.features[feature.substr(0, equals)] = static_cast<int16_t>(*level);
   }
   if (given.standalone) request.first_voters = server::FirstVoters::kSelf;
@@ -67,8 +67,8 @@ Result<server::FormatRequest> format_request(const Given& given) {
 int format(const Given& given, const std::vector<std::string_view>& environment) {
   if (!given.scram.empty())
     return refuse(
-        "--add-scram: this release has no SASL listeners, which SCRAM credentials are for, and starts on no "
-        "metadata log that has any: leave --add-scram out");
+        "--add-scram: this release has no SASL listeners, and does not start on a metadata log with SCRAM "
+        "credentials; leave --add-scram out");
   const auto options = read_configuration(given, environment);
   if (!options) return 1;
   io::PosixFileSystem files;
@@ -80,7 +80,7 @@ int format(const Given& given, const std::vector<std::string_view>& environment)
   if (!level) return refuse(level.error().message);
   const auto formatted =
       server::format_storage(files, random, *options, *request, io::PosixClock().wall_ms());
-  if (!formatted) return refuse(formatted.error().message);
+  if (!formatted) return refuse(with_config_arguments(formatted.error().message, options->config_arguments));
   if (formatted->empty()) std::cout << "All of the log directories are already formatted.\n";
   for (const std::string& directory : *formatted)
     std::cout << fmt::format("Formatting {} directory {} with metadata.version {}.\n",
@@ -119,37 +119,46 @@ int info(const Given& given, const std::vector<std::string_view>& environment) {
   return info.problems.empty() ? 0 : 1;
 }
 
+void add_configuration_options(CLI::App& app, Given& given) {
+  app.add_option("-c,--config", given.config,
+                 "the node's server.properties; '' for a node that is started without a file")
+      ->required();
+  app.add_option("--override", given.overrides, "key=value, as for moldau start; may be repeated")
+      ->allow_extra_args(false);
+}
+
 }  // namespace
 
 int run_storage(std::span<const std::string> args, const std::vector<std::string_view>& environment) {
-  CLI::App app("the directories of a node, before it runs: an id for their cluster, and what they have",
-               "moldau storage");
+  CLI::App app("format and inspect the directories of a node", "moldau storage");
   app.require_subcommand(1);
   Given given;
-  CLI::App* format_app = app.add_subcommand("format", "give empty directories the id of a cluster");
-  format_app->add_option("-c,--config", given.config, "a server.properties")->required();
+  CLI::App* format_app = app.add_subcommand("format", "format empty directories for a cluster");
+  add_configuration_options(*format_app, given);
   format_app->add_option("-t,--cluster-id", given.cluster_id,
-                         "as random-uuid makes it; the same for all nodes. From moldau-1.0-IV0 on it can be "
-                         "left out: the first controller makes one");
+                         "the cluster id, the same on all nodes; random-uuid prints a new one. Optional from "
+                         "moldau-1.0-IV0 on, where the first controller generates it");
   format_app->add_flag("-g,--ignore-formatted", given.ignore_formatted,
-                       "skip directories that are formatted");
-  format_app->add_option(
-      "-r,--release-version", given.release,
-      "the level of metadata.version (4.4-IV2); from moldau-1.0-IV0 on only Moldau's nodes can be members");
+                       "skip directories that are already formatted");
+  format_app->add_option("-r,--release-version", given.release,
+                         "the initial metadata.version (default 4.4-IV2); from moldau-1.0-IV0 on, Apache "
+                         "Kafka nodes cannot join");
   format_app->add_option("-f,--feature", given.features, "NAME=LEVEL");
   format_app->add_option("-S,--add-scram", given.scram, "a SCRAM credential");
-  format_app->add_flag("-s,--standalone", given.standalone, "a dynamic quorum of this controller");
+  format_app->add_flag("-s,--standalone", given.standalone,
+                       "start a dynamic quorum with this controller as its only voter");
   format_app->add_flag("-N,--no-initial-controllers", given.no_initial_controllers,
-                       "a dynamic quorum, its members unsaid");
-  format_app->add_option("-I,--initial-controllers", given.initial_controllers,
-                         "a dynamic quorum of these: ID@HOST:PORT:DIRECTORY-ID, with commas between them");
-  CLI::App* info_app = app.add_subcommand("info", "show what a node's directories have");
-  info_app->add_option("-c,--config", given.config, "a server.properties")->required();
+                       "join a dynamic quorum that other controllers start");
+  format_app->add_option(
+      "-I,--initial-controllers", given.initial_controllers,
+      "start a dynamic quorum with these voters: ID@HOST:PORT:DIRECTORY-ID, separated by commas");
+  CLI::App* info_app = app.add_subcommand("info", "show the ids in a node's directories, and any problems");
+  add_configuration_options(*info_app, given);
   CLI::App* mapping_app =
-      app.add_subcommand("version-mapping", "print the levels of features that a release stands for");
-  mapping_app->add_option("-r,--release-version", given.release,
-                          "a level of metadata.version by its name: 4.4-IV2");
-  CLI::App* needs_app = app.add_subcommand("feature-dependencies", "print what levels of features need");
+      app.add_subcommand("version-mapping", "print the feature levels of a release version");
+  mapping_app->add_option("-r,--release-version", given.release, "a metadata.version, such as 4.4-IV2");
+  CLI::App* needs_app =
+      app.add_subcommand("feature-dependencies", "print the dependencies of feature levels");
   needs_app->add_option("-f,--feature", given.features, "NAME=LEVEL")->required();
   CLI::App* random_app = app.add_subcommand("random-uuid", "print an id for a new cluster");
   const auto is_named = [&](const CLI::App* command) { return command->check_name(args.front()); };

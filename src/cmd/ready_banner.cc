@@ -1,0 +1,81 @@
+#include "cmd/ready_banner.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "base/escape.h"
+#include "cmd/version.h"
+
+namespace moldau::cmd {
+namespace {
+
+using BannerRows = std::vector<std::pair<std::string_view, std::string>>;
+
+std::string metrics_address(const server::Node& node) {
+  const auto admin = node.admin_bound();
+  if (!admin) return "off";
+  if (!admin->host.empty() && admin->host != "0.0.0.0" && admin->host != "::")
+    return fmt::format("http://{}/metrics", admin->text());
+  return fmt::format("http://localhost:{}/metrics (listening on all addresses)", admin->port);
+}
+
+// The first advertised listener, with the port that was bound if it asked for any.
+std::string client_address(const server::Node& node) {
+  const server::NodeOptions& options = node.options();
+  io::Endpoint address = options.advertised.front().address;
+  for (size_t i = 0; i < options.listeners.size(); ++i)
+    if (address.port == 0 && options.listeners[i].name == options.advertised.front().name)
+      address.port = node.bound()[i].port;
+  return address.text();
+}
+
+BannerRows node_rows(const server::Node& node) {
+  const server::NodeOptions& options = node.options();
+  std::vector<std::string> roles, listeners, directories;
+  if (options.is_broker) roles.emplace_back("broker");
+  if (options.is_controller) roles.emplace_back("controller");
+  const auto bound = node.bound();
+  for (size_t i = 0; i < bound.size(); ++i) {
+    const io::Endpoint address{bound[i].host.empty() ? "0.0.0.0" : bound[i].host, bound[i].port};
+    listeners.push_back(fmt::format("{}://{}", options.listeners[i].name, address.text()));
+  }
+  directories.reserve(options.log_dirs.size());
+  for (const std::string& directory : options.log_dirs)
+    directories.push_back(std::filesystem::absolute(directory).string());
+  std::string metadata = "version " + node.metadata_version();
+  if (node.metadata_version().starts_with("moldau-"))
+    metadata +=
+        " (Apache Kafka nodes cannot join; for a mixed cluster, run moldau storage format before the first "
+        "start)";
+  return {{"node id", fmt::format("{} ({})", options.node_id.value, fmt::join(roles, ", "))},
+          {"cluster id", node.cluster_id()},
+          {"metadata", metadata},
+          {"listeners", fmt::to_string(fmt::join(listeners, ", "))},
+          {"data", fmt::to_string(fmt::join(directories, ", "))},
+          {"metrics", metrics_address(node)}};
+}
+
+}  // namespace
+
+std::string ready_banner(const server::Node& node, bool one_line) {
+  BannerRows rows = node_rows(node);
+  std::string banner = fmt::format("Moldau {} is ready", kVersion);
+  if (one_line) {
+    for (const auto& [name, value] : rows) banner += fmt::format("; {}: {}", name, value);
+    return banner;
+  }
+  rows.emplace_back("to stop", fmt::format("press Ctrl-C, or run kill {}", ::getpid()));
+  if (node.options().is_broker) {
+    const std::string address = client_address(node);
+    rows.emplace_back("to try it", fmt::format("echo hello | kcat -b {} -P -t greetings", address));
+    rows.emplace_back("", fmt::format("kcat -b {} -C -t greetings -o beginning -e", address));
+  }
+  for (const auto& [name, value] : rows) banner += fmt::format("\n  {:<12}{}", name, escape_controls(value));
+  return "\n" + banner + "\n";
+}
+
+}  // namespace moldau::cmd
