@@ -48,7 +48,7 @@ TEST(ProtocolCommand, ReadsAndWritesFrames) {
       "0000000174\n");
   const auto other = run({"decode", "record", "TransactionLogKey", "0", "--framed"}, "0001000174\n");
   EXPECT_EQ(other.code, 1);
-  EXPECT_EQ(other.err, "line 1: TransactionLogKey has type 0, these bytes have 1\n");
+  EXPECT_EQ(other.err, "line 1: TransactionLogKey has type 0, but these bytes have type 1\n");
 }
 
 TEST(ProtocolCommand, NamesEachBadLineAndDoesTheOthers) {
@@ -76,7 +76,7 @@ TEST(ProtocolCommand, SaysWhatAVersionCanNotCarry) {
       "line 1: HeartbeatRequest version 2: groupInstanceId has a value, but this version lacks the field\n"
       "line 2: HeartbeatRequest: groupId can't be null\n"
       "line 3: HeartbeatRequest: generationId is out of its type's range\n"
-      "line 4: HeartbeatRequest: x is no field of this message\n"
+      "line 4: HeartbeatRequest: x is not a field of this message\n"
       "line 5: not JSON at character 2: a name is expected\n");
 }
 

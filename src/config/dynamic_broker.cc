@@ -104,10 +104,11 @@ class Validation {
     for (const auto& [name, only] : kOnlyClass)
       if (key.name == name && !trim(value).empty() && trim(value) != only)
         return invalid_request(fmt::format(
-            "{}={}: classes of others can't be loaded; only {} can be named here", name, value, only));
+            "{}={}: Moldau cannot load Java classes; the only accepted value is {}", name, value, only));
     if (key.effect == Effect::kAtStart)
       return invalid_request(fmt::format(
-          "{} can't be changed while the node runs; change its file and start it anew", key.name));
+          "{} can't be changed while the node runs; change the node's configuration file and restart it",
+          key.name));
     return {};
   }
 
@@ -143,7 +144,7 @@ class Validation {
       const size_t colon = entry.rfind(':');
       if (colon == entry.npos || !parse_integer(entry.substr(colon + 1)))
         return invalid_request(fmt::format(
-            "max.connections.per.ip.overrides={}: each entry is of the form address:number", value));
+            "max.connections.per.ip.overrides={}: each entry must be of the form address:number", value));
     }
     return {};
   }

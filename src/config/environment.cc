@@ -69,7 +69,7 @@ void take_cluster_id(std::string_view name, std::string_view value, Environment&
         " contains quotes, blanks or a comment. They are part of the cluster id; remove them.");
   if (out.cluster_id && out.cluster_id != value)
     out.warnings.emplace_back(
-        "the environment gives two different cluster ids. Set only CLUSTER_ID, which counts first.");
+        "the environment gives two different cluster ids. Set only CLUSTER_ID, which takes precedence.");
   if (!out.cluster_id || name == "CLUSTER_ID") out.cluster_id = value;
 }
 
@@ -82,7 +82,7 @@ Status finish_listeners(Environment& out) {
   if (text("process.roles") == "controller") {
     if (!advertised.empty())
       return fail(ErrorCode::kInvalidConfig,
-                  "KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller. Take it out of the "
+                  "KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller. Remove it from the "
                   "environment.");
     out.properties.erase("advertised.listeners");
   } else if (!advertised.empty() && text("listeners").empty()) {

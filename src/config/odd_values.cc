@@ -70,7 +70,7 @@ std::vector<std::string> odd_value_warnings(const Properties& properties) {
     if (std::ranges::any_of(elements, [](std::string_view path) { return path.starts_with('~'); }))
       warn("begins with ~. It is taken literally, as in Kafka; write the full path.");
     if (std::ranges::any_of(elements, has_two_paths))
-      warn("seems to list several paths without commas. They count as one path, as in Kafka.");
+      warn("seems to list several paths without commas. They are read as one path, as in Kafka.");
   }
   return warnings;
 }

@@ -122,7 +122,7 @@ Result<PropertiesFile> read_properties_file(std::string_view bytes) {
     if (const auto before = out.properties.find(*key);
         before != out.properties.end() && before->second != *text_value)
       out.warnings.push_back(
-          fmt::format("{} is set twice, on lines {} and {}. The last value counts, as in Kafka.", *key,
+          fmt::format("{} is set twice, on lines {} and {}. The last value is used, as in Kafka.", *key,
                       line_of_key[*key], number));
     line_of_key[*key] = number;
     out.properties.insert_or_assign(*key, std::move(*text_value));

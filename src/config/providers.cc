@@ -93,8 +93,8 @@ class ProviderResolver {
     if (simple == "FileConfigProvider") return path_provider(Provider::Kind::kFile, name);
     if (simple == "DirectoryConfigProvider") return path_provider(Provider::Kind::kDirectory, name);
     return invalid_config(
-        fmt::format("{}={}: other providers can't be loaded. Use EnvVarConfigProvider, FileConfigProvider or "
-                    "DirectoryConfigProvider, with {} in front.",
+        fmt::format("{}={}: Moldau cannot load Java classes. Use EnvVarConfigProvider, FileConfigProvider or "
+                    "DirectoryConfigProvider, with the prefix {}",
                     class_key, class_name, kProviderPackage));
   }
 

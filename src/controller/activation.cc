@@ -30,12 +30,12 @@ Status add_first_cluster_id(const ClusterImage& image, const ControllerOptions& 
     if (own.empty() || own == *image.cluster_id()) return {};
     return fail(ErrorCode::kInconsistentClusterId,
                 "the bootstrap records have the cluster id " + *image.cluster_id() +
-                    ", meta.properties has " + own +
-                    ". Restore the one that is wrong, or format the directories of this node anew");
+                    ", but meta.properties has " + own +
+                    ". Restore the one that is wrong, or format this node's directories again");
   }
   const std::string_view id = own.empty() ? new_cluster_id : std::string_view(own);
   if (id.empty())
-    return fail(ErrorCode::kInconsistentClusterId, "nobody has said what the new cluster's id is");
+    return fail(ErrorCode::kInconsistentClusterId, "no cluster id was given for the new cluster");
   records.add(protocol::ClusterIdRecord{.cluster_id = id}, 0);
   return {};
 }
@@ -45,14 +45,14 @@ Status add_missing_cluster_id(const ClusterImage& image, const ControllerOptions
                               Activation& activation) {
   const MetadataVersion& version = image.metadata_version();
   if (!version.cluster_id || image.cluster_id()) return {};
-  const std::string log = "the metadata log is at metadata.version " + std::string(version.name) +
-                          " and doesn't have the cluster's id";
+  const std::string log =
+      "the metadata log is at metadata.version " + std::string(version.name) + " and has no cluster id";
   if (options.cluster_id.empty())
     return fail(ErrorCode::kInconsistentClusterId,
                 log +
-                    ", nor does this node's meta.properties. Format its directories with it: moldau storage "
-                    "format --cluster-id ID --config FILE");
-  activation.what = log + ": writes " + options.cluster_id + ", which meta.properties has";
+                    ", and this node's meta.properties has none either. Format the node's directories with "
+                    "the cluster id: moldau storage format --cluster-id ID --config FILE");
+  activation.what = log + "; writing " + options.cluster_id + " from meta.properties";
   activation.records.add(protocol::ClusterIdRecord{.cluster_id = options.cluster_id}, 0);
   return {};
 }
@@ -70,7 +70,7 @@ Result<Activation> plan_activation(const ImageReplay& state, const RecordBuffer&
   const bool open = state.in_transaction();
   if (open) activation.records.add(protocol::AbortTransactionRecord{.reason = "Controller failover"}, 0);
   if (!begins_cluster(state)) {
-    activation.what = open ? "ends the transaction that is open since offset " +
+    activation.what = open ? "aborting the metadata transaction that has been open since offset " +
                                  std::to_string(state.transaction_start().value)
                            : "";
     TRY(add_missing_cluster_id(open ? state.before_transaction() : state.image(), options, activation));
@@ -85,7 +85,7 @@ Result<Activation> plan_activation(const ImageReplay& state, const RecordBuffer&
   if (image.feature_level(kEligibleLeaderReplicasFeature) > 0)
     add_eligible_leader_configs(image, options, activation.records);
   if (version.transactions) activation.records.add(protocol::EndTransactionRecord{}, 0);
-  activation.what = "the metadata log is empty: writes the bootstrap records (" +
+  activation.what = "the metadata log is empty; writing the bootstrap records (" +
                     std::to_string(bootstrap.size()) + ") at metadata.version " + std::string(version.name);
   return activation;
 }

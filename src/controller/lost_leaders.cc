@@ -64,15 +64,16 @@ std::string tell_lost_leaders(const ControllerView& view) {
   const auto& [topic, partition] = lost.first.front();
   // The tool's shortest way also elects for partitions whose last leader may come back with all records.
   const bool all_are_lost = lost.partitions > 1 && lost.partitions == view.index.leaderless().size();
-  return "nobody leads " + name_first(lost.first, lost.partitions, kMostNamed, name) + ": broker(s) " +
+  return "no leader for " + name_first(lost.first, lost.partitions, kMostNamed, name) + ": broker(s) " +
          name_first(lost.brokers, lost.brokers.size(), kMostNamed,
                     [](BrokerId id) { return std::to_string(id.value); }) +
-         ", the last known to have all records, came back without the log. If that is lost for good, an "
-         "unclean election lets another replica lead, without the records that it lacks; for " +
+         ", the last known to have all records, restarted without the log. If the log is permanently lost, "
+         "an unclean election lets another replica lead, and loses the records that this replica lacks; "
+         "for " +
          name(lost.first.front()) +
          ": kafka-leader-election --bootstrap-server HOST:PORT --election-type unclean --topic " + topic +
          " --partition " + std::to_string(partition.value) +
-         (all_are_lost ? "; for all that nobody leads: with --all-topic-partitions instead" : "");
+         (all_are_lost ? "; for all partitions without a leader: with --all-topic-partitions instead" : "");
 }
 
 }  // namespace moldau

@@ -35,12 +35,11 @@ Status check_metadata_version(const ClusterImage& image, const Features& feature
     if (f.name == needed.name && f.min_supported_version <= needed.level &&
         f.max_supported_version >= needed.level)
       return {};
-  return fail(
-      ErrorCode::kUnsupportedVersion,
-      "Unable to register because the " + std::string(who) +
-          " does not support the finalized metadata.version " + std::string(version.name) +
-          ": only Moldau's nodes do. A cluster that nodes of Apache Kafka shall join is formatted with "
-          "--release-version 4.4-IV2.");
+  return fail(ErrorCode::kUnsupportedVersion, "Unable to register because the " + std::string(who) +
+                                                  " does not support the finalized metadata.version " +
+                                                  std::string(version.name) +
+                                                  ": only Moldau nodes do. To let Apache Kafka nodes join a "
+                                                  "cluster, format it with --release-version 4.4-IV2.");
 }
 
 template <class Request, class Record>

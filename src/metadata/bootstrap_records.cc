@@ -15,12 +15,12 @@ constexpr std::string_view kEligibleLeadersFrom = "4.1-IV0";
 Status check(const std::string& name, int16_t level) {
   if (is_supported(name, level) || (level == 0 && is_feature(name) && name != kMetadataVersionFeature))
     return {};
-  return fail(ErrorCode::kInvalidConfig,
-              name + "=" + std::to_string(level) +
-                  ": a new cluster can't have it. This release knows "
-                  "metadata.version " +
-                  known_metadata_versions() +
-                  ", eligible.leader.replicas.version and quorum.acks.version at 0 and 1, and others at 0");
+  return fail(
+      ErrorCode::kInvalidConfig,
+      name + "=" + std::to_string(level) +
+          ": not supported for a new cluster. This release supports metadata.version " +
+          known_metadata_versions() +
+          ", eligible.leader.replicas.version and quorum.acks.version at 0 and 1, and other features at 0");
 }
 
 int16_t default_level(const SupportedFeature& feature, const MetadataVersion& version,

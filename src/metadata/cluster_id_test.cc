@@ -84,7 +84,8 @@ TEST_F(ClusterIdTest, S30_a_node_registers_with_kafkas_levels_and_says_apart_tha
 
 TEST_F(ClusterIdTest, S35_below_the_level_the_record_is_a_fault) {
   ASSERT_TRUE(level(33));
-  EXPECT_NE(id("a").error().message.find("metadata.version 4.4-IV2 has no such record"), std::string::npos);
+  EXPECT_NE(id("a").error().message.find("metadata.version 4.4-IV2 does not support this record type"),
+            std::string::npos);
   ImageReplay empty;
   RecordBuffer buffer;
   buffer.add(protocol::ClusterIdRecord{.cluster_id = "a"}, 0);
@@ -96,7 +97,8 @@ TEST_F(ClusterIdTest, S35_a_second_one_is_the_same_or_a_fault) {
   ASSERT_TRUE(id("a"));
   EXPECT_TRUE(id("a"));
   const Status other = id("b");
-  EXPECT_NE(other.error().message.find("CLUSTER_ID_RECORD: the cluster's id is a and would become b"),
+  EXPECT_NE(other.error().message.find(
+                "CLUSTER_ID_RECORD: the cluster id is a, but the record would change it to b"),
             std::string::npos)
       << other.error().message;
 }
@@ -181,7 +183,7 @@ TEST(BootstrapRecords, S37_a_level_that_isnt_known_makes_none) {
   for (const int16_t level : {0, 6, 34, 999, 1001}) {
     const auto records = bootstrap_records({{version, level}});
     ASSERT_FALSE(records) << level;
-    EXPECT_NE(records.error().message.find("This release knows metadata.version 7 to 33 and 1000"),
+    EXPECT_NE(records.error().message.find("This release supports metadata.version 7 to 33 and 1000"),
               std::string::npos)
         << records.error().message;
   }

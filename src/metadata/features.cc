@@ -149,7 +149,7 @@ Status check_supported(const FeatureLevels& levels) {
   if (version && !find_metadata_version(*version))
     return fail(ErrorCode::kUnsupportedVersion,
                 "the cluster's metadata has metadata.version " + std::to_string(*version) +
-                    ", this release supports levels " + known_metadata_versions() +
+                    ", but this release supports levels " + known_metadata_versions() +
                     ". Start a release that supports it, or change the level with one that does: "
                     "kafka-features --help");
   std::string have, way_out;
@@ -160,13 +160,12 @@ Status check_supported(const FeatureLevels& levels) {
     way_out += " --feature " + name + "=" + std::to_string(can.max_level);
   });
   if (have.empty()) return {};
-  return fail(ErrorCode::kUnsupportedVersion, "the cluster's metadata has " + have +
-                                                  ", which this release doesn't support. Lower it with an "
-                                                  "Apache Kafka node: kafka-features downgrade" +
-                                                  way_out +
-                                                  ". Of a cluster that never ran, empty the directories and "
-                                                  "format them with" +
-                                                  way_out);
+  return fail(ErrorCode::kUnsupportedVersion,
+              "the cluster's metadata has " + have +
+                  ", which this release doesn't support. Lower it with an "
+                  "Apache Kafka node: kafka-features downgrade" +
+                  way_out + ". If the cluster has never run, empty the directories and format them with" +
+                  way_out);
 }
 
 }  // namespace moldau

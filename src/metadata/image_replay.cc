@@ -68,10 +68,10 @@ Status ImageReplay::apply(const protocol::MetadataRecord& record, const RecordPo
 }
 
 Status ImageReplay::begin_transaction(const RecordPosition& at) {
-  if (in_snapshot_) return fail(ErrorCode::kInvalidRecord, "a snapshot has no transactions");
+  if (in_snapshot_) return fail(ErrorCode::kInvalidRecord, "a snapshot must not contain transactions");
   if (in_transaction())
     return fail(ErrorCode::kInvalidRecord,
-                "one is open since offset " + std::to_string(transaction_start_.value));
+                "another transaction has been open since offset " + std::to_string(transaction_start_.value));
   before_transaction_ = Saved{image_, delta_};
   transaction_start_ = at.offset;
   return {};

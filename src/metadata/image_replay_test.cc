@@ -146,7 +146,7 @@ Status one(ImageReplay& r, const Record& record, int16_t version = 0) {
 
 TEST(ImageReplayFaults, name_the_record_and_its_offset) {
   const std::pair<std::string, std::function<Status(ImageReplay&)>> cases[] = {
-      {"ACCESS_CONTROL_ENTRY_RECORD: this release can't hold it",
+      {"ACCESS_CONTROL_ENTRY_RECORD: this release does not support the record's content",
        [](ImageReplay& r) { return one(r, protocol::AccessControlEntryRecord{}); }},
       {"UNREGISTER_BROKER_RECORD: broker 5 isn't registered",
        [](ImageReplay& r) { return one(r, protocol::UnregisterBrokerRecord{.broker_id = 5}); }},
@@ -156,7 +156,7 @@ TEST(ImageReplayFaults, name_the_record_and_its_offset) {
        [](ImageReplay& r) { return one(r, protocol::PartitionChangeRecord{.partition_id = 0}, 2); }},
       {"END_TRANSACTION_RECORD: no transaction is open",
        [](ImageReplay& r) { return one(r, protocol::EndTransactionRecord{}); }},
-      {"PRODUCER_IDS_RECORD: its next producer id 5 isn't above 5",
+      {"PRODUCER_IDS_RECORD: the record's next producer id 5 is not greater than the current one, 5",
        [](ImageReplay& r) {
          EXPECT_TRUE(one(r, protocol::ProducerIdsRecord{.next_producer_id = 5}));
          return one(r, protocol::ProducerIdsRecord{.next_producer_id = 5});
@@ -193,7 +193,7 @@ TEST(Features, levels_that_this_release_lacks_are_refused_with_the_way_out) {
       "the cluster's metadata has group.version at level 1, share.version at level 2, which this "
       "release doesn't support. Lower "
       "it with an Apache Kafka node: kafka-features downgrade --feature group.version=0 --feature "
-      "share.version=0. Of a cluster that never ran, empty the directories and format them with --feature "
+      "share.version=0. If the cluster has never run, empty the directories and format them with --feature "
       "group.version=0 --feature share.version=0");
   levels.set("metadata.version", 34);
   EXPECT_NE(check_supported(levels).error().message.find("supports levels 7 to 33 and 1000"),

@@ -29,7 +29,7 @@ Status RecordApplier::check_broker(int32_t id, int64_t epoch) const {
   if (!broker) return fault("broker " + std::to_string(id) + " isn't registered");
   if (broker->epoch.value != epoch)
     return fault("broker " + std::to_string(id) + " has epoch " + std::to_string(broker->epoch.value) +
-                 ", the record " + std::to_string(epoch));
+                 ", but the record has epoch " + std::to_string(epoch));
   return {};
 }
 
@@ -141,7 +141,7 @@ Status RecordApplier::on(const protocol::PartitionRecord& record) {
   if (!topic) return fault("there is no topic " + record.topic_id.text());
   if (topic->partition(partition)) return fault(text(partition, record.topic_id) + " exists already");
   if (!record.directories.empty() && record.directories.size() != record.replicas.size())
-    return fault(text(partition, record.topic_id) + " has not as many directories as replicas");
+    return fault(text(partition, record.topic_id) + " has different numbers of directories and replicas");
   const PartitionRegistration created = PartitionRegistration::from_record(record);
   image_.topics_.update_existing(record.topic_id,
                                  [&](TopicImage& t) { t.partitions.set(partition, created); });
@@ -158,7 +158,8 @@ Status RecordApplier::on(const protocol::PartitionChangeRecord& record) {
     const size_t replicas = record.replicas ? record.replicas->size() : old->replicas.size();
     const size_t directories = record.directories ? record.directories->size() : old->directories.size();
     if (directories && replicas != directories)
-      return fault(text(partition, record.topic_id) + " would have not as many directories as replicas");
+      return fault(text(partition, record.topic_id) +
+                   " would have different numbers of directories and replicas");
   }
   return change_partition(record.topic_id, partition, [&](PartitionRegistration& p) { p.apply(record); });
 }
@@ -217,9 +218,9 @@ Status RecordApplier::on(const protocol::ClusterIdRecord& record) {
   const MetadataVersion* version = find_metadata_version(level);
   if (!version || !version->cluster_id)
     return fault("metadata.version " + (version ? std::string(version->name) : std::to_string(level)) +
-                 " has no such record");
+                 " does not support this record type");
   if (image_.cluster_id_ && *image_.cluster_id_ != record.cluster_id)
-    return fault("the cluster's id is " + *image_.cluster_id_ + " and would become " +
+    return fault("the cluster id is " + *image_.cluster_id_ + ", but the record would change it to " +
                  std::string(record.cluster_id));
   image_.cluster_id_ = std::string(record.cluster_id);
   observer_.on_cluster_id();
@@ -247,8 +248,8 @@ Status RecordApplier::on(const protocol::ClientQuotaRecord& record) {
 
 Status RecordApplier::on(const protocol::ProducerIdsRecord& record) {
   if (image_.next_producer_id_ && record.next_producer_id <= *image_.next_producer_id_)
-    return fault("its next producer id " + std::to_string(record.next_producer_id) + " isn't above " +
-                 std::to_string(*image_.next_producer_id_));
+    return fault("the record's next producer id " + std::to_string(record.next_producer_id) +
+                 " is not greater than the current one, " + std::to_string(*image_.next_producer_id_));
   image_.next_producer_id_ = record.next_producer_id;
   observer_.on_producer_ids();
   return {};

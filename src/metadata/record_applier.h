@@ -48,7 +48,7 @@ class RecordApplier {
   Status on(const protocol::ZkMigrationStateRecord&) { return {}; }  // of a former life with ZooKeeper
   template <class Other>
   Status on(const Other&) {
-    return fail(ErrorCode::kInvalidRecord, "this release can't hold it");
+    return fail(ErrorCode::kInvalidRecord, "this release does not support the record's content");
   }
 
   ClusterImage& image_;

@@ -21,12 +21,11 @@ inline Status check_own_directories(const ClusterImage& image, BrokerId broker,
     const auto shared =
         std::ranges::find_if(registered.log_dirs, [&](const Uuid& id) { return wanted.contains(id); });
     if (shared == registered.log_dirs.end()) return;
-    own = fail(
-        ErrorCode::kInvalidRegistration,
-        "broker " + std::to_string(broker.value) + " has a directory with directory.id=" + shared->text() +
-            ", which broker " + std::to_string(other.value) +
-            " is registered with: one is a copy of the other, which needs an id of its own; its next start "
-            "makes one after sed -i '/^directory.id=/d' DIRECTORY/meta.properties");
+    own = fail(ErrorCode::kInvalidRegistration,
+               "broker " + std::to_string(broker.value) + " has a directory with directory.id=" +
+                   shared->text() + ", which broker " + std::to_string(other.value) +
+                   " is registered with: one directory is a copy of the other. To give the copy a new id at "
+                   "its next start, run: sed -i '/^directory.id=/d' DIRECTORY/meta.properties");
   });
   return own;
 }
@@ -35,13 +34,13 @@ inline Status check_own_directories(const ClusterImage& image, BrokerId broker,
 inline Status check_same_cluster(BrokerId broker, std::string_view its_cluster, std::string_view cluster) {
   if (its_cluster == cluster) return {};
   const std::string name(cluster.empty() ? "ID" : cluster);
-  return fail(
-      ErrorCode::kInconsistentClusterId,
-      "broker " + std::to_string(broker.value) + " belongs to cluster " + std::string(its_cluster) +
-          ", the active controller to " + (cluster.empty() ? "another one" : "cluster " + name) +
-          ": name the first one's controllers in its configuration, or format empty directories for the "
-          "second: moldau storage format --cluster-id " +
-          name + " --config FILE");
+  return fail(ErrorCode::kInconsistentClusterId,
+              "broker " + std::to_string(broker.value) + " belongs to cluster " + std::string(its_cluster) +
+                  ", but the active controller belongs to " +
+                  (cluster.empty() ? "another cluster" : "cluster " + name) +
+                  ". Configure the broker with the controllers of its own cluster, or format empty "
+                  "directories for the controller's cluster: moldau storage format --cluster-id " +
+                  name + " --config FILE");
 }
 
 }  // namespace moldau

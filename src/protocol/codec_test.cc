@@ -104,13 +104,13 @@ TEST(Codec, TheCheckFindsWhatAVersionCanNotCarry) {
             "HeartbeatRequest version 2: groupInstanceId has a value, but this version lacks the field");
   EXPECT_EQ(sentence(HeartbeatRequest{.group_instance_id = "i"}, 3), "");
   EXPECT_EQ(sentence(MetadataRequest{.topics = std::nullopt}, 0),
-            "MetadataRequest version 0: topics is null, which this version can't say");
+            "MetadataRequest version 0: topics is null, which this version does not allow");
   EXPECT_EQ(sentence(MetadataRequest{.topics = std::nullopt}, 1), "");
   MetadataRequest nameless;
   nameless.topics->emplace_back();
   nameless.topics->push_back({.name = std::nullopt});
   EXPECT_EQ(sentence(nameless, 9),
-            "MetadataRequest version 9: topics[1].name is null, which this version can't say");
+            "MetadataRequest version 9: topics[1].name is null, which this version does not allow");
   EXPECT_EQ(sentence(nameless, 10), "");
   const std::string longer(32768, 'x');
   EXPECT_EQ(sentence(HeartbeatRequest{.group_id = longer}, 4),

@@ -114,10 +114,11 @@ class EncodableCheck {
     const StructInfo& info = *field.structure;
     if (!field.is(FieldInfo::kArray)) {
       const void* value = struct_value(field, at);
-      return value ? structure(info, value) : nullable || refuse("is null, which this version can't say");
+      return value ? structure(info, value)
+                   : nullable || refuse("is null, which this version does not allow");
     }
     const StructArray elements = struct_array(field, at);
-    if (elements.null) return nullable || refuse("is null, which this version can't say");
+    if (elements.null) return nullable || refuse("is null, which this version does not allow");
     for (size_t i = 0; i < elements.count; ++i) {
       if (structure(info, elements.first + i * info.size)) continue;
       where_ = "[" + std::to_string(i) + "]." + where_;
@@ -131,7 +132,7 @@ class EncodableCheck {
     if constexpr (kStandsInArray<T>) {
       if (field.is(FieldInfo::kArray)) {
         const auto* values = scalar_array<T>(field, at);
-        if (!values) return nullable || refuse("is null, which this version can't say");
+        if (!values) return nullable || refuse("is null, which this version does not allow");
         for (const T& v : *values)
           if (!fits(v)) return refuse("has a string of more than 32767 bytes");
         return true;
@@ -140,7 +141,7 @@ class EncodableCheck {
     if constexpr (kMayBeNull<T>) {
       if (field.is(FieldInfo::kOptional)) {
         const auto& value = as<std::optional<T>>(at);
-        if (!value) return nullable || refuse("is null, which this version can't say");
+        if (!value) return nullable || refuse("is null, which this version does not allow");
         return fits(*value) || refuse("is longer than 32767 bytes");
       }
     }

@@ -35,7 +35,7 @@ Result<RequestHead> decode_request_header(Decoder& in) {
   if (!peek.ok()) return fail(ErrorCode::kInvalidRequest, "a request of less than 4 bytes");
   const ApiInfo* api = find_api(key);
   if (!api || api->versions.empty())
-    return fail(ErrorCode::kInvalidRequest, "no API has the key " + std::to_string(key));
+    return fail(ErrorCode::kInvalidRequest, "unknown API key " + std::to_string(key));
   RequestHead head{api, {}};
   if (auto done = decode(in, request_header_version(*api, version), head.header); !done)
     return fail(ErrorCode::kInvalidRequest, std::move(done).error().message);
@@ -77,7 +77,8 @@ Result<RecordFrame> decode_record_frame(Decoder& in) {
   const uint32_t frame = in.uvarint();
   const uint32_t type = in.uvarint();
   const uint32_t version = in.uvarint();
-  if (!in.ok()) return fail(ErrorCode::kCorruptMessage, "a record ends within its frame");
+  if (!in.ok())
+    return fail(ErrorCode::kCorruptMessage, "a record is too short for its type and version fields");
   if (frame != kRecordFrameVersion)
     return fail(ErrorCode::kCorruptMessage,
                 "a record has frame version " + std::to_string(frame) + " instead of 1");
@@ -114,10 +115,12 @@ Result<int16_t> decode_framed(const MessageInfo& info, Decoder& in, void* messag
   } else if (info.kind == MessageKind::kCoordinatorValue || info.version_prefix) {
     version = in.i16();
   }
-  if (!in.ok()) return fail(ErrorCode::kCorruptMessage, std::string(info.name) + " ends within its frame");
+  if (!in.ok())
+    return fail(ErrorCode::kCorruptMessage,
+                std::string(info.name) + " is too short for its type and version fields");
   if (type != info.key)
     return fail(ErrorCode::kCorruptMessage, std::string(info.name) + " has type " + std::to_string(info.key) +
-                                                ", these bytes have " + std::to_string(type));
+                                                ", but these bytes have type " + std::to_string(type));
   TRY(decode(info, in, version, message));
   return version;
 }

@@ -18,7 +18,7 @@ class JsonReader {
     if (json.kind != Kind::kObject) return refuse("must be an object");
     for (const auto& [name, value] : json.members) {
       const FieldInfo* field = find(info, name);
-      if (!field) return where_ = name, refuse("is no field of this message");
+      if (!field) return where_ = name, refuse("is not a field of this message");
       if (this->value(*field, member(at, *field), value)) continue;
       const bool within = !where_.empty() && where_.front() != '[';
       where_ = name + (within ? "." + where_ : where_);

@@ -52,7 +52,7 @@ class Parser {
     skip_space();
     if (ok && at_ == text_.size()) return value;
     return fail(ErrorCode::kInvalidRequest, "not JSON at character " + std::to_string(at_ + 1) + ": " +
-                                                (ok ? "something follows the value" : why_));
+                                                (ok ? "unexpected text after the value" : why_));
   }
 
  private:
@@ -147,9 +147,9 @@ class Parser {
     uint32_t first = 0, second = 0;
     if (c != 'u' || !hex4(first)) return refuse("an unknown escape");
     if (first < 0xd800 || first >= 0xe000) return append_utf8(out, first), true;
-    if (first >= 0xdc00 || !text_.substr(at_ + 1).starts_with("\\u")) return refuse("half a surrogate pair");
+    if (first >= 0xdc00 || !text_.substr(at_ + 1).starts_with("\\u")) return refuse("an unpaired surrogate");
     at_ += 2;
-    if (!hex4(second) || second < 0xdc00 || second >= 0xe000) return refuse("half a surrogate pair");
+    if (!hex4(second) || second < 0xdc00 || second >= 0xe000) return refuse("an unpaired surrogate");
     return append_utf8(out, 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00)), true;
   }
   // Four digits behind the current character; ends at the last of them.

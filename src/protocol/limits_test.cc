@@ -52,13 +52,13 @@ TEST(Limits, ArraysNeedTheirBytesAndHaveAtMostAMillionElements) {
   // Metadata version 1: an array of names, each of 2 bytes at least.
   EXPECT_EQ(refusal<MetadataRequest>("\x00\x00\x00\x02\x00\x00\x00\x00"sv, 1), "");
   EXPECT_EQ(refusal<MetadataRequest>("\x00\x00\x00\x02\x00\x00\x00"sv, 1),
-            "MetadataRequest version 1, topics at byte 0 of 7: an array that has more elements than the "
-            "input has room for");
+            "MetadataRequest version 1, topics at byte 0 of 7: an array declares more elements than the "
+            "input can contain");
   EXPECT_EQ(refusal<MetadataRequest>("\x7f\xff\xff\xff"sv, 1),
             "MetadataRequest version 1, topics at byte 0 of 4: an array of more than 1,000,000 elements");
   EXPECT_EQ(refusal<MetadataRequest>("\x00\x0f\x42\x40"sv, 1),
-            "MetadataRequest version 1, topics at byte 0 of 4: an array that has more elements than the "
-            "input has room for");
+            "MetadataRequest version 1, topics at byte 0 of 4: an array declares more elements than the "
+            "input can contain");
   EXPECT_EQ(refusal<MetadataRequest>("\x00\x0f\x42\x40"s + zeros(2'000'000), 1), "")
       << "a million empty names";
   EXPECT_EQ(

@@ -32,7 +32,7 @@ Result<VersionedRecord> decode_metadata_record(Bytes value) {
   TRY(decode(in, frame.version, out.record));
   if (in.remaining() > 0)
     return fail(ErrorCode::kCorruptMessage,
-                "a metadata record has " + std::to_string(in.remaining()) + " bytes too many");
+                "a metadata record has " + std::to_string(in.remaining()) + " extra bytes at its end");
   return out;
 }
 

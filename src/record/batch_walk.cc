@@ -42,12 +42,12 @@ std::string describe(const NextBatch& next) {
   switch (next.flaw) {
     case BatchFlaw::kLength:
       return "its length field is " + std::to_string(load_be<int32_t>(next.bytes.data() + 8)) +
-             ", less than any batch has";
+             ", which is below the minimum size of a batch";
     case BatchFlaw::kMagic:
-      return "its magic is " + std::to_string(next.magic) + ", and there are only 0, 1 and 2";
+      return "its magic is " + std::to_string(next.magic) + ", but only 0, 1 and 2 exist";
     case BatchFlaw::kCrc:
       if (next.magic != kMagic2) return "its checksum does not match its bytes";
-      return "its checksum is " + std::to_string(next.header().crc()) + ", and its bytes give " +
+      return "its checksum is " + std::to_string(next.header().crc()) + ", but the computed checksum is " +
              std::to_string(batch_crc(next.bytes.first(next.size)));
     case BatchFlaw::kNone: break;
   }

@@ -65,7 +65,7 @@ void Decompressor::close() {
 
 Result<std::string> Decompressor::whole(Codec codec, Bytes compressed, size_t at_most) {
   if (!open(codec, compressed))
-    return damaged("there is no codec " + std::to_string(static_cast<int>(codec)));
+    return damaged("unknown compression codec " + std::to_string(static_cast<int>(codec)));
   std::string out;
   Result<size_t> last = size_t{1};
   while (last && *last > 0 && out.size() <= at_most) {

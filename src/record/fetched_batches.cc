@@ -11,8 +11,9 @@ Result<Bytes> whole_batches(Bytes records, std::optional<LeaderEpoch> newest) {
     if (next.whole() && !newest) continue;
     if (next.what != BatchFound::kBatch) return fail(ErrorCode::kCorruptMessage, describe(next));
     if (const LeaderEpoch epoch = next.header().leader_epoch(); newest && epoch > *newest)
-      return fail(ErrorCode::kCorruptMessage, "it is of epoch " + std::to_string(epoch.value) +
-                                                  ", its leader of epoch " + std::to_string(newest->value));
+      return fail(ErrorCode::kCorruptMessage, "it has leader epoch " + std::to_string(epoch.value) +
+                                                  ", which is later than the current leader epoch " +
+                                                  std::to_string(newest->value));
   }
 }
 

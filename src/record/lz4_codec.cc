@@ -46,7 +46,7 @@ class Lz4Decoder final : public Decoder {
   }
 
   Result<size_t> read(MutableBytes into) override {
-    if (!readable_) return damaged("lz4: this isn't a frame of independent blocks");
+    if (!readable_) return damaged("lz4: the data is not a frame of independent blocks");
     while (!ended_) {
       size_t produced = into.size();
       size_t consumed = rest_.size();

@@ -20,7 +20,8 @@ std::expected<BatchHeader, ProduceRefusal> find_only_batch(Bytes records, const 
   switch (first.what) {
     case BatchFound::kBatch: break;
     case BatchFound::kEnd:
-    case BatchFound::kTruncated: return refuse(ErrorCode::kInvalidRecord, "there is no whole record batch");
+    case BatchFound::kTruncated:
+      return refuse(ErrorCode::kInvalidRecord, "the request has no complete record batch");
     case BatchFound::kOldMagic:
       return refuse(ErrorCode::kInvalidRecord, "the batch can't be written: " + describe(first));
     case BatchFound::kCorrupt:
@@ -37,7 +38,8 @@ std::expected<BatchHeader, ProduceRefusal> find_only_batch(Bytes records, const 
     case BatchFound::kEnd:
     case BatchFound::kTruncated: return batch;
     case BatchFound::kCorrupt:
-      return refuse(ErrorCode::kCorruptMessage, "what follows the batch is none: " + describe(second));
+      return refuse(ErrorCode::kCorruptMessage,
+                    "the bytes after the batch are not a valid batch: " + describe(second));
     default: return refuse(ErrorCode::kInvalidRecord, "there is more than one record batch");
   }
 }
@@ -50,18 +52,18 @@ ProduceRefusal refusal(ErrorCode code, std::string message) {
 std::optional<ProduceRefusal> check_header(const BatchHeader& b, const ProduceRules& rules) {
   const bool client = rules.author == BatchAuthor::kClient;
   if (client && b.base_offset() != Offset(0))
-    return refusal(
-        ErrorCode::kInvalidRecord,
-        "the batch's base offset is " + std::to_string(b.base_offset().value) + ", and a producer's is 0");
+    return refusal(ErrorCode::kInvalidRecord, "the batch's base offset is " +
+                                                  std::to_string(b.base_offset().value) +
+                                                  ", but a producer must send 0");
   if (b.size() > static_cast<size_t>(rules.max_message_bytes))
     return refusal(ErrorCode::kMessageTooLarge, "the batch has " + std::to_string(b.size()) +
-                                                    " bytes, and max.message.bytes is " +
+                                                    " bytes, but max.message.bytes is " +
                                                     std::to_string(rules.max_message_bytes));
   if (!crc_matches(b.bytes()))
     return refusal(ErrorCode::kCorruptMessage, "the batch is damaged: its checksum doesn't match its bytes");
   if (static_cast<int8_t>(b.codec()) > static_cast<int8_t>(Codec::kZstd))
     return refusal(error_code(RecordFault::kUnknownCodec),
-                   "there is no codec " + std::to_string(static_cast<int>(b.codec())));
+                   "unknown compression codec " + std::to_string(static_cast<int>(b.codec())));
   if (!client) return std::nullopt;
   if (b.last_offset_delta() < 0 || b.record_count() <= 0 || b.last_offset_delta() != b.record_count() - 1)
     return refusal(ErrorCode::kInvalidRecord, "the batch claims " + std::to_string(b.record_count()) +
@@ -87,7 +89,7 @@ class RecordJudge {
     if (r.offset_delta != index_) [[unlikely]]
       return wrong_delta_ = r.offset_delta, Visit::kStop;
     if (rules_.compacted && !r.has_key()) [[unlikely]]
-      add_error(false, "a topic with cleanup.policy=compact takes no record without a key");
+      add_error(false, "a topic with cleanup.policy=compact requires a key in every record");
     else
       check_timestamp(r);
     if (r.timestamp > max_timestamp_) max_timestamp_ = r.timestamp, max_index_ = index_;
@@ -129,7 +131,7 @@ class RecordJudge {
         "timestamp " + std::to_string(r.timestamp) + " is more than message.timestamp.before.max.ms=" +
             std::to_string(rules_.timestamp_before_max_ms) +
             " before or message.timestamp.after.max.ms=" + std::to_string(rules_.timestamp_after_max_ms) +
-            " after the broker's " + std::to_string(rules_.now_ms));
+            " after the broker's time " + std::to_string(rules_.now_ms));
   }
   void add_error(bool timestamp, std::string message) {
     any_timestamp_ |= timestamp;
@@ -216,7 +218,7 @@ ProduceVerdict ProduceValidator::check_records(const BatchHeader& b, const Produ
   if (rebuilt.size() > static_cast<size_t>(rules.max_message_bytes))
     return refuse(ErrorCode::kMessageTooLarge, "compressed with " + std::string(codec_name(valid.codec)) +
                                                    ", the batch has " + std::to_string(rebuilt.size()) +
-                                                   " bytes, and max.message.bytes is " +
+                                                   " bytes, but max.message.bytes is " +
                                                    std::to_string(rules.max_message_bytes));
   finish_rebuilt(rebuilt, valid);
   valid.rebuilt = std::move(rebuilt);

@@ -17,15 +17,15 @@ const char* what(RecordFault fault) {
   switch (fault) {
     case RecordFault::kNone: break;
     case RecordFault::kCount: return "the batch claims a negative number of records";
-    case RecordFault::kCutOff: return "the batch ends before the record does";
+    case RecordFault::kCutOff: return "the record extends beyond the end of the batch";
     case RecordFault::kMalformed: return "the sizes of its fields don't add up to its length";
-    case RecordFault::kTrailing: return "the batch goes on after its last record";
+    case RecordFault::kTrailing: return "the batch has extra bytes after its last record";
     case RecordFault::kTooLarge: return "the record is larger than max.decompressed.message.bytes allows";
-    case RecordFault::kUnknownCodec: return "the batch is compressed with a codec that doesn't exist";
+    case RecordFault::kUnknownCodec: return "the batch is compressed with an unknown codec";
     case RecordFault::kDamaged: return "the compressed records are damaged";
-    case RecordFault::kExpands: return "the compressed records expand beyond all measure";
+    case RecordFault::kExpands: return "the compressed records exceed the limit for their decompressed size";
   }
-  return "nothing is wrong";
+  return "no error";
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ class SnappyDecoder final : public Decoder {
   }
 
   Result<size_t> read(MutableBytes into) override {
-    if (failed_) return damaged("snappy: there is no data, or none that this version reads");
+    if (failed_) return damaged("snappy: the data is empty or in an unsupported format");
     while (block_.empty() && !rest_.empty()) {
       TRY_ASSIGN(const Bytes compressed, next_block());
       if (compressed.empty()) continue;
@@ -75,12 +75,13 @@ class SnappyDecoder final : public Decoder {
     if (rest_[0] == kXerialMagic[0]) {  // as a size it would be negative
       if (!starts_with_header()) return damaged("snappy: a block has a negative size");
       skip_header();
-      if (failed_) return damaged("snappy: a header of a version that isn't read");
+      if (failed_) return damaged("snappy: the header has an unsupported version");
       return Bytes{};
     }
     const int32_t size = load_be<int32_t>(rest_.data());
     if (size <= 0 || static_cast<size_t>(size) > rest_.size() - 4)
-      return damaged("snappy: a block of " + std::to_string(size) + " bytes doesn't fit");
+      return damaged("snappy: a block of " + std::to_string(size) +
+                     " bytes extends beyond the end of the data");
     const Bytes block = rest_.subspan(4, static_cast<size_t>(size));
     rest_ = rest_.subspan(4 + block.size());
     return block;
@@ -91,7 +92,7 @@ class SnappyDecoder final : public Decoder {
     // The most that an element gives is 64 bytes for 3; a block that claims more is never worth the memory.
     if (!snappy::GetUncompressedLength(chars(block.data()), block.size(), &size) ||
         size > block.size() * 64 / 3 + 64)
-      return damaged("snappy: a block claims more than it can hold");
+      return damaged("snappy: a block declares an impossible decompressed size");
     return size;
   }
 

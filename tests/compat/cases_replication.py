@@ -196,7 +196,7 @@ def replicas_that_are_throttled_wait_and_no_others(context):
 
 def elect_as_the_log_says(cluster, topic):
     """The active controller names partitions whose leader came back without its log, and the command that elects another one."""
-    command = re.compile(r"nobody leads .*: kafka-(leader-election) (.* --topic \S+ --partition \d+)")
+    command = re.compile(r"no leader for .*: kafka-(leader-election) (.* --topic \S+ --partition \d+)")
 
     def told():
         return next(filter(None, (command.search(b.process.output()) for b in cluster.brokers.values())), None)

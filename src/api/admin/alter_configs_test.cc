@@ -90,7 +90,7 @@ TEST(AlterConfigsTest, ABrokersValuesAreCheckedHere) {
       {"1", "log.cleaner.dedupe.buffer.size", kSet, "5", "1MB per cleaner thread"},
       {"1", "group.consumer.assignment.interval.ms", kSet, "99999",
        "less than or equal to group.consumer.max"},
-      {"1", "principal.builder.class", kSet, "x.Y", "classes of others"},
+      {"1", "principal.builder.class", kSet, "x.Y", "cannot load Java classes"},
   };
   for (const BrokerCase& c : cases) {
     TestBench bench;

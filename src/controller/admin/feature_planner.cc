@@ -153,7 +153,7 @@ Status check_quorum_acks_unused(const ClusterImage& image) {
   });
   if (user.empty()) return {};
   return invalid(user +
-                 " still elects by quorum. That ends once it has a leader and enough replicas in sync.");
+                 " still uses quorum elections. Retry when it has a leader and enough replicas in sync.");
 }
 
 Status check_update(const ControllerView& view, const UpdateFeaturesRequest::FeatureUpdateKey& update,

@@ -399,7 +399,7 @@ TEST(ControllerDriver, a_cluster_with_a_feature_that_this_release_lacks_is_refus
   w.world().restart(w.node(), sim::Crash::kProcessKill);
   ASSERT_TRUE(w.until([&] { return !w.faults.empty(); }));
   EXPECT_NE(
-      w.faults[0].find("kafka-features downgrade --feature group.version=0. Of a cluster that never ran"),
+      w.faults[0].find("kafka-features downgrade --feature group.version=0. If the cluster has never run"),
       std::string::npos)
       << w.faults[0];
 }

@@ -60,7 +60,7 @@ std::string describe_awaited_reports(const ControllerView& view) {
                         each.which.partition.value, fmt::join(each.waits_for, "; "));
   if (line.empty()) return line;
   return line +
-         "moldau controller status lists all such partitions. If those brokers are gone for good, "
+         "moldau controller status lists all such partitions. If those brokers are permanently lost, "
          "kafka-leader-election --election-type unclean elects the longest remaining log, which may lack "
          "records.";
 }

@@ -23,13 +23,13 @@ struct LeaderSelector {
 };
 
 inline constexpr LeaderSelector kLeaderSelectors[] = {
-    {Election::kOnline, "ONLINE", "the leader, if valid", "the first valid one of the target replicas",
+    {Election::kOnline, "ONLINE", "the leader, if valid", "the first valid target replica",
      "the last known leader, if acceptable (unclean)", "offline, reassigned, controlled shutdown"},
-    {Election::kPreferred, "PREFERRED", "the first of the target replicas, if valid",
-     "the leader, if valid; the next valid one", "the last known leader, if acceptable (unclean)",
-     "preferred"},
-    {Election::kUnclean, "UNCLEAN", "as ONLINE", "the first acceptable one of the target replicas (unclean)",
-     "", "offline, with unclean election"},
+    {Election::kPreferred, "PREFERRED", "the first target replica, if valid",
+     "the leader, if valid; otherwise the next valid target replica",
+     "the last known leader, if acceptable (unclean)", "preferred"},
+    {Election::kUnclean, "UNCLEAN", "as ONLINE", "the first acceptable target replica (unclean)", "",
+     "offline, with unclean election"},
 };
 
 struct Candidates {

@@ -25,15 +25,17 @@ bool has_duplicates(const ReplicaList& ids) {  // they are few
 // P1, P2 and the invariants of placeholders.
 std::string why_impossible(const PartitionRegistration& p) {
   if (p.replicas.empty() || p.directories.size() != p.replicas.size() || has_duplicates(p.replicas))
-    return "its replicas don't fit together";
+    return "its replica list is empty, has duplicates, or does not match its directories";
   if (p.has_leader() && !p.isr.contains(p.leader)) return "its leader isn't in the ISR";
   if (has_duplicates(p.isr)) return "its ISR names a replica twice";
   for (int32_t id : p.isr.raw())
     if (id < 0 || !p.replicas.contains(BrokerId(id)) || p.elr.contains(BrokerId(id)))
-      return "its ISR has " + std::to_string(id) + ", which can't be in it";
+      return "its ISR has " + std::to_string(id) +
+             ", which is a placeholder, not a replica, or an eligible leader replica";
   for (int32_t id : p.elr.raw())
     if (id < 0 || !p.replicas.contains(BrokerId(id)))
-      return "its eligible leader replicas have " + std::to_string(id);
+      return "its eligible leader replicas include a placeholder or a broker that is not a replica: " +
+             std::to_string(id);
   for (int32_t id : p.adding_replicas.raw())
     if (id < 0) return "it would add a placeholder";
   return {};
@@ -85,7 +87,8 @@ Acceptable acceptable_leaders(const ClusterImage& image, const PartitionRegistra
 std::string why_illegal(const ClusterImage& image, const PartitionRegistration& before,
                         const PartitionRegistration& after) {
   if (std::string why = why_impossible(after); !why.empty()) return why;
-  if (moves_strangers(after) && !moves_strangers(before)) return "it would move what isn't its replica";
+  if (moves_strangers(after) && !moves_strangers(before))
+    return "its reassignment would add or remove a broker that is not a replica";
   const PartitionState from = state_of(&before), to = state_of(&after);
   if (!find_transition(from, to)) return "it would go from " + pair_of(name_of(from), name_of(to));
   for (int32_t id : before.replicas.raw()) {
@@ -147,8 +150,9 @@ PartitionChanges::Outcome PartitionChanges::apply(const TopicImage& topic, const
   const PartitionRegistration& now = *find(topic, target.which.partition);  // the target may be of the image
   PartitionRegistration after = now;
   after.apply(*record);
-  const std::string why = loses_member(target, now, after) ? "it would lose a member while it has slack"
-                                                           : why_illegal(view_.image, now, after);
+  const std::string why = loses_member(target, now, after)
+                              ? "its ISR would lose a member before quorum acknowledgements allow it"
+                              : why_illegal(view_.image, now, after);
   if (!why.empty()) {
     refused_.push_back(topic.name + "-" + std::to_string(target.which.partition.value) + ": " + why);
     return Outcome::kRefused;

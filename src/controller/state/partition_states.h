@@ -25,12 +25,13 @@ struct PartitionTransition {
 };
 
 inline constexpr PartitionTransition kPartitionTransitions[] = {
-    {PartitionState::kNonExistent, PartitionState::kNew, "an assignment is given", "Topic, Config", ""},
-    {PartitionState::kNew, PartitionState::kOnline, "a replica of it is active", "Partition(isr, leader)",
-     "LeaderAndIsr, UpdateMetadata"},
+    {PartitionState::kNonExistent, PartitionState::kNew, "the partition gets its replicas", "Topic, Config",
+     ""},
+    {PartitionState::kNew, PartitionState::kOnline, "one of its replicas is on an active broker",
+     "Partition(isr, leader)", "LeaderAndIsr, UpdateMetadata"},
     {PartitionState::kOnline, PartitionState::kOnline, "the leader or the ISR changes", "PartitionChange",
      "LeaderAndIsr, UpdateMetadata"},
-    {PartitionState::kOffline, PartitionState::kOnline, "a selector finds a leader",
+    {PartitionState::kOffline, PartitionState::kOnline, "an election finds a leader",
      "PartitionChange(leader)", "LeaderAndIsr, UpdateMetadata"},
     {PartitionState::kOnline, PartitionState::kOffline, "no replica can lead", "PartitionChange(leader=-1)",
      ""},

@@ -30,9 +30,9 @@ Result<Batches> batches_of(const RecordBuffer& records, bool atomic, const Metad
   for (size_t i = 0; i < records.size(); ++i) {
     const Bytes record = records[i];
     if (record.size() > limits.bytes)
-      return fail(ErrorCode::kRecordListTooLarge, "an operation would write a record of " +
-                                                      std::to_string(record.size()) + " bytes, allowed are " +
-                                                      std::to_string(limits.bytes));
+      return fail(ErrorCode::kRecordListTooLarge,
+                  "an operation would write a record of " + std::to_string(record.size()) +
+                      " bytes, but the limit is " + std::to_string(limits.bytes));
     const bool full =
         !batches.empty() && (batches.back().size() == limits.records || bytes + record.size() > limits.bytes);
     if (batches.empty() || full) batches.emplace_back(), bytes = 0;
@@ -41,9 +41,10 @@ Result<Batches> batches_of(const RecordBuffer& records, bool atomic, const Metad
   }
   if (!atomic || batches.size() < 2) return batches;
   if (!version.transactions)
-    return fail(ErrorCode::kRecordListTooLarge,
-                "an operation would write " + std::to_string(records.bytes()) +
-                    " bytes at once, which takes a transaction: metadata.version 3.6-IV1 or later");
+    return fail(
+        ErrorCode::kRecordListTooLarge,
+        "an operation would write " + std::to_string(records.bytes()) +
+            " bytes at once, which needs a metadata transaction, and so metadata.version 3.6-IV1 or later");
   batches.insert(batches.begin(), {mark(protocol::BeginTransactionRecord{.name = "Operation"})});
   batches.push_back({mark(protocol::EndTransactionRecord{})});
   return batches;

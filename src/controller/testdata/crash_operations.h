@@ -21,16 +21,14 @@ using CrashPreparation = std::function<void(FakeCluster&)>;
 inline void add_of_brokers(std::vector<CrashOperation>& all, const CrashPreparation& three) {
   all.push_back({"registration of a new broker", three, [](FakeCluster& c) { c.start({4}); },
                  [](const FakeCluster& c) { return c.is_serving(BrokerId(4)); }, 3});
-  all.push_back({"fencing on the broker's wish", three, [](FakeCluster& c) { c.broker(1).wants_fence = true; },
-                 [](const FakeCluster& c) { return c.image().broker(BrokerId(1))->fenced && leads(c, "t", 2); },
-                 3});
+  all.push_back(
+      {"fencing at the broker's request", three, [](FakeCluster& c) { c.broker(1).wants_fence = true; },
+       [](const FakeCluster& c) { return c.image().broker(BrokerId(1))->fenced && leads(c, "t", 2); }, 3});
   all.push_back({"cordoning of a directory", three,
                  [](FakeCluster& c) {
                    c.broker(1).cordoned = {Uuid{9, 1001}};
                  },
-                 [](const FakeCluster& c) {
-                   return !c.image().broker(BrokerId(1))->has_uncordoned_dir();
-                 },
+                 [](const FakeCluster& c) { return !c.image().broker(BrokerId(1))->has_uncordoned_dir(); },
                  3});
   all.push_back({"assignment of a replica to a directory",
                  [three](FakeCluster& c) {
@@ -53,7 +51,7 @@ inline void add_of_settings(std::vector<CrashOperation>& all, const CrashPrepara
                    return c.image().config(ConfigType::kTopic, "t", "retention.ms") != nullptr;
                  },
                  2});
-  all.push_back({"levels of features", three, [](FakeCluster& c) { enable_eligible_leaders(c); },
+  all.push_back({"change of feature levels", three, [](FakeCluster& c) { enable_eligible_leaders(c); },
                  [](const FakeCluster& c) {
                    return c.image().feature_level(kEligibleLeaderReplicasFeature) == 1 &&
                           c.image().config(ConfigType::kBroker, "", "min.insync.replicas") != nullptr;
@@ -71,7 +69,8 @@ inline void add_of_settings(std::vector<CrashOperation>& all, const CrashPrepara
                  },
                  [](FakeCluster& c) { set_config(c, "t", "min.insync.replicas", "2"); },
                  [](const FakeCluster& c) {
-                   const std::string* value = c.image().config(ConfigType::kTopic, "t", "min.insync.replicas");
+                   const std::string* value =
+                       c.image().config(ConfigType::kTopic, "t", "min.insync.replicas");
                    return value && *value == "2" && partition(c, "t")->elr.empty();
                  },
                  2});
@@ -79,7 +78,7 @@ inline void add_of_settings(std::vector<CrashOperation>& all, const CrashPrepara
 
 // What the controller does from time to time: undone means that the next time is as good.
 inline void add_unasked(std::vector<CrashOperation>& all, const CrashPreparation& alone) {
-  all.push_back({"preferred election, unasked",
+  all.push_back({"automatic preferred election",
                  [](FakeCluster& c) {
                    c.start({1, 2, 3});
                    c.settle();
@@ -88,9 +87,9 @@ inline void add_unasked(std::vector<CrashOperation>& all, const CrashPreparation
                    c.settle();
                    c.restart(1);
                  },
-                 [](FakeCluster& c) { c.elect_unasked(); }, [](const FakeCluster& c) { return leads(c, "t", 1); },
-                 3});
-  all.push_back({"unclean election, unasked",
+                 [](FakeCluster& c) { c.elect_unasked(); },
+                 [](const FakeCluster& c) { return leads(c, "t", 1); }, 3});
+  all.push_back({"automatic unclean election",
                  [alone](FakeCluster& c) {
                    alone(c);
                    for (int32_t id : {2, 1}) c.settle(), c.kill(id);
@@ -99,8 +98,8 @@ inline void add_unasked(std::vector<CrashOperation>& all, const CrashPreparation
                    c.settle();
                    set_config(c, "u", "unclean.leader.election.enable", "true");
                  },
-                 [](FakeCluster& c) { c.elect_unasked(); }, [](const FakeCluster& c) { return leads(c, "u", 2); },
-                 2});
+                 [](FakeCluster& c) { c.elect_unasked(); },
+                 [](const FakeCluster& c) { return leads(c, "u", 2); }, 2});
 }
 
 // Topic "t" with quorum.required.acks=k on these of five brokers.
@@ -210,7 +209,8 @@ inline std::vector<CrashOperation> crash_operations() {
                    return true;
                  },
                  3});
-  all.push_back({"onNewPartitionCreation of a topic that there is", three, [](FakeCluster& c) { grow(c, "t", 6); },
+  all.push_back({"onNewPartitionCreation in an existing topic", three,
+                 [](FakeCluster& c) { grow(c, "t", 6); },
                  [](const FakeCluster& c) { return partition(c, "t", 5) != nullptr; }, 2});
   all.push_back({"re-creation under the same name",
                  [three](FakeCluster& c) {
@@ -220,7 +220,9 @@ inline std::vector<CrashOperation> crash_operations() {
                    c.settle();
                    remove(c, "t");
                  },
-                 [](FakeCluster& c) { create(c, "t", {{3, 1}}); },
+                 [](FakeCluster& c) {
+                   create(c, "t", {{3, 1}});
+                 },
                  [](const FakeCluster& c) { return partition(c, "t") != nullptr; }, 1});
   all.push_back({"topic deletion", three, [](FakeCluster& c) { remove(c, "t"); },
                  [](const FakeCluster& c) { return !c.image().topic("t"); }, 2});

@@ -26,14 +26,14 @@ constexpr const char* kReasons[] = {"waits for",
                                     "belongs to cluster",
                                     "was formatted for cluster",
                                     "moldau storage",
-                                    "Format its directories",
+                                    "Format the node's directories",
                                     "refuses to vote:",
                                     "refuses to send the metadata log:",
                                     "not registered:"};
 // Lines that say that something worth meeting has happened.
 constexpr std::pair<const char*, const char*> kTold[] = {
-    {"writes the bootstrap records", "a cluster began"},
-    {"ends the transaction that is open", "a beginning was cut off"},
+    {"writing the bootstrap records", "a cluster began"},
+    {"aborting the metadata transaction", "a beginning was cut off"},
     {"found the cluster id", "an id was found in the log"},
     {"votes only after every other voter", "a fresh voter waited for the others"},
     {"belongs to cluster", "a node of another cluster was refused"},
