@@ -298,7 +298,7 @@ def s1_s2_s9_s10_s11_a_place_is_filled_when_a_broker_joins(context):
     wait_until(lambda: fills() == [0, 0, 2], 30, lambda: f"two fills that have ended: {fills()}")
     assert re.search(r"(?m)^vacancies filled +2$", run([MOLDAU, "controller", "status", "--admin", f"127.0.0.1:{cluster.controller.admin_port}"]).stdout)
     log = cluster.controller.log.read_text()
-    assert f"creates with vacancies, as too few brokers are active: topic {name} (1 partition, 2 vacancies)" in log
-    assert log.count(f"no vacancy is left in: topic {name}") == 1
+    assert f"created with placeholder replicas because too few brokers are active: topic {name} (1 partition, 2 placeholders)" in log
+    assert log.count(f"all placeholder replicas are filled in: topic {name}") == 1
     verify(cluster, load, once=True)
     cluster.stop()

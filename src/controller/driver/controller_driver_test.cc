@@ -316,10 +316,10 @@ TEST(ControllerDriver, S1_S9_S10_a_broker_that_becomes_active_takes_the_places_o
   EXPECT_EQ(replicas(0), (ReplicaList{1, 2, -1}));
   EXPECT_EQ(w.process().image()->topic("t")->partition(PartitionId(0))->leader_epoch, LeaderEpoch(0));
   const auto logged = [&](std::string_view line) { return std::ranges::count(w.log, line); };
-  EXPECT_EQ(
-      logged("controller: creates with vacancies, as too few brokers are active: topic t (3 partitions, 6 "
-             "vacancies)"),
-      1);
+  EXPECT_EQ(logged("controller: created with placeholder replicas because too few brokers are active: topic "
+                   "t (3 partitions, 6 "
+                   "placeholders)"),
+            1);
   std::optional<Vacancies::Counts> counts;
   w.node().post([&] { counts = w.process().controller().vacancies(); });
   ASSERT_TRUE(w.until([&] { return counts.has_value(); }));

@@ -140,7 +140,7 @@ class Operations {
     begin(name_of(Operation::kLogEndElection), std::nullopt);
     out_.member("topic", topic->name).member("partition", e.which.partition.value);
     progress("log ends", e.reported, e.needed);
-    end("the members report", std::nullopt, e.waits_for);
+    end("the replicas report their log ends", std::nullopt, e.waits_for);
   }
 
   void add(const ControllerStatus::Reassigned& r) {
@@ -177,12 +177,12 @@ class Operations {
     begin(name_of(Operation::kControlledShutdown), std::nullopt);
     out_.member("broker", l.id.value).member("leads", l.leads);
     std::vector<std::string> why;
-    if (l.leads > 0) why.push_back("partitions that nobody else can lead: " + std::to_string(l.leads));
+    if (l.leads > 0) why.push_back("partitions that no other broker can lead: " + std::to_string(l.leads));
     for (BrokerId id : l.behind)
       why.push_back("broker " + text(id) + " to have the metadata up to offset " +
                     std::to_string(l.until->value));
     if (why.empty()) why.push_back("its next heartbeat");
-    end(l.leads > 0 ? "its leaderships move" : "the others learn it", std::nullopt, why);
+    end(l.leads > 0 ? "its leaderships move" : "the other brokers learn the new leaders", std::nullopt, why);
   }
 
   void add(const ControllerStatus::Pass& p) {
@@ -204,7 +204,7 @@ class Operations {
     out_.member("replicas", p->replicas);
     const auto there = std::ranges::count_if(p->replicas.raw(), [](int32_t id) { return id >= 0; });
     progress("replicas", there, static_cast<int64_t>(p->replicas.size()));
-    end("brokers take the places", std::nullopt, {why_unfilled(image_, *p)});
+    end("brokers replace the placeholders", std::nullopt, {why_unfilled(image_, *p)});
   }
 
   JsonText& out_;

@@ -121,6 +121,17 @@ TEST_F(StatusTest, AReassignmentSaysItsStepHowFarItIsAndWhatItWaitsFor) {
   EXPECT_TRUE(status().find("operations")->elements.empty());
 }
 
+TEST_F(StatusTest, TheElectionThatEndsAReassignmentIsClean) {
+  const PartitionRegistration before = partition();
+  PartitionRegistration after = before;
+  after.leader = BrokerId(absent());
+  after.replicas = after.isr = ReplicaList{absent()};
+  EXPECT_FALSE(is_unclean_election(before, after));
+  after.recovery_state = LeaderRecoveryState::kRecovering;
+  EXPECT_TRUE(is_unclean_election(before, after));
+  EXPECT_FALSE(is_unclean_election(after, after));
+}
+
 TEST_F(StatusTest, ReassignmentsThatEndTellHowLongTheOthersTake) {
   cluster_.create_topics(1, 4);
   const TopicImage& many = *cluster_.image().topic("topic-1");
@@ -184,7 +195,7 @@ TEST_F(StatusTest, AControlledShutdownNamesWhoHasntHeardOfIt) {
   EXPECT_EQ(text(all.find("brokers")->find("in_controlled_shutdown")), "1");
   const JsonValue o = operation(all, "controlled shutdown");
   EXPECT_EQ(text(o.find("leads")), "0");
-  EXPECT_EQ(text(o.find("step")), "the others learn it");
+  EXPECT_EQ(text(o.find("step")), "the other brokers learn the new leaders");
   EXPECT_EQ(text(o.find("waits_for")), "broker " + std::to_string(behind) +
                                            " to have the metadata up to offset " +
                                            std::to_string(cluster_.next_offset().value));

@@ -78,15 +78,15 @@ Vacancies::Counts Vacancies::counts() const {
 std::vector<std::string> Vacancies::take_news() {
   std::vector<std::string> lines;
   if (!created_.empty()) {
-    lines.push_back("creates with vacancies, as too few brokers are active: " +
+    lines.push_back("created with placeholder replicas because too few brokers are active: " +
                     name_first(created_, created_.size(), kMostNamed, [](const auto& entry) {
                       return "topic " + entry.first + " (" +
                              count_text(entry.second.partitions, "partition", "partitions") + ", " +
-                             count_text(entry.second.vacancies, "vacancy", "vacancies") + ")";
+                             count_text(entry.second.vacancies, "placeholder", "placeholders") + ")";
                     }));
   }
   if (!full_.empty())
-    lines.push_back("no vacancy is left in: " +
+    lines.push_back("all placeholder replicas are filled in: " +
                     name_first(full_, full_.size(), kMostNamed,
                                [](const std::string& topic) { return "topic " + topic; }));
   created_.clear();

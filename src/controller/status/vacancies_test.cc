@@ -59,12 +59,12 @@ class VacanciesTest : public testing::Test {
 TEST_F(VacanciesTest, TheyAreCountedFromTheirCreationUntilTheirReplicasHaveCaughtUp) {
   cluster_.create_topics(1, 2);
   EXPECT_EQ(counts(), "2 2 0 0");
-  EXPECT_EQ(news(),
-            News{"creates with vacancies, as too few brokers are active: topic topic-0 (2 partitions, 2 "
-                 "vacancies)"});
+  EXPECT_EQ(news(), News{"created with placeholder replicas because too few brokers are active: topic "
+                         "topic-0 (2 partitions, 2 "
+                         "placeholders)"});
   fill(3);
   EXPECT_EQ(counts(), "0 0 2 2");
-  EXPECT_EQ(news(), News{"no vacancy is left in: topic topic-0"});
+  EXPECT_EQ(news(), News{"all placeholder replicas are filled in: topic topic-0"});
   set_isr("topic-0", 0, {1, 2, 3});
   EXPECT_EQ(counts(), "0 0 1 2");
   set_isr("topic-0", 0, {1, 2});
@@ -84,7 +84,7 @@ TEST_F(VacanciesTest, ATopicIsToldFullWhenItsLastVacancyIsGone) {
     one.start(broker);
     one.in_passes([&] { return std::optional(plan_filling(one.view(), BrokerId(broker))); });
     EXPECT_EQ(one.observed().vacancies().take_news(),
-              broker == 2 ? News{} : News{"no vacancy is left in: topic topic-0"});
+              broker == 2 ? News{} : News{"all placeholder replicas are filled in: topic topic-0"});
   }
 }
 
@@ -92,11 +92,11 @@ TEST_F(VacanciesTest, ManyTopicsAreOneLine) {
   cluster_.create_topics(7, 1);
   const News created = news();
   ASSERT_EQ(created.size(), 1u);
-  EXPECT_TRUE(created[0].ends_with("topic topic-4 (1 partition, 1 vacancy) and 2 more")) << created[0];
+  EXPECT_TRUE(created[0].ends_with("topic topic-4 (1 partition, 1 placeholder) and 2 more")) << created[0];
   fill(3);
-  EXPECT_EQ(news(),
-            News{"no vacancy is left in: topic topic-0, topic topic-1, topic topic-2, topic topic-3, topic "
-                 "topic-4 and 2 more"});
+  EXPECT_EQ(news(), News{"all placeholder replicas are filled in: topic topic-0, topic topic-1, topic "
+                         "topic-2, topic topic-3, topic "
+                         "topic-4 and 2 more"});
 }
 
 TEST_F(VacanciesTest, AReassignmentThatDisplacesThemFillsNone) {
@@ -104,7 +104,7 @@ TEST_F(VacanciesTest, AReassignmentThatDisplacesThemFillsNone) {
   news();
   reassign("topic-0", {2, 1});
   EXPECT_EQ(counts(), "0 0 0 0");
-  EXPECT_EQ(news(), News{"no vacancy is left in: topic topic-0"});
+  EXPECT_EQ(news(), News{"all placeholder replicas are filled in: topic topic-0"});
 }
 
 TEST_F(VacanciesTest, WhoCatchesUpNoMoreIsntWaitedFor) {
