@@ -31,6 +31,15 @@ HttpAnswer refusal(int status, std::string sentence) {
 
 }  // namespace
 
+std::string_view query_value(std::string_view query, std::string_view key) {
+  while (!query.empty()) {
+    const std::string_view pair = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(query.size(), pair.size() + 1));
+    if (pair.starts_with(key) && pair.substr(key.size()).starts_with('=')) return pair.substr(key.size() + 1);
+  }
+  return {};
+}
+
 // One at a time: the next request is read when the answer to the one before has left.
 class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
  public:

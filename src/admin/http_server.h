@@ -19,6 +19,9 @@ struct HttpAnswer {
   std::string body;
 };
 
+// The value of `key` in a query, not decoded: topic names and numbers need no escapes. Empty if it is missing.
+std::string_view query_value(std::string_view query, std::string_view key);
+
 class HttpHandler {
  public:
   virtual ~HttpHandler() = default;

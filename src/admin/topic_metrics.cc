@@ -1,8 +1,8 @@
 #include "admin/topic_metrics.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "admin/image_state.h"
 #include "metadata/quorum_acks.h"
 
 namespace moldau::admin {
@@ -51,17 +51,6 @@ std::string escaped(std::string_view text) {  // topics' names hold nothing that
   return out;
 }
 
-int32_t min_isr_of(const NodeSample& sample, const std::string& topic) {
-  constexpr std::string_view kKey = "min.insync.replicas";
-  const ClusterImage& image = *sample.image;
-  const std::string* text = image.config(ConfigType::kTopic, topic, kKey);
-  if (!text) text = image.config(ConfigType::kBroker, std::to_string(sample.node_id.value), kKey);
-  if (!text) text = image.config(ConfigType::kBroker, "", kKey);
-  int32_t value = sample.min_insync_replicas;
-  if (text) std::from_chars(text->data(), text->data() + text->size(), value);
-  return std::max(value, quorum_required_acks(image, topic));
-}
-
 Rows rows_of(const NodeSample& sample) {
   std::vector<const PartitionSample*> hosted;  // in the order in which the image has them
   for (const LaneSample& lane : sample.lanes)
@@ -76,7 +65,9 @@ Rows rows_of(const NodeSample& sample) {
     const std::string label = "{topic=\"" + escaped(topic.name) + "\"";
     row.labels = label + "}";
     row.partitions = static_cast<int64_t>(topic.partitions.size());
-    const int32_t min_isr = min_isr_of(sample, topic.name);
+    const int32_t min_isr =
+        std::max(min_insync_replicas(*sample.image, topic.name, sample.node_id, sample.min_insync_replicas),
+                 quorum_required_acks(*sample.image, topic.name));
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& state) {
       const TopicPartition which{id, index};
       while (next < hosted.size() && hosted[next]->id < which) ++next;

@@ -18,16 +18,6 @@ admin::HttpAnswer json(int status, std::string body) {
   return {status, "application/json", std::move(body)};
 }
 
-// Topics' names have nothing that would have to be escaped; empty: it isn't there.
-std::string_view query_value(std::string_view query, std::string_view key) {
-  while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(query.size(), pair.size() + 1));
-    if (pair.starts_with(key) && pair.substr(key.size()).starts_with('=')) return pair.substr(key.size() + 1);
-  }
-  return {};
-}
-
 }  // namespace
 
 // One look at the node. Each lane writes its own part.
@@ -46,7 +36,9 @@ AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t de
       options_(options),
       start_time_s_(static_cast<double>(runtime.clock().wall_ms()) / 1000),
       sampled_at_(runtime.clock().now()),
-      server_(home_, *this, descriptors) {}
+      server_(home_, *this, descriptors),
+      probes_(home_, runtime.pool(), options.node_id,
+              static_cast<int32_t>(options.integer("min.insync.replicas"))) {}
 
 AdminSide::~AdminSide() = default;
 
@@ -71,9 +63,12 @@ Status AdminSide::listen() {
 
 void AdminSide::serve(Parts parts) {
   parts_.emplace(std::move(parts));
+  probes_.start({parts_->quorum, parts_->peers, [this] { return parts_->raft.leader().endpoint; },
+                 [this] { return parts_->images.shared(home_); }});
 }
 
 void AdminSide::close() {
+  probes_.stop();
   server_.close();
 }
 
@@ -81,10 +76,13 @@ void AdminSide::get(std::string_view path, std::string_view query, Done done) {
   if (path == "/metrics") return scrape(std::move(done));
   if (path == "/ready") return answer_ready(std::move(done));
   if (path == "/live") return answer_live(std::move(done));
+  if (path == "/health") return probes_.health(std::move(done));
+  if (path == "/safe-to-stop") return probes_.safe_to_stop(query, std::move(done));
   if (path == "/controller") return answer_controller(std::move(done));
   if (path == "/controller/partition") return answer_partition(query, std::move(done));
   done({404, "text/plain; charset=utf-8",
-        "there are /metrics, /ready, /live, /controller and /controller/partition?topic=T&partition=P\n"});
+        "the routes are /metrics, /ready, /live, /health, /safe-to-stop?broker=ID, /controller and "
+        "/controller/partition?topic=T&partition=P\n"});
 }
 
 void AdminSide::answer_ready(Done done) const {
@@ -140,7 +138,8 @@ void AdminSide::answer_controller(Done done) {
 
 void AdminSide::answer_partition(std::string_view query, Done done) {
   if (!parts_) return done(json(503, "{\"error\":\"the node is starting\"}\n"));
-  const std::string_view topic = query_value(query, "topic"), number = query_value(query, "partition");
+  const std::string_view topic = admin::query_value(query, "topic"),
+                         number = admin::query_value(query, "partition");
   PartitionId partition;
   const auto end = std::from_chars(number.data(), number.data() + number.size(), partition.value);
   if (topic.empty() || end.ec != std::errc() || end.ptr != number.data() + number.size())

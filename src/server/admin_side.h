@@ -1,4 +1,4 @@
-// AdminSide: the node's HTTP port for those who watch it: /metrics, /ready, /live, /controller. Listens from the beginning, so that
+// AdminSide: the node's HTTP port for those who watch it: /metrics, /ready, /live, /controller and the probes. Listens from the beginning, so that
 // it can say what the node still waits for. Figures are collected from the lanes in slices, and put into text in the pool;
 // scrapes that come meanwhile share the result.
 // Owner: lane 0. Outlives what it is shown by serve(), as far as tasks are under way.
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/health_probes.h"
 #include "admin/http_server.h"
 #include "admin/node_sample.h"
 #include "admin/request_window.h"
@@ -76,6 +77,7 @@ class AdminSide final : public admin::HttpHandler {
   std::optional<io::Endpoint> bound_;
   std::function<std::string()> starting_;
   std::optional<Parts> parts_;
+  admin::HealthProbes probes_;
   bool shutting_down_ = false;
   std::vector<Done> waiting_;               // for the collection under way, or the next
   std::shared_ptr<Collection> collecting_;  // null: none

@@ -49,8 +49,8 @@ class Decommission {
 
  private:
   // A drain may take hours, so it outlasts a change of the controller.
-  Result<ClusterState> survey(bool first) {
-    Result<ClusterState> state = survey_cluster(cluster_);
+  Result<health::ClusterState> survey(bool first) {
+    Result<health::ClusterState> state = survey_cluster(cluster_);
     for (Retry retry(cluster_); !state && !first && retry.again(ErrorCode::kNetworkException);)
       state = survey_cluster(cluster_);
     return state;
@@ -60,7 +60,7 @@ class Decommission {
   // raise the replication factor, or fail for lack of brokers. So two surveys in a row must agree on new moves and on errors.
   Result<DrainStep> settled_step(bool first) {
     for (std::optional<Result<DrainStep>> previous;; first = false) {
-      TRY_ASSIGN(const ClusterState state, survey(first));
+      TRY_ASSIGN(const health::ClusterState state, survey(first));
       if (first && state.quorum.voter(options_.broker))
         session_.warn(fmt::format("node {0} is also a voter, and stays one until `moldau quorum remove {0}`",
                                   options_.broker));

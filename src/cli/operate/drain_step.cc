@@ -6,9 +6,9 @@ namespace moldau::cli {
 namespace {
 
 // With the replicas that each partition has once its reassignment is complete.
-std::vector<TopicInfo> target_assignments(const ClusterState& state) {
+std::vector<TopicInfo> target_assignments(const health::ClusterState& state) {
   std::vector<TopicInfo> topics;
-  for (const SurveyedPartition& p : state.partitions) {
+  for (const health::SurveyedPartition& p : state.partitions) {
     if (topics.empty() || topics.back().name != p.topic) topics.push_back({.name = p.topic});
     PartitionInfo target{.index = p.index, .replicas = p.replicas};
     for (const int32_t id : p.removing) std::erase(target.replicas, id);
@@ -19,7 +19,7 @@ std::vector<TopicInfo> target_assignments(const ClusterState& state) {
 
 }  // namespace
 
-Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker) {
+Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t broker) {
   using enum DrainStep::Kind;
   std::vector<Broker> usable;
   for (const auto& [id, known] : state.brokers)
@@ -31,7 +31,7 @@ Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker) {
                                         ". Add a broker, or lower the replication factor with "
                                         "`moldau reassign start --replication-factor`");
   step.moves = std::move(*moves);
-  for (const SurveyedPartition& p : state.partitions) {
+  for (const health::SurveyedPartition& p : state.partitions) {
     if (std::ranges::find(p.removing, broker) != p.removing.end()) {
       step.running.push_back({p.topic, p.index, p.replicas, p.adding, p.removing});
       for (const int32_t id : p.adding)
@@ -48,7 +48,7 @@ Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker) {
   else if (!step.running.empty())
     step.kind = kAwaitMoves;
   else if (const auto at = state.brokers.find(broker); at != state.brokers.end())
-    step.kind = at->second.condition == BrokerCondition::kFenced ? kUnregister : kAwaitStop;
+    step.kind = at->second.condition == health::BrokerCondition::kFenced ? kUnregister : kAwaitStop;
   return step;
 }
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "cli/client/reassignments.h"
-#include "cli/operate/cluster_state.h"
 #include "cli/reassign_plan.h"
+#include "health/cluster_state.h"
 
 namespace moldau::cli {
 
@@ -26,6 +26,6 @@ struct DrainStep {
 
 // Replicas go only to brokers that are up. INVALID_REPLICATION_FACTOR: there are too few of them.
 // LEADER_NOT_AVAILABLE: a partition has no leader, and an unclean election could replace its data with an empty log.
-Result<DrainStep> next_drain_step(const ClusterState& state, int32_t broker);
+Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t broker);
 
 }  // namespace moldau::cli

@@ -5,7 +5,7 @@
 #include <ostream>
 
 #include "cli/operate/survey.h"
-#include "cli/operate/verdict.h"
+#include "health/verdict.h"
 
 namespace moldau::cli {
 namespace {
@@ -13,9 +13,10 @@ namespace {
 constexpr Duration kCheckInterval = std::chrono::milliseconds(250);
 constexpr size_t kMaxPartitionRows = 20;  // in a table; JSON has all
 
-void print_verdict(Session& session, Description description, const Verdict& verdict) {
+void print_verdict(Session& session, Description description, const health::Verdict& verdict) {
   Table reasons{"reasons", {"reason", "message"}, {}};
-  for (const Verdict::Reason& reason : verdict.reasons) reasons.rows.push_back({reason.kind, reason.message});
+  for (const health::Verdict::Reason& reason : verdict.reasons)
+    reasons.rows.push_back({reason.kind, reason.message});
   Table partitions{
       "affected_partitions", {"topic", "partition", "reason", "leader", "replicas", "isr", "min_isr"}, {}};
   for (const auto& [kind, p] : verdict.partitions) {
@@ -29,15 +30,16 @@ void print_verdict(Session& session, Description description, const Verdict& ver
   if (omitted > 0) session.out << "... and " << omitted << " more; --format json lists all\n";
 }
 
-using Judge = std::function<Result<Verdict>(const ClusterState&)>;
-using Fields = std::function<std::vector<Description::Field>(bool good, const ClusterState* state)>;
+using Judge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
+using Fields = std::function<std::vector<Description::Field>(bool good, const health::ClusterState* state)>;
 
 Status run_check(Session& session, const WaitOptions& options, const Judge& judge, const Fields& fields) {
   Wire& wire = session.cluster.wire();
   const Instant until = wire.now() + from_seconds(options.max_wait_s);
   for (std::string reported;; wire.pause(kCheckInterval)) {
-    const Result<ClusterState> state = survey_cluster(session.cluster);
-    TRY_ASSIGN(const Verdict verdict, state ? judge(*state) : verdict_without_state(state.error()));
+    const Result<health::ClusterState> state = survey_cluster(session.cluster);
+    TRY_ASSIGN(const health::Verdict verdict,
+               state ? judge(*state) : health::verdict_without_state(state.error()));
     const bool good = verdict.reasons.empty();
     if (good || !options.wait || wire.now() >= until) {
       print_verdict(session, {fields(good, state ? &*state : nullptr), {}}, verdict);
@@ -47,7 +49,7 @@ Status run_check(Session& session, const WaitOptions& options, const Judge& judg
       return {};
     }
     std::string line;
-    for (const Verdict::Reason& reason : verdict.reasons)
+    for (const health::Verdict::Reason& reason : verdict.reasons)
       line += (line.empty() ? "waiting: " : "; ") + reason.message;
     if (line != reported) session.warn(line);
     reported = std::move(line);
@@ -57,7 +59,7 @@ Status run_check(Session& session, const WaitOptions& options, const Judge& judg
 }  // namespace
 
 Status check_health(Session& session, const WaitOptions& options) {
-  return run_check(session, options, judge_health, [](bool good, const ClusterState* state) {
+  return run_check(session, options, health::judge_health, [](bool good, const health::ClusterState* state) {
     return std::vector<Description::Field>{
         {"healthy", good},
         {"controller", state ? Cell(state->quorum.leader) : Cell()},
@@ -69,8 +71,8 @@ Status check_health(Session& session, const WaitOptions& options) {
 
 Status check_safe_to_stop(Session& session, int32_t node, const WaitOptions& options) {
   return run_check(
-      session, options, [node](const ClusterState& state) { return judge_stop(state, node); },
-      [node](bool good, const ClusterState*) {
+      session, options, [node](const health::ClusterState& state) { return health::judge_stop(state, node); },
+      [node](bool good, const health::ClusterState*) {
         return std::vector<Description::Field>{{"broker", node}, {"safe_to_stop", good}};
       });
 }

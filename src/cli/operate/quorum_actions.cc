@@ -49,9 +49,9 @@ Status change_voters(Session& session, Request request, std::string_view result)
 
 Status show_quorum(Session& session) {
   TRY_ASSIGN(const QuorumSurvey survey, survey_quorum(session.cluster));
-  const QuorumView& view = survey.view;
+  const health::QuorumView& view = survey.view;
   Table members{"members", {"node", "role", "directory_id", "log_end_offset", "caught_up"}, {}};
-  for (const QuorumMember& m : view.members) {
+  for (const health::QuorumMember& m : view.members) {
     const char* role = m.id == view.leader ? "leader" : "follower";
     members.rows.push_back({m.id, m.is_voter ? role : "observer",
                             m.directory_id.is_zero() ? Cell() : Cell(m.directory_id.text()),

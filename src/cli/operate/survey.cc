@@ -17,35 +17,14 @@ namespace {
 
 // Followers of an idle metadata log fetch every 500 ms.
 constexpr Duration kMinFetchWindow = std::chrono::seconds(1);
-constexpr Duration kQuorumPollInterval = std::chrono::milliseconds(50);
 constexpr std::string_view kMinIsrKey = "min.insync.replicas", kQuorumAcksKey = "quorum.required.acks";
 
 Duration step_limit(const Cluster& cluster) {
   return cluster.timeout() / 4;
 }
 
-std::unexpected<Error> no_controller(std::string_view why) {
-  return fail(
-      ErrorCode::kNotController,
-      fmt::format("no active controller is confirmed: {}. Check that a majority of the controllers runs",
-                  why));
-}
-
-std::optional<QuorumView> read_quorum(const protocol::DescribeQuorumResponse& response) {
-  if (response.error_code != 0 || response.topics.empty() || response.topics[0].partitions.empty())
-    return std::nullopt;
-  const auto& partition = response.topics[0].partitions[0];
-  if (partition.error_code != 0) return std::nullopt;
-  QuorumView view{partition.leader_id, partition.leader_epoch, partition.high_watermark, {}};
-  for (const auto* list : {&partition.current_voters, &partition.observers})
-    for (const auto& m : *list)
-      view.members.push_back({m.replica_id, m.replica_directory_id, list == &partition.current_voters,
-                              m.log_end_offset, m.last_fetch_timestamp});
-  return view;
-}
-
 // The views of those brokers that return one in time.
-std::map<int32_t, QuorumView> describe_quorum(Cluster& cluster, const std::vector<int32_t>& brokers) {
+std::map<int32_t, health::QuorumView> describe_quorum(Cluster& cluster, const std::vector<int32_t>& brokers) {
   using Ask = Cluster::Ask<protocol::DescribeQuorumRequest>;
   protocol::DescribeQuorumRequest request;
   request.topics.push_back({kClusterMetadataTopic, {{0}}});
@@ -53,26 +32,24 @@ std::map<int32_t, QuorumView> describe_quorum(Cluster& cluster, const std::vecto
   asks.reserve(brokers.size());
   for (const int32_t id : brokers) asks.push_back({BrokerId(id), request});
   const auto replies = cluster.ask_each(std::span<const Ask>(asks), {1, 2}, step_limit(cluster));
-  std::map<int32_t, QuorumView> views;
+  std::map<int32_t, health::QuorumView> views;
   for (size_t i = 0; i < replies.size(); ++i)
-    if (auto view = replies[i] ? read_quorum(replies[i]->message) : std::nullopt)
+    if (auto view = replies[i] ? health::read_quorum(replies[i]->message) : std::nullopt)
       views.emplace(brokers[i], std::move(*view));
   return views;
 }
 
-Result<QuorumView> confirm_quorum(Cluster& cluster, int32_t broker, QuorumView first) {
-  const Duration window = std::max(step_limit(cluster), kMinFetchWindow);
-  for (const Instant until = cluster.wire().now() + window;;) {
-    cluster.wire().pause(kQuorumPollInterval);
+Result<health::QuorumView> confirm_quorum(Cluster& cluster, int32_t broker, health::QuorumView first) {
+  const int32_t leader = first.leader;
+  health::QuorumConfirmation confirmation(std::move(first), cluster.wire().now(),
+                                          std::max(step_limit(cluster), kMinFetchWindow));
+  for (;;) {
+    cluster.wire().pause(health::QuorumConfirmation::kPollInterval);
     const auto views = describe_quorum(cluster, {broker});
     if (views.empty())
-      return no_controller(fmt::format("controller {} has stopped responding", first.leader));
-    QuorumView view = mark_caught_up(first, views.begin()->second);
-    if (view.epoch != first.epoch || first.high_watermark < 0) first = view;
-    if (expects_more_fetches(view, window) && cluster.wire().now() < until) continue;
-    if (view.is_confirmed()) return view;
-    return no_controller(fmt::format("only {} of {} voters follow controller {}",
-                                     view.caught_up_voter_count(), view.voter_count(), view.leader));
+      return health::no_controller(fmt::format("controller {} has stopped responding", leader));
+    if (auto result = confirmation.add(views.begin()->second, cluster.wire().now()))
+      return *std::move(result);
   }
 }
 
@@ -82,7 +59,7 @@ class StateReader {
   StateReader(Cluster& cluster, int32_t broker, const QuorumSurvey& quorum)
       : cluster_(cluster), broker_(broker), quorum_(quorum) {}
 
-  Result<ClusterState> read() {
+  Result<health::ClusterState> read() {
     state_.quorum = quorum_.view;
     TRY(read_brokers());
     TRY(read_partitions());
@@ -99,8 +76,9 @@ class StateReader {
   }
 
   auto partitions_of(std::string_view topic) {
-    return std::ranges::equal_range(state_.partitions, topic, {},
-                                    [](const SurveyedPartition& p) { return std::string_view(p.topic); });
+    return std::ranges::equal_range(state_.partitions, topic, {}, [](const health::SurveyedPartition& p) {
+      return std::string_view(p.topic);
+    });
   }
 
   Status read_brokers() {
@@ -110,14 +88,14 @@ class StateReader {
     if (reply->error_code != 0)
       return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
     for (const auto& listed : reply->brokers) {
-      SurveyedBroker& broker = state_.brokers[listed.broker_id];
+      health::SurveyedBroker& broker = state_.brokers[listed.broker_id];
       if (listed.rack) broker.rack = std::string(*listed.rack);
       if (listed.is_fenced)
-        broker.condition = BrokerCondition::kFenced;
+        broker.condition = health::BrokerCondition::kFenced;
       else if (!quorum_.responding.contains(listed.broker_id))
-        broker.condition = BrokerCondition::kUnresponsive;
+        broker.condition = health::BrokerCondition::kUnresponsive;
       else if (!quorum_.view.is_caught_up(listed.broker_id))
-        broker.condition = BrokerCondition::kLagging;
+        broker.condition = health::BrokerCondition::kLagging;
     }
     return {};
   }
@@ -132,7 +110,7 @@ class StateReader {
         state_.partitions.push_back({std::string(topic.name.value_or("")), p.partition_index, p.leader_id,
                                      p.replica_nodes, p.isr_nodes});
     std::ranges::sort(state_.partitions, {},
-                      [](const SurveyedPartition& p) { return std::tie(p.topic, p.index); });
+                      [](const health::SurveyedPartition& p) { return std::tie(p.topic, p.index); });
     return {};
   }
 
@@ -145,8 +123,8 @@ class StateReader {
     for (const auto& topic : reply->topics) {
       const auto partitions = partitions_of(topic.name);
       for (const auto& running : topic.partitions) {
-        const auto p =
-            std::ranges::lower_bound(partitions, running.partition_index, {}, &SurveyedPartition::index);
+        const auto p = std::ranges::lower_bound(partitions, running.partition_index, {},
+                                                &health::SurveyedPartition::index);
         if (p == partitions.end() || p->index != running.partition_index) continue;
         p->replicas = running.replicas;
         p->adding = running.adding_replicas;
@@ -158,7 +136,7 @@ class StateReader {
 
   Status read_min_isr() {
     protocol::DescribeConfigsRequest request;
-    for (const SurveyedPartition& p : state_.partitions)
+    for (const health::SurveyedPartition& p : state_.partitions)
       if (request.resources.empty() || request.resources.back().resource_name != p.topic)
         request.resources.push_back(
             {static_cast<int8_t>(ConfigKind::kTopic), p.topic, std::vector{kMinIsrKey, kQuorumAcksKey}});
@@ -171,7 +149,7 @@ class StateReader {
       for (const auto& entry : result.configs) {
         const auto value = config::parse_integer(entry.value.value_or(""));
         if (!value) continue;
-        for (SurveyedPartition& p : partitions_of(result.resource_name)) {
+        for (health::SurveyedPartition& p : partitions_of(result.resource_name)) {
           if (entry.name == kMinIsrKey) p.min_insync_replicas = *value;
           if (entry.name == kQuorumAcksKey) p.quorum_required_acks = *value;
         }
@@ -183,7 +161,7 @@ class StateReader {
   Cluster& cluster_;
   const BrokerId broker_;
   const QuorumSurvey& quorum_;
-  ClusterState state_;
+  health::ClusterState state_;
 };
 
 }  // namespace
@@ -193,7 +171,7 @@ Result<QuorumSurvey> survey_quorum(Cluster& cluster) {
   std::vector<int32_t> brokers;
   for (const auto& broker : listed->brokers) brokers.push_back(broker.node_id);
   const auto views = describe_quorum(cluster, brokers);
-  if (views.empty()) return no_controller("no broker gets a response from one");
+  if (views.empty()) return health::no_controller("no broker gets a response from one");
   // Of the brokers that know the newest leader, that leader itself is the least likely to be in trouble.
   const auto best = std::ranges::max_element(views, {}, [](const auto& entry) {
     return std::pair(entry.second.epoch, entry.first == entry.second.leader);
@@ -204,7 +182,7 @@ Result<QuorumSurvey> survey_quorum(Cluster& cluster) {
   return survey;
 }
 
-Result<ClusterState> survey_cluster(Cluster& cluster) {
+Result<health::ClusterState> survey_cluster(Cluster& cluster) {
   TRY_ASSIGN(const QuorumSurvey quorum, survey_quorum(cluster));
   std::optional<int32_t> source;
   for (const int32_t id : quorum.responding)

@@ -3,13 +3,14 @@
 #include <optional>
 
 #include "base/result.h"
-#include "cli/operate/quorum_view.h"
+#include "health/quorum_view.h"
 
 namespace moldau::cli {
 
 // Both return the member's directory id. `directory_id` is the one that the user gave, if any.
-Result<Uuid> choose_new_voter(const QuorumView& view, int32_t id, const std::optional<Uuid>& directory_id);
-Result<Uuid> choose_leaving_voter(const QuorumView& view, int32_t id,
+Result<Uuid> choose_new_voter(const health::QuorumView& view, int32_t id,
+                              const std::optional<Uuid>& directory_id);
+Result<Uuid> choose_leaving_voter(const health::QuorumView& view, int32_t id,
                                   const std::optional<Uuid>& directory_id);
 
 }  // namespace moldau::cli

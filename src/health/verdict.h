@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/operate/cluster_state.h"
+#include "health/cluster_state.h"
 
-namespace moldau::cli {
+namespace moldau::health {
 
 struct Verdict {
   struct Reason {
@@ -32,4 +32,4 @@ Result<Verdict> judge_stop(const ClusterState& state, int32_t node);
 // The verdict if the survey has failed: neither healthy nor safe.
 Verdict verdict_without_state(const Error& why);
 
-}  // namespace moldau::cli
+}  // namespace moldau::health

@@ -1,10 +1,10 @@
-#include "cli/operate/verdict.h"
+#include "health/verdict.h"
 
 #include <fmt/format.h>
 
 #include <span>
 
-namespace moldau::cli {
+namespace moldau::health {
 namespace {
 
 struct PartitionFault {
@@ -79,6 +79,9 @@ Verdict judge_health(const ClusterState& state) {
             {"unresponsive_broker",
              fmt::format("broker {} does not respond, or cannot reach the active controller", id)});
         break;
+      case BrokerCondition::kStopping:
+        verdict.reasons.push_back({"stopping_broker", fmt::format("broker {} is shutting down", id)});
+        break;
       case BrokerCondition::kLagging:
         verdict.reasons.push_back(
             {"lagging_broker", fmt::format("broker {} lags behind the metadata log", id)});
@@ -121,4 +124,4 @@ Verdict verdict_without_state(const Error& why) {
       {}};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::health

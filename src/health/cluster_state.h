@@ -6,14 +6,15 @@
 #include <string>
 #include <vector>
 
-#include "cli/operate/quorum_view.h"
+#include "health/quorum_view.h"
 
-namespace moldau::cli {
+namespace moldau::health {
 
 enum class BrokerCondition : uint8_t {
   kUp,
   kFenced,
   kUnresponsive,  // not fenced yet, but it did not return a response of the active controller in time
+  kStopping,      // in a controlled shutdown; only the admin port knows this
   kLagging,       // it responds, but does not follow the metadata log
 };
 
@@ -51,4 +52,4 @@ struct ClusterState {
   }
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::health
