@@ -73,6 +73,7 @@ def _add_system(root: pathlib.Path) -> None:
 def _add_moldau(release: Release, root: pathlib.Path) -> None:
     put(root / "usr/bin/moldau", release.program, 0o755)
     put(root / "etc/kafka/docker/run", PACKAGING / "image/run", 0o755)
+    shutil.copytree(release.tree / "share/moldau", root / "usr/share/moldau")
     shutil.copytree(release.tree / "share/doc/moldau", root / "usr/share/doc/moldau", ignore=shutil.ignore_patterns("examples"))
 
 

@@ -1,0 +1,110 @@
+# Prometheus alert rules for Moldau. They expect all nodes of a cluster, controllers included, in one job, and one job for each cluster.
+groups:
+  - name: moldau
+    rules:
+      - alert: MoldauNoActiveController
+        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has {{ $value }} active controllers. Check that a majority of the controllers runs."
+
+      - alert: MoldauPartitionsOffline
+        expr: sum by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions have no leader. Run moldau cluster health."
+
+      - alert: MoldauPartitionsUnderMinIsr
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} partitions refuse acks=all. Run moldau cluster health."
+
+      - alert: MoldauUncleanLeaderElection
+        expr: sum by (job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "An unclean election may have lost records. The controller's log names the partitions."
+
+      - alert: MoldauLogDirectoryOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A log directory of {{ $labels.instance }} has failed. Its log says why."
+
+      - alert: MoldauReplicasOffline
+        expr: kafka_server_replicamanager_offlinereplicacount > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot serve {{ $value }} replicas. Check for a full or failed disk."
+
+      - alert: MoldauNodeDown
+        expr: up == 0 and on (job) count by (job) (last_over_time(moldau_ready[1d]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+
+      - alert: MoldauNodeNotReady
+        expr: moldau_ready == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not finish starting or stopping. Its /ready says why."
+
+      - alert: MoldauBrokerFenced
+        expr: sum by (job) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} brokers are down or cut off. Start or decommission them."
+
+      - alert: MoldauMetadataStale
+        expr: >-
+          kafka_server_raftmetrics_high_watermark
+          < on (job) group_left max by (job) (kafka_server_raftmetrics_high_watermark offset 2m)
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not follow the metadata log. Check its connection to the controllers."
+
+      - alert: MoldauPartitionsUnderReplicated
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions have replicas that are down, behind or not assigned yet."
+
+      - alert: MoldauPlaceholderReplicas
+        expr: sum by (job) (kafka_controller_kafkacontroller_placeholderreplicacount) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} replicas wait for a broker. Add or start brokers."
+
+      - alert: MoldauFileDescriptorsLow
+        expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) moldau_ready
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 90% of its file descriptors. Raise the limit."
+
+      - alert: MoldauRequestMemoryFull
+        expr: moldau_request_memory_bytes / (moldau_request_memory_limit_bytes > 0) > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 90% of queued.max.request.bytes. Look for slow followers or disks."
+
+      - alert: MoldauConsumerGroupStalled
+        expr: >-
+          count by (job, consumergroup, topic)
+          (kafka_consumergroup_lag > 0 and changes(kafka_consumergroup_current_offset[5m]) == 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.consumergroup }} has lag and commits nothing on {{ $value }} partitions of {{ $labels.topic }}."

@@ -1,0 +1,133 @@
+# For `promtool test rules`. Each test has a time at which nothing may fire, and one at which exactly the listed alerts fire.
+rule_files: [../../packaging/prometheus-alerts.yml]
+tests:
+  - name: the controller fails over, and is then lost
+    interval: 1m
+    input_series:
+      - {series: 'kafka_controller_kafkacontroller_activecontrollercount{job="c",instance="a"}', values: 1 1 0x10}
+      - {series: 'kafka_controller_kafkacontroller_activecontrollercount{job="c",instance="b"}', values: 0 0 0 1 1 0x7}
+      - {series: 'kafka_controller_kafkacontroller_activecontrollercount{job="other",instance="z"}', values: 1x12}
+    promql_expr_test:
+      - {eval_time: 2m, expr: &firing 'count by (alertname, job, instance) (ALERTS{alertstate="firing"})', exp_samples: []}
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - eval_time: 7m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauNoActiveController",job="c"}', value: 1}
+
+  - name: partitions lose their replicas
+    interval: 1m
+    input_series:
+      - {series: 'kafka_controller_kafkacontroller_offlinepartitionscount{job="c",instance="a"}', values: 0 2x10}
+      - {series: 'kafka_server_replicamanager_underminisrpartitioncount{job="c",instance="a"}', values: 0 2x10}
+    promql_expr_test:
+      - {eval_time: 1m, expr: *firing, exp_samples: []}
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauPartitionsOffline",job="c"}', value: 1}
+          - {labels: '{alertname="MoldauPartitionsUnderMinIsr",job="c"}', value: 1}
+
+  - name: a failover resets the counter, then an election is unclean
+    interval: 1m
+    input_series:
+      - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="c",instance="a"}', values: 3 3 0x10}
+      - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="c",instance="b"}', values: 0x4 1x30}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - {eval_time: 25m, expr: *firing, exp_samples: []}
+      - eval_time: 6m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauUncleanLeaderElection",job="c"}', value: 1}
+
+  - name: a disk fails
+    interval: 1m
+    input_series:
+      - {series: 'kafka_log_logmanager_offlinelogdirectorycount{job="c",instance="a"}', values: 0 0 1x5}
+      - {series: 'kafka_server_replicamanager_offlinereplicacount{job="c",instance="a"}', values: 0 0 7x5}
+    promql_expr_test:
+      - {eval_time: 1m, expr: *firing, exp_samples: []}
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauLogDirectoryOffline",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauReplicasOffline",job="c",instance="a"}', value: 1}
+
+  - name: a broker restarts, and later stays down; another job is not ours
+    interval: 1m
+    input_series:
+      - {series: 'up{job="c",instance="a"}', values: 1 0 0 0 1 0x30}
+      - {series: 'moldau_ready{job="c",instance="a"}', values: 1 stale _ _ 1 stale}
+      - {series: 'up{job="other",instance="z"}', values: 0x30}
+      - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{job="c",instance="b"}', values: 0 1 1 1 0 1x30}
+      - {series: 'kafka_server_replicamanager_underreplicatedpartitions{job="c",instance="b"}', values: 0 9 9 9 0 9x30}
+    promql_expr_test:
+      - {eval_time: 3m, expr: *firing, exp_samples: []}
+      - {eval_time: 9m, expr: *firing, exp_samples: []}
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauNodeDown",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauBrokerFenced",job="c"}', value: 1}
+          - {labels: '{alertname="MoldauPartitionsUnderReplicated",job="c"}', value: 1}
+
+  - name: a node does not finish starting
+    interval: 1m
+    input_series:
+      - {series: 'moldau_ready{job="c",instance="a"}', values: 0x40}
+      - {series: 'kafka_controller_kafkacontroller_placeholderreplicacount{job="c",instance="b"}', values: 3x40}
+    promql_expr_test:
+      - {eval_time: 14m, expr: *firing, exp_samples: []}
+      - eval_time: 31m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauNodeNotReady",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauPlaceholderReplicas",job="c"}', value: 1}
+
+  - name: one node is a moment behind, another stops following
+    interval: 1m
+    input_series:
+      - {series: 'kafka_server_raftmetrics_high_watermark{job="c",instance="a"}', values: 100+100x20}
+      - {series: 'kafka_server_raftmetrics_high_watermark{job="c",instance="b"}', values: 90+100x20}
+      - {series: 'kafka_server_raftmetrics_high_watermark{job="c",instance="d"}', values: 100+100x5 600x15}
+    promql_expr_test:
+      - {eval_time: 6m, expr: *firing, exp_samples: []}
+      - eval_time: 15m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauMetadataStale",job="c",instance="d"}', value: 1}
+
+  - name: resources run out; another program is not ours
+    interval: 1m
+    input_series:
+      - {series: 'moldau_ready{job="c",instance="a"}', values: 1x20}
+      - {series: 'process_open_fds{job="c",instance="a"}', values: 50x4 95x15}
+      - {series: 'process_max_fds{job="c",instance="a"}', values: 100x20}
+      - {series: 'process_open_fds{job="other",instance="z"}', values: 95x20}
+      - {series: 'process_max_fds{job="other",instance="z"}', values: 100x20}
+      - {series: 'moldau_request_memory_bytes{job="c",instance="a"}', values: 0x4 95x15}
+      - {series: 'moldau_request_memory_limit_bytes{job="c",instance="a"}', values: 100x20}
+    promql_expr_test:
+      - {eval_time: 8m, expr: *firing, exp_samples: []}
+      - eval_time: 12m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauFileDescriptorsLow",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauRequestMemoryFull",job="c",instance="a"}', value: 1}
+
+  - name: one group is idle, one is behind but commits, one stalls
+    interval: 1m
+    input_series:
+      - {series: 'kafka_consumergroup_lag{job="c",instance="a",consumergroup="idle",topic="t",partition="0"}', values: 0x40}
+      - {series: 'kafka_consumergroup_current_offset{job="c",instance="a",consumergroup="idle",topic="t",partition="0"}', values: 5x40}
+      - {series: 'kafka_consumergroup_lag{job="c",instance="a",consumergroup="busy",topic="t",partition="0"}', values: 9x40}
+      - {series: 'kafka_consumergroup_current_offset{job="c",instance="a",consumergroup="busy",topic="t",partition="0"}', values: 0+5x40}
+      - {series: 'kafka_consumergroup_lag{job="c",instance="a",consumergroup="stalled",topic="t",partition="0"}', values: 9x40}
+      - {series: 'kafka_consumergroup_current_offset{job="c",instance="a",consumergroup="stalled",topic="t",partition="0"}', values: 0+5x10 50x30}
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing, exp_samples: []}
+      - eval_time: 35m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauConsumerGroupStalled",job="c"}', value: 1}
