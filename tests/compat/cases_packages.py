@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import tarfile
+import time
 import unittest
 
 from harness import ROOT
@@ -55,6 +56,7 @@ def package_tarball_serves_in_a_minimal_debian(context):
         exported = run(["nm", "--dynamic", "--defined-only", machine.path(program)], check=True).stdout.split()
         assert {"malloc", "calloc", "realloc", "free"} <= set(exported), "glibc must use mimalloc too"
         assert "Intel Corporation" in machine.path("/opt/share/doc/moldau/THIRD-PARTY-NOTICES").read_text()
+        assert "- alert:" in machine.path("/opt/share/moldau/prometheus-alerts.yml").read_text()
         machine.user, machine.directory = "nobody:nogroup", "/tmp"
         with running(machine, program, "start"):
             codecs = ["none", "gzip", "snappy", "lz4", "zstd"]
@@ -262,4 +264,9 @@ def package_helm_chart_forms_a_cluster(context):
             machine.write(f"{mounts['config']}/server.properties", properties)
         check_cluster(machines, spec["command"],
                       lambda pod: [["wget", "-qO-", f"http://{network.address(pod.node)}:{ports[get['port']]}{get['path']}"] for get in gets])
+        # The hook waits for as long as the probe says no, so it returns before its limit only after a yes.
+        for machine in machines:
+            began = time.monotonic()
+            machine.run(*spec["lifecycle"]["preStop"]["exec"]["command"])
+            assert time.monotonic() - began < 100
         assert all(any(machine.path(mounts["data"]).rglob("meta.properties")) for machine in machines)

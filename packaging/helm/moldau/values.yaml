@@ -22,6 +22,10 @@ resources:
     memory: 256Mi
 
 clusterDomain: cluster.local
+# Before a pod stops, it waits this long for /safe-to-stop to say yes, and then stops anyway. 0: it does not wait. Neither does
+# it with fewer than three controllers, where no controller can be spared.
+safeToStopWaitSeconds: 120
+# The time to shut down after that.
 terminationGracePeriodSeconds: 180
 podAnnotations: {}
 nodeSelector: {}

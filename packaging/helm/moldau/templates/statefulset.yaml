@@ -1,3 +1,4 @@
+{{- $wait := ternary (int .Values.safeToStopWaitSeconds) 0 (ge (int .Values.controllers) 3) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -20,7 +21,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false  # a service named kafka would add KAFKA_* variables
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ add $wait .Values.terminationGracePeriodSeconds }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
@@ -77,6 +78,16 @@ spec:
             httpGet: {path: /ready, port: admin}
             periodSeconds: 2
             timeoutSeconds: 5
+          {{- if gt $wait 0 }}
+          # A rolling update goes on as soon as the previous pod is ready, which is before its replicas are back in the ISR.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - timeout {{ $wait }} sh -c 'until wget -q -O /dev/null http://127.0.0.1:9404/safe-to-stop; do sleep 1; done' || true
+          {{- end }}
           resources: {{ toJson .Values.resources }}
           securityContext:
             allowPrivilegeEscalation: false
