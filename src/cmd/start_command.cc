@@ -118,7 +118,7 @@ int run_start(const StartCommand& command) {
   // Half of the descriptors are for log segments; net::DescriptorShares divides the rest.
   const size_t open_files = std::min<size_t>(options->descriptor_limit / 2, 20'000);
   node = std::make_unique<server::Node>(*runtime, std::move(*options), open_files, std::move(events));
-  runtime->lanes().front()->post([&] { node->start(); });
+  runtime->control_lane().post([&] { node->start(); });
   runtime->run();
   node.reset();
   // The runtime's handlers end with it. A repeated signal must not change the exit code of a clean stop.

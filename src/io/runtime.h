@@ -3,6 +3,7 @@
 #pragma once
 #include <span>
 #include <string_view>
+#include <vector>
 
 #include "io/blocking_pool.h"
 #include "io/clock.h"
@@ -14,12 +15,22 @@
 
 namespace moldau::io {
 
+class StallWatch;
+
 class Runtime {
  public:
   virtual ~Runtime() = default;
   virtual std::span<Lane* const> lanes() = 0;  // at least one; they own the partitions and client connections
   // The lane of the quorum, the controller, the metadata and heartbeats. A runtime may give it a thread of its own.
   virtual Lane& control_lane() { return *lanes().front(); }
+  // lanes(), then the control lane if it is not one of them. Each is at the position of its index().
+  std::vector<Lane*> all_lanes() {
+    std::vector<Lane*> all(lanes().begin(), lanes().end());
+    if (&control_lane() != all.front()) all.push_back(&control_lane());
+    return all;
+  }
+  // Null unless the control lane is separate from lanes().
+  virtual StallWatch* stall_watch() { return nullptr; }
   virtual Clock& clock() = 0;
   virtual Random& random() = 0;
   virtual FileSystem& files() = 0;

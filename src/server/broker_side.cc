@@ -69,7 +69,7 @@ BrokerSide::BrokerSide(Parts parts, Events events)
     : parts_(std::move(parts)),
       events_(std::move(events)),
       runtime_(parts_.runtime),
-      home_(*runtime_.lanes().front()),
+      home_(runtime_.control_lane()),
       options_(parts_.options),
       producer_ids_(runtime_, parts_.controller, parts_.follower.images(), options_.node_id),
       incarnation_(runtime_.random().uuid()) {

@@ -137,7 +137,7 @@ void ClientSide::resolve_overrides() {
   }
   auto resolved = std::make_shared<net::AddressOverrides>();
   runtime_.pool().run(
-      *runtime_.lanes().front(),
+      runtime_.control_lane(),
       [&transport = runtime_.transport(), text = settings_.overrides, resolved] {
         *resolved = look_up_overrides(transport, text);
       },
@@ -247,7 +247,7 @@ void ClientSide::close(io::Task done) {
   open_.reset();
   auto left = std::make_shared<size_t>(lanes_.size());
   auto finished = std::make_shared<io::Task>(std::move(done));
-  io::Lane& home = *runtime_.lanes().front();
+  io::Lane& home = runtime_.control_lane();
   for (io::Lane* at : runtime_.lanes()) {
     const auto close_all = [this, at, left, finished, &home] {
       Lane& lane = *lanes_[static_cast<size_t>(at->index())];

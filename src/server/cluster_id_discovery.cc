@@ -26,7 +26,7 @@ std::string names_of(const std::vector<BrokerId>& missing, const NodeOptions& op
 ClusterIdDiscovery::ClusterIdDiscovery(Parts parts, Events events)
     : parts_(parts),
       events_(std::move(events)),
-      home_(*parts.runtime.lanes().front()),
+      home_(parts.runtime.control_lane()),
       state_(parts.storage.identity.cluster_id.empty() ? State::kUnknown : State::kKnown) {}
 
 void ClusterIdDiscovery::start() {

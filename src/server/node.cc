@@ -32,7 +32,7 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
  public:
   Core(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)
       : runtime_(runtime),
-        home_(*runtime.lanes().front()),
+        home_(runtime.control_lane()),
         options_(std::move(options)),
         open_files_(open_files),
         descriptors_(net::DescriptorShares::of({options_.descriptor_limit, open_files, runtime.lanes().size(),

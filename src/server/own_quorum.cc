@@ -4,7 +4,7 @@ namespace moldau::server {
 
 template <class Tell>
 void OwnQuorum::tell_lanes(Tell tell) {
-  for (io::Lane* lane : runtime_.lanes())
+  for (io::Lane* lane : runtime_.all_lanes())
     lane->run([this, lane, tell] { tell(known_[static_cast<size_t>(lane->index())]); });
 }
 
@@ -20,7 +20,7 @@ Status OwnQuorum::on_commits_delivered() {
 }
 
 void OwnQuorum::describe(io::Lane& from, std::function<void(ports::QuorumState)> done) {
-  runtime_.lanes().front()->run([this, &from, done = std::move(done)]() mutable {
+  runtime_.control_lane().run([this, &from, done = std::move(done)]() mutable {
     ports::QuorumState state;
     state.leader = raft_.leader().leader;
     state.epoch = raft_.leader().epoch;

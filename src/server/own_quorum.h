@@ -11,7 +11,7 @@ namespace moldau::server {
 class OwnQuorum final : public ports::QuorumPort, public RaftListener {
  public:
   OwnQuorum(io::Runtime& runtime, RaftDriver& raft, BrokerId id)
-      : runtime_(runtime), raft_(raft), id_(id), known_(runtime.lanes().size()) {}
+      : runtime_(runtime), raft_(raft), id_(id), known_(runtime.all_lanes().size()) {}
   BrokerId leader(const io::Lane& lane) const override { return known(lane).leader; }
   int16_t kraft_version(const io::Lane& lane) const override { return known(lane).kraft_version; }
   Status on_commits_delivered() override;

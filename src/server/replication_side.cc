@@ -39,13 +39,13 @@ ReplicationSide::ReplicationSide(Parts parts) : p_(std::move(parts)) {
     const PartitionRegistration* partition = images.current(lane).partition(id);
     return partition && partition->slack > 0 && partition->isr.contains(self);
   };
-  io::Lane& home = *p_.runtime.lanes().front();
+  io::Lane& home = p_.runtime.control_lane();
   sender_ = std::make_unique<AlterPartitionSender>(AlterPartitionSender::Parts{
       home, p_.runtime.logger(), p_.partitions, p_.controller, p_.options.node_id, p_.broker_epoch});
   const auto lanes = p_.runtime.lanes();
   fetchers_ = std::make_unique<ReplicaFetchers>(
       ReplicaFetchers::Parts{std::vector<io::Lane*>(lanes.begin(), lanes.end()), p_.runtime.logger(),
-                             p_.partitions, p_.peers, fetching});
+                             p_.partitions, p_.peers, fetching, home});
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionHost& host = *p_.partitions.lane(i).host();
     host.brokers = std::make_shared<ImageBrokers>(p_.images, host.lane);

@@ -28,7 +28,7 @@ class ProducerIdBlocks final : public ports::ProducerIdsPort {
   ProducerIdBlocks(io::Runtime& runtime, ports::ControllerPort& controller, ports::ImagesPort& images,
                    BrokerId broker)
       : runtime_(runtime),
-        home_(*runtime.lanes().front()),
+        home_(runtime.control_lane()),
         controller_(controller),
         images_(images),
         broker_(broker) {}

@@ -29,13 +29,13 @@ ActiveController::ActiveController(io::Runtime& runtime, BrokerId self, ports::C
       own_(own),
       own_endpoint_(std::move(here)),
       remote_(remote),
-      here_(runtime.lanes().size()) {}
+      here_(runtime.all_lanes().size()) {}
 
 void ActiveController::on_leader_change(const LeaderAndEpoch& leader) {
   const bool here = own_ && leader.leader == self_;
   // What was passed on while nobody led reaches this node's own controller over the network, too.
   remote_.set_controller(here ? own_endpoint_ : leader.endpoint);
-  for (io::Lane* lane : runtime_.lanes())
+  for (io::Lane* lane : runtime_.all_lanes())
     lane->run([this, lane, here] { here_[static_cast<size_t>(lane->index())].value = here; });
 }
 

@@ -73,7 +73,7 @@ Error for_client(Error error) {
 
 RemoteController::RemoteController(io::Runtime& runtime, ports::PeersPort& peers,
                                    const RemoteControllerOptions& options)
-    : lane_(*runtime.lanes().front()),
+    : lane_(runtime.control_lane()),
       heartbeats_(peers, lane_, channel(options, options.heartbeat_timeout)),
       isr_changes_(peers, lane_, channel(options)),
       directory_changes_(peers, lane_, channel(options)),

@@ -43,7 +43,7 @@ Controller::Controller(io::Runtime& runtime, RaftDriver& raft, MetadataFollower&
                        ControllerOptions options, RecordBuffer bootstrap,
                        std::function<void(const Error&)> on_fatal)
     : runtime_(runtime),
-      lane_(*runtime.lanes().front()),
+      lane_(runtime.control_lane()),
       raft_(raft),
       follower_(follower),
       options_(std::move(options)),

@@ -10,7 +10,7 @@ namespace {}
 
 ControllerRegistrar::ControllerRegistrar(io::Runtime& runtime, ports::ControllerPort& controller,
                                          const ControllerOptions& options)
-    : runtime_(runtime), lane_(*runtime.lanes().front()), controller_(controller), options_(options) {}
+    : runtime_(runtime), lane_(runtime.control_lane()), controller_(controller), options_(options) {}
 
 void ControllerRegistrar::apply(ImageChange change, io::Task done) {
   if (change.delta->controllers.contains(options_.node_id)) {

@@ -22,7 +22,7 @@ std::array<uint64_t, 4> seed_from(io::Random& random) {
 ControllerTerm::ControllerTerm(io::Runtime& runtime, RaftDriver& raft, MetadataFollower& follower,
                                const ControllerOptions& options, LeaderEpoch epoch)
     : runtime_(runtime),
-      lane_(*runtime.lanes().front()),
+      lane_(runtime.control_lane()),
       raft_(raft),
       follower_(follower),
       options_(options),

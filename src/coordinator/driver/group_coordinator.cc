@@ -208,7 +208,7 @@ void GroupCoordinator::close(io::Task done) {
   led_.clear();
   auto missing = std::make_shared<size_t>(shards_.size());
   auto shared = std::make_shared<io::Task>(std::move(done));
-  io::Lane& home = *runtime_.lanes().front();
+  io::Lane& home = runtime_.control_lane();
   for (size_t lane = 0; lane < shards_.size(); ++lane) {
     runtime_.lanes()[lane]->run([this, lane, missing, shared, &home] {
       shards_[lane].waiting.clear();

@@ -12,7 +12,7 @@ BrokerLifecycleDriver::BrokerLifecycleDriver(io::Runtime& runtime, ports::Contro
                                              MetadataFollower& follower, BrokerLifecycleOptions options,
                                              OnState on_state)
     : runtime_(runtime),
-      lane_(*runtime.lanes().front()),
+      lane_(runtime.control_lane()),
       controller_(controller),
       follower_(follower),
       broker_(std::move(options)),

@@ -30,7 +30,7 @@ Status write_snapshot(const ClusterImage& image, SnapshotWriter& writer) {
 SnapshotMaker::SnapshotMaker(io::Runtime& runtime, RaftDriver& raft, MetadataFollower& follower,
                              SnapshotOptions options)
     : runtime_(runtime),
-      lane_(*runtime.lanes().front()),
+      lane_(runtime.control_lane()),
       raft_(raft),
       follower_(follower),
       options_(options),

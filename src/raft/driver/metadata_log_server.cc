@@ -24,7 +24,7 @@ bool is_news(const ports::MetadataFetch& fetch, const ports::MetadataFetched& an
 }  // namespace
 
 MetadataLogServer::MetadataLogServer(io::Runtime& runtime, RaftDriver& raft)
-    : runtime_(runtime), lane_(*runtime.lanes().front()), raft_(raft) {}
+    : runtime_(runtime), lane_(runtime.control_lane()), raft_(raft) {}
 
 ports::QuorumLeader MetadataLogServer::leader() const {
   const LeaderAndEpoch leader = raft_.leader();
@@ -82,7 +82,7 @@ void MetadataLogServer::read(const RequestPtr& request, ports::MetadataFetched a
   wish.upper_bound = raft_.next_offset();
   auto found = raft_.read(wish, cold);
   if (found && found->cold) {
-    runtime_.pool().run(
+    runtime_.metadata_pool().run(
         lane_, [cold = found->cold] { cold->run(); },
         [this, life = std::weak_ptr(life_), request, answer = std::move(answer),
          cold = found->cold]() mutable {
@@ -154,7 +154,7 @@ void MetadataLogServer::answer_snapshot(io::Lane& from, const ports::SnapshotFet
   if (answer.error != ErrorCode::kNone) return reply(from, std::move(done), std::move(answer));
   answer.size = snapshot->size;
   auto opened = std::make_shared<io::IoResult<std::shared_ptr<io::File>>>();
-  runtime_.pool().run(
+  runtime_.metadata_pool().run(
       lane_,
       [&files = runtime_.files(), path = raft_.directory() + "/" + snapshot_name(fetch.id), opened] {
         *opened = files.open(path, io::OpenMode::kRead);

@@ -122,7 +122,7 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const
 RaftDriver::RaftDriver(io::Runtime& runtime, const RaftOptions& options, Quorum quorum, VoterHistory history,
                        std::unique_ptr<Log> log, std::vector<SnapshotInfo> snapshots)
     : runtime_(runtime),
-      lane_(*runtime.lanes().front()),
+      lane_(runtime.control_lane()),
       options_(options),
       directory_(raft_directory(options.metadata_log_dir)),
       quorum_(std::move(quorum)),
@@ -140,14 +140,14 @@ RaftDriver::~RaftDriver() {
 
 void RaftDriver::in_pool(io::Task work, io::Task done) {
   ++in_flight_;
-  runtime_.pool().run(lane_, std::move(work),
-                      [this, life = std::weak_ptr(life_), done = std::move(done)]() mutable {
-                        if (life.expired()) return;
-                        --in_flight_;
-                        done();
-                        run_when_idle();
-                        if (stopping_) finish_stop();
-                      });
+  runtime_.metadata_pool().run(lane_, std::move(work),
+                               [this, life = std::weak_ptr(life_), done = std::move(done)]() mutable {
+                                 if (life.expired()) return;
+                                 --in_flight_;
+                                 done();
+                                 run_when_idle();
+                                 if (stopping_) finish_stop();
+                               });
 }
 
 void RaftDriver::fault(Error error) {
@@ -536,7 +536,7 @@ void RaftDriver::finish_stop() {
   if (in_flight_ || !log_) return;  // the log is gone: this was done before
   if (std::exchange(attached_, false)) log_->detach();
   auto shared = std::shared_ptr<Log>(std::move(log_));
-  runtime_.pool().run(
+  runtime_.metadata_pool().run(
       lane_, [shared, now = runtime_.clock().wall_ms()] { shared->fenced() ? Status() : shared->close(now); },
       [life = std::weak_ptr(life_), done = std::move(on_stopped_)]() mutable {
         if (!life.expired()) done();

@@ -11,7 +11,7 @@ namespace moldau {
 
 class VotingServer final : public ports::VotingPort {
  public:
-  VotingServer(io::Runtime& runtime, RaftDriver& raft) : lane_(*runtime.lanes().front()), raft_(raft) {}
+  VotingServer(io::Runtime& runtime, RaftDriver& raft) : lane_(runtime.control_lane()), raft_(raft) {}
 
   void vote(io::Lane& from, ports::VoteQuestion question, Done done) override;
   void begin_epoch(io::Lane& from, ports::EpochBegin begin, Done done) override;

@@ -11,7 +11,7 @@ constexpr std::string_view kComponent = "broker";
 DirectoryReports::DirectoryReports(io::Runtime& runtime, ports::ControllerPort& controller, BrokerId self,
                                    std::function<BrokerEpoch()> epoch)
     : runtime_(runtime),
-      lane_(*runtime.lanes().front()),
+      lane_(runtime.control_lane()),
       controller_(controller),
       self_(self),
       epoch_(std::move(epoch)) {}

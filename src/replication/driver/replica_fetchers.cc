@@ -86,7 +86,7 @@ void ReplicaFetchers::move(const TopicPartition& id, const Followed& from, const
     at(fetchers_.at(now->second.key), [order](ReplicaFetcher& f) { f.follow(order); });
   };
   PartitionLane& lane = p_.partitions.lane(p_.partitions.lane_of(id));
-  old_lane.post([&lane, &home = *p_.lanes.front(), id, epoch = from.epoch, resume] {
+  old_lane.post([&lane, &home = p_.home, id, epoch = from.epoch, resume] {
     lane.lane().post([&lane, &home, id, epoch, resume] {
       const auto partition = lane.find(id);
       if (!partition) return;

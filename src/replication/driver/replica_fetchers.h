@@ -17,6 +17,7 @@ class ReplicaFetchers {
     Partitions& partitions;
     ports::PeersPort& peers;
     ReplicaFetchOptions options;
+    io::Lane& home;  // the lane that owns this object
   };
   explicit ReplicaFetchers(Parts parts) : p_(std::move(parts)) {}
   ~ReplicaFetchers() { stop(); }

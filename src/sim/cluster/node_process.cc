@@ -22,7 +22,7 @@ NodeProcess::NodeProcess(io::Runtime& runtime, config::Properties properties,
   events.on_stopped = [this] { stopped_ = true; };
   events.on_failed = [this](const Error& error) { failure_ = error; };
   node_ = std::make_unique<server::Node>(runtime, std::move(*options), 64, std::move(events));
-  runtime.lanes().front()->post([this] { node_->start(); });
+  runtime.control_lane().post([this] { node_->start(); });
 }
 
 }  // namespace moldau::sim

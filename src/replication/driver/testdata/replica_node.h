@@ -152,7 +152,7 @@ class ReplicaNode : public sim::Process {
     fetch.timeout = std::chrono::seconds(3);
     fetch.partition_bytes = 2000;
     fetchers_ = std::make_unique<ReplicaFetchers>(ReplicaFetchers::Parts{
-        {runtime_.lanes().begin(), runtime_.lanes().end()}, runtime_.logger(), *partitions_, peers_, fetch});
+        {runtime_.lanes().begin(), runtime_.lanes().end()}, runtime_.logger(), *partitions_, peers_, fetch, home()});
     for (size_t i = 0; i < partitions_->lanes(); ++i) set_up(partitions_->lane(i));
     assignment_ = std::make_unique<Assignment>(
         Assignment::Parts{home(),
