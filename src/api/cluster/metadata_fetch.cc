@@ -163,10 +163,9 @@ void handle_metadata_fetch(Services& services, Call call) {
   fetch.cluster = cluster_claim(call, *request);
   call.take_frame();  // nothing points into it any more; the wait may be long
   io::Lane& lane = call.lane();
-  services.metadata_log.fetch(lane, fetch,
-                              [&services, call = std::move(call)](ports::MetadataFetched fetched) mutable {
-                                answer_fetch(call, std::move(fetched));
-                              });
+  services.metadata_log.fetch(lane, fetch, [call = std::move(call)](ports::MetadataFetched fetched) mutable {
+    answer_fetch(call, std::move(fetched));
+  });
 }
 
 void handle_fetch_snapshot(Services& services, Call call) {
@@ -187,7 +186,7 @@ void handle_fetch_snapshot(Services& services, Call call) {
   call.take_frame();
   io::Lane& lane = call.lane();
   services.metadata_log.fetch_snapshot(
-      lane, fetch, [&services, fetch, call = std::move(call)](ports::SnapshotFetched fetched) mutable {
+      lane, fetch, [fetch, call = std::move(call)](ports::SnapshotFetched fetched) mutable {
         answer_snapshot(call, fetch, std::move(fetched));
       });
 }
