@@ -232,7 +232,7 @@ def s7_everything_stays_available_over_five_rolling_restarts(context):
     assert len(client.asked) == 20, sorted(client.asked)
     for node in cluster.brokers.values():  # who stops hands the quorum over before nobody reaches it any more
         for incarnation in node.log.read_text(errors="replace").split("NOT_RUNNING to STARTING"):
-            assert "fences broker" not in incarnation.partition("to SHUTTING_DOWN")[2], node.log
+            assert "sent no heartbeat" not in incarnation.partition("to SHUTTING_DOWN")[2], node.log
     load.acknowledged = {a for a in load.acknowledged if a[1] > 0}  # DeleteRecords took the first
     there = {m.offset(): int(m.value()) for m in rdkafka.read(cluster, name, max(o for _, o, _ in load.acknowledged), offset=1)}
     lost = [a for a in load.acknowledged if there.get(a[1]) != a[2]]

@@ -244,7 +244,7 @@ def s6_s8_s12_operations_beside_vacancies(context):
     broker.stop()
     broker.start()
     assert partition(broker, name)[0] == [1, -1, -2] and metrics(broker)[gauge + "replicacount"] == 2
-    assert "finds 2 vacancies in 1 partition(s)" in broker.log.read_text()
+    assert "found 2 placeholder replica(s) in 1 partition(s)" in broker.log.read_text()
 
 
 @case()

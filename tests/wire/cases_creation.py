@@ -159,7 +159,7 @@ def s10_a_hundred_thousand_vacancies_are_filled_and_no_heartbeat_is_missed(conte
     assert not first.fenced and not second.fenced, f"{first.fenced} and {second.fenced} answers said that the broker is fenced"
     found = gauges()
     assert (found["replicacount"], found["partitioncount"], found["fills_total"]) == (0, 0, VACANCIES), found
-    assert "fences broker" not in controller.log.read_text(), "a session has run out"
+    assert "sent no heartbeat" not in controller.log.read_text(), "a session has run out"
     meanwhile = sorted(first.of(begin, end) + second.of(begin, end))
     assert meanwhile[-1] < SESSION_MS / 3, f"a heartbeat waited for {meanwhile[-1]:.0f} ms"
     print(f"  {VACANCIES} vacancies filled in {end - begin:.1f} s, {VACANCIES / (end - begin):,.0f} records/s")

@@ -50,8 +50,8 @@ struct Kind<protocol::IncrementalAlterConfigsRequest> {
     return values;
   }
   template <class Resource>
-  static Status loggers(Services& services, const Resource& resource, bool validate_only) {
-    return alter_loggers(services, resource.resource_name, resource.configs, validate_only);
+  static Status loggers(Services& services, const Call& call, const Resource& resource, bool validate_only) {
+    return alter_loggers(services, call, resource.resource_name, resource.configs, validate_only);
   }
 };
 
@@ -72,7 +72,7 @@ struct Kind<protocol::AlterConfigsRequest> {
     return values;
   }
   template <class Resource>
-  static Status loggers(Services&, const Resource& resource, bool) {
+  static Status loggers(Services&, const Call&, const Resource& resource, bool) {
     return invalid_request(fmt::format("Unknown resource type {}", resource.resource_type));
   }
 };
@@ -81,7 +81,7 @@ template <class Request>
 class Preparation {
  public:
   Preparation(Services& services, const Call& call, const Request& request)
-      : services_(services), image_(services.image(call.lane())), kind_(call.kind()), request_(request) {
+      : services_(services), image_(services.image(call.lane())), call_(call), request_(request) {
     for (const auto& resource : request.resources) ++times_[{resource.resource_type, resource.resource_name}];
   }
 
@@ -96,11 +96,11 @@ class Preparation {
       case ConfigType::kClientMetrics:
       case ConfigType::kGroup: return true;
       case ConfigType::kBroker:
-        if (kind_ == protocol::ListenerKind::kBroker)
+        if (call_.kind() == protocol::ListenerKind::kBroker)
           TRY(check_broker(resource));  // a controller doesn't know its values
         return true;
       case ConfigType::kBrokerLogger:
-        TRY(Kind<Request>::loggers(services_, resource, request_.validate_only));
+        TRY(Kind<Request>::loggers(services_, call_, resource, request_.validate_only));
         return false;
     }
     return invalid_request(fmt::format("Unknown resource type {}", resource.resource_type));
@@ -138,7 +138,7 @@ class Preparation {
 
   Services& services_;
   const ClusterImage& image_;
-  const protocol::ListenerKind kind_;
+  const Call& call_;
   const Request& request_;
   std::map<std::pair<int8_t, std::string_view>, int> times_;
 };

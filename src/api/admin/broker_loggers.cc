@@ -6,6 +6,7 @@
 
 #include "config/alteration.h"
 #include "config/value.h"
+#include "ports/client_text.h"
 
 namespace moldau::api {
 namespace {
@@ -37,8 +38,8 @@ Status check(const std::vector<ports::LoggerLevel>& loggers, const LoggerOperati
 
 }  // namespace
 
-Status alter_loggers(Services& services, std::string_view broker, const LoggerOperations& operations,
-                     bool validate_only) {
+Status alter_loggers(Services& services, const Call& call, std::string_view broker,
+                     const LoggerOperations& operations, bool validate_only) {
   const auto id = config::trim(broker) == broker ? config::parse_integer(broker) : std::nullopt;
   if (!id)
     return fail(ErrorCode::kInvalidRequest, fmt::format("Node id must be an integer, but it is: {}", broker));
@@ -50,6 +51,12 @@ Status alter_loggers(Services& services, std::string_view broker, const LoggerOp
   if (validate_only) return {};
   for (const auto& operation : operations) {
     const bool set = static_cast<Operation>(operation.config_operation) == Operation::kSet;
+    // Before the change, which may turn INFO off.
+    services.runtime.logger().limited(
+        io::Level::kInfo, "api",
+        fmt::format("set the level of logger {} to {}; cause: {} request from {}", operation.name,
+                    set ? operation.value.value_or("") : "that of root", call.api().name,
+                    ports::client_text(call.client_id(), call.peer().address)));
     services.configs.set_logger(operation.name, set ? operation.value : std::nullopt);
   }
   return {};

@@ -12,7 +12,7 @@ namespace moldau::api {
 using LoggerOperations = std::vector<protocol::IncrementalAlterConfigsRequest::AlterableConfig>;
 
 // `broker`: the resource's name. INVALID_REQUEST or INVALID_CONFIG; then no logger has changed.
-Status alter_loggers(Services& services, std::string_view broker, const LoggerOperations& operations,
-                     bool validate_only);
+Status alter_loggers(Services& services, const Call& call, std::string_view broker,
+                     const LoggerOperations& operations, bool validate_only);
 
 }  // namespace moldau::api

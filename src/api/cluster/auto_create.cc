@@ -42,7 +42,7 @@ std::string advice_for(std::string_view topic, ErrorCode error) {
                      topic == kConsumerOffsetsTopic ? " Consumer groups do not work until then." : "");
 }
 
-void log_failures(io::Logger& logger, const Result<ports::Kept<CreateTopicsResponse>>& answer) {
+void log_outcome(io::Logger& logger, const Result<ports::Kept<CreateTopicsResponse>>& answer) {
   if (!answer) {
     return logger.limited(io::Level::kWarn, "api",
                           fmt::format("topics were not created automatically: {}: {}",
@@ -50,6 +50,9 @@ void log_failures(io::Logger& logger, const Result<ports::Kept<CreateTopicsRespo
   }
   for (const auto& topic : answer->message.topics) {
     const auto error = static_cast<ErrorCode>(topic.error_code);
+    if (error == ErrorCode::kNone)
+      logger.limited(io::Level::kInfo, "api",
+                     fmt::format("topic {} was created automatically on first use", topic.name));
     if (error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists) continue;
     logger.limited(
         io::Level::kWarn, "api",
@@ -68,7 +71,7 @@ void create_missing_topics(Services& services, io::Lane& lane, const std::vector
   services.controller.create_topics(
       {&lane, kRequestVersion, {}, std::move(client)}, std::move(request),
       [&services, done = std::move(done)](Result<ports::Kept<CreateTopicsResponse>> answer) mutable {
-        log_failures(services.runtime.logger(), answer);
+        log_outcome(services.runtime.logger(), answer);
         done();
       });
 }

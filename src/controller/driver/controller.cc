@@ -1,5 +1,7 @@
 #include "controller/driver/controller.h"
 
+#include <fmt/format.h>
+
 #include "base/planted_bug.h"
 #include "controller/activation.h"
 #include "controller/admin/config_planner.h"
@@ -15,7 +17,9 @@
 #include "controller/producer_id_planner.h"
 #include "controller/reassignment_planner.h"
 #include "controller/topic_planner.h"
+#include "ports/client_text.h"
 #include "ports/self_contained.h"
+#include "protocol/api_info.h"
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/remove_raft_voter.h"
 
@@ -26,7 +30,18 @@ constexpr Duration kHearAgain = std::chrono::milliseconds(50);
 constexpr Duration kRetireWithin = std::chrono::seconds(1);
 
 std::unexpected<Error> not_controller() {
-  return fail(ErrorCode::kNotController, "this node isn't the active controller");
+  return fail(ErrorCode::kNotController, "this node is not the active controller");
+}
+
+// The cause of a request's changes, for the log.
+std::string request_cause(protocol::ApiKey key, const Cause& cause, const ports::Caller& caller) {
+  std::string sender =
+      caller.client ? ports::client_text(caller.client->id, caller.client->address) : "this node";
+  const protocol::ApiInfo& api = protocol::api_info(key);
+  if (api.cluster_action && cause.node != kNoBroker)
+    sender = fmt::format("broker {} ({})", cause.node.value, sender);
+  const bool shuts_down = cause.operation == Operation::kControlledShutdown;
+  return fmt::format("{} request from {}{}", api.name, sender, shuts_down ? ", which is shutting down" : "");
 }
 
 // Hands an answer to the caller's lane; always in a task of its own, so that nothing of the caller's runs inside of ours.
@@ -58,7 +73,7 @@ void Controller::on_leader_change(const LeaderAndEpoch& leader) {
     const std::shared_ptr<ControllerTerm> ended = std::move(term_);
     term_.reset();
     ended->end();
-    runtime_.logger().info("controller", "is no longer active");
+    runtime_.logger().info("controller", "this node is no longer the active controller");
   }
   if (leader.leader == options_.node_id)
     begin_term(leader.epoch, lane_.clock().now() + raft_.options().times.fetch_timeout);
@@ -91,11 +106,12 @@ void Controller::begin_term(LeaderEpoch epoch, Instant hear_until) {
   if (Status active = term->activate(bootstrap_, new_id); !active)
     return refuse_to_lead(epoch, active.error());
   term_ = std::move(term);
-  runtime_.logger().info("controller", "is active in epoch " + std::to_string(epoch.value));
+  runtime_.logger().info("controller",
+                         "this node is the active controller in epoch " + std::to_string(epoch.value));
 }
 
 void Controller::refuse_to_lead(LeaderEpoch epoch, const Error& why) {
-  runtime_.logger().error("controller", "can't become active: " + why.message);
+  runtime_.logger().error("controller", "cannot become the active controller: " + why.message);
   raft_.resign(epoch, why.message);
   const bool is_too_old = why.code == ErrorCode::kUnsupportedVersion &&
                           raft_.quorum().voters().size() == 1;  // nobody else may be newer
@@ -127,8 +143,8 @@ Result<std::string> Controller::new_cluster_id() {
       return fail(
           ErrorCode::kUnsupportedVersion,
           named(hint) +
-              " and is not a node of Moldau: it couldn't read what a node that was never formatted would "
-              "begin the metadata log with. Start it so that it leads, or format this node: moldau storage "
+              " and does not run Moldau, so it could not read a metadata log that an unformatted node "
+              "starts. Let that voter become the leader, or format this node: moldau storage "
               "format --cluster-id " +
               hint.second.cluster_id + " --config FILE");
   }
@@ -190,7 +206,8 @@ void Controller::operate(ports::Caller caller, ports::Kept<Request> request, por
   const bool wait =
       !plan->records.empty() || !std::is_same_v<Request, protocol::BrokerHeartbeatRequest>;  // C4
   term_->note_pass(cause, plan->records.size(), plan->more);
-  if (Status applied = term_->apply(plan->records, plan->atomic, cause); !applied)
+  const std::string why = plan->records.empty() ? "" : request_cause(Request::kApiKey, cause, caller);
+  if (Status applied = term_->apply(plan->records, plan->atomic, cause, why); !applied)
     return reply<Response>(*caller.lane, answer, std::unexpected(std::move(applied).error()));
   if (plan->more)  // C6: a task of its own, behind those that wait already
     return lane_.post([this, life = std::weak_ptr(life_), caller = std::move(caller),
@@ -298,7 +315,7 @@ void Controller::register_broker(ports::Caller caller,
         // The answer has only the code. A former incarnation's session ends by itself.
         if (!plan && plan.error().code != ErrorCode::kDuplicateBrokerRegistration)
           runtime_.logger().limited(io::Level::kWarn, "controller",
-                                    "refuses to register broker " + std::to_string(message.broker_id) + ": " +
+                                    "refused to register broker " + std::to_string(message.broker_id) + ": " +
                                         plan.error().message);
         const BrokerRegistration* former = term.view().image.broker(BrokerId(message.broker_id));
         if (plan && former && former->incarnation != message.incarnation_id)

@@ -327,7 +327,7 @@ TEST(ControllerDriver, S1_S9_S10_a_broker_that_becomes_active_takes_the_places_o
   EXPECT_EQ(counts->filled, 3);
   w.world().restart(w.node(), sim::Crash::kProcessKill);
   ASSERT_TRUE(w.until_running());
-  EXPECT_EQ(logged("controller: finds 3 vacancies in 3 partition(s)"), 1);
+  EXPECT_EQ(logged("controller: found 3 placeholder replica(s) in 3 partition(s)"), 1);
 }
 
 TEST(ControllerDriver, another_incarnation_is_refused_while_the_sessions_lives) {

@@ -1,5 +1,7 @@
 #include "controller/driver/controller_term.h"
 
+#include <fmt/format.h>
+
 #include "base/assert.h"
 #include "controller/activation.h"
 #include "controller/broker_planner.h"
@@ -43,8 +45,8 @@ Status ControllerTerm::activate(const RecordBuffer& bootstrap, std::string_view 
   derived_.set_now(lane_.clock().now());
   derived_.rebuild(replay_.image());
   if (const Vacancies::Counts found = vacancies(); found.vacancies > 0)
-    runtime_.logger().info(kComponent, "finds " + std::to_string(found.vacancies) + " vacancies in " +
-                                           std::to_string(found.partitions) + " partition(s)");
+    runtime_.logger().info(kComponent, fmt::format("found {} placeholder replica(s) in {} partition(s)",
+                                                   found.vacancies, found.partitions));
   TRY(apply(plan_own_registration(replay_.image(), options_), true,
             {Operation::kControllerRegistration, options_.node_id}));
   const Instant now = lane_.clock().now();
@@ -63,12 +65,13 @@ void ControllerTerm::end() {
   session_timer_.cancel();
   for (auto* waiting : {&waiting_for_commit_, &waiting_}) {
     for (Waiting& w : *waiting)
-      w.finish(fail(ErrorCode::kNotController, "this node has ceased to be the active controller"));
+      w.finish(fail(ErrorCode::kNotController, "this node is no longer the active controller"));
     waiting->clear();
   }
 }
 
-Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cause& cause) {
+Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cause& cause,
+                             std::string_view why) {
   if (records.empty()) return {};
   const ClusterImage& image = replay_.image();
   // An empty image has no version: its first records are not atomic.
@@ -76,7 +79,11 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   TRY_ASSIGN(const auto batches, batches_of(records, atomic, version,
                                             {kMaxRecordsPerPlan, kMaxRaftBatchBytes - kMaxBatchOverhead}));
   const bool could_register = image.empty() || version.controller_registration;
-  for (const std::vector<Bytes>& batch : batches) TRY(append(batch, cause));
+  Status appended;
+  for (size_t i = 0; appended && i < batches.size(); ++i) appended = append(batches[i], cause);
+  std::vector<std::string> lines = derived_.changes.take_lines();
+  if (!why.empty() && !replay_.in_transaction()) log_when_committed(std::move(lines), why);
+  if (!appended) return appended;
   if (!could_register) register_after_upgrade();
   work_.elect_soon();
   for (const std::string& news : derived_.vacancies().take_news())
@@ -84,12 +91,24 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   return {};
 }
 
+void ControllerTerm::log_when_committed(std::vector<std::string> lines, std::string_view why) {
+  if (lines.empty()) return;
+  when_committed([&logger = runtime_.logger(), lines = std::move(lines),
+                  why = std::string(why)](const Status& committed) {
+    const std::string_view doubt =
+        committed ? "" : " (unconfirmed: the active controller changed before the commit)";
+    for (const std::string& line : lines)
+      logger.info(kComponent, fmt::format("{}; cause: {}{}", line, why, doubt));
+  });
+}
+
 // Standby controllers register when they see a metadata.version that has the record. The active one does it here.
 void ControllerTerm::register_after_upgrade() {
   if (!replay_.image().metadata_version().controller_registration) return;
   OwnPlan plan;
   plan.records = plan_own_registration(replay_.image(), options_);
-  apply_own(plan, {Operation::kControllerRegistration, options_.node_id}, "registers this controller");
+  apply_own(plan, {Operation::kControllerRegistration, options_.node_id},
+            "the registration of this controller");
 }
 
 Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) {
@@ -103,6 +122,7 @@ Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) 
   const WallMs at = runtime_.clock().wall_ms();
   for (Bytes record : batch) {
     derived_.begin_record(record, offset, at, cause);
+    derived_.changes.begin_record(record);
     const Status replayed = replay_.replay(record, {offset, epoch_, at});
     ASSERT(replayed, "a planner made a record that replay refuses");
     ++offset;
@@ -119,14 +139,15 @@ void ControllerTerm::resign_soon(std::string why) {
   });
 }
 
-bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, const std::string& what) {
+bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, std::string_view why) {
   report_refused(plan.refused);
   note_pass(cause, plan.records.size(), plan.more);
   if (plan.records.empty()) return true;
-  runtime_.logger().info(kComponent, what + ": " + std::to_string(plan.records.size()) + " record(s)");
-  const Status applied = apply(plan.records, plan.atomic, cause);
+  const Status applied = apply(plan.records, plan.atomic, cause, why);
   if (!applied)
-    runtime_.logger().limited(io::Level::kError, kComponent, what + ": " + applied.error().message);
+    runtime_.logger().limited(io::Level::kError, kComponent,
+                              fmt::format("cannot write to the metadata log: {}; cause of the write: {}",
+                                          applied.error().message, why));
   return applied.has_value();
 }
 
@@ -142,6 +163,7 @@ void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId 
     const std::string line = describe_unclean_election(term_.view(), topic, partition, *before, after);
     if (!line.empty()) term_.runtime_.logger().limited(io::Level::kWarn, kComponent, line);
   }
+  changes.on_partition(topic, partition, before, after);
   ObservedState::on_partition(topic, partition, before, after);
 }
 
@@ -151,7 +173,7 @@ void ControllerTerm::warn(std::string_view line) {
 
 void ControllerTerm::report_refused(const std::vector<std::string>& refused) {
   for (const std::string& why : refused) {
-    runtime_.logger().limited(io::Level::kError, kComponent, "refuses an illegal transition of " + why);
+    runtime_.logger().limited(io::Level::kError, kComponent, "refused an illegal transition of " + why);
     if (last_refused_.size() == kMostRefusedShown) last_refused_.pop_front();
     last_refused_.push_back(why);
   }
@@ -216,12 +238,9 @@ void ControllerTerm::fence_one_stale_broker() {
   if (const auto expired = sessions_.take_expired(lane_.clock().now())) {
     const BrokerRegistration* broker = replay_.image().broker(expired->id);
     if (broker && broker->epoch == expired->epoch && !broker->fenced) {
-      runtime_.logger().warn(
-          kComponent,
-          "fences broker " + std::to_string(expired->id.value) + ": no heartbeat for " +
-              std::to_string(
-                  std::chrono::duration_cast<std::chrono::milliseconds>(options_.session_timeout).count()) +
-              " ms");
+      runtime_.logger().warn(kComponent,
+                             fmt::format("broker {} sent no heartbeat for {} ms and will be fenced",
+                                         expired->id.value, to_ms(options_.session_timeout)));
       fence(*expired);
     }
   }
@@ -236,7 +255,7 @@ void ControllerTerm::fence(const BrokerSessions::Expired& stale) {
     return sessions_.end_leaving(stale.id);
   }
   const OwnPlan plan = plan_fencing(view(), stale.id);
-  if (!apply_own(plan, cause, "fences broker " + std::to_string(stale.id.value))) {
+  if (!apply_own(plan, cause, fmt::format("the session of broker {} expired", stale.id.value))) {
     sessions_.touch(stale.id, stale.epoch, lane_.clock().now());
     sessions_.end_leaving(stale.id);
     watch_sessions();

@@ -4,6 +4,7 @@
 #include <deque>
 #include <functional>
 
+#include "controller/driver/change_summary.h"
 #include "controller/driver/periodic_work.h"
 #include "controller/state/controller_view.h"
 #include "controller/status/controller_status.h"
@@ -44,9 +45,10 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   Instant now() const { return lane_.clock().now(); }
 
   // Appends and replays. After an error nothing has changed, or with !atomic what came before it has.
-  Status apply(const RecordBuffer& records, bool atomic, const Cause& cause);
+  // The changes are logged with `why` when they are committed; an empty `why` logs nothing.
+  Status apply(const RecordBuffer& records, bool atomic, const Cause& cause, std::string_view why = {});
   // Of what nobody waits for: false after an error, which is logged.
-  bool apply_own(const OwnPlan& plan, const Cause& cause, const std::string& what);
+  bool apply_own(const OwnPlan& plan, const Cause& cause, std::string_view why);
   // An operation that ends at its limit goes on: those who watch see it meanwhile.
   void note_pass(const Cause& cause, size_t records, bool more) {
     derived_.operations().note_pass(cause, records, more, now());
@@ -77,9 +79,25 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
     void on_partition(const TopicImage& topic, PartitionId partition, const PartitionRegistration* before,
                       const PartitionRegistration& after) override;
     void on_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) override {
+      changes.on_broker(id, before, after);
       work_.note(id, before, after);
     }
-    void on_config(const ConfigResource&) override { work_.review_reassignments(); }
+    void on_config(const ConfigResource& resource) override {
+      changes.on_config(resource);
+      work_.review_reassignments();
+    }
+    void on_topic_created(const TopicImage& topic) override {
+      changes.on_topic_created(topic);
+      ObservedState::on_topic_created(topic);
+    }
+    void on_topic_deleted(const TopicImage& topic) override {
+      changes.on_topic_deleted(topic);
+      ObservedState::on_topic_deleted(topic);
+    }
+    void on_feature(const std::string& name) override { changes.on_feature(name); }
+    void on_client_quotas() override { changes.on_client_quotas(); }
+
+    ChangeSummary changes;
 
    private:
     ControllerTerm& term_;
@@ -91,6 +109,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   };
 
   Status append(std::span<const Bytes> batch, const Cause& cause);
+  void log_when_committed(std::vector<std::string> lines, std::string_view why);
   void register_after_upgrade();
   void resign_soon(std::string why);
   void expect_shown();

@@ -79,9 +79,10 @@ TEST_F(PassesTest, a_topic_is_created_while_a_broker_with_many_partitions_is_fen
 TEST_F(PassesTest, a_silent_broker_with_many_partitions_is_fenced_in_passes) {
   ASSERT_TRUE(w_.until([&] { return !w_.process().image()->is_active(BrokerId(2)); }));
   EXPECT_EQ(led_by(1), kPartitions);
-  const auto passes = std::ranges::count_if(
-      w_.log, [](const std::string& line) { return line.starts_with("controller: fences broker 2: 1"); });
-  EXPECT_EQ(passes, kPartitions / 10) << "ten records each, in the last one the broker's too";
+  const auto passes = std::ranges::count_if(w_.log, [](const std::string& line) {
+    return line.starts_with("controller: elected a new leader for 10 partitions: ");
+  });
+  EXPECT_EQ(passes, kPartitions / 10) << "one line for each pass";
   EXPECT_TRUE(w_.process().image()->is_active(BrokerId(1)));
 }
 

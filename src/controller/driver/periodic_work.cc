@@ -58,8 +58,9 @@ void PeriodicWork::go_on(void (PeriodicWork::*pass)()) {
 
 void PeriodicWork::balance() {
   const OwnPlan pass = plan_preferred_elections(term_.view(), term_.preferred_replicas(), term_.now());
-  const bool again =
-      term_.apply_own(pass, {Operation::kPreferredElection}, "elects preferred leaders") && pass.more;
+  const bool again = term_.apply_own(pass, {Operation::kPreferredElection},
+                                     "preferred leader election (auto.leader.rebalance.enable)") &&
+                     pass.more;
   if (again) return go_on(&PeriodicWork::balance);
   balance_timer_ = lane_.after(options_.leader_imbalance_interval, [this] { balance(); });
 }
@@ -73,7 +74,7 @@ void PeriodicWork::elect_from_log_ends() {
   electing_ = false;
   const std::vector<TopicPartition> due = term_.log_ends().take_due(kMaxElectionsPerPass);
   term_.apply_own(plan_log_end_elections(term_.view(), due, term_.now()), {Operation::kLogEndElection},
-                  "elects leaders from their log ends");
+                  "election from the replicas' log ends");
   elect_soon();
 }
 
@@ -100,7 +101,7 @@ void PeriodicWork::complete_reassignments() {
   for (; next != all.end() && some.size() < kMaxReassignmentsPerPass; ++next) some.push_back(next->first);
   last_reviewed_ = next == all.end() ? std::nullopt : std::optional(some.back());
   if (!term_.apply_own(plan_reassignment_completions(term_.view(), some), {Operation::kReassignment},
-                       "completes reassignments"))
+                       "a configuration change or a new active controller"))
     completion_failed_ = true;
   completing_ = last_reviewed_ || review_again_;
   if (completing_) go_on(&PeriodicWork::complete_reassignments);
@@ -108,9 +109,9 @@ void PeriodicWork::complete_reassignments() {
 
 void PeriodicWork::elect_uncleanly() {
   const OwnPlan pass = plan_unclean_elections(term_.view());
-  const bool again =
-      term_.apply_own(pass, {Operation::kUncleanElection}, "elects leaders from outside of the ISR") &&
-      pass.more;
+  const bool again = term_.apply_own(pass, {Operation::kUncleanElection},
+                                     "unclean leader election (unclean.leader.election.enable)") &&
+                     pass.more;
   if (again) return go_on(&PeriodicWork::elect_uncleanly);
   review_leaderless();
   unclean_timer_ = lane_.after(unclean_interval(options_), [this] { elect_uncleanly(); });
@@ -120,7 +121,9 @@ void PeriodicWork::sweep() {
   bool again = false;
   if (!term_.view().index.with_placeholders().empty()) {
     const OwnPlan pass = plan_filling_sweep(term_.view());
-    again = term_.apply_own(pass, {Operation::kPlaceholderFilling}, "fills placeholders") && pass.more;
+    again =
+        term_.apply_own(pass, {Operation::kPlaceholderFilling}, "periodic check for placeholder replicas") &&
+        pass.more;
   }
   if (again) return go_on(&PeriodicWork::sweep);
   if (std::exchange(completion_failed_, false)) review_reassignments();
@@ -143,7 +146,7 @@ void PeriodicWork::fill_next() {
   if (next == joined_.end()) return;
   const OwnPlan pass = plan_filling(term_.view(), *next);
   const bool again = term_.apply_own(pass, {Operation::kPlaceholderFilling, *next},
-                                     "fills placeholders with broker " + std::to_string(next->value)) &&
+                                     "broker " + std::to_string(next->value) + " became available") &&
                      pass.more;
   if (!again) joined_.erase(next);
   if (!joined_.empty() && !std::exchange(filling_, true)) go_on(&PeriodicWork::fill_next);

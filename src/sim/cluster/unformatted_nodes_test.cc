@@ -320,7 +320,7 @@ TEST_P(UnformattedNodes, S26_a_broker_with_a_copied_directory_says_whose_it_is) 
   const std::string why = "broker 3 has a directory with directory.id=" + copied.directory_id->text() +
                           ", which broker 2 is registered with: one directory is a copy of the other";
   EXPECT_TRUE(until([&] { return said(3, "not registered: " + why); }, 20s));
-  EXPECT_TRUE(said(1, "refuses to register broker 3: " + why));
+  EXPECT_TRUE(said(1, "refused to register broker 3: " + why));
   kill(3);
   copied.directory_id.reset();  // as it is told
   ASSERT_TRUE(node(3).disk().replace("/data/meta.properties", as_bytes(format_meta_properties(copied))));
