@@ -5,6 +5,7 @@
 
 #include "admin/quorum_metrics.h"
 #include "admin/raft_metrics.h"
+#include "admin/request_times.h"
 #include "admin/topic_metrics.h"
 #include "io/transport.h"
 #include "metrics/prometheus_text.h"
@@ -21,12 +22,6 @@ constexpr int64_t kLatencyBucketsUs[] = {500,       1'000,     2'500,     5'000,
                                          1'000'000, 2'500'000, 5'000'000, 10'000'000};
 constexpr std::string_view kLatencyBuckets[] = {"0.0005", "0.001", "0.0025", "0.005", "0.01", "0.025", "0.05",
                                                 "0.1",    "0.25",  "0.5",    "1",     "2.5",  "5",     "10"};
-struct Quantile {
-  double q;
-  std::string_view text;
-};
-constexpr Quantile kQuantiles[] = {{0.5, "0.50"},  {0.75, "0.75"}, {0.95, "0.95"},
-                                   {0.98, "0.98"}, {0.99, "0.99"}, {0.999, "0.999"}};
 
 std::string_view api_name(int16_t key) {
   const protocol::ApiInfo* api = protocol::find_api(key);
@@ -52,23 +47,7 @@ void write_requests(PrometheusText& out, const RequestWindow& requests) {
   out.family("kafka_network_requestmetrics_responsebytes_total", "counter", "bytes of responses");
   for (const auto& [key, api] : requests.total())
     out.sample().label("request", api_name(key)).value(api.bytes_out);
-  out.family("kafka_network_requestmetrics_totaltimems", "summary",
-             "milliseconds from a request's arrival to the last byte of its response; quantiles of the last "
-             "minutes");
-  for (const auto& [key, api] : requests.total()) {
-    const metrics::Histogram recent = requests.recent(key);
-    for (const Quantile& quantile : kQuantiles) {
-      const auto us = recent.quantile_us(quantile.q);
-      out.sample()
-          .label("request", api_name(key))
-          .label("quantile", quantile.text)
-          .value(us ? static_cast<double>(*us) / 1000 : std::numeric_limits<double>::quiet_NaN());
-    }
-    out.sample("_sum")
-        .label("request", api_name(key))
-        .value(static_cast<double>(api.total_time.sum_us()) / 1000);
-    out.sample("_count").label("request", api_name(key)).value(api.requests());
-  }
+  write_request_times(out, requests);
   out.family("moldau_request_duration_seconds", "histogram",
              "time from a request's arrival to the last byte of its response");
   for (const auto& [key, api] : requests.total()) {

@@ -15,10 +15,14 @@ class RequestWindow {
   using Counters = std::map<int16_t, metrics::ApiCounters>;  // by API key
 
   void update(std::span<const LaneSample> lanes, Instant now);
-  const Counters& total() const { return now_; }
-  metrics::Histogram recent(int16_t api_key) const;
+  const Counters& total() const { return by_api_; }
+  // The same, and the fetches of consumers and of followers once more under their own keys.
+  const Counters& with_fetch_kinds() const { return now_; }
+  metrics::Histogram recent(int16_t api_key, metrics::Histogram metrics::ApiCounters::*times =
+                                                 &metrics::ApiCounters::total_time) const;
 
  private:
+  Counters by_api_;
   Counters now_, newer_, older_;  // older_ is what was there one to two steps ago
   Instant newer_at_{};
   bool any_ = false;

@@ -41,11 +41,11 @@ TEST(Histogram, QuantilesOfWhatCameSince) {
 
 TEST(RequestMetrics, CountsByApiAndIgnoresWhatIsNone) {
   RequestMetrics metrics;
-  metrics.answered(3, 10, 20, 5);
-  metrics.answered(3, 1, 2, 5);
-  metrics.answered(0, 7, 7, 7);
-  metrics.answered(-1, 7, 7, 7);
-  metrics.answered(32000, 7, 7, 7);
+  metrics.answered(3, 10, 20, {5});
+  metrics.answered(3, 1, 2, {5});
+  metrics.answered(0, 7, 7, {7});
+  metrics.answered(-1, 7, 7, {7});
+  metrics.answered(32000, 7, 7, {7});
   std::vector<int16_t> keys;
   metrics.for_each([&](int16_t key, const ApiCounters& api) {
     keys.push_back(key);

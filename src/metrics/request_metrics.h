@@ -10,22 +10,35 @@
 
 namespace moldau::metrics {
 
+// The phases follow each other, and add up to the total.
+struct RequestTimes {
+  int64_t total_us = 0, queue_us = 0, local_us = 0, remote_us = 0, response_queue_us = 0, send_us = 0;
+};
+
 struct ApiCounters {
   uint64_t bytes_in = 0, bytes_out = 0;  // whole frames
   Histogram total_time;                  // from the arrival of the request to the last byte of its answer
+  Histogram queue_time, local_time, remote_time, response_queue_time, send_time;
   uint64_t requests() const { return total_time.count(); }
   void merge(const ApiCounters& other) {
     bytes_in += other.bytes_in;
     bytes_out += other.bytes_out;
     total_time.merge(other.total_time);
+    queue_time.merge(other.queue_time);
+    local_time.merge(other.local_time);
+    remote_time.merge(other.remote_time);
+    response_queue_time.merge(other.response_queue_time);
+    send_time.merge(other.send_time);
   }
 };
 
 class RequestMetrics {
  public:
   static constexpr size_t kApis = 128;  // keys beyond are none of Kafka's
+  // Fetch requests are counted under these keys, which no API has, in place of their own.
+  static constexpr int16_t kConsumerFetch = 126, kFollowerFetch = 127;
 
-  void answered(int16_t api_key, uint64_t bytes_in, uint64_t bytes_out, int64_t total_us) {
+  void answered(int16_t api_key, uint64_t bytes_in, uint64_t bytes_out, const RequestTimes& times) {
     const auto key = static_cast<size_t>(static_cast<uint16_t>(api_key));
     if (key >= kApis) return;
     if (key >= by_key_.size()) by_key_.resize(key + 1);
@@ -33,7 +46,12 @@ class RequestMetrics {
     ApiCounters& api = *by_key_[key];
     api.bytes_in += bytes_in;
     api.bytes_out += bytes_out;
-    api.total_time.add(total_us);
+    api.total_time.add(times.total_us);
+    api.queue_time.add(times.queue_us);
+    api.local_time.add(times.local_us);
+    api.remote_time.add(times.remote_us);
+    api.response_queue_time.add(times.response_queue_us);
+    api.send_time.add(times.send_us);
   }
   // each(api_key, counters), by key
   template <class Each>

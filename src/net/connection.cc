@@ -6,11 +6,14 @@
 #include <array>
 #include <limits>
 
+#include "api/request_text.h"
 #include "base/assert.h"
 #include "base/endian.h"
 
 namespace moldau::net {
 namespace {
+
+constexpr std::string_view kRequestLogger = "api";
 
 size_t size_of(const api::Response& response) {
   size_t size = response.bytes.size();
@@ -130,6 +133,8 @@ void Connection::take_frames() {
     slot.arrived = last_activity_;
     if (frame->size() >= 2) slot.api_key = load_be<int16_t>(frame->data());
     slot.may_overlap = host_.handler().may_overlap(*frame);
+    if (host_.logger().enabled(io::Level::kDebug, kRequestLogger))
+      slot.text = std::make_unique<std::string>(api::request_text(*frame, peer_->address));
     slot.frame = std::move(*frame);
     frames_bytes_ += slot.frame_size;
   }
@@ -201,8 +206,11 @@ void Connection::handle_ready() {
     ++unanswered_;
     // The handler may keep the frame for minutes. Only a produce is known to release it before it waits.
     if (!slot.may_overlap) ++exclusive_, detach(slot);
+    slot.handler_called = host_.lane().clock().now();
     host_.handler().handle(api::Request{std::move(slot.frame), peer_, &host_.lane(), last_activity_},
                            api::Responder(shared_from_this(), ticket, host_.lane()));
+    if (!socket_ || ticket < first_ticket_) continue;  // the slot is gone
+    if (!slot.answered) slot.began_waiting = host_.lane().clock().now();
   }
   handling_ = false;
 }
@@ -219,6 +227,7 @@ void Connection::answered(uint64_t ticket, api::Response response) {
   Slot* slot = this->slot(ticket);
   if (!slot) return;
   slot->answered = true;
+  slot->response_ready = host_.lane().clock().now();
   --unanswered_;
   if (!slot->may_overlap) --exclusive_;
   frames_bytes_ -= slot->frame_size;
@@ -276,11 +285,36 @@ void Connection::flush() {
   if (socket_) wait_readable();
 }
 
-// Its last byte has left at last_activity_: no clock is read for the figures.
-void Connection::pop_front() {
+void Connection::record(const Slot& slot, Instant finished) {
+  const auto us = [](Duration time) {
+    return std::chrono::duration_cast<std::chrono::microseconds>(time).count();
+  };
+  const Instant first_write = slot.first_write.value_or(write_began_);
+  const Instant began_waiting = slot.began_waiting.value_or(slot.response_ready);
+  const metrics::RequestTimes times{.total_us = us(finished - slot.arrived),
+                                    .queue_us = us(slot.handler_called - slot.arrived),
+                                    .local_us = us(began_waiting - slot.handler_called),
+                                    .remote_us = us(slot.response_ready - began_waiting),
+                                    .response_queue_us = us(first_write - slot.response_ready),
+                                    .send_us = us(finished - first_write)};
+  int16_t key = slot.api_key;
+  if (key == static_cast<int16_t>(protocol::ApiKey::kFetch))
+    key = entry.kind == ConnectionLimits::Kind::kNode ? metrics::RequestMetrics::kFollowerFetch
+                                                      : metrics::RequestMetrics::kConsumerFetch;
+  host_.metrics().answered(key, slot.frame_size + 4, sent_of_front_, times);
+  if (!slot.text) return;
+  host_.logger().debug(
+      kRequestLogger,
+      fmt::format(
+          "completed {} on listener {} in {} us (queue {}, local {}, remote {}, response queue {}, send {}); "
+          "{} bytes in, {} bytes out",
+          *slot.text, peer_->listener, times.total_us, times.queue_us, times.local_us, times.remote_us,
+          times.response_queue_us, times.send_us, slot.frame_size + 4, sent_of_front_));
+}
+
+void Connection::pop_front(Instant finished) {
   const Slot& slot = slots_.front();
-  const auto took = std::chrono::duration_cast<std::chrono::microseconds>(last_activity_ - slot.arrived);
-  host_.metrics().answered(slot.api_key, slot.frame_size + 4, sent_of_front_, took.count());
+  record(slot, finished);
   unsent_bytes_ -= slot.response.bytes.size();
   host_.responses().remove(slot.api_key, slot.response.bytes.size());
   slots_.pop_front();
@@ -315,13 +349,15 @@ bool Connection::send_front() {
     end(end_reason_);
     return false;
   }
+  write_began_ = host_.lane().clock().now();
+  if (!slots_.front().first_write) slots_.front().first_write = write_began_;
   const Piece piece = output_failed_ ? Piece{} : next_piece();
   io::IoResult<size_t> sent = size_t{0};
   if (piece.range) {
     sent = socket_->send_file(*piece.range->file, piece.range->position + piece.skip,
                               piece.range->length - piece.skip);
   } else if (piece.bytes.empty()) {
-    pop_front();
+    pop_front(write_began_);
     return true;
   } else {
     // As many answers as are ready, up to the first file range, in one call.
@@ -392,7 +428,7 @@ void Connection::sent(size_t bytes) {
     const size_t step = std::min(bytes, size - sent_of_front_);
     sent_of_front_ += step;
     bytes -= step;
-    if (sent_of_front_ == size) pop_front();
+    if (sent_of_front_ == size) pop_front(last_activity_);
   }
 }
 

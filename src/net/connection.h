@@ -21,9 +21,11 @@
 #include <deque>
 #include <list>
 #include <memory>
+#include <optional>
 
 #include "api/exchange.h"
 #include "io/blocking_pool.h"
+#include "io/logger.h"
 #include "metrics/request_metrics.h"
 #include "net/connection_limits.h"
 #include "net/frame_reader.h"
@@ -46,6 +48,7 @@ class ConnectionHost {
   virtual metrics::RequestMetrics& metrics() = 0;
   virtual api::RequestHandler& handler() = 0;
   virtual io::BlockingPool& pool() = 0;
+  virtual io::Logger& logger() = 0;
   virtual size_t max_frame_size() const = 0;
   // Before the request is handled; may end the connection.
   virtual void first_request(Connection& connection, Bytes frame) = 0;
@@ -91,7 +94,11 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
     Buffer frame;  // until it is handled
     size_t frame_size = 0;
     bool in_chunk = false;  // `frame` is a window into a receive chunk
-    Instant arrived;
+    // The borders of the request's phases.
+    Instant arrived, handler_called, response_ready;
+    std::optional<Instant> began_waiting;  // none: the handler responded before it returned
+    std::optional<Instant> first_write;    // none: it left in one write with an earlier response
+    std::unique_ptr<std::string> text;     // for the DEBUG line; null while that level is off
     int16_t api_key = -1;
     bool may_overlap = false;
     bool handled = false;  // given to the handler
@@ -123,7 +130,8 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   void on_writable();
   struct Piece;
   Piece next_piece();
-  void pop_front();
+  void pop_front(Instant finished);
+  void record(const Slot& slot, Instant finished);
   void account();
   void refuse_length(int32_t length);
 
@@ -143,6 +151,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   size_t next_splice_ = 0;    // of the front response: the first that hasn't been sent whole
   size_t spliced_bytes_ = 0;  // in the splices before that one
   Instant last_activity_;
+  Instant write_began_;         // of the last write
   bool input_ended_ = false;    // nothing more is read; the connection ends when its requests are done
   bool output_failed_ = false;  // the client is gone: responses are dropped
   std::string end_reason_;

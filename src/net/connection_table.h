@@ -54,6 +54,7 @@ class ConnectionTable final : public ConnectionHost {
   const metrics::RequestMetrics& metrics() const { return metrics_; }
   api::RequestHandler& handler() override { return handler_; }
   io::BlockingPool& pool() override { return pool_; }
+  io::Logger& logger() override { return logger_; }
   size_t max_frame_size() const override { return options_.max_frame_size; }
   void first_request(Connection& connection, Bytes frame) override;
   void touched(Connection& connection) override;

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "api/dispatcher.h"
+#include "api/request_text.h"
 #include "api/services.h"
 #include "io/ip_address.h"
 #include "protocol/data/default_principal_data.h"
@@ -79,6 +80,9 @@ void handle_envelope(Services& services, Call call) {
   inside.lane = &call.lane();
   inside.received = call.received();
   inside.from_envelope = true;
+  if (io::Logger& logger = services.runtime.logger(); logger.enabled(io::Level::kDebug, "api"))
+    logger.debug("api", "the Envelope from " + call.peer().address.text() + " contains a " +
+                            request_text(inside.frame, inside.peer->address));
   io::Lane& lane = call.lane();
   Dispatcher(services, call.kind())
       .handle(std::move(inside), Responder(std::make_shared<InEnvelope>(std::move(call)), 0, lane));
