@@ -27,10 +27,10 @@ void Dispatcher::handle(Request request, Responder responder) {
   const int16_t key = in.i16(), version = in.i16();
   const int32_t correlation_id = in.i32();
   const protocol::ApiInfo* api = protocol::find_api(key);
-  if (!in.ok()) return responder.close("a request without a whole header");
+  if (!in.ok()) return responder.close("a request with a truncated header");
   const Route* route = api ? find_route(kind_, key) : nullptr;
   if (!route) {
-    return responder.close(fmt::format("a request with API key {} ({}), which this listener doesn't serve",
+    return responder.close(fmt::format("a request with API key {} ({}), which this listener does not support",
                                        key, api ? api->name : "unknown"));
   }
   std::optional<std::string_view> client_id;
@@ -45,8 +45,8 @@ void Dispatcher::handle(Request request, Responder responder) {
   if (served && is_passed_on(services_, call)) return pass_on(services_, std::move(call));
   if (served) return route->handler(services_, std::move(call));
   if (api->key == protocol::ApiKey::kApiVersions) return refuse_api_versions(std::move(call));
-  call.close(fmt::format("a {} request of version {}, which isn't served; {} to {} are", api->name, version,
-                         api->versions.first, api->versions.last));
+  call.close(fmt::format("a {} request of unsupported version {}; versions {} to {} are supported", api->name,
+                         version, api->versions.first, api->versions.last));
 }
 
 }  // namespace moldau::api

@@ -38,7 +38,7 @@ struct DispatcherTest : ::testing::Test {
 TEST_F(DispatcherTest, AnythingThatIsNoRequestEndsTheConnection) {
   EXPECT_EQ(kind_of(""), Kind::kClosed);
   EXPECT_EQ(kind_of(std::string("\0\x03\0\1\0\0", 6)), Kind::kClosed);
-  EXPECT_EQ(last_reason, "a request without a whole header");
+  EXPECT_EQ(last_reason, "a request with a truncated header");
   EXPECT_EQ(kind_of(frame(3, 1).substr(0, 8)), Kind::kClosed);  // no client id
   EXPECT_EQ(last_reason, "a Metadata request with a malformed header");
   EXPECT_EQ(kind_of(frame(-1, 0)), Kind::kClosed);
@@ -49,7 +49,7 @@ TEST_F(DispatcherTest, AnythingThatIsNoRequestEndsTheConnection) {
 
 TEST_F(DispatcherTest, OnlyWhatStandsInTheTableIsServed) {
   EXPECT_EQ(kind_of(frame(26, 0)), Kind::kClosed);
-  EXPECT_EQ(last_reason, "a request with API key 26 (EndTxn), which this listener doesn't serve");
+  EXPECT_EQ(last_reason, "a request with API key 26 (EndTxn), which this listener does not support");
   TestBench controller(protocol::ListenerKind::kController);
   const uint64_t ticket = controller.send(protocol::MetadataRequest{}, 9);
   EXPECT_EQ(controller.outcome(ticket).kind, Kind::kClosed);
@@ -57,7 +57,7 @@ TEST_F(DispatcherTest, OnlyWhatStandsInTheTableIsServed) {
 
 TEST_F(DispatcherTest, VersionsThatArentServedEndTheConnection) {
   EXPECT_EQ(kind_of(frame(3, 14)), Kind::kClosed);
-  EXPECT_EQ(last_reason, "a Metadata request of version 14, which isn't served; 0 to 13 are");
+  EXPECT_EQ(last_reason, "a Metadata request of unsupported version 14; versions 0 to 13 are supported");
   EXPECT_EQ(kind_of(frame(3, -1)), Kind::kClosed);
   EXPECT_EQ(kind_of(frame(0, 2)), Kind::kClosed);  // Produce 0 to 2 are advertised only
 }

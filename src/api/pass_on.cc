@@ -31,8 +31,8 @@ void pass_on(Services& services, Call call) {
   services.forwarding->forward(lane, std::move(request), [&services, open](Result<Buffer> answer) {
     if (answer) return open->reply_as_is(*answer);
     if (answer.error().code == ErrorCode::kUnsupportedVersion)
-      return open->close(fmt::format("the controller can't read its {} request, version {}", open->api().name,
-                                     open->version()));
+      return open->close(fmt::format("the controller cannot read the forwarded {} request of version {}",
+                                     open->api().name, open->version()));
     open->refuse_with(std::move(answer).error());
     find_route(open->kind(), static_cast<int16_t>(open->api().key))->handler(services, std::move(*open));
   });

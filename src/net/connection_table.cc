@@ -173,8 +173,8 @@ bool ConnectionTable::give_up_stalled() {
   }
   if (!biggest) return false;
   biggest->end(fmt::format(
-      "its unfinished request and unread answers hold {} bytes and made no progress for {} s while others "
-      "wait for memory",
+      "its unfinished request and unread responses hold {} bytes and made no progress for {} s while other "
+      "requests wait for memory",
       biggest->held_by_client(), std::chrono::duration_cast<std::chrono::seconds>(kStallLimit).count()));
   return true;
 }
@@ -187,7 +187,7 @@ void ConnectionTable::end_long_turn() {
       std::ranges::find(connections_, ahead_, [](const auto& c) -> const void* { return c.get(); });
   if (slow == connections_.end()) return;
   const auto connection = *slow;
-  connection->end(fmt::format("its request didn't arrive within {} s while others wait for memory",
+  connection->end(fmt::format("its request did not arrive within {} s while other requests wait for memory",
                               std::chrono::duration_cast<std::chrono::seconds>(kTurn).count()));
 }
 

@@ -216,6 +216,29 @@ TEST_P(ConnectionTest, N2_OnlyRequestsThatMayOverlapAreHandledTogether) {
   ASSERT_TRUE(until([&] { return c.answers().size() == 7; }));
 }
 
+TEST_P(ConnectionTest, ThePhasesOfARequestShowWhereItWaited) {
+  start();
+  TestClient& c = client();
+  const auto of_api = [](char key) { return framed(std::string{'\0', key}); };
+  c.send(of_api(3) + of_api(4));
+  ASSERT_TRUE(until([&] { return handler.pending.size() == 1; }));
+  world.run_for(std::chrono::seconds(2));
+  handler.at_once = true;
+  on_server([&] { handler.answer_nth(0); });
+  ASSERT_TRUE(until([&] { return c.answers().size() == 2; }));
+  std::map<int16_t, metrics::ApiCounters> apis;
+  table().metrics().for_each([&](int16_t key, const metrics::ApiCounters& api) { apis[key] = api; });
+  ASSERT_EQ(apis.size(), 2u);
+  EXPECT_GE(apis[3].remote_time.sum_us(), 2'000'000u);
+  EXPECT_GE(apis[4].queue_time.sum_us(), 1'900'000u) << "it waited for the first";
+  EXPECT_EQ(apis[4].remote_time.sum_us(), 0u);
+  for (const auto& [key, api] : apis) {
+    const uint64_t phases = api.queue_time.sum_us() + api.local_time.sum_us() + api.remote_time.sum_us() +
+                            api.response_queue_time.sum_us() + api.send_time.sum_us();
+    EXPECT_LE(api.total_time.sum_us() - phases, 5u) << "each phase is rounded down";
+  }
+}
+
 TEST_P(ConnectionTest, SilentRequestsTakeTheirPlaceAndLeaveNothing) {
   handler.at_once = true;
   start();
@@ -347,7 +370,7 @@ TEST_P(ConnectionTest, M3_WhoSendsDropByDropDoesntKeepOthersOut) {
   }
   EXPECT_EQ(other.answers().size(), 1u);
   EXPECT_TRUE(slow.closed());
-  EXPECT_NE(log.back().find("didn't arrive within"), std::string::npos);
+  EXPECT_NE(log.back().find("did not arrive within"), std::string::npos);
 }
 
 TEST_P(ConnectionTest, AnswersThatNobodyReadsAreGivenUpWhileOthersWait) {
@@ -363,7 +386,7 @@ TEST_P(ConnectionTest, AnswersThatNobodyReadsAreGivenUpWhileOthersWait) {
   TestClient& other = client();
   other.send(framed("x3" + std::string(3 << 20, '.')).substr(0, 2 << 20));
   ASSERT_TRUE(until([&] { return !log.empty(); }));
-  EXPECT_NE(log.back().find("unread answers"), std::string::npos);
+  EXPECT_NE(log.back().find("unread responses"), std::string::npos);
 }
 
 TEST_P(ConnectionTest, IdleConnectionsAreClosedAndBusyOnesArent) {

@@ -45,15 +45,15 @@ Status add(Filter& filter, const DescribeClientQuotasRequest::ComponentData& com
     return fail(ErrorCode::kUnsupportedVersion, "Unsupported entity type " + type);
   switch (static_cast<Match>(component.match_type)) {
     case Match::kExact:
-      if (!component.match) return invalid_request("A name has to be given for an exact match.");
+      if (!component.match) return invalid_request("An exact match needs a name.");
       filter.exact[type] = std::string(*component.match);
       return {};
     case Match::kDefault:
-      if (component.match) return invalid_request("The default is asked for, but a name is given too.");
+      if (component.match) return invalid_request("A match of the default entity must not have a name.");
       filter.exact[type] = std::nullopt;
       return {};
     case Match::kSpecified:
-      if (component.match) return invalid_request("All names are asked for, but one is given too.");
+      if (component.match) return invalid_request("A match of any name must not have a name.");
       filter.specified.insert(type);
       return {};
   }

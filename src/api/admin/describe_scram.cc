@@ -22,7 +22,7 @@ void handle_describe_user_scram_credentials(Services&, Call call) {
     result.error_code =
         static_cast<int16_t>(once ? ErrorCode::kResourceNotFound : ErrorCode::kDuplicateResource);
     result.error_message = messages.keep(
-        (once ? "There are no SCRAM credentials of user " : "A request describes a user once, not ") +
+        (once ? "No SCRAM credentials exist for user " : "The request names this user more than once: ") +
         std::string(user));
   }
   call.reply(response);

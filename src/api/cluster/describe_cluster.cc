@@ -32,7 +32,7 @@ Status check(const DescribeClusterRequest& request, int16_t version, EndpointTyp
                 fmt::format("Unsupported endpoint type {}", request.endpoint_type));
   }
   return fail(version == 0 ? ErrorCode::kInvalidRequest : ErrorCode::kMismatchedEndpointType,
-              fmt::format("This endpoint is of type {}, the request wants one of type {}", name_of(here),
+              fmt::format("This endpoint is of type {}, but the request is for type {}", name_of(here),
                           name_of(asked)));
 }
 
@@ -111,7 +111,7 @@ void handle_controller_describe_cluster(Services& services, Call call) {
     if (call.lane().clock().now() - call.received() < kWaitAtMost)
       return wait_for_cluster(services, std::move(call));
     return refuse(call, {ErrorCode::kRequestTimedOut,
-                         "This controller doesn't know yet what cluster it belongs to: it waits for the "
+                         "This controller does not know its cluster id yet. It is waiting for the "
                          "metadata log"});
   }
   const ClusterImage& image = services.image(call.lane());

@@ -55,7 +55,7 @@ Status ProducerIdBlocks::check(
   if (block.producer_id_len <= 0 || block.producer_id_start < current_.end() ||
       block.producer_id_start > std::numeric_limits<int64_t>::max() - block.producer_id_len) {
     return fail(ErrorCode::kUnknownServerError,
-                fmt::format("the block of {} ids from {} is empty, or doesn't come after {}",
+                fmt::format("the block of {} ids from {} is empty or does not start after {}",
                             block.producer_id_len, block.producer_id_start, current_.end() - 1));
   }
   return {};
@@ -66,7 +66,7 @@ void ProducerIdBlocks::take_answer(Result<ports::Kept<protocol::AllocateProducer
   if (const Status usable = check(answer); !usable) {
     not_before_ = home_.clock().now() + kBackoff;
     runtime_.logger().limited(io::Level::kWarn, "api",
-                              fmt::format("no producer ids from the controller: {}: {}",
+                              fmt::format("cannot get producer ids from the controller: {}: {}",
                                           error_name(usable.error().code), usable.error().message));
     return refuse_waiters();
   }
@@ -78,7 +78,7 @@ void ProducerIdBlocks::take_answer(Result<ports::Kept<protocol::AllocateProducer
 void ProducerIdBlocks::refuse_waiters() {
   for (Waiter& waiter : std::exchange(waiters_, {})) {
     waiter.lane->run([done = std::move(waiter.done)]() mutable {
-      done(fail(ErrorCode::kCoordinatorLoadInProgress, "no block of producer ids is there yet"));
+      done(fail(ErrorCode::kCoordinatorLoadInProgress, "the broker has no block of producer ids yet"));
     });
   }
 }

@@ -43,7 +43,7 @@ Status RequestedAcks::check(const ClusterImage& image, const TopicImage& topic,
         fmt::format("acks={} needs quorum.required.acks on the topic. Set that, or use acks=all.", acks_));
   if (copies_ > static_cast<int>(partition.replicas.size()))
     return fail(ErrorCode::kInvalidRequiredAcks,
-                fmt::format("The producer asks for {} copies, but the replication factor is {}. Lower {}.",
+                fmt::format("The producer requests {} copies, but the replication factor is {}. Lower {}.",
                             copies_, partition.replicas.size(),
                             copies_ == acks_ ? "acks" : "quorum.required.acks in client.id"));
   return {};

@@ -97,7 +97,7 @@ void ControllerChannel::expire() {
   const auto life = std::weak_ptr(life_);
   for (ChannelRequest& request : late) {
     if (life.expired()) return;
-    request.done(fail(ErrorCode::kRequestTimedOut, "no active controller answered in time"));
+    request.done(fail(ErrorCode::kRequestTimedOut, "no active controller responded in time"));
   }
 }
 

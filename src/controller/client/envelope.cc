@@ -50,8 +50,8 @@ Result<Buffer> open_envelope_answer(const Buffer& frame, size_t body, int16_t ve
   if (auto decoded = protocol::decode(in, version, envelope); !decoded)
     return fail(ErrorCode::kCorruptMessage, std::move(decoded.error().message));
   if (envelope.error_code != 0)
-    return fail(static_cast<ErrorCode>(envelope.error_code), "the controller doesn't take the envelope");
-  if (!envelope.response_data) return fail(ErrorCode::kCorruptMessage, "an envelope without an answer");
+    return fail(static_cast<ErrorCode>(envelope.error_code), "the controller rejected the Envelope");
+  if (!envelope.response_data) return fail(ErrorCode::kCorruptMessage, "the Envelope response has no data");
   const auto at = static_cast<size_t>(envelope.response_data->data() - frame.data());
   return frame.slice(at, envelope.response_data->size());
 }

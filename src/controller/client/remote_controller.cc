@@ -40,7 +40,8 @@ Result<ports::Kept<Response>> read(Buffer frame, size_t body, int16_t version) {
   ports::Kept<Response> kept{{}, std::move(frame), {}};
   protocol::Decoder in(Bytes(kept.frame).subspan(body));
   if (auto decoded = protocol::decode(in, version, kept.message); !decoded)
-    return fail(ErrorCode::kUnknownServerError, "the controller's answer: " + decoded.error().message);
+    return fail(ErrorCode::kUnknownServerError,
+                "cannot decode the controller's response: " + decoded.error().message);
   return kept;
 }
 
@@ -56,7 +57,7 @@ Result<ports::Kept<Response>> checked(Result<ports::Kept<Response>> answer) {
   if constexpr (requires(const Response& response) { response.error_code; }) {
     if (answer && answer->message.error_code != 0) {
       const auto code = static_cast<ErrorCode>(answer->message.error_code);
-      return fail(code, "the active controller says " + std::string(error_name(code)));
+      return fail(code, "the active controller responded with " + std::string(error_name(code)));
     }
   }
   return answer;

@@ -63,7 +63,7 @@ io::IoResult<size_t> ClientConnection::read_some() {
 std::string ClientConnection::oddity() const {
   if (length_[0] == 0x15 && length_[1] == 0x03)
     return to_.text() + " speaks TLS, which isn't supported here; name a plain text listener";
-  return to_.text() + " answers with something that isn't the Kafka protocol";
+  return to_.text() + " responded with something that isn't the Kafka protocol";
 }
 
 bool ClientConnection::take() {

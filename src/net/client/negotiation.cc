@@ -38,13 +38,13 @@ Result<int16_t> choose_version(const protocol::ApiVersionsResponse& theirs, cons
     if (served.api_key != static_cast<int16_t>(api.key)) continue;
     const int16_t version = std::min(served.max_version, ours.last);
     if (version >= served.min_version && version >= ours.first) return version;
-    return fail(ErrorCode::kUnsupportedVersion,
-                fmt::format("serves {} in versions {} to {}, and here {} to {} are spoken. Use a release of "
-                            "either that is closer to the other's.",
-                            api.name, served.min_version, served.max_version, ours.first, ours.last));
+    return fail(
+        ErrorCode::kUnsupportedVersion,
+        fmt::format("supports {} in versions {} to {}, but this program needs one of {} to {}. Upgrade "
+                    "the older of the two.",
+                    api.name, served.min_version, served.max_version, ours.first, ours.last));
   }
-  return fail(ErrorCode::kUnsupportedVersion,
-              fmt::format("doesn't serve {} requests, so it can't do this.", api.name));
+  return fail(ErrorCode::kUnsupportedVersion, fmt::format("does not support {} requests.", api.name));
 }
 
 }  // namespace moldau::net

@@ -30,7 +30,8 @@ void PeerLink::send(ports::PeerRequest request) {
 
 void PeerLink::move_to(const io::Endpoint& at) {
   if (at == at_) return;
-  auto failed = disconnect({ErrorCode::kNetworkException, at_.text() + " was left for " + at.text()});
+  auto failed = disconnect(
+      {ErrorCode::kNetworkException, "the address changed from " + at_.text() + " to " + at.text()});
   at_ = at;
   failures_ = 0;
   next_attempt_ = {};
@@ -93,7 +94,7 @@ void PeerLink::expire() {
   const auto late = [at](const Waiting& waiting) { return waiting.deadline <= at; };
   const auto error = [this](const Waiting& waiting) {
     return Error{ErrorCode::kRequestTimedOut,
-                 fmt::format("{} did not answer {} in time", at_.text(), waiting.api->name)};
+                 fmt::format("{} did not respond to {} in time", at_.text(), waiting.api->name)};
   };
   std::vector<Failed> failed;
   for (Waiting& waiting : std::exchange(queue_, {})) {
@@ -108,9 +109,9 @@ void PeerLink::expire() {
   const bool unanswered = std::ranges::any_of(in_flight_, late);
   if (unanswered || (setup && setup_until_ <= at)) {
     // Nobody knows what comes on this connection next.
-    auto lost =
-        disconnect({ErrorCode::kNetworkException,
-                    at_.text() + (unanswered ? " did not answer in time" : " could not be reached in time")});
+    auto lost = disconnect(
+        {ErrorCode::kNetworkException,
+         at_.text() + (unanswered ? " did not respond in time" : " could not be reached in time")});
     for (Failed& one : lost) {
       if (late(one.waiting)) one.error = error(one.waiting);
       failed.push_back(std::move(one));
@@ -186,11 +187,11 @@ void PeerLink::ask_versions(int16_t version) {
 void PeerLink::on_versions(io::IoResult<Buffer> frame, int16_t asked) {
   if (!frame) return lose(frame.error().message);
   auto served = read_served_versions(*std::move(frame), asked);
-  if (!served) return lose(at_.text() + " answers ApiVersions with " + served.error().message);
+  if (!served) return lose(at_.text() + " responded to ApiVersions with " + served.error().message);
   const auto older = older_api_versions(served->message);
   if (older && *older < asked) return ask_versions(*older);
   if (const auto code = static_cast<ErrorCode>((*served)->error_code); code != ErrorCode::kNone)
-    return lose(fmt::format("{} answers ApiVersions with {}", at_.text(), error_name(code)));
+    return lose(fmt::format("{} responded to ApiVersions with {}", at_.text(), error_name(code)));
   served_ = *std::move(served);
   state_ = State::kReady;
   failures_ = 0;
@@ -242,8 +243,9 @@ void PeerLink::send_one(Waiting waiting) {
   protocol::Encoder out = begin(*waiting.api, *version);
   std::exchange(waiting.request.write, {})(*version, out);
   if (!out.ok())
-    return waiting.request.done(fail(ErrorCode::kInvalidRequest,
-                                     fmt::format("a {} request has too long a string", waiting.api->name)));
+    return waiting.request.done(
+        fail(ErrorCode::kInvalidRequest,
+             fmt::format("a string of the {} request is too long", waiting.api->name)));
   in_flight_.push_back(std::move(waiting));
   finish(out, [](PeerLink& self, io::IoResult<Buffer> frame) { self.on_answer(std::move(frame)); });
 }
@@ -255,7 +257,7 @@ void PeerLink::on_answer(io::IoResult<Buffer> frame) {
   const bool in_order = in.i32() == first.correlation_id;
   if (protocol::response_header_version(*first.api, first.version) >= 1) in.skip_tagged_part();
   if (!in_order || !in.ok())
-    return lose(fmt::format("{} answers {} with something else", at_.text(), first.api->name));
+    return lose(fmt::format("{} sent an invalid response to {}", at_.text(), first.api->name));
   Waiting answered = std::move(in_flight_.front());
   in_flight_.pop_front();
   answered.request.done(ports::PeerReply{answered.version, *std::move(frame), in.position()});

@@ -164,7 +164,7 @@ TEST_F(PeersTest, ARequestThatTheOtherEndDoesNotServeIsRefusedAndTheOthersGoOn) 
   ASSERT_TRUE(wait_for(1));
   ASSERT_TRUE(refused);
   EXPECT_EQ(refused->code, ErrorCode::kUnsupportedVersion);
-  EXPECT_EQ(refused->message, "server:9093 doesn't serve BrokerHeartbeat requests, so it can't do this.");
+  EXPECT_EQ(refused->message, "server:9093 does not support BrokerHeartbeat requests.");
   EXPECT_EQ(outcomes_[1].number, 1);
   EXPECT_EQ(script_.connections, 1);
 }
