@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/java_text.h"
-#include "coordinator/deadline_queue.h"
+#include "coordinator/common/deadline_queue.h"
 #include "coordinator/group_record.h"
 #include "coordinator/subscription.h"
 

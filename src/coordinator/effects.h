@@ -56,10 +56,7 @@ struct NewStaticMember {
 };
 using Storing = std::variant<NewGroup, NewAssignment, NewStaticMember>;
 
-struct Effects {
-  std::vector<GroupRecord> records;
-  bool atomic = true;
-  bool replay = false;
+struct Effects : ShardWrite {
   std::optional<Storing> storing;
   std::vector<JoinReply> joins;
   std::vector<SyncReply> syncs;

@@ -1,4 +1,5 @@
 // Offsets: OffsetCommit, OffsetFetch, OffsetDelete, and what becomes of offsets that nobody needs any more (KIP-211).
+#include <algorithm>
 #include <utility>
 
 #include "base/java_text.h"
@@ -66,7 +67,7 @@ ErrorCode GroupShard::check_commit(const protocol::OffsetCommitRequest& request,
 
 Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::OffsetCommitRequest& request,
                                                            const GroupClient& client, Moment now,
-                                                           const std::set<Uuid>& deleted_topics) {
+                                                           const std::vector<Uuid>& deleted_topics) {
   Outcome<protocol::OffsetCommitResponse> out;
   if (const ErrorCode error = check_commit(request, client, now); error != ErrorCode::kNone) {
     fail_all(request, error, out.response);
@@ -83,7 +84,7 @@ Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::Offse
                             std::cmp_greater(java_length(metadata), options_.offset_metadata_max_length);
       const ErrorCode error = too_long ? ErrorCode::kOffsetMetadataTooLarge : ErrorCode::kNone;
       answered.partitions.push_back({p.partition_index, static_cast<int16_t>(error)});
-      if (too_long || deleted_topics.contains(topic.topic_id)) continue;
+      if (too_long || std::ranges::binary_search(deleted_topics, topic.topic_id)) continue;
       protocol::OffsetCommitValue value;
       value.offset = p.committed_offset;
       value.leader_epoch = p.committed_leader_epoch;

@@ -20,10 +20,4 @@ struct GroupOptions {
 // says nothing while it waits: this is what removes those that have given up.
 inline constexpr int32_t kNewMemberJoinTimeoutMs = 5 * 60 * 1000;
 
-// The moment of an operation: `now` measures, `wall_ms` goes into records.
-struct Moment {
-  Instant now;
-  WallMs wall_ms = 0;
-};
-
 }  // namespace moldau

@@ -12,16 +12,13 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "coordinator/common/shard_write.h"
 #include "protocol/coordinator/group_metadata.h"
 #include "protocol/coordinator/offset_commit.h"
 
 namespace moldau {
 
-struct GroupRecord {
-  std::string key;
-  std::optional<std::string> value;
-  bool operator==(const GroupRecord&) const = default;
-};
+using GroupRecord = CoordinatorRecord;
 
 GroupRecord offset_record(std::string_view group, std::string_view topic, int32_t partition,
                           const protocol::OffsetCommitValue& value);

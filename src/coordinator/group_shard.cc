@@ -7,21 +7,6 @@
 
 namespace moldau {
 
-ErrorCode storing_error(ErrorCode of_the_append) {
-  switch (of_the_append) {
-    case ErrorCode::kUnknownTopicOrPartition:
-    case ErrorCode::kNotEnoughReplicas:
-    case ErrorCode::kNotEnoughReplicasAfterAppend:
-    case ErrorCode::kRequestTimedOut: return ErrorCode::kCoordinatorNotAvailable;
-    case ErrorCode::kNotLeaderOrFollower:
-    case ErrorCode::kKafkaStorageError: return ErrorCode::kNotCoordinator;
-    case ErrorCode::kMessageTooLarge:
-    case ErrorCode::kRecordListTooLarge:
-    case ErrorCode::kInvalidFetchSize: return ErrorCode::kUnknownServerError;
-    default: return of_the_append;
-  }
-}
-
 ClassicGroup* GroupShard::find(std::string_view group) {
   const auto at = groups_.find(group);
   return at == groups_.end() ? nullptr : &at->second;

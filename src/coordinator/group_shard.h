@@ -22,7 +22,7 @@
 
 #include "base/ids.h"
 #include "coordinator/classic_group.h"
-#include "coordinator/deadline_queue.h"
+#include "coordinator/common/deadline_queue.h"
 #include "coordinator/effects.h"
 #include "coordinator/group_options.h"
 #include "coordinator/offset_store.h"
@@ -65,11 +65,11 @@ class GroupShard {
   Outcome<protocol::LeaveGroupResponse> leave(const protocol::LeaveGroupRequest& request, Moment now);
 
   // ---- offsets. Topics are known to exist; commits have their names and ids filled in
-  // `deleted_topics` were deleted after the handler looked them up. Their commits succeed and store nothing, as if they had
+  // `deleted_topics` (sorted) were deleted after the handler looked them up. Their commits succeed and store nothing, as if they had
   // arrived before the deletion.
   Outcome<protocol::OffsetCommitResponse> commit(const protocol::OffsetCommitRequest& request,
                                                  const GroupClient& client, Moment now,
-                                                 const std::set<Uuid>& deleted_topics = {});
+                                                 const std::vector<Uuid>& deleted_topics = {});
   // Topics with names, and ids where the client gave them. The result points into the request and `arena`.
   protocol::OffsetFetchResponse::OffsetFetchResponseGroup fetch(
       const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable,
@@ -159,8 +159,5 @@ class GroupShard {
   DeadlineQueue<Deadline> deadlines_;
   std::string expired_up_to_;  // the group at which the expiry under way goes on
 };
-
-// The code that a client gets when its group's records could not be stored.
-ErrorCode storing_error(ErrorCode of_the_append);
 
 }  // namespace moldau

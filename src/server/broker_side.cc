@@ -115,8 +115,8 @@ void BrokerSide::build_partitions() {
     };
     host.on_room = [this](const TopicPartition& id) { home_.post([this, id] { assignment_->on_room(id); }); };
   }
-  groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, parts_.follower.images(),
-                                               options_.node_id, coordinator_options(options_));
+  groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, options_.node_id,
+                                               coordinator_options(options_));
   group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
       runtime_, *groups_, *partitions_, parts_.peers, options_.node_id, options_.inter_broker_listener_name});
   std::vector<LogDirReader::Dir> dirs;

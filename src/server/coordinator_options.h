@@ -1,6 +1,6 @@
 // What the broker's configuration means for the coordinators on it.
 #pragma once
-#include "coordinator/driver/shard_host.h"
+#include "coordinator/driver/group_coordinator.h"
 #include "server/node_options.h"
 
 namespace moldau::server {

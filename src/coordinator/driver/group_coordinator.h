@@ -1,31 +1,31 @@
-// GroupCoordinator: the groups of all partitions of __consumer_offsets that this broker leads. Sends each request to the lane
-// that owns its group's partition; loads and unloads as the metadata log says who leads.
-// Owner: lane 0; the port's methods may be called anywhere, and each lane owns its table of shards.
+// GroupCoordinator: the groups of all partitions of __consumer_offsets that this broker leads. It turns each request into
+// operations of the coordinator runtime.
+// Owner: the control lane; the port's methods may be called on any lane.
 #pragma once
-#include <map>
 #include <memory>
-#include <set>
 #include <vector>
 
-#include "coordinator/driver/shard_host.h"
-#include "coordinator/group_sample.h"
+#include "coordinator/driver/hosted_groups.h"
+#include "coordinator/runtime/coordinator_runtime.h"
 #include "io/runtime.h"
 #include "metadata/driver/image_subscriber.h"
 #include "ports/groups.h"
-#include "ports/images.h"
-#include "replication/partition/partitions.h"
 
 namespace moldau {
+
+struct CoordinatorOptions : ShardOptions {
+  GroupOptions groups;
+};
 
 class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber {
  public:
   // Add it to the follower behind those who open the partitions' logs.
-  GroupCoordinator(io::Runtime& runtime, Partitions& partitions, const ports::ImagesPort& images,
-                   BrokerId self, CoordinatorOptions options);
+  GroupCoordinator(io::Runtime& runtime, Partitions& partitions, BrokerId self,
+                   const CoordinatorOptions& options);
   ~GroupCoordinator() override;
 
-  // No request is served after that; `done` on lane 0.
-  void close(io::Task done);
+  // No request is served after that; `done` on the control lane.
+  void close(io::Task done) { shards_.close(std::move(done)); }
 
   // Copies the groups of all loaded shards, a slice for each task. `take` gets each slice once its offsets are committed, and
   // `done` follows the last. All on the control lane.
@@ -63,58 +63,18 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   void apply(ImageChange change, io::Task done) override;
 
  private:
-  // Groups are hashed over the partitions that __consumer_offsets had when this process first saw it, as in Kafka. With
-  // the current number, added partitions would separate running groups from their offsets.
-  struct Placement {
-    Uuid topic_id;
-    int32_t partitions = 0;
-  };
-  struct alignas(64) Shards {  // of one lane; touched there only
-    std::map<PartitionId, std::shared_ptr<ShardHost>> hosts;
-    std::map<PartitionId, io::Timer> waiting;  // for their logs, which can't be made just now
-    Placement placement;
-    std::shared_ptr<const ClusterImage> image;  // the newest; request handlers see it later
-    std::set<Uuid> deleted_topics;              // by the last change that deleted topics
-  };
-  struct Place {  // where a group is
-    size_t lane = 0;
-    PartitionId partition;
-    auto operator<=>(const Place&) const = default;
-  };
-
-  std::optional<Place> place_of(const io::Lane& from, std::string_view group) const;
-  // Runs visit(host) on the group's lane; host is null if this broker isn't its coordinator.
-  template <class Visit>
-  void at_shard(std::optional<Place> place, Visit visit);
-  template <class Response, class Request, class Plan>
-  void operate(ports::GroupCaller caller, std::string_view group, ports::Kept<Request> request,
-               ports::Answer<Response> answer, Plan plan);
-  template <class Response, class Request, class Park>
-  void park(ports::GroupCaller caller, std::string_view group, ports::Kept<Request> request,
-            ports::Answer<Response> answer, Park park);
-  template <class Gather, class Plan>
-  void each_group(std::shared_ptr<Gather> gather, const std::vector<std::string_view>& groups, Plan plan);
-
   struct Sampling;
-  void sample_from(const std::shared_ptr<Sampling>& sampling, Place place, std::string from);
 
-  void begin(const TopicPartition& id);
-  void host(size_t lane, TopicPartition id);
-  void end(PartitionId partition);
-  void update_lanes(const ImageChange& change);
-  void warn_if_grown(const TopicImage& topic);
+  template <class Request, class Plan>
+  void operate(ports::GroupCaller caller, ports::Kept<Request> request,
+               ports::Answer<typename Request::Response> answer, Plan plan);
+  template <class Piece, class Plan, class Done>
+  void each_group(io::Lane& from, const std::vector<std::string_view>& groups, Plan plan, Done done);
+  void sample_from(const std::shared_ptr<Sampling>& sampling, ShardPlace place, std::string from);
 
   io::Runtime& runtime_;
-  Partitions& partitions_;
-  const ports::ImagesPort& images_;
-  const BrokerId self_;
-  const CoordinatorOptions options_;
-  std::vector<Shards> shards_;  // by lane
-  // Lane 0: what is led, and since when.
+  CoordinatorRuntime<HostedGroups> shards_;
   std::shared_ptr<const ClusterImage> image_;
-  Placement placement_;
-  size_t seen_partitions_ = 0;
-  std::map<PartitionId, LeaderEpoch> led_;
 };
 
 }  // namespace moldau

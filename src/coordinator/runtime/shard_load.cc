@@ -1,4 +1,4 @@
-#include "coordinator/driver/shard_load.h"
+#include "coordinator/runtime/shard_load.h"
 
 #include <fmt/format.h>
 
@@ -10,10 +10,20 @@
 
 namespace moldau {
 
+namespace {
+
+// The entry of log.dirs that holds the log.
+std::string_view root_directory(const Log& log) {
+  return std::string_view(log.directory()).substr(0, log.directory().rfind('/'));
+}
+
+}  // namespace
+
 ShardLoad::ShardLoad(io::Runtime& runtime, io::Lane& lane, std::shared_ptr<Partition> partition,
-                     std::unique_ptr<GroupShard> shard, int32_t buffer_bytes, Done done)
-    : runtime_(runtime),
+                     std::unique_ptr<Shard> shard, int32_t buffer_bytes, Done done)
+    : logger_(runtime.logger()),
       lane_(lane),
+      pool_(runtime.directory_pool(root_directory(partition->log()))),
       partition_(std::move(partition)),
       shard_(std::move(shard)),
       buffer_bytes_(buffer_bytes),
@@ -22,7 +32,7 @@ ShardLoad::ShardLoad(io::Runtime& runtime, io::Lane& lane, std::shared_ptr<Parti
       end_(is_planted(PlantedBug::kServesBeforeLoaded) ? partition_->high_watermark()
                                                        : partition_->log().log_end()) {}
 
-void ShardLoad::next(std::shared_ptr<ColdRead> answered) {
+void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
   if (!done_) return;
   // The partition may have stopped leading, or been deleted, while the pool worked.
   if (!partition_->leads())
@@ -33,22 +43,17 @@ void ShardLoad::next(std::shared_ptr<ColdRead> answered) {
   request.max_bytes = buffer_bytes_;
   request.min_one_message = true;
   request.upper_bound = end_;
-  auto read = partition_->log().read(request, answered);
+  auto read = partition_->log().read(request, completed);
   if (!read) return finish(std::unexpected(read.error()));
-  auto self = shared_from_this();
+  const auto self = shared_from_this();
   if (read->cold) {
-    runtime_.pool().run(
-        lane_, [cold = read->cold] { cold->run(); }, [self, cold = read->cold] { self->next(cold); });
-    return;
+    return pool_.run(
+        lane_, [cold = read->cold] { cold->run(); }, [self, cold = read->cold] { self->read_next(cold); });
   }
-  if (read->range.length == 0) return finish({});  // the rest was compacted away
-  auto outcome = std::make_shared<Status>();
-  runtime_.pool().run(
-      lane_, [self, outcome, range = std::move(read->range)] { *outcome = self->replay(range); },
-      [self, outcome] {
-        if (!*outcome) return self->finish(std::move(*outcome));
-        self->next(nullptr);
-      });
+  if (read->range.length == 0) return finish({});  // compaction has removed the rest
+  pool_.call(
+      lane_, [self, range = std::move(read->range)] { return self->replay(range); },
+      [self](const Status& replayed) { replayed ? self->read_next(nullptr) : self->finish(replayed); });
 }
 
 Status ShardLoad::replay(const io::FileRange& range) {
@@ -82,12 +87,12 @@ Status ShardLoad::replay_batch(const NextBatch& stored) {
     if (!legacy && batch.is_control()) {
       replay_marker(batch, record);
     } else if (!record.key || !shard_->replay(*record.key, record.value, record.offset, producer)) {
-      ++skipped_;  // nobody could do anything with it later either
+      ++skipped_;  // a later load could not decode it either
     }
     return Visit::kNext;
   });
   if (read.fault == RecordFault::kNone) return {};
-  return fail(ErrorCode::kCorruptMessage, fmt::format("the batch at offset {} can't be read: {}",
+  return fail(ErrorCode::kCorruptMessage, fmt::format("the batch at offset {} cannot be read: {}",
                                                       batch.base_offset().value, to_error(read).message));
 }
 
@@ -97,12 +102,11 @@ void ShardLoad::replay_marker(const BatchHeader& batch, const RecordView& record
     shard_->replay_end_transaction(batch.producer_id(), marker->commit);
 }
 
-void ShardLoad::finish(Status outcome) {
+void ShardLoad::finish(const Status& outcome) {
   if (!done_) return;
   if (skipped_ > 0) {
-    runtime_.logger().warn("coordinator",
-                           fmt::format("skipped {} records that cannot be decoded while loading {}", skipped_,
-                                       partition_->identity().text()));
+    logger_.warn("coordinator", fmt::format("skipped {} records that cannot be decoded while loading {}",
+                                            skipped_, partition_->identity().text()));
   }
   auto done = std::exchange(done_, {});
   if (outcome)

@@ -1,5 +1,4 @@
-// DeadlineQueue: named deadlines, each set at most once at a time. Time comes in as a value; whoever owns the queue sleeps
-// until next() and then takes what is due.
+// DeadlineQueue: a shard's named deadlines, at most one for each name. Time is passed in as a value.
 #pragma once
 #include <map>
 #include <optional>
@@ -26,7 +25,7 @@ class DeadlineQueue {
   std::optional<Instant> next() const {
     return by_time_.empty() ? std::nullopt : std::optional(by_time_.begin()->first);
   }
-  // The earliest one that isn't after `now`, taken out.
+  // Removes and returns the earliest deadline that is not after `now`.
   std::optional<Key> take_due(Instant now) {
     if (by_time_.empty() || by_time_.begin()->first > now) return std::nullopt;
     Key key = *by_time_.begin()->second;

@@ -1,0 +1,40 @@
+#include "coordinator/runtime/commit_queue.h"
+
+#include <utility>
+
+namespace moldau {
+
+void CommitQueue::add(Offset end, Callback callback) {
+  entries_.push_back({end, lane_.clock().now() + timeout_, std::move(callback)});
+}
+
+void CommitQueue::release() {
+  if (std::exchange(releasing_, true)) return;
+  const auto keep = shared_from_this();
+  while (!entries_.empty()) {
+    // The partition stops leading before close() is called. A follower's high watermark covers another leader's records.
+    const bool committed = partition_->leads() && entries_.front().end <= partition_->high_watermark();
+    if (!committed && entries_.front().deadline > lane_.clock().now()) break;
+    Callback callback = std::move(entries_.front().callback);
+    entries_.pop_front();
+    callback(committed ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable);
+  }
+  releasing_ = false;
+  if (entries_.empty()) return timer_.cancel();
+  timer_ = lane_.at(entries_.front().deadline, [this] { release(); });
+}
+
+void CommitQueue::close() {
+  timer_.cancel();
+  for (Entry& entry : std::exchange(entries_, {})) entry.callback(ErrorCode::kNotCoordinator);
+}
+
+// The partition is in the middle of a call, so callbacks have to run in a later task.
+void CommitQueue::on_growth(int64_t /*bytes*/) {
+  if (entries_.empty()) return;
+  lane_.post([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->release();
+  });
+}
+
+}  // namespace moldau

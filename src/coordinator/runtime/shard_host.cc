@@ -1,0 +1,164 @@
+#include "coordinator/runtime/shard_host.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "coordinator/runtime/commit_queue.h"
+#include "coordinator/runtime/shard_load.h"
+#include "record/batch_builder.h"
+
+namespace moldau {
+namespace {
+
+// After this many deadlines, other tasks of the lane get their turn.
+constexpr int kDeadlinesPerTask = 200;
+
+std::optional<Bytes> value_bytes(const CoordinatorRecord& record) {
+  return record.value ? std::optional(as_bytes(*record.value)) : std::nullopt;
+}
+
+// At least one.
+size_t records_that_fit(std::span<const CoordinatorRecord> records, size_t max_bytes) {
+  size_t bytes = kBatchHeaderSize, count = 0;
+  for (const CoordinatorRecord& record : records) {
+    bytes += record_size_bound(std::ssize(record.key), record.value ? std::ssize(*record.value) : -1);
+    if (bytes > max_bytes && count > 0) break;
+    ++count;
+  }
+  return count;
+}
+
+}  // namespace
+
+ShardHost::ShardHost(io::Runtime& runtime, io::Lane& lane, std::shared_ptr<Partition> partition,
+                     const ShardOptions& options)
+    : runtime_(runtime),
+      lane_(lane),
+      partition_(std::move(partition)),
+      options_(options),
+      commits_(std::make_shared<CommitQueue>(lane, partition_, options.commit_timeout)) {}
+
+ShardHost::~ShardHost() {
+  if (load_) load_->cancel();
+}
+
+ErrorCode ShardHost::availability() const {
+  if (shard_) return ErrorCode::kNone;
+  return load_ ? ErrorCode::kCoordinatorLoadInProgress : ErrorCode::kNotCoordinator;
+}
+
+// ---- life cycle
+
+void ShardHost::load(std::unique_ptr<Shard> shard, ImageChange newest) {
+  ASSERT(lane_.inside(), "a shard belongs to its partition's lane");
+  appended_end_ = partition_->log().log_end();
+  changes_.push_back(std::move(newest));
+  const auto load = std::make_shared<ShardLoad>(
+      runtime_, lane_, partition_, std::move(shard), options_.load_buffer_bytes,
+      [this](Result<std::unique_ptr<Shard>> loaded) { on_loaded(std::move(loaded)); });
+  load_ = load;
+  load->start();
+}
+
+void ShardHost::on_loaded(Result<std::unique_ptr<Shard>> loaded) {
+  load_ = nullptr;
+  const std::vector<ImageChange> changes = std::exchange(changes_, {});
+  if (!loaded) {
+    // After a change of leadership, the host of the new epoch loads the shard.
+    if (loaded.error().code != ErrorCode::kNotLeaderOrFollower)
+      runtime_.logger().error(
+          "coordinator",
+          fmt::format("failed to load {}: {}", partition_->identity().text(), loaded.error().message));
+    return;
+  }
+  shard_ = std::move(*loaded);
+  partition_->add_listener(commits_);
+  operate([&](Shard& shard, ShardOperation& operation) {
+    shard.on_loaded(operation, changes.front());
+    for (size_t i = 1; i < changes.size(); ++i) shard.on_image(operation, changes[i]);
+  });
+}
+
+void ShardHost::on_image(const ImageChange& change) {
+  if (load_)
+    changes_.push_back(change);
+  else if (shard_)
+    operate([&](Shard& shard, ShardOperation& operation) { shard.on_image(operation, change); });
+}
+
+void ShardHost::unload() {
+  ASSERT(lane_.inside() && !operating_, "SH1");
+  if (load_) std::exchange(load_, nullptr)->cancel();
+  deadline_timer_.cancel();
+  const std::unique_ptr<Shard> shard = std::move(shard_);
+  commits_->close();
+  if (shard) shard->on_unloaded();
+}
+
+// ---- operations
+
+ErrorCode ShardHost::append(const ShardWrite& write) {
+  const auto max_bytes = static_cast<size_t>(partition_->options().rules.max_message_bytes);
+  for (std::span rest(write.records); !rest.empty();) {
+    const size_t count = write.atomic ? rest.size() : records_that_fit(rest, max_bytes);
+    if (const ErrorCode error = append_batch(rest.first(count), write.replay); error != ErrorCode::kNone)
+      return error;
+    rest = rest.subspan(count);
+  }
+  return ErrorCode::kNone;
+}
+
+ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, bool replay) {
+  BatchBuilder builder({.codec = options_.codec});
+  const WallMs timestamp = lane_.clock().wall_ms();
+  for (const CoordinatorRecord& record : records)
+    builder.add(timestamp, as_bytes(record.key), value_bytes(record));
+  std::string batch = builder.build();
+  const auto end = partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()});
+  if (!end) {
+    if (end.error().code != ErrorCode::kNotLeaderOrFollower) {
+      runtime_.logger().limited(
+          io::Level::kWarn, "coordinator",
+          fmt::format("failed to append {} records to {}: {} {}", records.size(),
+                      partition_->identity().text(), error_name(end.error().code), end.error().message));
+    }
+    return end.error().code;
+  }
+  appended_end_ = *end;
+  if (!replay) return ErrorCode::kNone;
+  Offset offset = *end - std::ssize(records);
+  for (const CoordinatorRecord& record : records) {
+    const Status replayed = shard_->replay(as_bytes(record.key), value_bytes(record), offset, kNoProducerId);
+    ASSERT(replayed, "a shard can replay the records that it planned");
+    ++offset;
+  }
+  return ErrorCode::kNone;
+}
+
+void ShardHost::when_committed(std::move_only_function<void(ErrorCode)> done) {
+  ASSERT(operating_, "a ShardOperation is valid during its operation only");
+  commits_->add(appended_end_, std::move(done));
+}
+
+void ShardHost::after_operation() {
+  // Most deadlines are postponed long before they are due. So the timer only moves to an earlier time, and may fire early.
+  if (const auto next = shard_->next_deadline(); next && (!timer_set_for_ || *next < *timer_set_for_)) {
+    timer_set_for_ = next;
+    deadline_timer_ = lane_.at(*next, [this] { on_deadline(); });
+  }
+  commits_->release();
+}
+
+void ShardHost::on_deadline() {
+  timer_set_for_.reset();
+  operate([this](Shard& shard, ShardOperation& operation) {
+    for (int i = 0; i < kDeadlinesPerTask; ++i) {
+      const auto next = shard.next_deadline();
+      if (!next || *next > lane_.clock().now()) break;
+      shard.on_deadline(operation);
+    }
+  });
+}
+
+}  // namespace moldau

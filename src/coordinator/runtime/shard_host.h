@@ -1,0 +1,85 @@
+// ShardHost: runs one shard for one leader epoch of its partition.
+//
+//   loading ──► active      the log is replayed up to its end
+//   loading ──► inactive    the log cannot be read; the broker logs the reason
+//   any     ──► inactive    unload(): all waiting requests get NOT_COORDINATOR
+//
+// Invariants
+//   SH1  An operation is planned, appended and replayed in one task. Operations never interleave.
+//   SH2  A response leaves when everything appended before it is committed, in the order of the operations.
+//   SH3  No callback runs inside an operation, so a callback may start the next operation at once.
+//   SH4  While it is loading, the shard belongs to ShardLoad.
+//
+// Owner: the partition's lane.
+#pragma once
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "base/assert.h"
+#include "coordinator/runtime/shard.h"
+#include "io/runtime.h"
+#include "record/batch_header.h"
+
+namespace moldau {
+
+class CommitQueue;
+class Partition;
+class ShardLoad;
+
+struct ShardOptions {
+  Duration commit_timeout = std::chrono::seconds(5);
+  int32_t load_buffer_bytes = 5242880;
+  Codec codec = Codec::kNone;
+};
+
+class ShardHost final : private ShardOperation {
+ public:
+  ShardHost(io::Runtime& runtime, io::Lane& lane, std::shared_ptr<Partition> partition,
+            const ShardOptions& options);
+  ~ShardHost();
+  ShardHost(const ShardHost&) = delete;
+  ShardHost& operator=(const ShardHost&) = delete;
+
+  void load(std::unique_ptr<Shard> shard, ImageChange newest);
+  void on_image(const ImageChange& change);
+  void unload();
+
+  // NONE if the shard is active, otherwise COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR.
+  ErrorCode availability() const;
+
+  // Runs `operation(Shard&, ShardOperation&)` on the active shard.
+  template <class Operation>
+  void operate(Operation&& operation) {
+    ASSERT(lane_.inside() && shard_ && !operating_, "SH1");
+    operating_ = true;
+    operation(*shard_, static_cast<ShardOperation&>(*this));
+    operating_ = false;
+    after_operation();
+  }
+
+ private:
+  Moment now() const override { return {lane_.clock().now(), lane_.clock().wall_ms()}; }
+  ErrorCode append(const ShardWrite& write) override;
+  void when_committed(std::move_only_function<void(ErrorCode)> done) override;
+
+  void on_loaded(Result<std::unique_ptr<Shard>> loaded);
+  ErrorCode append_batch(std::span<const CoordinatorRecord> records, bool replay);
+  void after_operation();
+  void on_deadline();
+
+  io::Runtime& runtime_;
+  io::Lane& lane_;
+  std::shared_ptr<Partition> partition_;
+  const ShardOptions options_;
+  std::shared_ptr<ShardLoad> load_;   // set while loading
+  std::vector<ImageChange> changes_;  // since loading began
+  std::unique_ptr<Shard> shard_;      // set while active
+  std::shared_ptr<CommitQueue> commits_;
+  Offset appended_end_{0};
+  bool operating_ = false;
+  io::Timer deadline_timer_;
+  std::optional<Instant> timer_set_for_;
+};
+
+}  // namespace moldau
