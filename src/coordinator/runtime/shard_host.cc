@@ -81,10 +81,15 @@ void ShardHost::on_loaded(Result<std::unique_ptr<Shard>> loaded) {
 }
 
 void ShardHost::on_image(const ImageChange& change) {
-  if (load_)
-    changes_.push_back(change);
-  else if (shard_)
-    operate([&](Shard& shard, ShardOperation& operation) { shard.on_image(operation, change); });
+  if (shard_)
+    return operate([&](Shard& shard, ShardOperation& operation) { shard.on_image(operation, change); });
+  if (!load_) return;
+  constexpr size_t kMaxWaitingChanges = 1000;
+  if (changes_.size() < kMaxWaitingChanges) return changes_.push_back(change);
+  // A load can hang on a stalled disk. Merging compares whole images, so it is done seldom.
+  changes_.resize(1);
+  changes_.push_back({change.image, std::make_shared<const ClusterDelta>(
+                                        ClusterDelta::between(changes_.front().image, *change.image))});
 }
 
 void ShardHost::unload() {
