@@ -132,6 +132,8 @@ Outcome<protocol::LeaveGroupResponse> GroupShard::leave(const protocol::LeaveGro
     left = left || error == ErrorCode::kNone;
   }
   if (!left || group->is(GroupState::kEmpty)) return out;
+  if (group->is(GroupState::kPreparingRebalance) && !cause.empty())
+    out.effects.events.push_back(members_removed(*group, cause));
   rebalance_or_complete(*group, cause.empty() ? "a client left before it completed its first join" : cause,
                         now, out.effects);
   return out;
