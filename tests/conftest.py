@@ -16,6 +16,8 @@ pytest.register_assert_rewrite("harness", "islands", "pair", "rdkafka", "recordi
 from harness import cases, processes, sanitizers  # noqa: E402
 from harness.broker import KINDS  # noqa: E402
 
+os.environ["MOLDAU_CONTEXT"] = "none"  # the developer's current context may be a real cluster
+
 CASE_FILES = ("cases_", "scenarios_")
 LOAD_FACTOR = 3  # how much longer than its `within` a case may take while others run
 

@@ -1,11 +1,15 @@
 #include "cli/client_command.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <istream>
 #include <ostream>
 
 #include "base/escape.h"
 #include "cli/commands.h"
 #include "cli/endpoints.h"
+#include "config/value.h"
 
 namespace moldau::cli {
 namespace {
@@ -13,15 +17,37 @@ namespace {
 constexpr ClientCommand kCommands[] = {
     {"topic", "create, list, describe, alter and delete topics", add_topic_actions},
     {"config", "show and change the configuration of topics, brokers and groups", add_config_actions},
-    {"group", "consumer groups: their members, offsets and lag", add_group_actions},
+    {"group", "list, describe and delete consumer groups, and change their offsets", add_group_actions},
     {"produce", "send lines of standard input to a topic", add_produce_action},
     {"consume", "print the records of topics", add_consume_action},
-    {"cluster", "the cluster, its brokers and what they serve", add_cluster_actions},
+    {"cluster", "describe the cluster and check its health", add_cluster_actions},
     {"reassign", "move replicas to other brokers", add_reassign_actions},
-    {"features", "levels of the cluster's features: describe | upgrade | downgrade | disable",
-     add_feature_actions},
-    {"controller", "what the active controller does", add_controller_actions},
+    {"features", "show and change feature levels", add_feature_actions},
+    {"controller", "show the active controller's state and operations", add_controller_actions},
 };
+
+struct Addresses {
+  std::vector<io::Endpoint> brokers, admin;
+};
+
+// Flags win over the context. An address flag without --context names another cluster, so no context applies.
+Result<Addresses> choose_addresses(const CommandLine::Chosen& chosen, const Surroundings& with) {
+  std::optional<Context> context;
+  if (!chosen.context.empty() || (!chosen.has_bootstrap_server && !chosen.has_admin)) {
+    TRY_ASSIGN(context, with.select_context(chosen.context));
+  }
+  Addresses addresses;
+  const bool from_context = context && !chosen.has_bootstrap_server;
+  TRY_ASSIGN(addresses.brokers,
+             parse_endpoints("--bootstrap-server",
+                             from_context ? context->bootstrap_servers : chosen.bootstrap_server, 9092));
+  if (chosen.has_admin || (!context && !chosen.has_bootstrap_server)) {
+    TRY_ASSIGN(addresses.admin, parse_endpoints("--admin", chosen.admin, 9404));
+  } else if (from_context && !context->admin.empty()) {
+    TRY_ASSIGN(addresses.admin, parse_endpoints("--admin", context->admin, 9404));
+  }
+  return addresses;
+}
 
 }  // namespace
 
@@ -34,9 +60,29 @@ const ClientCommand* find_client_command(std::string_view name) {
   return at == std::end(kCommands) ? nullptr : at;
 }
 
+CommandSyntax syntax_of(const ClientCommand& command) {
+  CommandLine line(std::string(command.name), std::string(command.description));
+  command.add_actions(line);
+  return line.syntax();
+}
+
 void Session::warn(std::string_view message) {
   out.flush();
   err << command << ": " << escape_controls(message) << '\n';
+}
+
+void Session::warn_unresponsive(const std::set<BrokerId>& brokers, std::string_view missing) {
+  for (const BrokerId broker : brokers)
+    warn(fmt::format("broker {} does not respond, so {} are missing", broker.value, missing));
+}
+
+bool Session::confirm(std::string_view question) {
+  out.flush();
+  err << escape_controls(question) << " [y/N] " << std::flush;
+  std::string reply;
+  std::getline(in, reply);
+  return config::equal_any_case(config::trim(reply), "y") ||
+         config::equal_any_case(config::trim(reply), "yes");
 }
 
 void Session::failed(const Error& error) {
@@ -51,18 +97,16 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
   int code = kDone;
   const CommandLine::Chosen* chosen = line.parse(args, with.out, with.err, code);
   if (!chosen) return code;
-  auto endpoints = parse_endpoints("--bootstrap-server", chosen->bootstrap_server, 9092);
-  auto admin = parse_endpoints("--admin", chosen->admin, 9404);
-  for (const auto* given : {&endpoints, &admin}) {
-    if (*given) continue;
-    with.err << chosen->command << ": " << escape_controls(given->error().message) << '\n';
+  auto addresses = choose_addresses(*chosen, with);
+  if (!addresses) {
+    with.err << chosen->command << ": " << escape_controls(addresses.error().message) << '\n';
     return kWrongUse;
   }
   const std::unique_ptr<Wire> wire = with.connect();
   const auto timeout = from_seconds(chosen->timeout_s);
-  Cluster cluster(*wire, {std::move(*endpoints), timeout, with.version});
+  Cluster cluster(*wire, {std::move(addresses->brokers), timeout, with.version});
   Session session{.cluster = cluster,
-                  .admin = std::move(*admin),
+                  .admin = std::move(addresses->admin),
                   .format = chosen->format == "json" ? Format::kJson : Format::kTable,
                   .command = chosen->command,
                   .in = with.in,
@@ -70,7 +114,9 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
                   .err = with.err,
                   .wall_ms = with.wall_ms,
                   .read_file = with.read_file,
-                  .terminal = with.terminal};
+                  .terminal = with.terminal,
+                  .interactive = with.interactive,
+                  .catch_stop_signals = with.catch_stop_signals};
   if (auto done = chosen->run(session); !done) {
     session.failed(done.error());
     if (done.error().code == ErrorCode::kInvalidRequest) return kWrongUse;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <iosfwd>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -11,10 +12,12 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "cli/client/wire.h"
+#include "cli/context/context_file.h"
 
 namespace moldau::cli {
 
 class CommandLine;
+struct CommandSyntax;
 
 struct ClientCommand {
   std::string_view name, description;
@@ -22,6 +25,7 @@ struct ClientCommand {
 };
 std::span<const ClientCommand> client_commands();
 const ClientCommand* find_client_command(std::string_view name);  // null: none
+CommandSyntax syntax_of(const ClientCommand& command);
 
 struct Surroundings {
   std::function<std::unique_ptr<Wire>()> connect;  // asked once, and only when a broker is needed
@@ -31,7 +35,12 @@ struct Surroundings {
   std::istream& in;
   std::ostream& out;
   std::ostream& err;
-  bool terminal = false;  // out is one: views that repeat may clear it
+  bool terminal = false;     // out is one: views that repeat may clear it
+  bool interactive = false;  // in and err are terminals
+  // The context with this name, or the default one for an empty name.
+  std::function<Result<std::optional<Context>>(const std::string& name)> select_context;
+  // From this call on, a stop signal makes the result return true and does not end the process.
+  std::function<std::function<bool()>()> catch_stop_signals;
 };
 
 int run_client_command(const ClientCommand& command, std::span<const std::string> args,

@@ -148,7 +148,8 @@ Status api_versions(Session& session, int32_t only) {
   }
   if (!found)
     return fail(ErrorCode::kBrokerNotAvailable,
-                "no broker " + std::to_string(only) + " is there; `moldau cluster brokers` lists them");
+                "broker " + std::to_string(only) +
+                    " is unknown or fenced; `moldau cluster brokers` lists the brokers");
   print(session.out, session.format, table);
   return {};
 }
@@ -156,12 +157,13 @@ Status api_versions(Session& session, int32_t only) {
 }  // namespace
 
 void add_cluster_actions(CommandLine& line) {
-  line.add("describe", "id, controller, brokers, features, health", describe);
-  line.add("brokers", "brokers and what they host", brokers);
+  line.add("describe", "show the cluster id, controller, brokers, features and partition counts", describe);
+  line.add("brokers", "list the brokers with their numbers of leaders and replicas", brokers);
   auto only = std::make_shared<int32_t>(-1);
-  line.add("api-versions", "the requests that brokers serve, and the versions that this program would use",
+  line.add("api-versions",
+           "list the API versions that brokers support, and those that this program would use",
            [only](Session& s) { return api_versions(s, *only); })
-      .add_option("--broker", *only, "a broker's id; default: all");
+      .add_option("--broker", *only, "a broker id; default: all brokers");
 }
 
 }  // namespace moldau::cli

@@ -3,10 +3,56 @@
 #include <CLI/CLI.hpp>
 #include <cmath>
 #include <cstdlib>
+#include <utility>
 
 #include "base/escape.h"
+#include "config/value.h"
 
 namespace moldau::cli {
+namespace {
+
+// CLI11 shows a fixed set of values only in the type's name: TEXT:{table,json}.
+std::vector<std::string> choices_of(const CLI::Option& option) {
+  const std::string type = option.get_type_name();
+  const size_t open = type.find(":{"), close = type.find('}');
+  if (open == type.npos || close == type.npos) return {};
+  const auto choices = config::split_list(std::string_view(type).substr(open + 2, close - open - 2));
+  return {choices.begin(), choices.end()};
+}
+
+}  // namespace
+
+CommandSyntax syntax_of(const CLI::App& app) {
+  CommandSyntax syntax{app.get_name(), app.get_description()};
+  bool seen_positional = false;
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_positional()) {
+      if (!std::exchange(seen_positional, true)) syntax.first_argument_choices = choices_of(*option);
+      continue;
+    }
+    CommandSyntax::Option described{
+        {}, option->get_description(), option->get_items_expected_max() > 0, choices_of(*option)};
+    for (const std::string& name : option->get_snames()) described.names.push_back("-" + name);
+    for (const std::string& name : option->get_lnames()) described.names.push_back("--" + name);
+    syntax.options.push_back(std::move(described));
+  }
+  for (const CLI::App* sub : app.get_subcommands([](const CLI::App*) { return true; }))
+    syntax.subcommands.push_back(syntax_of(*sub));
+  return syntax;
+}
+
+std::optional<int> parse_arguments(CLI::App& app, std::span<const std::string> args, std::ostream& out,
+                                   std::ostream& err) {
+  app.failure_message([](const CLI::App*, const CLI::Error& error) {
+    return escape_controls(error.what()) + "\nRun with --help for more information.\n";
+  });
+  try {
+    app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error, out, err) == 0 ? kDone : kWrongUse;
+  }
+  return std::nullopt;
+}
 
 void add_seconds_option(CLI::App& app, const std::string& name, double& seconds, double min,
                         const std::string& description) {
@@ -23,23 +69,24 @@ void add_seconds_option(CLI::App& app, const std::string& name, double& seconds,
 CommandLine::CommandLine(std::string name, std::string description)
     : app_(std::make_unique<CLI::App>(std::move(description), "moldau " + name)) {
   chosen_.command = "moldau " + name;
-  app_->failure_message([](const CLI::App*, const CLI::Error& error) {
-    return escape_controls(error.what()) + "\nRun with --help for more information.\n";
-  });
 }
 CommandLine::~CommandLine() = default;
 
 void CommandLine::add_brokers(CLI::App& app) {
   app.add_option("-b,--bootstrap-server", chosen_.bootstrap_server,
-                 "brokers to begin with, host:port, separated by commas")
-      ->capture_default_str();
+                 "brokers to connect to first, as host:port,host:port")
+      ->capture_default_str()
+      ->each([this](const std::string&) { chosen_.has_bootstrap_server = true; });
+  app.add_option("--context", chosen_.context,
+                 "use this saved context; default: $MOLDAU_CONTEXT, or the current context")
+      ->check([](const std::string& name) { return std::string(name.empty() ? "must not be empty" : ""); });
 }
 
 void CommandLine::add_common(CLI::App& app, Action run) {
   app.add_option("--format", chosen_.format, "table or json")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
-  add_seconds_option(app, "--timeout", chosen_.timeout_s, 0.001, "seconds to wait for an answer");
+  add_seconds_option(app, "--timeout", chosen_.timeout_s, 0.001, "seconds to wait for a response");
   app.callback([this, &app, run = std::move(run)] {
     chosen_.run = run;
     if (&app != app_.get()) chosen_.command += " " + app.get_name();
@@ -55,14 +102,12 @@ CLI::App& CommandLine::add(const std::string& action, const std::string& descrip
 }
 
 CLI::App& CommandLine::add_admin(const std::string& action, const std::string& description, Action run) {
-  app_->require_subcommand(1);
-  CLI::App& app = *app_->add_subcommand(action, description);
-  app.add_option(
-         "--admin", chosen_.admin,
-         "admin ports of controllers (moldau.admin.listener), host:port, separated by commas: the active "
-         "controller is told from the others")
-      ->capture_default_str();
-  add_common(app, std::move(run));
+  CLI::App& app = add(action, description, std::move(run));
+  app.add_option("--admin", chosen_.admin,
+                 "admin ports of the controllers (moldau.admin.listener), as host:port,host:port. With "
+                 "--bootstrap-server or a context, the command looks the port up")
+      ->capture_default_str()
+      ->each([this](const std::string&) { chosen_.has_admin = true; });
   return app;
 }
 
@@ -74,13 +119,9 @@ CLI::App& CommandLine::only(Action run) {
 
 const CommandLine::Chosen* CommandLine::parse(std::span<const std::string> args, std::ostream& out,
                                               std::ostream& err, int& code) {
-  try {
-    app_->parse(std::vector<std::string>(args.rbegin(), args.rend()));
-  } catch (const CLI::ParseError& error) {
-    code = app_->exit(error, out, err) == 0 ? kDone : kWrongUse;
-    return nullptr;
-  }
-  return &chosen_;
+  const std::optional<int> ended = parse_arguments(*app_, args, out, err);
+  code = ended.value_or(code);
+  return ended ? nullptr : &chosen_;
 }
 
 }  // namespace moldau::cli

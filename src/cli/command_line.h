@@ -2,7 +2,10 @@
 // have in common.
 #pragma once
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "cli/session.h"
 
@@ -11,6 +14,25 @@ class App;
 }
 
 namespace moldau::cli {
+
+// What a shell needs to complete a command.
+struct CommandSyntax {
+  struct Option {
+    std::vector<std::string> names;  // with their dashes
+    std::string description;
+    bool takes_value = false;
+    std::vector<std::string> choices;
+  };
+  std::string name, description;
+  std::vector<Option> options;
+  std::vector<std::string> first_argument_choices;
+  std::vector<CommandSyntax> subcommands;
+};
+CommandSyntax syntax_of(const CLI::App& app);
+
+// Returns an exit code if the command must not run: after --help, or after a usage error.
+std::optional<int> parse_arguments(CLI::App& app, std::span<const std::string> args, std::ostream& out,
+                                   std::ostream& err);
 
 // An option for a number of seconds from `min` to one day.
 void add_seconds_option(CLI::App& app, const std::string& name, double& seconds, double min,
@@ -32,9 +54,12 @@ class CommandLine {
     Action run;
     std::string command, bootstrap_server = "localhost:9092", admin = "localhost:9404", format = "table";
     double timeout_s = 15;
+    std::string context;
+    bool has_bootstrap_server = false, has_admin = false;  // given as flags
   };
   // nullptr after --help or a wrong use; the exit code is in `code` then.
   const Chosen* parse(std::span<const std::string> args, std::ostream& out, std::ostream& err, int& code);
+  CommandSyntax syntax() const { return syntax_of(*app_); }
 
  private:
   void add_brokers(CLI::App& app);

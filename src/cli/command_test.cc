@@ -39,31 +39,39 @@ class Commands : public ::testing::Test {
     for (std::string word; words >> word;) args.push_back(word);
     if (!at.empty()) args.insert(args.end(), {"--bootstrap-server", at});
     std::ostringstream out, err;
+    if (output_fails_) out.setstate(std::ios::badbit);
     const ClientCommand* command = find_client_command(name);
     EXPECT_NE(command, nullptr) << name;
-    const Surroundings surroundings{.connect = [this]() -> std::unique_ptr<Wire> {
-                                      return std::make_unique<SocketWire>(
-                                          client_->runtime(), [this](const std::function<bool()>& done) {
-                                            ASSERT_TRUE(world_.run_until(done, std::chrono::minutes(10)));
-                                          });
-                                    },
-                                    .wall_ms = [this] { return client_->runtime().clock().wall_ms(); },
-                                    .read_file = [this](const std::string& path) -> Result<std::string> {
-                                      if (const auto at = files_.find(path); at != files_.end())
-                                        return at->second;
-                                      return fail(ErrorCode::kInvalidRequest, path + ": there is none");
-                                    },
-                                    .version = "1",
-                                    .in = in,
-                                    .out = out,
-                                    .err = err};
+    const Surroundings surroundings{
+        .connect = [this]() -> std::unique_ptr<Wire> {
+          return std::make_unique<SocketWire>(client_->runtime(), [this](const std::function<bool()>& done) {
+            ASSERT_TRUE(world_.run_until(done, std::chrono::minutes(10)));
+          });
+        },
+        .wall_ms = [this] { return client_->runtime().clock().wall_ms(); },
+        .read_file = [this](const std::string& path) -> Result<std::string> {
+          if (const auto at = files_.find(path); at != files_.end()) return at->second;
+          return fail(ErrorCode::kInvalidRequest, path + ": there is none");
+        },
+        .version = "1",
+        .in = in,
+        .out = out,
+        .err = err,
+        .interactive = interactive_,
+        .select_context = [this](const std::string&) { return context_; },
+        .catch_stop_signals =
+            [this] { return [this] { return client_->runtime().clock().now() >= stop_at_; }; }};
     const int code = run_client_command(*command, args, surroundings);
     return {code, out.str(), err.str()};
   }
   Outcome done(const std::string& line, const std::string& input = "") {
     Outcome outcome = run(line, input);
     EXPECT_EQ(outcome.code, 0) << line << ": " << outcome.err;
-    EXPECT_EQ(outcome.err, "") << line;
+    if (line.contains("--dry-run") || (line.contains("reset-offsets") && !line.contains("--execute"))) {
+      EXPECT_TRUE(outcome.err.contains("dry run: nothing was changed")) << line;
+    } else {
+      EXPECT_EQ(outcome.err, "") << line;
+    }
     return outcome;
   }
   void refused(const std::string& line, int code, const std::string& says, const std::string& input = "",
@@ -77,6 +85,9 @@ class Commands : public ::testing::Test {
   sim::SimNode* broker_;
   sim::SimNode* client_;
   std::map<std::string, std::string> files_;
+  bool interactive_ = false, output_fails_ = false;
+  std::optional<Context> context_;
+  Instant stop_at_ = Instant::max();
 };
 
 std::string without_ids(std::string text) {
@@ -200,9 +211,11 @@ TEST_F(Commands, WhatSomeTopicsAreRefusedForDoesNotConcernTheOthers) {
       << some.err;
   EXPECT_NE(some.out.find("fresh"), std::string::npos);
   done("topic create there --if-not-exists");
+  done("topic alter there -p 2 --dry-run");
+  done("config alter topic there --set retention.ms=1 --dry-run");
   EXPECT_EQ(done("topic create only-checked --dry-run --format json").out.substr(0, 25),
             R"([{"topic":"only-checked",)");
-  refused("topic describe only-checked", 1, "`moldau topic create only-checked` makes it");
+  refused("topic describe only-checked", 1, "`moldau topic create only-checked` creates it");
   done("topic delete only-checked --if-exists");
   refused("topic delete only-checked", 1, "only-checked: UNKNOWN_TOPIC_OR_PARTITION");
   done("topic create placed --replica-assignment 1,1");
@@ -225,7 +238,7 @@ TEST_F(Commands, WhatIsProducedIsConsumed) {
       << json;
   done("produce t --input json -z zstd", json + json);
   EXPECT_EQ(done("consume t:0 --exit --fields offset,key").out, "0\ta\n1\ta\n2\ta\n");
-  refused("produce t -k :", 1, "line 2: no key separator : in it", "a:b\nc\n");
+  refused("produce t -k :", 1, "line 2: the key separator : is missing", "a:b\nc\n");
   EXPECT_EQ(done("consume t --from -1 -e").out, "b\nv3:x\n");
 }
 
@@ -243,11 +256,99 @@ TEST_F(Commands, ConsumingBeginsWhereItIsTold) {
   EXPECT_EQ(done("consume t --from 2100-01-01 -e").out, "");
   EXPECT_EQ(done("consume t -e --fields offset --isolation read_committed").out.size(),
             10u * 2 + 90 * 3 + 150 * 4);
-  refused("consume t --from 1000", 1, "t-0: offset 1000 is not there");
-  refused("consume t --from soon", 2, "must be beginning, end");
+  refused("consume t --from 1000", 1, "t-0: offset 1000 is out of range");
+  refused("consume t --from soon", 2, "must be earliest, latest");
   refused("consume t:7", 1, "topic t has no partition 7, only 0 to 0");
-  refused("consume t --fields colour", 2, "must be some of topic");
+  refused("consume t --fields colour", 2, "must be a list of topic");
   refused("consume nothing", 1, "topic nothing does not exist");
+}
+
+TEST_F(Commands, ConsumeStartsAtAnAge) {
+  done("topic create t");
+  done("produce t", "old\n");
+  world_.run_for(std::chrono::seconds(90));
+  done("produce t", "new\n");
+  EXPECT_EQ(done("consume t -e --from -1m").out, "new\n");
+  for (const char* from : {"-1h", "-1m45s500ms", "-4294967295w", "earliest"})
+    EXPECT_EQ(done(std::string("consume t -e --from ") + from).out, "old\nnew\n") << from;
+  EXPECT_EQ(done("consume t -e --from latest").out, "");
+  for (const char* from : {"1h", "-h", "-1s1h", "-1.5h", "-1h1", "-99999999999s"})
+    refused(std::string("consume t -e --from=") + from, 2, "an age such as");
+}
+
+TEST_F(Commands, ConsumePrintsByAFormatString) {
+  using namespace std::string_literals;
+  done("topic create t");
+  done("produce t --input json",
+       R"({"value":"abc","timestamp":7,"headers":[{"key":"a","value":"b"},{"key":"c"}]})");
+  EXPECT_EQ(done(R"(consume t -e -f %t/%p/%o@%T\t%k|%K|%s|%S|%h|%R%%\x41\\\n)").out,
+            "t/0/0@7\t|-1|abc|3|a=b,c=NULL|\0\0\0\3%A\\\n"s);
+  for (const char* format : {"%z", "a%", "\\q", "\\x4", "a\\"})
+    refused(std::string("consume t -e -f ") + format, 2, "--format-string: unknown");
+  refused("consume t -e -f %s --format json", 2, "excludes");
+}
+
+TEST_F(Commands, AGroupCommitsExactlyWhatWasPrinted) {
+  done("topic create t");
+  done("produce t", "a\nb\nc\nd\n");
+  EXPECT_EQ(run("consume t -g g -n 1").out, "a\n");
+  output_fails_ = true;
+  EXPECT_EQ(run("consume t -g g").code, 1);
+  output_fails_ = false;
+  EXPECT_EQ(run("consume t -g g -n 2 --from latest").out, "b\nc\n");
+  stop_at_ = client_->runtime().clock().now() + std::chrono::seconds(60);  // longer than a session
+  const Outcome stopped = run("consume t -g g");
+  EXPECT_EQ(stopped.code, 0);
+  EXPECT_EQ(stopped.out, "d\n");
+  EXPECT_EQ(stopped.err, "moldau consume: group g: assigned t:0\n");
+  stop_at_ = Instant::max();
+  EXPECT_TRUE(done("group list").out.contains("Empty"));
+  EXPECT_EQ(run("consume t -g g -e").out, "");
+  EXPECT_EQ(run("consume t -g late -e --from latest").out, "");
+  done("produce t", "e\n");
+  EXPECT_EQ(run("consume t -g late -e --from latest").out, "e\n");
+  refused("consume t:0 -g g", 2, "name whole topics");
+  refused("consume t -g g --from 3", 2, "excludes --from OFFSET");
+}
+
+TEST_F(Commands, AStopSignalEndsTheWaitForARebalance) {
+  done("topic create t");
+  done("group reset-offsets g --topic t --to-earliest --execute");
+  // The first rebalance of a group waits for group.initial.rebalance.delay.ms.
+  stop_at_ = client_->runtime().clock().now() + std::chrono::milliseconds(500);
+  done("consume t -g g");
+  EXPECT_LT(client_->runtime().clock().now() - stop_at_, std::chrono::milliseconds(500));
+  EXPECT_TRUE(done("group describe g --format json").out.contains(R"("members":[])"));
+}
+
+TEST_F(Commands, DeletingAnInternalTopicAsksOnlyAtATerminal) {
+  const auto create_offsets_topic = [this] {
+    done("group reset-offsets g --topic t --to-earliest --execute");
+  };
+  done("topic create t");
+  create_offsets_topic();
+  interactive_ = true;
+  for (const char* reply : {"", "\n", "no\n"})
+    refused("topic delete t __consumer_offsets", 1, "no topic was deleted", reply);
+  done("topic describe t __consumer_offsets");
+  refused("topic delete __consumer_offsets", 0, "Delete it? [y/N]", "Y\n");
+  create_offsets_topic();
+  done("topic delete __consumer_offsets --yes");
+  create_offsets_topic();
+  interactive_ = false;
+  refused("topic delete __consumer_offsets", 0, "is an internal topic");
+  EXPECT_FALSE(done("topic list").out.contains("__consumer_offsets"));
+}
+
+TEST_F(Commands, FlagsWinOverTheContext) {
+  context_ = Context{"c", "broker:9092"};
+  EXPECT_EQ(run("topic list", "", "").code, 0);
+  EXPECT_TRUE(run("controller status", "", "").out.contains("active brokers"));
+  refused("topic list --context c", 1, "broker:1", "", "broker:1");
+  context_ = Context{"c", "broker:1", "broker:2"};
+  refused("controller status", 1, "broker:2", "", "");
+  EXPECT_EQ(run("controller status --context c --admin broker:9404", "", "").code, 0);
+  done("controller status --context c");
 }
 
 TEST_F(Commands, ALargeInputLeavesInSeveralRounds) {
@@ -268,8 +369,8 @@ TEST_F(Commands, TheClusterAndItsConfiguration) {
   EXPECT_NE(done("config describe topic t --all").out.find("cleanup.policy"), std::string::npos);
   EXPECT_NE(done("config describe broker 1").out.find("STATIC_BROKER_CONFIG"), std::string::npos);
   refused("config describe topic nothing", 1, "nothing: UNKNOWN_TOPIC_OR_PARTITION");
-  refused("config describe broker one", 2, "a broker is named by its id");
-  refused("config describe broker 7", 1, "no broker with this id is there");
+  refused("config describe broker one", 2, "must be a broker id");
+  refused("config describe broker 7", 1, "the broker id is unknown");
   refused("config alter topic t", 2, "nothing to do");
   EXPECT_EQ(done("cluster brokers").out,
             "ID  HOST    PORT  RACK  CONTROLLER  FENCED  LEADERS  REPLICAS\n"
@@ -279,17 +380,17 @@ TEST_F(Commands, TheClusterAndItsConfiguration) {
             std::string::npos);
   EXPECT_NE(described.find(R"({"feature":"metadata.version","level":)"), std::string::npos) << described;
   EXPECT_NE(done("cluster api-versions").out.find("Metadata"), std::string::npos);
-  refused("cluster api-versions --broker 5", 1, "no broker 5");
+  refused("cluster api-versions --broker 5", 1, "broker 5 is unknown");
 }
 
 TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
   done("topic create t --partitions 2");
-  EXPECT_EQ(done("reassign plan --to 1").out, "nothing has to move\n");
+  EXPECT_EQ(done("reassign plan --to 1").out, "no replica needs to move\n");
   EXPECT_EQ(done("reassign plan t --to 1 --format json").out, R"({"version":1,"partitions":[]})"
                                                               "\n");
-  refused("reassign plan t", 2, "say what is to move");
-  refused("reassign plan --from 1", 1, "t-0: 1 replicas need as many brokers; 0 may be used");
-  refused("reassign plan --to 7", 1, "broker 7 is not there");
+  refused("reassign plan t", 2, "no moves were given");
+  refused("reassign plan --from 1", 1, "t-0: 1 replicas need as many brokers, but only 0 can be used");
+  refused("reassign plan --to 7", 1, "broker 7 is unknown");
   refused("reassign plan nothing --to 1", 1, "topic nothing does not exist");
   files_["plan"] = R"({"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1]},)"
                    R"({"topic":"t","partition":1,"replicas":[7]}]})";
@@ -305,15 +406,15 @@ TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
   refused("reassign start --file other", 2, "other: there is none");
   refused("reassign start --file -", 2, "a plan looks like", "{}");
   EXPECT_EQ(done("reassign list --format json").out, "[]\n");
-  EXPECT_EQ(done("reassign progress").out, "nothing runs\n");
+  EXPECT_EQ(done("reassign progress").out, "no reassignment is running\n");
   EXPECT_EQ(
       done("reassign progress --file plan").out,
       "TOPIC  PARTITION  STATE        ADDING  REMOVING  IN-SYNC  BYTES  OF-BYTES  PERCENT  SECONDS-LEFT  "
       "WAITS-FOR\n"
       "t              0  complete     -       -         -        -      -         -        -             -\n"
       "t              1  not running  -       -         -        -      -         -        -             "
-      "its replicas are 1, and nothing runs\n");
-  refused("reassign cancel", 2, "say what is to be cancelled");
+      "its replicas are 1, and no reassignment is running\n");
+  refused("reassign cancel", 2, "nothing to cancel");
   EXPECT_EQ(done("reassign cancel --all --format json").out, "[]\n");
   refused("reassign cancel --file plan", 1, "t-0: NO_REASSIGNMENT_IN_PROGRESS");
 }
@@ -334,10 +435,11 @@ TEST_F(Commands, TheControllerSaysWhatItDoes) {
   EXPECT_NE(partition.out.find("NonExistentPartition, NewPartition, OnlinePartition"), std::string::npos)
       << partition.out;
   EXPECT_NE(partition.out.find("onNewTopicCreation"), std::string::npos) << partition.out;
-  refused("controller partition nothing 0 --admin broker:9404", 1, "there is no such partition", "", "");
+  refused("controller partition nothing 0 --admin broker:9404", 1, "the partition does not exist", "", "");
   refused("controller status --admin broker:1", 1, "no active controller was found", "", "");
-  refused("controller status --admin broker:9092", 1, "is no admin port of a node", "", "");
-  refused("controller status --admin broker:port", 2, "--admin broker:port: the port is no number", "", "");
+  refused("controller status --admin broker:9092", 1, "is not an admin port", "", "");
+  refused("controller status --admin broker:port", 2, "--admin broker:port: the port must be a number", "",
+          "");
   EXPECT_EQ(run("controller status --admin broker:1,broker:9404", "", "").code, 0);
 }
 
@@ -353,7 +455,7 @@ TEST_F(Commands, HelpAndWrongUse) {
        {"topic", "topic creat x", "topic create", "topic create x --partitions many", "config alter",
         "config describe tpic x", "topic list --format yaml", "group reset-offsets g"})
     EXPECT_EQ(run(line).code, 2) << line;
-  refused("topic list", 2, "the port is no number", "", "broker:port");
+  refused("topic list", 2, "the port must be a number", "", "broker:port");
   refused("topic list", 2, "must be host:port", "", ":9092");
 }
 
@@ -388,8 +490,8 @@ TEST_F(Commands, SaysWhyItGetsNoAnswer) {
     });
   });
   world_.run_for(std::chrono::seconds(1));
-  refused("topic list", 1, "The listener may want TLS or SASL", "", "odd:1");
-  refused("topic list --timeout 2.5", 1, "did not answer in time", "", "odd:2");
+  refused("topic list", 1, "The listener may require TLS or SASL", "", "odd:1");
+  refused("topic list --timeout 2.5", 1, "did not respond in time", "", "odd:2");
   refused("topic list", 1, "isn't the Kafka protocol", "", "odd:3");
   refused("topic list", 1, "speaks TLS", "", "odd:4");
   odd.post([&] { sockets.clear(), listeners.clear(); });
@@ -418,10 +520,10 @@ TEST_F(Commands, features_are_shown_and_set) {
   refused("features downgrade --release-version 4.4-IV2", 1, "Refusing to perform the requested downgrade");
   refused("features downgrade --release-version 4.4-IV2 --unsafe", 1,
           "Unsafe metadata downgrade is not supported");
-  refused("features upgrade --release-version 9.9", 2, "no level of metadata.version is called so");
+  refused("features upgrade --release-version 9.9", 2, "unknown metadata.version");
   refused("features upgrade --release-version 4.4 --feature metadata.version=33", 2, "not both");
   refused("features upgrade --feature group.version", 2, "must be key=value");
-  refused("features upgrade", 2, "says no feature");
+  refused("features upgrade", 2, "no feature was given");
   refused("features upgrade --feature group.version=1", 1, "does not support this feature");
 }
 

@@ -41,7 +41,7 @@ void add_resource_options(CLI::App& app, ResourceOptions& options) {
   std::vector<std::string> names;
   for (const KindName& known : kKindNames) names.emplace_back(known.name);
   app.add_option("KIND", options.kind, kKinds)->required()->check(CLI::IsMember(names));
-  app.add_option("NAME", options.names, "of the topic or group; a broker's id, or `default` for all brokers")
+  app.add_option("NAME", options.names, "topic names, group ids or broker ids; `default` means all brokers")
       ->required();
 }
 
@@ -146,6 +146,7 @@ Status alter(Session& session, const AlterConfigOptions& options) {
       session.failed(reply.error());
   }
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  if (options.dry_run) session.note_dry_run();
   return {};
 }
 
@@ -154,20 +155,22 @@ Status alter(Session& session, const AlterConfigOptions& options) {
 void add_config_actions(CommandLine& line) {
   auto shown = std::make_shared<DescribeConfigOptions>();
   CLI::App& describe_app =
-      line.add("describe", "what is configured", [shown](Session& s) { return describe(s, *shown); });
+      line.add("describe", "show configurations", [shown](Session& s) { return describe(s, *shown); });
   add_resource_options(describe_app, *shown);
-  describe_app.add_flag("-a,--all", shown->all, "defaults and inherited values too");
+  describe_app.add_flag("-a,--all", shown->all, "also show defaults and inherited values");
 
   auto changed = std::make_shared<AlterConfigOptions>();
-  CLI::App& app =
-      line.add("alter", "change keys, in one step", [changed](Session& s) { return alter(s, *changed); });
+  CLI::App& app = line.add("alter", "change configurations; the changes to one resource are atomic",
+                           [changed](Session& s) { return alter(s, *changed); });
   add_resource_options(app, *changed);
-  app.add_option("--set", changed->set, "key=value; may be given several times, as all of these")
+  app.add_option("--set", changed->set, "set key=value; may be repeated, like the next three options")
       ->allow_extra_args(false);
-  app.add_option("--delete", changed->remove, "key: back to what it inherits")->allow_extra_args(false);
-  app.add_option("--append", changed->append, "key=value: adds to a list")->allow_extra_args(false);
-  app.add_option("--subtract", changed->subtract, "key=value: takes out of a list")->allow_extra_args(false);
-  app.add_flag("--dry-run", changed->dry_run, "only check");
+  app.add_option("--delete", changed->remove, "remove a key, so that it inherits its value again")
+      ->allow_extra_args(false);
+  app.add_option("--append", changed->append, "add a value to a list, as key=value")->allow_extra_args(false);
+  app.add_option("--subtract", changed->subtract, "remove a value from a list, as key=value")
+      ->allow_extra_args(false);
+  app.add_flag("--dry-run", changed->dry_run, "validate the request and change nothing");
 }
 
 }  // namespace moldau::cli

@@ -9,6 +9,8 @@
 #include "cli/client/reader.h"
 #include "cli/client/record_text.h"
 #include "cli/commands.h"
+#include "cli/consumer/group_consumer.h"
+#include "cli/consumer/record_format.h"
 #include "cli/group_reset.h"
 #include "cli/times.h"
 
@@ -18,79 +20,30 @@ namespace {
 struct ConsumeOptions {
   std::vector<std::string> topics;
   std::string from = "beginning", fields = "value", separator = "\t", isolation = "read_uncommitted";
+  std::optional<std::string> group, format_string;
   int64_t max_messages = -1;
   bool exit_at_end = false;
 };
 
 // ---- where to begin
 
-// beginning, end, an offset, so many before the end (-10), or a time.
-struct From {
-  enum class Kind { kBeginning, kEnd, kOffset, kBeforeEnd, kTime };
-  Kind kind = Kind::kBeginning;
-  int64_t number = 0;  // negative for kBeforeEnd
-};
-
-Result<From> parse_from(const std::string& text) {
-  if (text == "beginning") return From{};
-  if (text == "end") return From{From::Kind::kEnd};
+Result<StartPoint> parse_from(std::string_view text, WallMs now) {
+  using enum StartPoint::Kind;
+  if (text == "earliest" || text == "beginning") return StartPoint{kEarliest};
+  if (text == "latest" || text == "end") return StartPoint{kLatest};
   int64_t number = 0;
   const char* end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, number);
-  if (read.ec == std::errc() && read.ptr == end)
-    return number < 0 ? From{From::Kind::kBeforeEnd, number} : From{From::Kind::kOffset, number};
-  if (const auto time = parse_time(text.starts_with('@') ? std::string_view(text).substr(1) : text))
-    return From{From::Kind::kTime,
-                std::max<WallMs>(*time, 0)};  // ListOffsets gives negative times other meanings
-  return fail(
-      ErrorCode::kInvalidRequest,
-      fmt::format("--from {}: must be beginning, end, an offset, so many before the end as -10, or a time as "
-                  "2026-11-30T12:00 or @1764504000000",
-                  text));
-}
-
-int64_t first_offset(const From& from, int64_t start, int64_t end, int64_t at_time) {
-  switch (from.kind) {
-    case From::Kind::kBeginning: return start;
-    case From::Kind::kEnd: return end;
-    case From::Kind::kOffset: return from.number;
-    case From::Kind::kBeforeEnd: return std::max(start, end + from.number);
-    case From::Kind::kTime: return at_time < 0 ? end : at_time;
-  }
-  return start;
-}
-
-Result<std::map<TopicPartitionName, Reader::Position>> positions(Session& session,
-                                                                 const ConsumeOptions& options) {
-  Cluster& cluster = session.cluster;
-  TRY_ASSIGN(const From from, parse_from(options.from));
-  TRY_ASSIGN(const auto partitions, named_partitions(cluster, options.topics));
-  std::vector<OffsetQuery> queries;
-  for (const auto& [name, info] : partitions) {
-    queries.push_back({name.topic, name.partition, kEarliest});
-    queries.push_back({name.topic, name.partition, kLatest});
-    if (from.kind == From::Kind::kTime) queries.push_back({name.topic, name.partition, from.number});
-  }
-  TRY_ASSIGN(const auto found, find_offsets(cluster, queries, options.isolation == "read_committed"));
-  std::map<TopicPartitionName, Reader::Position> out;
-  size_t next = 0;
-  for (const auto& [name, info] : partitions) {
-    const FoundOffset &start = found[next], &end = found[next + 1];
-    const int64_t at_time = from.kind == From::Kind::kTime ? found[next + 2].offset : -1;
-    next += from.kind == From::Kind::kTime ? 3 : 2;
-    for (const FoundOffset& one : {start, end})
-      if (one.error != ErrorCode::kNone)
-        return std::unexpected(
-            answer_error(fmt::format("{}-{}", name.topic, name.partition), static_cast<int16_t>(one.error)));
-    Reader::Position& position = out[name];
-    position.next = first_offset(from, start.offset, end.offset, at_time);
-    if (!options.exit_at_end) continue;
-    position.stop = end.offset;
-    if (position.next > end.offset)
-      session.warn(fmt::format("{}-{}: offset {} is beyond the end offset {}", name.topic, name.partition,
-                               position.next, end.offset));
-  }
-  return out;
+  if (read.ec == std::errc() && read.ptr == end) return StartPoint{number < 0 ? kBeforeEnd : kOffset, number};
+  std::optional<WallMs> time = parse_time(text.starts_with('@') ? text.substr(1) : text);
+  if (const auto age = text.starts_with('-') ? parse_short_duration_ms(text.substr(1)) : std::nullopt)
+    time = now - *age;
+  if (time)
+    return StartPoint{kTime, std::max<WallMs>(*time, 0)};  // ListOffsets gives negative times other meanings
+  return invalid_request(fmt::format(
+      "--from {}: must be earliest, latest, an offset, a count such as -10, an age such as -1h30m, "
+      "or a time such as 2026-11-30T12:00 or @1764504000000",
+      text));
 }
 
 // ---- how to print
@@ -106,8 +59,9 @@ Result<std::vector<std::string>> parse_fields(const std::string& text) {
     if (std::ranges::find(kFields, out.back()) == std::end(kFields))
       return fail(
           ErrorCode::kInvalidRequest,
-          fmt::format("--fields {}: must be some of topic, partition, offset, timestamp, key, headers, value",
-                      text));
+          fmt::format(
+              "--fields {}: must be a list of topic, partition, offset, timestamp, key, headers, value",
+              text));
   }
   return out;
 }
@@ -142,16 +96,19 @@ void print_field(Session& session, std::string_view field, const std::string& to
   }
 }
 
-Status consume(Session& session, const ConsumeOptions& options) {
-  TRY_ASSIGN(const auto fields, parse_fields(options.fields));
-  TRY_ASSIGN(auto where, positions(session, options));
-  ReaderOptions how{options.isolation == "read_committed"};
-  // An idle fetch must return before the client's own timeout.
-  how.max_wait_ms = std::min(how.max_wait_ms, session.cluster.timeout_ms() / 2);
-  Reader reader(session.cluster, how, std::move(where));
-  int64_t left = options.max_messages;
-  const auto print_one = [&](const std::string& topic, int32_t partition, const RecordView& record) {
-    if (session.format == Format::kJson) {
+// The function that prints one record.
+Result<Reader::Each> record_printer(Session& session, const ConsumeOptions& options) {
+  TRY_ASSIGN(auto fields, parse_fields(options.fields));
+  std::optional<RecordFormat> format;
+  if (options.format_string) {
+    if (session.format == Format::kJson) return invalid_request("--format-string excludes --format json");
+    TRY_ASSIGN(format, RecordFormat::parse(*options.format_string, session.terminal));
+  }
+  return [&session, &options, fields, format, left = options.max_messages](
+             const std::string& topic, int32_t partition, const RecordView& record) mutable {
+    if (format) {
+      format->print(session.out, topic, partition, record);
+    } else if (session.format == Format::kJson) {
       session.out << record_json(topic, partition, record) << '\n';
     } else {
       for (size_t i = 0; i < fields.size(); ++i) {
@@ -162,11 +119,45 @@ Status consume(Session& session, const ConsumeOptions& options) {
     }
     return --left != 0;
   };
-  const auto warn = [&session](const std::string& sentence) { session.warn(sentence); };
-  while (left != 0 && !reader.finished() && session.out) {
-    TRY(reader.poll(print_one, warn));
-    session.out.flush();
-  }
+}
+
+// ---- reading
+
+Status check_group_options(const ConsumeOptions& options, const StartPoint& from) {
+  if (options.group->empty()) return invalid_request("--group must not be empty");
+  if (from.kind == StartPoint::Kind::kOffset)
+    return invalid_request(
+        "--group excludes --from OFFSET; `moldau group reset-offsets` sets a group's offsets");
+  for (const std::string& topic : options.topics)
+    if (topic.contains(':'))
+      return invalid_request(
+          fmt::format("{}: with --group, name whole topics; the group assigns the partitions", topic));
+  return {};
+}
+
+Status consume(Session& session, const ConsumeOptions& options) {
+  Cluster& cluster = session.cluster;
+  TRY_ASSIGN(const Reader::Each print_record, record_printer(session, options));
+  ReadRange range{.stop_at_end = options.exit_at_end, .reader = {options.isolation == "read_committed"}};
+  // An idle fetch must return before the client's own timeout.
+  range.reader.max_wait_ms = std::min(range.reader.max_wait_ms, cluster.timeout_ms() / 2);
+  TRY_ASSIGN(range.from, parse_from(options.from, session.wall_ms()));
+  if (options.group) TRY(check_group_options(options, range.from));
+  TRY_ASSIGN(const auto named, named_partitions(cluster, options.topics));
+  if (options.max_messages == 0) return {};
+  const auto warn = [&session](const std::string& message) { session.warn(message); };
+  const auto flush = [&session] { return static_cast<bool>(session.out.flush()); };
+  if (options.group)
+    return consume_in_group(cluster, *options.group, options.topics, range,
+                            {print_record, flush, warn, session.catch_stop_signals()});
+
+  std::set<TopicPartitionName> partitions;
+  for (const auto& [name, info] : named) partitions.insert(name);
+  TRY_ASSIGN(Positions positions, start_positions(cluster, partitions, range, {}, warn));
+  Reader reader(cluster, range.reader, std::move(positions));
+  bool wants_more = true;
+  const Reader::Each each = [&](const auto&... record) { return wants_more = print_record(record...); };
+  while (wants_more && !reader.finished() && flush()) TRY(reader.poll(each, warn));
   return {};
 }
 
@@ -175,19 +166,29 @@ Status consume(Session& session, const ConsumeOptions& options) {
 void add_consume_action(CommandLine& line) {
   auto options = std::make_shared<ConsumeOptions>();
   CLI::App& app = line.only([options](Session& s) { return consume(s, *options); });
-  app.add_option("TOPIC", options->topics, "topics, or partitions of them as in orders:0,1")->required();
-  app.add_option("--from", options->from,
-                 "beginning, end, an offset, -10 (so many before the end), or a time as 2026-11-30T12:00 or "
-                 "@1764504000000")
+  app.add_option("TOPIC", options->topics, "topics, or partitions as in orders:0,1")->required();
+  app.add_option_function<std::string>(
+      "-g,--group", [options](const std::string& name) { options->group = name; },
+      "read as a member of this consumer group, and commit the offsets of the printed records");
+  app.add_option(
+         "--from", options->from,
+         "where to start in each partition: earliest (beginning), latest (end), an offset, -10 (the last ten "
+         "records), -1h (an age in w, d, h, m, s, ms), 2026-11-30T12:00 (UTC) or @1764504000000. A group's "
+         "committed offsets take precedence")
       ->capture_default_str();
-  app.add_option("-n,--max-messages", options->max_messages, "stop after so many")
+  app.add_option("-n,--max-messages", options->max_messages, "stop after this many records")
       ->check(CLI::NonNegativeNumber);
-  app.add_flag("-e,--exit", options->exit_at_end,
-               "stop at the end of what is there now; default: wait for more");
+  app.add_flag("-e,--exit", options->exit_at_end, "stop at the current end; default: wait for more records");
   app.add_option("--fields", options->fields,
-                 "what is printed: topic, partition, offset, timestamp, key, headers, value")
+                 "the fields to print: topic, partition, offset, timestamp, key, headers, value")
       ->capture_default_str();
-  app.add_option("--separator", options->separator, "what stands between fields; default: a tab");
+  app.add_option("--separator", options->separator, "the text between fields; default: a tab");
+  app.add_option_function<std::string>(
+         "-f,--format-string", [options](const std::string& text) { options->format_string = text; },
+         "print each record like kcat -f: %t topic, %p partition, %o offset, %T timestamp, %k key, %s value, "
+         "%h headers, "
+         "%K and %S sizes, \\n newline")
+      ->excludes("--fields", "--separator");
   app.add_option("--isolation", options->isolation, "read_uncommitted or read_committed")
       ->check(CLI::IsMember({"read_uncommitted", "read_committed"}))
       ->capture_default_str();

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <ostream>
 
+#include "cli/client/active_controller.h"
 #include "cli/commands.h"
 #include "cli/times.h"
 #include "cli/watch.h"
@@ -43,43 +44,78 @@ std::string duration_text(const JsonValue* ms) {
   return fmt::format("{}h {}m", s / 3600, s % 3600 / 60);
 }
 
-// Asks one after the other, until one is the active controller.
-Result<Told> ask_active(Session& session, const std::string& target) {
-  std::vector<std::string> said;
+// Gets a page if `at` is the admin port of the active controller. Otherwise the error is NOT_CONTROLLER and says why not.
+Result<Told> get_from_active(Session& session, const io::Endpoint& at, const std::string& target,
+                             Duration limit) {
+  const auto not_active = [](std::string why) { return fail(ErrorCode::kNotController, std::move(why)); };
+  const auto page = session.cluster.wire().get(at, target, limit);
+  if (!page) return not_active(page.error().message);
+  auto json = protocol::parse_json(page->body);
+  const JsonValue* error = json ? json->find("error") : nullptr;
+  if (!json || (page->status != 200 && !error))
+    return not_active(fmt::format("{} is not a Moldau admin port (HTTP status {})", at.text(), page->status));
+  if (page->status == 503) return not_active(fmt::format("{}: {}", at.text(), error->text));
+  if (error) return fail(ErrorCode::kUnknownTopicOrPartition, error->text);
+  // The leader that a standby names may be dead, so it is not repeated here.
+  if (const JsonValue* active = json->find("active"); active && !active->boolean)
+    return not_active(fmt::format("{} is node {}, which is not the active controller", at.text(),
+                                  text_of(*json, "node_id")));
+  return Told{std::move(*json), page->body};
+}
+
+// Tries the given admin ports until one belongs to the active controller.
+Result<Told> get_from_admin_ports(Session& session, const std::string& target) {
+  std::vector<std::string> failures;
   std::vector<io::Endpoint> ports = session.admin;
   for (size_t i = 0; i < ports.size(); ++i) {
     const io::Endpoint at = ports[i];
-    const auto page = session.cluster.wire().get(at, target, session.cluster.timeout());
-    const bool is_given = i < session.admin.size();
-    if (is_given) session.cluster.add_other_addresses(at, ports);  // each may be another controller
-    if (!page) {
-      if (is_given) said.push_back(page.error().message);
-      continue;
-    }
-    auto json = protocol::parse_json(page->body);
-    const JsonValue* error = json ? json->find("error") : nullptr;
-    if (!json || (page->status != 200 && !error)) {
-      said.push_back(fmt::format("{} answers {}: no node of this release", at.text(), page->status));
-      continue;
-    }
-    if (page->status == 503) {
-      said.push_back(fmt::format("{}: {}", at.text(), error->text));
-      continue;
-    }
-    if (error) return fail(ErrorCode::kUnknownTopicOrPartition, error->text);
-    const JsonValue* active = json->find("active");
-    if (!active || active->boolean) {
+    auto page = get_from_active(session, at, target, session.cluster.timeout());
+    if (page) {
       // --watch asks this one first next time, and does not wait for a silent one again.
       std::erase(session.admin, at);
       session.admin.insert(session.admin.begin(), at);
-      return Told{std::move(*json), page->body};
     }
-    said.push_back(fmt::format("{} is node {}; the active controller is {}", at.text(),
-                               text_of(*json, "node_id"), text_of(*json, "leader")));
+    if (page || page.error().code != ErrorCode::kNotController) return page;
+    if (i >= session.admin.size()) continue;
+    failures.push_back(page.error().message);
+    session.cluster.add_other_addresses(at, ports);  // each may be another controller
   }
+  return fail(
+      ErrorCode::kNotController,
+      fmt::format("no active controller was found: {}. Give --bootstrap-server, or list the admin ports of "
+                  "all controllers in --admin",
+                  fmt::join(failures, "; ")));
+}
+
+Result<ActiveController> find_through_brokers(Cluster& cluster) {
+  TRY(cluster.metadata({}));  // for the current addresses of the brokers
+  auto controller = find_active_controller(cluster);
+  if (controller) return controller;
   return fail(ErrorCode::kNotController,
-              fmt::format("no active controller was found at the admin ports that --admin names: {}",
-                          fmt::join(said, "; ")));
+              "no active controller was found; check that a majority of the controllers runs: " +
+                  controller.error().message);
+}
+
+// Gets a page from this controller's admin port. If it cannot be reached, the error is NOT_CONTROLLER and says what to set.
+Result<Told> get_from_controller(Session& session, const ActiveController& controller,
+                                 const std::string& target) {
+  const AdminPort admin = find_admin_port(session.cluster, controller);
+  std::string why = admin.setting == "none" ? "it is turned off" : "its address is unknown";
+  for (const io::Endpoint& at : admin.candidates) {
+    auto page = get_from_active(session, at, target, session.cluster.short_timeout());
+    if (!page && page.error().code != ErrorCode::kNotController) return page;
+    if (page &&
+        (!page->json.find("node_id") || text_of(page->json, "node_id") == std::to_string(controller.id)))
+      return page;
+    why = page ? fmt::format("{} belongs to another node", at.text()) : page.error().message;
+  }
+  return fail(
+      ErrorCode::kNotController,
+      fmt::format(
+          "cannot read the admin port of active controller {} ({}). By default that port accepts only local "
+          "connections: set moldau.admin.listener=0.0.0.0:{} on the controllers and restart them, or give "
+          "a reachable address with --admin",
+          controller.id, why, admin.candidates.empty() ? 9404 : admin.candidates.front().port));
 }
 
 // ---- status
@@ -137,12 +173,43 @@ void print_status(Session& session, const JsonValue& status) {
   print(session.out, session.format, d);
 }
 
+// The part of the status that the Kafka protocol provides, under the same names.
+void print_partial_status(Session& session, const ActiveController& controller) {
+  const std::vector<Description::Field> for_people = {{"active_controller", controller.id},
+                                                      {"epoch", controller.epoch},
+                                                      {"log_end_offset", controller.log_end_offset},
+                                                      {"committed_up_to", controller.committed_end_offset}};
+  const std::vector<Description::Field> for_programs = {
+      {"active", true},
+      {"node_id", controller.id},
+      {"leader", controller.id},
+      {"epoch", controller.epoch},
+      {"log_end_offset", controller.log_end_offset},
+      {"committed_end_offset", controller.committed_end_offset},
+      {"partial", true}};
+  print(session.out, session.format,
+        Description{session.format == Format::kJson ? for_programs : for_people, {}});
+}
+
 Status show_status(Session& session) {
-  TRY_ASSIGN(const Told told, ask_active(session, "/controller"));
-  if (session.format == Format::kJson)
-    session.out << told.text;
-  else
-    print_status(session, told.json);
+  std::optional<ActiveController> controller;
+  if (session.admin.empty()) {
+    TRY_ASSIGN(controller, find_through_brokers(session.cluster));
+  }
+  const auto told = controller ? get_from_controller(session, *controller, "/controller")
+                               : get_from_admin_ports(session, "/controller");
+  if (!told && !controller) return std::unexpected(told.error());
+  if (!told) {
+    // The controller may have stopped since it was found.
+    TRY_ASSIGN(const ActiveController confirmed, find_through_brokers(session.cluster));
+    if (confirmed.id != controller->id) return show_status(session);
+    print_partial_status(session, confirmed);
+    session.warn("states and operations are missing: " + told.error().message);
+  } else if (session.format == Format::kJson) {
+    session.out << told->text;
+  } else {
+    print_status(session, told->json);
+  }
   return {};
 }
 
@@ -158,10 +225,16 @@ std::string shape_text(const JsonValue* shape) {
   return out;
 }
 
+Result<Told> get_page(Session& session, const std::string& target) {
+  if (!session.admin.empty()) return get_from_admin_ports(session, target);
+  TRY_ASSIGN(const ActiveController controller, find_through_brokers(session.cluster));
+  return get_from_controller(session, controller, target);
+}
+
 Status show_partition(Session& session, const std::string& topic, int32_t partition) {
   TRY(validate_topic_name(topic));  // it goes into the URL as it is
-  TRY_ASSIGN(const Told told, ask_active(session, fmt::format("/controller/partition?topic={}&partition={}",
-                                                              topic, partition)));
+  TRY_ASSIGN(const Told told,
+             get_page(session, fmt::format("/controller/partition?topic={}&partition={}", topic, partition)));
   if (session.format == Format::kJson) {
     session.out << told.text;
     return {};
@@ -189,16 +262,18 @@ Status show_partition(Session& session, const std::string& topic, int32_t partit
 
 void add_controller_actions(CommandLine& line) {
   auto watched = std::make_shared<std::shared_ptr<WatchOptions>>();
-  *watched = add_watch_options(
-      line.add_admin("status", "states by count, and the operations that run",
-                     [watched](Session& s) { return watch(s, **watched, [&s] { return show_status(s); }); }));
+  *watched = add_watch_options(line.add_admin(
+      "status", "show the active controller, counts of partition and replica states, and running operations",
+      [watched](Session& s) { return watch(s, **watched, [&s] { return show_status(s); }); }));
   auto topic = std::make_shared<std::string>();
   auto partition = std::make_shared<int32_t>(0);
   CLI::App& shown =
-      line.add_admin("partition", "a partition's last changes, with their causes and records",
+      line.add_admin("partition", "show a partition's recent changes, with their causes and metadata records",
                      [topic, partition](Session& s) { return show_partition(s, *topic, *partition); });
-  shown.add_option("TOPIC", *topic, "its topic")->required();
-  shown.add_option("PARTITION", *partition, "its number")->required()->check(CLI::NonNegativeNumber);
+  shown.add_option("TOPIC", *topic, "the topic name")->required();
+  shown.add_option("PARTITION", *partition, "the partition number")
+      ->required()
+      ->check(CLI::NonNegativeNumber);
 }
 
 }  // namespace moldau::cli

@@ -31,7 +31,7 @@ Result<io::Endpoint> parse_endpoint(std::string_view option, std::string_view te
     const auto end = std::from_chars(port.data(), port.data() + port.size(), out.port);
     if (end.ec != std::errc() || end.ptr != port.data() + port.size() || out.port == 0)
       return fail(ErrorCode::kInvalidRequest,
-                  fmt::format("{} {}: the port is no number from 1 to 65535", option, text));
+                  fmt::format("{} {}: the port must be a number from 1 to 65535", option, text));
     out.host = text.substr(0, colon);
   }
   if (out.host.starts_with('[') && out.host.ends_with(']'))

@@ -56,9 +56,8 @@ std::optional<int16_t> parse_level(std::string_view text) {
 Result<int16_t> level_of_release(const std::string& name) {
   if (const auto level = parse_level(name)) return *level;
   if (const MetadataVersion* version = find_metadata_version(std::string_view(name))) return version->level;
-  return fail(ErrorCode::kInvalidRequest,
-              fmt::format("{}: no level of metadata.version is called so. This release knows {}", name,
-                          known_metadata_version_names()));
+  return fail(ErrorCode::kInvalidRequest, fmt::format("{}: unknown metadata.version. This release knows {}",
+                                                      name, known_metadata_version_names()));
 }
 
 // NAME=LEVEL; of metadata.version also by its name.
@@ -66,7 +65,7 @@ Result<Change> parse_change(const std::string& text) {
   TRY_ASSIGN(const auto pair, split_pair("--feature", text));
   const auto [name, level_text] = pair;
   if (name != kMetadataVersionFeature && !parse_level(level_text))
-    return fail(ErrorCode::kInvalidRequest, fmt::format("--feature {}: a level is a number", text));
+    return fail(ErrorCode::kInvalidRequest, fmt::format("--feature {}: the level must be a number", text));
   TRY_ASSIGN(const int16_t level, level_of_release(std::string(level_text)));
   return Change{std::string(name), level};
 }
@@ -96,7 +95,7 @@ struct Wish {
 Status update(Session& session, const std::vector<Change>& changes, UpgradeType type, bool dry_run) {
   if (changes.empty())
     return fail(ErrorCode::kInvalidRequest,
-                "says no feature: --feature NAME=LEVEL, or --release-version NAME");
+                "no feature was given: use --feature NAME=LEVEL or --release-version NAME");
   protocol::UpdateFeaturesRequest request;
   request.timeout_ms = session.cluster.timeout_ms();
   request.validate_only = dry_run;
@@ -113,6 +112,7 @@ Status update(Session& session, const std::vector<Change>& changes, UpgradeType 
   for (const Change& change : changes)
     session.out << fmt::format("{} {} {}.\n", change.name, dry_run ? "can be set to" : "is set to",
                                level_text(change.name, change.level));
+  if (dry_run) session.note_dry_run();
   return {};
 }
 
@@ -125,11 +125,11 @@ void add_change(CommandLine& line, const std::string& action, const std::string&
                                             : UpgradeType::kSafeDowngrade;
     return update(session, changes, type, wish->dry_run);
   });
-  app.add_option("--feature", wish->features, "NAME=LEVEL; several may be given")->allow_extra_args(false);
+  app.add_option("--feature", wish->features, "NAME=LEVEL; may be repeated")->allow_extra_args(false);
   app.add_option("--release-version,--metadata", wish->release,
-                 "the level of metadata.version by its name or number: 4.4-IV2, moldau-1.0-IV0, 1000");
-  app.add_flag("--dry-run", wish->dry_run, "only check");
-  if (down) app.add_flag("--unsafe", wish->unsafe, "even if something is lost");
+                 "the level of metadata.version by name or number, such as 4.4-IV2, moldau-1.0-IV0, 1000");
+  app.add_flag("--dry-run", wish->dry_run, "validate the request and change nothing");
+  if (down) app.add_flag("--unsafe", wish->unsafe, "allow a downgrade that loses metadata");
 }
 
 void add_disable(CommandLine& line) {
@@ -140,19 +140,19 @@ void add_disable(CommandLine& line) {
     return update(session, changes,
                   wish->unsafe ? UpgradeType::kUnsafeDowngrade : UpgradeType::kSafeDowngrade, wish->dry_run);
   });
-  app.add_option("--feature", wish->features, "NAME; several may be given")
+  app.add_option("--feature", wish->features, "a feature's name; may be repeated")
       ->allow_extra_args(false)
       ->required();
-  app.add_flag("--dry-run", wish->dry_run, "only check");
-  app.add_flag("--unsafe", wish->unsafe, "even if something is lost");
+  app.add_flag("--dry-run", wish->dry_run, "validate the request and change nothing");
+  app.add_flag("--unsafe", wish->unsafe, "allow a downgrade that loses metadata");
 }
 
 }  // namespace
 
 void add_feature_actions(CommandLine& line) {
-  line.add("describe", "levels, and those that the cluster's nodes can be set to", describe_features);
-  add_change(line, "upgrade", "raise features; all of them, or none", false);
-  add_change(line, "downgrade", "lower features; all of them, or none", true);
+  line.add("describe", "show the finalized and the supported level of each feature", describe_features);
+  add_change(line, "upgrade", "raise feature levels atomically", false);
+  add_change(line, "downgrade", "lower feature levels atomically", true);
   add_disable(line);
 }
 

@@ -193,24 +193,26 @@ Status delete_offsets(Session& session, const DeleteOffsetsOptions& options) {
 
 void add_group_actions(CommandLine& line) {
   auto filter = std::make_shared<ListOptions>();
-  CLI::App& list_app = line.add("list", "all groups", [filter](Session& s) { return list(s, *filter); });
-  list_app.add_option("--state", filter->state, "only these: Stable, Empty, …");
-  list_app.add_option("--type", filter->type, "only these: classic, consumer, share, streams");
+  CLI::App& list_app = line.add("list", "list all groups", [filter](Session& s) { return list(s, *filter); });
+  list_app.add_option("--state", filter->state, "list only groups in this state, such as Stable or Empty");
+  list_app.add_option("--type", filter->type,
+                      "list only groups of this type: classic, consumer, share or streams");
 
   auto shown = std::make_shared<std::vector<std::string>>();
-  line.add("describe", "state, members, offsets and lag", [shown](Session& s) { return describe(s, *shown); })
-      .add_option("GROUP", *shown, "their names; default: all consumers' groups");
+  line.add("describe", "show the state, members, offsets and lag of groups",
+           [shown](Session& s) { return describe(s, *shown); })
+      .add_option("GROUP", *shown, "group ids; default: all consumer groups");
 
   auto gone = std::make_shared<std::vector<std::string>>();
-  line.add("delete", "delete groups without members", [gone](Session& s) { return remove(s, *gone); })
-      .add_option("GROUP", *gone, "their names")
+  line.add("delete", "delete groups that have no members", [gone](Session& s) { return remove(s, *gone); })
+      .add_option("GROUP", *gone, "group ids")
       ->required();
 
   auto forgotten = std::make_shared<DeleteOffsetsOptions>();
-  CLI::App& app = line.add("delete-offsets", "forget what a group has committed",
+  CLI::App& app = line.add("delete-offsets", "delete a group's committed offsets",
                            [forgotten](Session& s) { return delete_offsets(s, *forgotten); });
-  app.add_option("GROUP", forgotten->group, "its name")->required();
-  app.add_option("--topic", forgotten->topics, "a topic, or partitions of it as in orders:0,1; several times")
+  app.add_option("GROUP", forgotten->group, "the group id")->required();
+  app.add_option("--topic", forgotten->topics, "a topic, or partitions as in orders:0,1; may be repeated")
       ->required()
       ->allow_extra_args(false);
   add_reset_offsets(line);

@@ -31,11 +31,10 @@ struct Plan {
 Result<std::optional<WallMs>> wanted_time(const Session& session, const ResetOptions& options) {
   if (!options.to_datetime.empty()) {
     if (const auto time = parse_time(options.to_datetime)) return std::optional(*time);
-    return fail(
-        ErrorCode::kInvalidRequest,
-        fmt::format(
-            "--to-datetime {}: must be like 2026-11-30T12:00:00.000 (in UTC, or with +01:00 behind it)",
-            options.to_datetime));
+    return fail(ErrorCode::kInvalidRequest,
+                fmt::format("--to-datetime {}: must be like 2026-11-30T12:00:00.000 (UTC, unless a zone such "
+                            "as +01:00 follows)",
+                            options.to_datetime));
   }
   if (options.by_duration.empty()) return std::optional<WallMs>{};
   if (const auto duration = parse_duration_ms(options.by_duration))
@@ -139,8 +138,7 @@ Status reset(Session& session, const ResetOptions& options) {
   }
   if (options.execute && !wanted.empty()) TRY(commit_offsets(session.cluster, options.group, wanted));
   print(session.out, session.format, table);
-  if (!options.execute && session.format == Format::kTable)
-    session.err << "Nothing is changed yet: add --execute to commit this.\n";
+  if (!options.execute) session.warn("dry run: nothing was changed; add --execute to commit these offsets");
   return {};
 }
 
@@ -164,7 +162,7 @@ Result<std::map<TopicPartitionName, PartitionInfo>> named_partitions(Cluster& cl
       p = number.ptr;
       if (number.ec != std::errc() || (p != end && *p != ','))
         return fail(ErrorCode::kInvalidRequest,
-                    fmt::format("--topic {}: must be like orders or orders:0,1", text));
+                    fmt::format("{}: must be a topic, or partitions as in orders:0,1", text));
       const PartitionInfo* partition = topic.partition(index);
       if (!partition)
         return fail(ErrorCode::kUnknownTopicOrPartition,
@@ -178,21 +176,25 @@ Result<std::map<TopicPartitionName, PartitionInfo>> named_partitions(Cluster& cl
 
 void add_reset_offsets(CommandLine& line) {
   auto options = std::make_shared<ResetOptions>();
-  CLI::App& app = line.add("reset-offsets", "let a group go on somewhere else; shows what would change",
-                           [options](Session& s) { return reset(s, *options); });
-  app.add_option("GROUP", options->group, "its name")->required();
-  app.add_option("--topic", options->topics, "a topic, or partitions of it as in orders:0,1; several times")
+  CLI::App& app =
+      line.add("reset-offsets", "change a group's committed offsets; a dry run unless --execute is given",
+               [options](Session& s) { return reset(s, *options); });
+  app.add_option("GROUP", options->group, "the group id")->required();
+  app.add_option("--topic", options->topics, "a topic, or partitions as in orders:0,1; may be repeated")
       ->allow_extra_args(false);
-  app.add_flag("--all-topics", options->all_topics, "everything that the group has committed");
-  app.add_flag("--to-earliest", options->to_earliest, "the first record that is there");
-  app.add_flag("--to-latest", options->to_latest, "behind the last record");
-  app.add_flag("--to-current", options->to_current, "where it is; where nothing is committed, the end");
-  app.add_option("--to-offset", options->to_offset, "this offset")->check(CLI::NonNegativeNumber);
-  app.add_option("--shift-by", options->shift_by, "so many records on, or back if negative");
+  app.add_flag("--all-topics", options->all_topics,
+               "all partitions for which the group has committed an offset");
+  app.add_flag("--to-earliest", options->to_earliest, "reset to the log start offset");
+  app.add_flag("--to-latest", options->to_latest, "reset to the end offset");
+  app.add_flag("--to-current", options->to_current,
+               "keep the committed offset; without one, use the end offset");
+  app.add_option("--to-offset", options->to_offset, "reset to this offset")->check(CLI::NonNegativeNumber);
+  app.add_option("--shift-by", options->shift_by, "move forward by this many offsets, or back if negative");
   app.add_option("--to-datetime", options->to_datetime,
-                 "the first record from then on: 2026-11-30T12:00:00.000");
-  app.add_option("--by-duration", options->by_duration, "the first record of the last P2D, PT1H30M, …");
-  app.add_flag("--execute", options->execute, "do it");
+                 "reset to the first record at or after a time such as 2026-11-30T12:00:00.000");
+  app.add_option("--by-duration", options->by_duration,
+                 "reset to the first record within a duration before now, such as P2D or PT1H30M");
+  app.add_flag("--execute", options->execute, "commit the new offsets");
 }
 
 }  // namespace moldau::cli

@@ -32,7 +32,7 @@ Result<RecordToSend> read_line(const ProduceOptions& options, std::string line) 
     const std::string& separator = options.key_separator;
     const size_t at = separator.empty() ? line.npos : line.find(separator);
     if (!separator.empty() && at == line.npos)
-      return fail(ErrorCode::kInvalidRequest, fmt::format("no key separator {} in it", separator));
+      return fail(ErrorCode::kInvalidRequest, fmt::format("the key separator {} is missing", separator));
     if (at != line.npos) {
       record.key = line.substr(0, at);
       line.erase(0, at + separator.size());
@@ -149,23 +149,28 @@ Status produce(Session& session, const ProduceOptions& options) {
 void add_produce_action(CommandLine& line) {
   auto options = std::make_shared<ProduceOptions>();
   CLI::App& app = line.only([options](Session& s) { return produce(s, *options); });
-  app.add_option("TOPIC", options->topic, "its name")->required();
+  app.add_option("TOPIC", options->topic, "the topic name")->required();
   app.add_option("--input", options->input,
-                 "lines: each is a value; json: each is an object as `moldau consume --format json` prints")
+                 "lines: each line is a value; json: each line is an object as `moldau consume --format "
+                 "json` prints it")
       ->check(CLI::IsMember({"lines", "json"}))
       ->capture_default_str();
-  app.add_option("-k,--key-separator", options->key_separator, "what stands between key and value of a line");
+  app.add_option("-k,--key-separator", options->key_separator,
+                 "the text between the key and the value in a line");
   app.add_option_function<std::string>(
       "--null-value", [options](const std::string& text) { options->null_value = text; },
-      "a value that is this text is null: deletes its key in a compacted topic");
-  app.add_option("-H,--header", options->headers, "key=value, for each record; may be given several times")
+      "send this text as a null value, which deletes its key in a compacted topic");
+  app.add_option("-H,--header", options->headers, "a header for every record, as key=value; may be repeated")
       ->allow_extra_args(false);
-  app.add_option("-p,--partition", options->partition, "all go there; default: by the key, else in turn")
+  app.add_option(
+         "-p,--partition", options->partition,
+         "send all records to this partition; default: by the key's hash, or round-robin without a key")
       ->check(CLI::NonNegativeNumber);
   app.add_option("-z,--compression", options->compression, "none, gzip, snappy, lz4 or zstd")
       ->capture_default_str();
   CLI::Option* acks =
-      app.add_option("--acks", options->acks, "who must have it: all (in the ISR), 1 (the leader) or 0")
+      app.add_option("--acks", options->acks,
+                     "the replicas that must acknowledge a record: all (the ISR), 1 (the leader) or 0")
           ->check(CLI::IsMember({"all", "1", "0"}))
           ->capture_default_str();
   app.add_option("--quorum-required-acks", options->quorum_required_acks,

@@ -93,7 +93,7 @@ Result<std::string> decode_line(const Options& options, std::string_view line) {
     TRY(protocol::decode(*options.info, in, version, message.get()));
   }
   if (in.remaining() > 0)
-    return fail(ErrorCode::kInvalidRequest, "bytes left over behind byte " + std::to_string(in.position()) +
+    return fail(ErrorCode::kInvalidRequest, "bytes left over after byte " + std::to_string(in.position()) +
                                                 ": " + std::to_string(in.remaining()));
   return protocol::to_json(*options.info, message.get(), version);
 }
@@ -146,8 +146,8 @@ int list(const std::string& kind, std::ostream& out) {
 bool resolve(Options& options, std::ostream& err) {
   options.info = find_message(options.kind, options.name);
   if (!options.info) {
-    err << "no " << options.kind << " is called " << escape_controls(options.name)
-        << "; `moldau protocol list " << options.kind << "` prints their names\n";
+    err << "unknown " << options.kind << " " << escape_controls(options.name) << "; `moldau protocol list "
+        << options.kind << "` prints the names\n";
     return false;
   }
   if (options.info->versions.contains(options.version)) return true;
@@ -156,47 +156,50 @@ bool resolve(Options& options, std::ostream& err) {
   return false;
 }
 
-CLI::App* add_codec_command(CLI::App& app, const char* name, const char* what, Options& options) {
+void add_codec_command(CLI::App& app, const char* name, const char* what, Options& options) {
   CLI::App* command = app.add_subcommand(name, what);
-  command->add_option("KIND", options.kind, "what the lines hold")
+  command->add_option("KIND", options.kind, "the kind of message")
       ->required()
       ->check(CLI::IsMember({"request", "response", "record", "header", "data"}));
-  command->add_option("NAME", options.name, "of the message, for example Produce or PartitionRecord")
+  command->add_option("NAME", options.name, "the message's name, for example Produce or PartitionRecord")
       ->required();
-  command->add_option("VERSION", options.version, "of the message")->required();
+  command->add_option("VERSION", options.version, "the message's version")->required();
   command->add_flag("--framed", options.framed,
-                    "records and data with what stands in front of them where they are stored");
-  return command;
+                    "records and data include the prefix with which they are stored");
+}
+
+void add_protocol_actions(CLI::App& app, Options& options) {
+  app.require_subcommand(1);
+  add_codec_command(app, "decode", "convert hex lines to JSON lines", options);
+  add_codec_command(app, "encode", "convert JSON lines to hex lines", options);
+  app.add_subcommand("list", "list the names and versions of the messages")
+      ->add_option("KIND", options.kind, "list only messages of this kind")
+      ->check(CLI::IsMember({"request", "response", "record", "header", "data"}));
 }
 
 }  // namespace
 
+CommandSyntax protocol_syntax() {
+  CLI::App app;
+  Options options;
+  add_protocol_actions(app, options);
+  return syntax_of(app);
+}
+
 int run_protocol_command(std::span<const std::string> args, std::istream& in, std::ostream& out,
                          std::ostream& err) {
   CLI::App app(
-      "Translates messages of the Kafka protocol between hex and JSON, one a line, from standard input to "
-      "standard output.",
+      "convert protocol messages between hex and JSON, one per line, from standard input to standard output",
       "moldau protocol");
-  app.require_subcommand(1);
   Options options;
-  CLI::App* decode = add_codec_command(app, "decode", "hex lines to JSON lines", options);
-  CLI::App* encode = add_codec_command(app, "encode", "JSON lines to hex lines", options);
-  CLI::App* names = app.add_subcommand("list", "names and versions of the messages");
-  names->add_option("KIND", options.kind, "only these")
-      ->check(CLI::IsMember({"request", "response", "record", "header", "data"}));
-  try {
-    app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error, out, err) == 0 ? 0 : 2;
-  }
-  if (names->parsed()) return list(options.kind, out);
+  add_protocol_actions(app, options);
+  if (const auto code = parse_arguments(app, args, out, err)) return *code;
+  if (app.got_subcommand("list")) return list(options.kind, out);
   if (!resolve(options, err)) return 2;
-  if (decode->parsed())
+  if (app.got_subcommand("decode"))
     return for_each_line(in, out, err, false,
                          [&](std::string_view line) { return decode_line(options, line); });
-  return encode->parsed() ? for_each_line(in, out, err, true,
-                                          [&](std::string_view line) { return encode_line(options, line); })
-                          : 2;
+  return for_each_line(in, out, err, true, [&](std::string_view line) { return encode_line(options, line); });
 }
 
 }  // namespace moldau::cli

@@ -10,11 +10,14 @@
 #include <span>
 #include <string>
 
+#include "cli/command_line.h"
+
 namespace moldau::cli {
 
 // `args` are those behind "protocol". 0: all lines were right; 1: some weren't, each named on `err` by its number with
 // the reason, the others were done; 2: the command itself is wrong.
 int run_protocol_command(std::span<const std::string> args, std::istream& in, std::ostream& out,
                          std::ostream& err);
+CommandSyntax protocol_syntax();
 
 }  // namespace moldau::cli

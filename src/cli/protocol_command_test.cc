@@ -62,7 +62,7 @@ TEST(ProtocolCommand, NamesEachBadLineAndDoesTheOthers) {
             "line 3: HeartbeatRequest version 4, generationId at byte 2 of 4: the input ends early, or a "
             "varint is malformed\n"
             "line 4: no hex digit at character 1\n"
-            "line 5: bytes left over behind byte 10: 1\n");
+            "line 5: bytes left over after byte 10: 1\n");
 }
 
 TEST(ProtocolCommand, SaysWhatAVersionCanNotCarry) {
@@ -84,7 +84,7 @@ TEST(ProtocolCommand, RefusesWrongCommands) {
   EXPECT_EQ(run({"decode", "request", "Produce", "2"}).code, 2);
   EXPECT_EQ(run({"decode", "request", "Produce", "2"}).err, "ProduceRequest has no version 2, only 3-13\n");
   EXPECT_EQ(run({"decode", "request", "Nope", "0"}).err,
-            "no request is called Nope; `moldau protocol list request` prints their names\n");
+            "unknown request Nope; `moldau protocol list request` prints the names\n");
   EXPECT_EQ(run({"decode", "reply", "Produce", "3"}).code, 2);
   EXPECT_EQ(run({}).code, 2);
   EXPECT_EQ(run({"--help"}).code, 0);

@@ -64,8 +64,9 @@ Status look_at_targets(Session& session, std::vector<TopicInfo>& topics) {
 Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options) {
   if (!options.file.empty()) return read_plan(session, options.file);
   if (options.from.empty() && options.to.empty() && options.replication_factor == 0 && !options.balance)
-    return fail(ErrorCode::kInvalidRequest,
-                "say what is to move: --from, --to, --replication-factor, --balance, or --file with a plan");
+    return fail(
+        ErrorCode::kInvalidRequest,
+        "no moves were given: use --from, --to, --replication-factor, --balance, or --file with a plan");
   TRY_ASSIGN(auto topics, all_topics(session.cluster));  // also for what the brokers carry
   TRY(look_at_targets(session, topics));
   for (const std::string& name : options.topics)
@@ -100,7 +101,7 @@ Status plan(Session& session, const PlanOptions& options) {
     table.rows.push_back({move.topic, move.partition, now ? Cell(now->replicas) : Cell(), move.replicas});
   }
   if (moves.empty())
-    session.out << "nothing has to move\n";
+    session.out << "no replica needs to move\n";
   else
     print(session.out, session.format, table);
   return {};
@@ -190,7 +191,7 @@ struct CancelOptions {
 Status cancel(Session& session, const CancelOptions& options) {
   if (options.topics.empty() && options.file.empty() && !options.all)
     return fail(ErrorCode::kInvalidRequest,
-                "say what is to be cancelled: topics, --file with the plan, or --all");
+                "nothing to cancel was given: name topics, or use --file with the plan, or --all");
   std::vector<ReassignmentWish> wishes;
   if (!options.file.empty()) {
     TRY_ASSIGN(const auto moves, read_plan(session, options.file));
@@ -222,15 +223,16 @@ Status progress(Session& session, const std::string& file, const WatchOptions& o
 
 void add_plan_options(CLI::App& app, PlanOptions& options) {
   app.add_option("TOPIC", options.topics, "topics whose replicas move; default: all");
-  app.add_option("--from", options.from, "brokers to be left, as in 1,2; default with --to: all others")
+  app.add_option("--from", options.from,
+                 "brokers to move replicas off, as in 1,2; default with --to: all other brokers")
       ->delimiter(',');
-  app.add_option("--to", options.to, "brokers that may be used; default: all that aren't left")
+  app.add_option("--to", options.to, "brokers that may receive replicas; default: all that are not in --from")
       ->delimiter(',');
   app.add_option("-r,--replication-factor", options.replication_factor,
-                 "how many replicas; default: as many as now")
+                 "the new number of replicas; default: unchanged")
       ->check(CLI::Range(1, 32767));
   app.add_option("-f,--file", options.file,
-                 "a plan in the JSON of kafka-reassign-partitions instead; -: from standard input");
+                 "read a plan in the JSON format of kafka-reassign-partitions; - is standard input");
   app.add_flag("--balance", options.balance, "even out replicas and preferred leaders over brokers and racks")
       ->excludes("--file");
 }
@@ -240,11 +242,11 @@ void add_plan_options(CLI::App& app, PlanOptions& options) {
 void add_reassign_actions(CommandLine& line) {
   auto planned = std::make_shared<PlanOptions>();
   add_plan_options(
-      line.add("plan", "show which replicas would move; with --format json a plan for start --file",
+      line.add("plan", "show which replicas would move; --format json prints a plan for start --file",
                [planned](Session& s) { return plan(s, *planned); }),
       *planned);
   auto started = std::make_shared<PlanOptions>();
-  CLI::App& start_app = line.add("start", "move replicas; what runs for a partition is replaced",
+  CLI::App& start_app = line.add("start", "move replicas; this replaces a partition's running reassignment",
                                  [started](Session& s) { return start(s, *started); });
   add_plan_options(start_app, *started);
   start_app
@@ -253,19 +255,21 @@ void add_reassign_actions(CommandLine& line) {
           "limit the moves to this many bytes per second on each broker; waits, then removes the limit")
       ->check(CLI::Range(int64_t{1}, INT64_MAX));
   line.add("wait", "wait until no reassignment runs, then remove the replication throttles", wait_for_moves);
-  line.add("list", "reassignments that run", list_reassignments);
+  line.add("list", "list the running reassignments", list_reassignments);
   auto file = std::make_shared<std::string>();
   auto watched = std::make_shared<std::shared_ptr<WatchOptions>>();
-  CLI::App& shown = line.add("progress", "how far they are, and how long it takes",
+  CLI::App& shown = line.add("progress", "show the progress and the remaining time of reassignments",
                              [file, watched](Session& s) { return progress(s, *file, **watched); });
-  shown.add_option("-f,--file", *file, "of this plan, with what is done already; -: from standard input");
+  shown.add_option("-f,--file", *file,
+                   "show the partitions of this plan, including completed ones; - is standard input");
   *watched = add_watch_options(shown);
   auto cancelled = std::make_shared<CancelOptions>();
-  CLI::App& ended = line.add("cancel", "cancel reassignments: the former replicas stay",
+  CLI::App& ended = line.add("cancel", "cancel reassignments and keep the original replicas",
                              [cancelled](Session& s) { return cancel(s, *cancelled); });
-  ended.add_option("TOPIC", cancelled->topics, "topics whose reassignments end");
-  ended.add_option("-f,--file", cancelled->file, "those of this plan; -: from standard input");
-  ended.add_flag("--all", cancelled->all, "all that run");
+  ended.add_option("TOPIC", cancelled->topics, "topics whose reassignments are cancelled");
+  ended.add_option("-f,--file", cancelled->file,
+                   "cancel the reassignments of this plan; - is standard input");
+  ended.add_flag("--all", cancelled->all, "cancel all running reassignments");
 }
 
 }  // namespace moldau::cli

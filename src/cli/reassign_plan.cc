@@ -41,8 +41,7 @@ Result<Move> parse_move(const JsonValue& json) {
   Move move{topic->text, *partition, {}};
   for (const JsonValue& id : replicas->elements) {
     const auto broker = number(&id);
-    if (!broker)
-      return bad(fmt::format("{}-{}: replicas are numbers of brokers", move.topic, move.partition));
+    if (!broker) return bad(fmt::format("{}-{}: replicas must be broker ids", move.topic, move.partition));
     move.replicas.push_back(*broker);
   }
   if (const JsonValue* dirs = json.find("log_dirs"))
@@ -88,8 +87,8 @@ class Planner {
       const auto chosen = choose(target, place);
       if (!chosen)
         return fail(ErrorCode::kInvalidReplicationFactor,
-                    fmt::format("{}-{}: {} replicas need as many brokers; {} may be used", topic, p.index,
-                                factor, load_.size()));
+                    fmt::format("{}-{}: {} replicas need as many brokers, but only {} can be used", topic,
+                                p.index, factor, load_.size()));
       target[place] = *chosen;
     }
     note(target, 1);
@@ -145,8 +144,9 @@ class Planner {
 Status check_brokers(const std::vector<Broker>& brokers, const std::set<int32_t>& named) {
   for (int32_t id : named)
     if (std::ranges::find(brokers, BrokerId(id), &Broker::id) == brokers.end())
-      return fail(ErrorCode::kBrokerNotAvailable,
-                  fmt::format("broker {} is not there; `moldau cluster brokers` lists them", id));
+      return fail(
+          ErrorCode::kBrokerNotAvailable,
+          fmt::format("broker {} is unknown or fenced; `moldau cluster brokers` lists the brokers", id));
   return {};
 }
 
@@ -156,18 +156,18 @@ Result<std::vector<Move>> parse_moves(std::string_view json) {
   TRY_ASSIGN(const JsonValue root, parse_json_input(json));
   const JsonValue* partitions = root.find("partitions");
   if (!partitions || partitions->kind != JsonValue::Kind::kArray)
-    return bad("there is no list of partitions");
+    return bad("the list of partitions is missing");
   if (const JsonValue* version = root.find("version"); version && number(version) != 1)
-    return bad("its version isn't 1");
+    return bad("the version must be 1");
   std::vector<Move> moves;
   std::set<std::pair<std::string, int32_t>> seen;
   for (const JsonValue& partition : partitions->elements) {
     TRY_ASSIGN(Move move, parse_move(partition));
     if (!seen.emplace(move.topic, move.partition).second)
-      return bad(fmt::format("{}-{} is there twice", move.topic, move.partition));
+      return bad(fmt::format("{}-{} is listed twice", move.topic, move.partition));
     moves.push_back(std::move(move));
   }
-  if (moves.empty()) return bad("its list of partitions is empty");
+  if (moves.empty()) return bad("the list of partitions is empty");
   return moves;
 }
 

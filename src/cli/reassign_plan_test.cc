@@ -84,10 +84,11 @@ TEST(ReassignPlan, TooFewBrokersAndUnknownOnesAreRefused) {
   const std::vector<TopicInfo> topics{topic("t", {{1, 2, 3}})};
   auto moves = plan_moves(topics, kFour, {.to = {3, 4}});
   ASSERT_FALSE(moves);
-  EXPECT_EQ(moves.error().message, "t-0: 3 replicas need as many brokers; 2 may be used");
+  EXPECT_EQ(moves.error().message, "t-0: 3 replicas need as many brokers, but only 2 can be used");
   moves = plan_moves(topics, kFour, {.to = {3, 9}});
   ASSERT_FALSE(moves);
-  EXPECT_EQ(moves.error().message, "broker 9 is not there; `moldau cluster brokers` lists them");
+  EXPECT_EQ(moves.error().message,
+            "broker 9 is unknown or fenced; `moldau cluster brokers` lists the brokers");
   EXPECT_TRUE(plan_moves(topics, kFour, {.from = {9}})) << "one to be left may be gone";
 }
 
@@ -102,15 +103,15 @@ TEST(ReassignPlan, PlansAreThoseOfKafkasTool) {
   for (
       const auto& [text, says] : std::map<std::string, std::string>{
           {"{", ""},
-          {"{}", "no list of partitions"},
-          {R"({"version":2,"partitions":[]})", "its version isn't 1"},
-          {R"({"version":1,"partitions":[]})", "its list of partitions is empty"},
+          {"{}", "list of partitions is missing"},
+          {R"({"version":2,"partitions":[]})", "the version must be 1"},
+          {R"({"version":1,"partitions":[]})", "the list of partitions is empty"},
           {R"({"partitions":[{"topic":"t","replicas":[1]}]})", "needs topic, partition and replicas"},
-          {R"({"partitions":[{"topic":"t","partition":0,"replicas":["a"]}]})", "replicas are numbers"},
+          {R"({"partitions":[{"topic":"t","partition":0,"replicas":["a"]}]})", "replicas must be broker ids"},
           {R"({"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":["/d"]}]})",
            "log_dirs names /d"},
           {R"({"partitions":[{"topic":"t","partition":0,"replicas":[1]},{"topic":"t","partition":0,"replicas":[2]}]})",
-           "t-0 is there twice"}}) {
+           "t-0 is listed twice"}}) {
     const auto refused = parse_moves(text);
     ASSERT_FALSE(refused) << text;
     EXPECT_EQ(refused.error().code, ErrorCode::kInvalidRequest);

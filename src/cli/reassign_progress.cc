@@ -48,8 +48,9 @@ ReassignmentProgress::Bytes ReassignmentProgress::Look::bytes(const Reassignment
   return bytes;
 }
 
-Result<ReassignmentProgress::Look> ReassignmentProgress::look() {
+Result<ReassignmentProgress::Look> ReassignmentProgress::look(std::set<BrokerId> skipped) {
   Look look;
+  look.unresponsive = std::move(skipped);
   TRY_ASSIGN(look.running, running_reassignments(session_.cluster));
   std::set<std::string> names;
   for (const Move& move : plan_) names.insert(move.topic);
@@ -60,7 +61,7 @@ Result<ReassignmentProgress::Look> ReassignmentProgress::look() {
                named_topics(session_.cluster, std::vector<std::string>(names.begin(), names.end())));
   }
   std::erase_if(look.running, [&](const Reassignment& r) { return !names.contains(r.topic); });
-  TRY_ASSIGN(look.sizes, replica_sizes(session_.cluster, look.running));
+  TRY_ASSIGN(look.sizes, replica_sizes(session_.cluster, look.running, look.unresponsive));
   look.at = session_.cluster.wire().now();
   return look;
 }
@@ -102,7 +103,8 @@ std::vector<Cell> ReassignmentProgress::planned_row(const Look& now, const Move&
   const bool done = p && p->replicas == move.replicas;
   std::vector<std::string> why;
   if (!p) why = {"there is no such partition"};
-  if (p && !done) why = {fmt::format("its replicas are {}, and nothing runs", fmt::join(p->replicas, ","))};
+  if (p && !done)
+    why = {fmt::format("its replicas are {}, and no reassignment is running", fmt::join(p->replicas, ","))};
   return {move.topic,
           move.partition,
           done ? "complete" : "not running",
@@ -117,11 +119,11 @@ std::vector<Cell> ReassignmentProgress::planned_row(const Look& now, const Move&
 }
 
 Status ReassignmentProgress::show() {
-  TRY_ASSIGN(Look now, look());
+  TRY_ASSIGN(Look now, look({}));
   if (!before_ && !now.running.empty()) {
     before_ = std::move(now);
     session_.cluster.wire().pause(std::chrono::seconds(1));
-    TRY_ASSIGN(now, look());
+    TRY_ASSIGN(now, look(before_->unresponsive));
   }
   Table table{"reassignments",
               {"topic", "partition", "state", "adding", "removing", "in_sync", "bytes", "of_bytes", "percent",
@@ -132,9 +134,10 @@ Status ReassignmentProgress::show() {
   for (const Move& move : plan_) table.rows.push_back(planned_row(now, move));
   before_ = std::move(now);
   if (table.rows.empty() && session_.format == Format::kTable)
-    session_.out << "nothing runs\n";
+    session_.out << "no reassignment is running\n";
   else
     print(session_.out, session_.format, table);
+  session_.warn_unresponsive(before_->unresponsive, "the sizes of its replicas");
   return {};
 }
 

@@ -28,6 +28,7 @@ class ReassignmentProgress {
     std::vector<Reassignment> running;
     std::vector<TopicInfo> topics;  // theirs and the plan's
     ReplicaSizes sizes;
+    std::set<BrokerId> unresponsive;  // their sizes are missing
     Instant at{};
 
     const PartitionInfo* partition(const std::string& topic, int32_t index) const;
@@ -35,7 +36,7 @@ class ReassignmentProgress {
     Bytes bytes(const Reassignment& r) const;
   };
 
-  Result<Look> look();
+  Result<Look> look(std::set<BrokerId> skipped);
   std::optional<int64_t> seconds_left(const Look& now, const Reassignment& r) const;
   std::vector<Cell> running_row(const Look& now, const Reassignment& r) const;
   std::vector<Cell> planned_row(const Look& now, const Move& move) const;

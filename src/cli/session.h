@@ -2,6 +2,7 @@
 #pragma once
 #include <functional>
 #include <iosfwd>
+#include <set>
 #include <string>
 
 #include "base/time.h"
@@ -14,7 +15,7 @@ inline constexpr int kDone = 0, kRefused = 1, kWrongUse = 2;  // exit codes
 
 struct Session {
   Cluster& cluster;
-  std::vector<io::Endpoint> admin;  // ports of nodes
+  std::vector<io::Endpoint> admin;  // ports of nodes; empty: find the active controller through the brokers
   Format format;
   std::string command;  // as it was called: moldau topic create
   std::istream& in;
@@ -23,12 +24,20 @@ struct Session {
   std::function<WallMs()> wall_ms;
   std::function<Result<std::string>(const std::string& path)> read_file;  // whole
   bool terminal = false;
+  bool interactive = false;  // a person can answer a question
+  std::function<std::function<bool()>()> catch_stop_signals;
 
   int exit_code = kDone;
   // One thing of several failed: a line on standard error; the others go on.
   void failed(const Error& error);
   // A line on standard error that does not change the exit code.
   void warn(std::string_view message);
+  // Warns, for each broker, that `missing` is not in the output.
+  void warn_unresponsive(const std::set<BrokerId>& brokers, std::string_view missing);
+  // On standard error, so that the output has the same form as that of a real run.
+  void note_dry_run() { warn("dry run: nothing was changed"); }
+  // Asks on standard error. Only "y" and "yes" agree.
+  bool confirm(std::string_view question);
 };
 
 // Does the work and prints its result. An error ends the command; failed() lets it go on.

@@ -104,7 +104,7 @@ TEST(RecordText, ARecordSurvivesPrintingAndReading) {
 TEST(RecordText, SaysWhatIsWrongWithARecord) {
   const std::pair<const char*, const char*> cases[] = {
       {"5", "must be an object"},
-      {R"({"valeu":"x"})", "valeu is no member"},
+      {R"({"valeu":"x"})", "unknown record field valeu"},
       {R"({"value":5})", "value must be a string"},
       {R"({"value_base64":"?"})", "must be base64"},
       {R"({"partition":1.5})", "must be an integer"},

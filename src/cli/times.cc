@@ -126,6 +126,22 @@ std::optional<int64_t> parse_duration_ms(std::string_view text) {
   return static_cast<int64_t>(total + 0.5);
 }
 
+std::optional<int64_t> parse_short_duration_ms(std::string_view text) {
+  constexpr std::pair<std::string_view, int64_t> kUnits[] = {
+      {"w", 604'800'000}, {"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}};
+  if (text.empty()) return std::nullopt;
+  int64_t total = 0;  // 32-bit counts cannot overflow it
+  for (const auto& [unit, ms] : kUnits) {
+    uint32_t count = 0;
+    const auto number = std::from_chars(text.data(), text.data() + text.size(), count);
+    const std::string_view rest = text.substr(static_cast<size_t>(number.ptr - text.data()));
+    if (number.ec != std::errc() || rest.substr(0, rest.find_first_of("0123456789")) != unit) continue;
+    total += count * ms;
+    text = rest.substr(unit.size());
+  }
+  return text.empty() ? std::optional(total) : std::nullopt;
+}
+
 std::string time_text(WallMs time) {
   if (time < 0) return "-";
   constexpr WallMs kYear10000 = 253'402'300'800'000;

@@ -12,6 +12,8 @@ namespace moldau::cli {
 std::optional<WallMs> parse_time(std::string_view text);
 // ISO 8601: P1DT2H3M4.5S and parts of it; milliseconds.
 std::optional<int64_t> parse_duration_ms(std::string_view text);
+// 90s, 1h30m: whole numbers of w, d, h, m, s and ms, in this order; milliseconds.
+std::optional<int64_t> parse_short_duration_ms(std::string_view text);
 std::string time_text(
     WallMs time);  // 2026-11-30T12:00:00.000Z; "-" for none; @milliseconds after the year 9999
 

@@ -9,6 +9,7 @@
 #include "cli/client/topics.h"
 #include "cli/commands.h"
 #include "config/value.h"
+#include "metadata/topic_names.h"
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
@@ -36,7 +37,7 @@ Result<std::vector<std::vector<int32_t>>> parse_replicas(std::string_view text) 
     p = number.ptr;
     if (number.ec != std::errc() || (p != end && *p != ':' && *p != ','))
       return fail(ErrorCode::kInvalidRequest,
-                  fmt::format("{}: must be brokers of each partition, as in 1:2,2:3", text));
+                  fmt::format("{}: must list the brokers of each partition, as in 1:2,2:3", text));
     if (p == end) return out;
     if (*p++ == ',') out.emplace_back();
   }
@@ -81,6 +82,7 @@ Status create(Session& session, const CreateOptions& options) {
                           topic.replication_factor < 0 ? Cell() : Cell(int32_t{topic.replication_factor})});
   }
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  if (options.dry_run) session.note_dry_run();
   return {};
 }
 
@@ -150,7 +152,7 @@ Cell vacancies_cell(const TopicInfo& topic) {
   int64_t vacant = 0;
   for (const PartitionInfo& p : topic.partitions) vacant += std::ranges::count_if(p.replicas, is_vacant);
   Cell cell(vacant);
-  if (vacant > 0) cell.text += ": too few brokers were active; the next one that joins takes its place";
+  if (vacant > 0) cell.text += ": too few brokers were active; the next broker that joins fills the vacancy";
   return cell;
 }
 
@@ -190,7 +192,9 @@ Status describe(Session& session, const DescribeOptions& options) {
   for (size_t t = 0; t < topics.size(); ++t)
     if (quorum_required_acks(configs[t])) quorum_topics.push_back(&topics[t]);
   const ReplicaLags lags = find_replica_lags(session.cluster, quorum_topics);
-  TRY_ASSIGN(const auto offsets, find_offsets(session.cluster, first_and_last(topics, lags.unresponsive)));
+  std::set<BrokerId> unresponsive = lags.unresponsive;
+  TRY_ASSIGN(const auto offsets,
+             find_offsets_quickly(session.cluster, first_and_last(topics, lags.unresponsive), unresponsive));
   std::vector<Description> out;
   size_t next = 0, next_lags = 0;
   for (size_t t = 0; t < topics.size(); ++t) {
@@ -233,6 +237,7 @@ Status describe(Session& session, const DescribeOptions& options) {
     out.push_back(std::move(d));
   }
   print(session.out, session.format, out);
+  session.warn_unresponsive(unresponsive, "the offsets of its replicas");
   return {};
 }
 
@@ -259,15 +264,33 @@ Status alter(Session& session, const AlterOptions& options) {
       table.rows.push_back({topic.name, options.partitions});
   }
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  if (options.dry_run) session.note_dry_run();
   return {};
 }
 
 struct DeleteOptions {
   std::vector<std::string> names;
-  bool if_exists = false;
+  bool if_exists = false, yes = false;
 };
 
+// Without a terminal there is only a warning, so that scripts keep working.
+Status confirm_internal_topics(Session& session, const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (!is_internal_topic(name)) continue;
+    const std::string warning =
+        fmt::format("{} is an internal topic; deleting it loses {}", name,
+                    name == kConsumerOffsetsTopic ? "the committed offsets of all consumer groups"
+                                                  : "the state of its coordinators");
+    if (!session.interactive)
+      session.warn(warning);
+    else if (!session.confirm(warning + ". Delete it?"))
+      return fail(ErrorCode::kPolicyViolation, "cancelled; no topic was deleted");
+  }
+  return {};
+}
+
 Status remove(Session& session, const DeleteOptions& options) {
+  if (!options.yes) TRY(confirm_internal_topics(session, options.names));
   protocol::DeleteTopicsRequest request;
   request.timeout_ms = session.cluster.timeout_ms();
   for (const std::string& name : options.names) {
@@ -292,36 +315,37 @@ Status remove(Session& session, const DeleteOptions& options) {
 void add_create(CommandLine& line) {
   auto options = std::make_shared<CreateOptions>();
   CLI::App& app = line.add("create", "create topics", [options](Session& s) { return create(s, *options); });
-  app.add_option("TOPIC", options->names, "their names")->required();
-  app.add_option("-p,--partitions", options->partitions, "how many; default: the brokers' num.partitions");
+  app.add_option("TOPIC", options->names, "topic names")->required();
+  app.add_option("-p,--partitions", options->partitions,
+                 "the number of partitions; default: the brokers' num.partitions");
   app.add_option("-r,--replication-factor", options->replication_factor,
-                 "how many replicas; default: the brokers' default.replication.factor")
+                 "the number of replicas; default: the brokers' default.replication.factor")
       ->check(CLI::Range(INT16_MIN, INT16_MAX).description(""));
   app.add_option("--replica-assignment", options->replicas,
-                 "brokers of each partition instead, as in 1:2,2:3");
-  app.add_option("-c,--config", options->configs, "key=value; may be given several times")
+                 "the brokers of each partition, as in 1:2,2:3; replaces -p and -r");
+  app.add_option("-c,--config", options->configs, "a topic configuration, as key=value; may be repeated")
       ->allow_extra_args(false);
-  app.add_flag("--if-not-exists", options->if_not_exists, "a topic that is there is no error");
-  app.add_flag("--dry-run", options->dry_run, "only check");
+  app.add_flag("--if-not-exists", options->if_not_exists, "do not fail if a topic already exists");
+  app.add_flag("--dry-run", options->dry_run, "validate the request and change nothing");
 }
 
 void add_describe(CommandLine& line) {
   auto options = std::make_shared<DescribeOptions>();
-  CLI::App& app = line.add("describe", "partitions, leaders, replicas, offsets",
+  CLI::App& app = line.add("describe", "show the partitions, leaders, replicas and offsets of topics",
                            [options](Session& s) { return describe(s, *options); });
-  app.add_option("TOPIC", options->names, "their names; default: all");
+  app.add_option("TOPIC", options->names, "topic names; default: all topics");
   app.add_flag("--under-replicated", options->under_replicated,
-               "only partitions with replicas out of the ISR");
-  app.add_flag("--unavailable", options->unavailable, "only partitions without a leader");
+               "show only partitions with replicas outside the ISR");
+  app.add_flag("--unavailable", options->unavailable, "show only partitions without a leader");
 }
 
 void add_alter(CommandLine& line) {
   auto options = std::make_shared<AlterOptions>();
   CLI::App& app =
-      line.add("alter", "give topics more partitions", [options](Session& s) { return alter(s, *options); });
-  app.add_option("TOPIC", options->names, "their names")->required();
-  app.add_option("-p,--partitions", options->partitions, "how many they are to have in all")->required();
-  app.add_flag("--dry-run", options->dry_run, "only check");
+      line.add("alter", "add partitions to topics", [options](Session& s) { return alter(s, *options); });
+  app.add_option("TOPIC", options->names, "topic names")->required();
+  app.add_option("-p,--partitions", options->partitions, "the new total number of partitions")->required();
+  app.add_flag("--dry-run", options->dry_run, "validate the request and change nothing");
 }
 
 }  // namespace
@@ -329,16 +353,17 @@ void add_alter(CommandLine& line) {
 void add_topic_actions(CommandLine& line) {
   add_create(line);
   auto exclude_internal = std::make_shared<bool>(false);
-  line.add("list", "names of all topics",
-           [exclude_internal](Session& s) { return list(s, *exclude_internal); })
-      .add_flag("--exclude-internal", *exclude_internal, "without __consumer_offsets and the like");
+  line.add("list", "list all topics", [exclude_internal](Session& s) { return list(s, *exclude_internal); })
+      .add_flag("--exclude-internal", *exclude_internal, "omit internal topics such as __consumer_offsets");
   add_describe(line);
   add_alter(line);
   auto options = std::make_shared<DeleteOptions>();
   CLI::App& app = line.add("delete", "delete topics and their records",
                            [options](Session& s) { return remove(s, *options); });
-  app.add_option("TOPIC", options->names, "their names")->required();
-  app.add_flag("--if-exists", options->if_exists, "a topic that isn't there is no error");
+  app.add_option("TOPIC", options->names, "topic names")->required();
+  app.add_flag("--if-exists", options->if_exists, "do not fail if a topic does not exist");
+  app.add_flag("-y,--yes", options->yes,
+               "delete internal topics without asking; the question is asked only at a terminal");
 }
 
 }  // namespace moldau::cli

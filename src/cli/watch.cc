@@ -9,9 +9,9 @@ namespace moldau::cli {
 
 std::shared_ptr<WatchOptions> add_watch_options(CLI::App& app) {
   auto options = std::make_shared<WatchOptions>();
-  app.add_flag("-w,--watch", options->watch, "show it again and again");
-  add_seconds_option(app, "--interval", options->interval_s, 0.01, "seconds between two views");
-  app.add_option("--updates", options->updates, "end --watch after so many views; default: never")
+  app.add_flag("-w,--watch", options->watch, "refresh the output until interrupted");
+  add_seconds_option(app, "--interval", options->interval_s, 0.01, "seconds between refreshes");
+  app.add_option("--updates", options->updates, "end --watch after this many updates; default: never")
       ->check(CLI::PositiveNumber);
   return options;
 }

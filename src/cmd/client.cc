@@ -5,7 +5,9 @@
 #include <iostream>
 
 #include "cli/client/socket_wire.h"
+#include "cli/shell/context_store.h"
 #include "cmd/read_file.h"
+#include "cmd/stop_signal.h"
 #include "cmd/version.h"
 #include "io/posix/posix_runtime.h"
 
@@ -35,6 +37,9 @@ int run_client(const cli::ClientCommand& command, std::span<const std::string> a
       .out = std::cout,
       .err = std::cerr,
       .terminal = isatty(STDOUT_FILENO) == 1,
+      .interactive = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1,
+      .select_context = cli::select_context,
+      .catch_stop_signals = catch_stop_signals,
   };
   return cli::run_client_command(command, args, surroundings);
 }

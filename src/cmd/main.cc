@@ -9,6 +9,7 @@
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
+#include "cli/shell/shell_commands.h"
 #include "cmd/client.h"
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
@@ -17,6 +18,52 @@
 
 namespace moldau {
 namespace {
+
+// A command that parses its own arguments.
+struct Subcommand {
+  std::string_view name, description;
+  std::function<int(std::span<const std::string>)> run;
+  std::function<cli::CommandSyntax()> syntax;
+};
+
+std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environment,
+                                    const std::function<cli::CommandSyntax()>& program) {
+  using Args = std::span<const std::string>;
+  std::vector<Subcommand> all;
+  for (const cli::ClientCommand& command : cli::all_commands())
+    all.push_back({command.name, command.description,
+                   [&command](Args args) { return cmd::run_client(command, args); },
+                   [&command] { return cli::syntax_of(command); }});
+  all.push_back({"context", cli::kContextDescription,
+                 [](Args args) { return cli::run_context_command(args, std::cout, std::cerr); },
+                 cli::context_syntax});
+  all.push_back({"playground", cli::playground::kDescription,
+                 [](Args args) { return cli::playground::run_command(args, std::cout, std::cerr); },
+                 cli::playground::syntax});
+  all.push_back({"storage", "format and inspect the directories of a stopped node",
+                 [&environment](Args args) { return cmd::run_storage(args, environment); },
+                 cmd::storage_syntax});
+  all.push_back({"protocol", "convert protocol messages between hex and JSON",
+                 [](Args args) { return cli::run_protocol_command(args, std::cin, std::cout, std::cerr); },
+                 cli::protocol_syntax});
+  all.push_back(
+      {"completion", cli::kCompletionDescription,
+       [program](Args args) { return cli::run_completion_command(args, program, std::cout, std::cerr); },
+       cli::completion_syntax});
+  return all;
+}
+
+cli::CommandSyntax program_syntax(const CLI::App& app, const std::vector<Subcommand>& commands) {
+  cli::CommandSyntax root = cli::syntax_of(app);
+  for (cli::CommandSyntax& listed : root.subcommands) {
+    const auto command = std::ranges::find(commands, listed.name, &Subcommand::name);
+    if (command == commands.end()) continue;
+    listed = command->syntax();
+    listed.name = command->name;
+    listed.description = command->description;
+  }
+  return root;
+}
 
 // `node` is set if the command is to start a node; main() does that once std::cout is restored.
 int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
@@ -27,40 +74,28 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   cmd::StartCommand start;
   for (char** variable = environ; *variable; ++variable) start.environment.emplace_back(*variable);
   CLI::App* start_app = app.add_subcommand(
-      "start", "run a node; without a file: one node for both roles on 127.0.0.1:9092, data in ./data");
-  start_app->add_option("file", start.file, "a Kafka server.properties");
-  start_app
-      ->add_option("--override", start.overrides,
-                   "key=value, over what the file says; may be given several times")
+      "start",
+      "run a node; without a file, run a broker and controller on 127.0.0.1:9092 with its data in ./data");
+  start_app->add_option("file", start.file, "a Kafka server.properties file");
+  start_app->add_option("--override", start.overrides, "key=value that overrides the file; may be repeated")
       ->allow_extra_args(false);
   start_app
       ->add_option("--log-format", start.log_format,
                    "format of the node's output; overrides moldau.log.format")
       ->check(CLI::IsMember({"text", "json"}));
 
-  for (const cli::ClientCommand& command : cli::all_commands()) {
+  std::vector<Subcommand> commands;
+  commands = subcommands(start.environment, [&] { return program_syntax(app, commands); });
+  for (const Subcommand& command : commands) {
     CLI::App* sub = app.add_subcommand(std::string(command.name), std::string(command.description));
     sub->set_help_flag();  // its own, and its actions', are the command's
     sub->prefix_command();
   }
-  CLI::App* playground_app = app.add_subcommand("playground", std::string(cli::playground::kDescription));
-  playground_app->set_help_flag();
-  playground_app->prefix_command();
-  CLI::App* storage_app = app.add_subcommand("storage",
-                                             "a node's directories before it runs: format | info | "
-                                             "random-uuid | version-mapping | feature-dependencies");
-  storage_app->set_help_flag();
-  storage_app->prefix_command();
   CLI::App* version_app = app.add_subcommand("version", "print the version");
-
-  CLI::App* protocol_app =
-      app.add_subcommand("protocol", "turn messages between hex and JSON: decode | encode | list");
-  protocol_app->set_help_flag();
-  protocol_app->prefix_command();
 
   const auto is_named = [&](const CLI::App* command) { return command->check_name(argv[1]); };
   if (argc > 1 && argv[1][0] != '-' && app.get_subcommands(is_named).empty()) {
-    std::cerr << "there is no command " << escape_controls(argv[1]) << "; moldau --help lists them\n";
+    std::cerr << "unknown command " << escape_controls(argv[1]) << "; moldau --help lists the commands\n";
     return 2;
   }
   try {
@@ -69,14 +104,10 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
     return app.exit(error) == 0 ? 0 : 2;
   }
   if (*start_app) node = start;
-  if (*playground_app) return cli::playground::run_command(playground_app->remaining(), std::cout, std::cerr);
-  if (*storage_app) return cmd::run_storage(storage_app->remaining(), start.environment);
-  if (*protocol_app)
-    return cli::run_protocol_command(protocol_app->remaining(), std::cin, std::cout, std::cerr);
   if (*version_app) std::cout << "moldau " << cmd::kVersion << '\n';
-  for (const cli::ClientCommand& command : cli::all_commands()) {
+  for (const Subcommand& command : commands) {
     const CLI::App* sub = app.get_subcommand(std::string(command.name));
-    if (*sub) return cmd::run_client(command, sub->remaining());
+    if (*sub) return command.run(sub->remaining());
   }
   return 0;
 }

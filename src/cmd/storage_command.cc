@@ -127,12 +127,8 @@ void add_configuration_options(CLI::App& app, Given& given) {
       ->allow_extra_args(false);
 }
 
-}  // namespace
-
-int run_storage(std::span<const std::string> args, const std::vector<std::string_view>& environment) {
-  CLI::App app("format and inspect the directories of a node", "moldau storage");
+void add_storage_actions(CLI::App& app, Given& given) {
   app.require_subcommand(1);
-  Given given;
   CLI::App* format_app = app.add_subcommand("format", "format empty directories for a cluster");
   add_configuration_options(*format_app, given);
   format_app->add_option("-t,--cluster-id", given.cluster_id,
@@ -160,25 +156,36 @@ int run_storage(std::span<const std::string> args, const std::vector<std::string
   CLI::App* needs_app =
       app.add_subcommand("feature-dependencies", "print the dependencies of feature levels");
   needs_app->add_option("-f,--feature", given.features, "NAME=LEVEL")->required();
-  CLI::App* random_app = app.add_subcommand("random-uuid", "print an id for a new cluster");
+  app.add_subcommand("random-uuid", "print an id for a new cluster");
+}
+
+}  // namespace
+
+cli::CommandSyntax storage_syntax() {
+  CLI::App app;
+  Given given;
+  add_storage_actions(app, given);
+  return cli::syntax_of(app);
+}
+
+int run_storage(std::span<const std::string> args, const std::vector<std::string_view>& environment) {
+  CLI::App app("format and inspect the directories of a node", "moldau storage");
+  Given given;
+  add_storage_actions(app, given);
   const auto is_named = [&](const CLI::App* command) { return command->check_name(args.front()); };
   if (!args.empty() && !args.front().starts_with('-') && app.get_subcommands(is_named).empty()) {
     std::cerr << "there is no command storage " << escape_controls(args.front())
               << "; moldau storage --help lists them\n";
     return 2;
   }
-  std::vector<std::string> reversed(args.rbegin(), args.rend());
-  try {
-    app.parse(std::move(reversed));
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
-  if (*format_app) return format(given, environment);
-  if (*info_app) return info(given, environment);
-  if (*mapping_app)
+  if (const auto code = cli::parse_arguments(app, args, std::cout, std::cerr)) return *code;
+  if (app.got_subcommand("format")) return format(given, environment);
+  if (app.got_subcommand("info")) return info(given, environment);
+  if (app.got_subcommand("version-mapping"))
     return print_lines(server::version_mapping(given.release.empty() ? "4.4-IV2" : given.release));
-  if (*needs_app) return print_lines(server::feature_dependencies(given.features));
-  if (*random_app) std::cout << fmt::format("{}\n", io::PosixRandom().uuid().text());
+  if (app.got_subcommand("feature-dependencies"))
+    return print_lines(server::feature_dependencies(given.features));
+  if (app.got_subcommand("random-uuid")) std::cout << fmt::format("{}\n", io::PosixRandom().uuid().text());
   return 0;
 }
 

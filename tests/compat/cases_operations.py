@@ -45,7 +45,7 @@ def moved(context, cluster, first, second):
     planned = answer(cluster, "reassign", "plan", name, "--from", str(first), "--to", str(second))
     assert planned == {"version": 1, "partitions": [
         {"topic": name, "partition": i, "replicas": [second], "log_dirs": ["any"]} for i in (0, 1)]}, planned
-    assert "nothing has to move" in moldau(cluster, "reassign", "plan", name, "--to", str(first)).stdout
+    assert "no replica needs to move" in moldau(cluster, "reassign", "plan", name, "--to", str(first)).stdout
     started = answer(cluster, "reassign", "start", "--file", "-", input=json.dumps(planned).encode())
     assert [(s["partition"], s["target"]) for s in started] == [(0, [second]), (1, [second])], started
     cluster.wait_for(name, lambda p: p["replica_nodes"] == [second], f"its replicas on broker {second}")
@@ -166,10 +166,10 @@ def controller_status_follows_the_active_controller(context):
     assert after["leader"] != before["leader"] and after["epoch"] > before["epoch"], after
     views = controller(cluster, "status", "--watch", "--updates", "3", "--interval", "0.1", "--format", "json").stdout.splitlines()
     assert len(views) == 3 and {json.loads(v)["leader"] for v in views} == {after["leader"]}
-    def told_by_another():
-        one = run([MOLDAU, "controller", "status", "--admin", f"127.0.0.1:{cluster.brokers[4].admin_port}"])
-        return one.returncode == 1 and f"the active controller is {after['leader']}" in one.stderr
-    wait_until(told_by_another, PATIENCE_S, "node 4 to say who is active")
+    standby = run([MOLDAU, "controller", "status", "--admin", f"127.0.0.1:{cluster.brokers[4].admin_port}"])
+    assert standby.returncode == 1 and "is node 4, which is not the active controller" in standby.stderr, standby
+    found = answer(cluster.brokers[4], "controller", "status")
+    assert found["node_id"] == after["leader"] and "operations" in found, found
     for path, code in (("/controller/partition?topic=nothing&partition=0", 404), ("/controller/partition?topic=x", 400)):
         assert get(cluster.brokers[after["leader"]], path)[0] == code
     whole(cluster)

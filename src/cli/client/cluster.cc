@@ -37,6 +37,10 @@ int32_t Cluster::timeout_ms() const {
   return static_cast<int32_t>(std::min<int64_t>(to_ms(options_.timeout), INT32_MAX));
 }
 
+Duration Cluster::short_timeout() const {
+  return std::min(options_.timeout, std::max<Duration>(std::chrono::seconds(2), options_.timeout * 2 / 15));
+}
+
 std::optional<io::Endpoint> Cluster::address(BrokerId id) const {
   const auto at = brokers_.find(id);
   return at == brokers_.end() ? std::nullopt : std::optional(at->second.address);
@@ -48,8 +52,9 @@ std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::Io
   switch (why.kind) {
     case io::IoError::Kind::kClosed:
       what_to_do =
-          "The listener may want TLS or SASL, which this command doesn't speak; name a plain text one. "
-          "Or the broker has reached a connection limit";
+          "The listener may require TLS or SASL, which this command does not support; use a PLAINTEXT "
+          "listener. "
+          "The broker may also have reached a connection limit";
       break;
     default:
       what_to_do = is_bootstrap
@@ -62,7 +67,7 @@ std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::Io
 
 std::unexpected<Error> Cluster::malformed(const Answer& answer, const std::string& why) {
   return fail(ErrorCode::kNetworkException,
-              fmt::format("{} answers {} v{} with something that can't be read ({}). Is that a Kafka broker?",
+              fmt::format("{} sent a malformed response to {} v{} ({}). Is it a Kafka broker?",
                           answer.from.text(), answer.api->name, answer.version, why));
 }
 
@@ -70,7 +75,7 @@ Result<protocol::Decoder> Cluster::body_of(const Answer& answer) {
   protocol::Decoder in(answer.frame);
   in.i32();  // answers come in order
   if (protocol::response_header_version(*answer.api, answer.version) >= 1) in.skip_tagged_part();
-  if (!in.ok()) return malformed(answer, "its header is cut off");
+  if (!in.ok()) return malformed(answer, "its header is truncated");
   return in;
 }
 
@@ -157,7 +162,7 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
     const Question& q = questions[i];
     if (!q.to) {
       out[i] = fail(ErrorCode::kBrokerNotAvailable,
-                    "no broker with this id is there; `moldau cluster brokers` lists them");
+                    "the broker id is unknown or fenced; `moldau cluster brokers` lists the brokers");
       continue;
     }
     if (const auto failed = failures.find(q.to->text()); failed != failures.end()) {
@@ -185,7 +190,7 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
     mark_lost(from, answers[k].error());
     if (answers[k].error().kind == io::IoError::Kind::kFailed) {
       result = fail(ErrorCode::kRequestTimedOut,
-                    fmt::format("{} ({}, {:g} s). Look at that broker's log, or raise --timeout.",
+                    fmt::format("{} ({}, {:g} s). Check that broker's log, or raise --timeout.",
                                 answers[k].error().message, result->api->name, seconds(limit)));
     } else {
       result = unreachable(from, answers[k].error());

@@ -88,6 +88,8 @@ class Cluster {
   Wire& wire() { return wire_; }
   Duration timeout() const { return options_.timeout; }
   int32_t timeout_ms() const;
+  // For details that a command can do without, so that a stalled broker does not hold it up: 2 s by default.
+  Duration short_timeout() const;
 
  private:
   struct Question {
@@ -149,7 +151,8 @@ class Cluster {
 //   for (Retry retry(cluster); ; ) { … if (!retry.again(error)) return …; }
 class Retry {
  public:
-  explicit Retry(Cluster& cluster) : cluster_(cluster), until_(cluster.wire().now() + cluster.timeout()) {}
+  explicit Retry(Cluster& cluster) : Retry(cluster, cluster.timeout()) {}
+  Retry(Cluster& cluster, Duration limit) : cluster_(cluster), until_(cluster.wire().now() + limit) {}
   bool again(ErrorCode error);  // false: it doesn't pass, or took too long
 
  private:

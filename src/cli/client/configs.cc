@@ -53,7 +53,7 @@ Result<std::optional<BrokerId>> broker_of(const ConfigResource& resource) {
   const auto number = std::from_chars(resource.name.data(), end, id.value);
   if (number.ec != std::errc() || number.ptr != end)
     return fail(ErrorCode::kInvalidRequest,
-                fmt::format("{}: a broker is named by its id, or `default`", resource.name));
+                fmt::format("{}: must be a broker id or `default`", resource.name));
   return std::optional(id);
 }
 

@@ -15,8 +15,7 @@
 namespace moldau::cli {
 namespace {
 
-constexpr protocol::VersionRange kOffsetFetch{2, 9};   // 10 names topics by id
-constexpr protocol::VersionRange kOffsetCommit{2, 9};  // likewise
+constexpr protocol::VersionRange kOffsetFetch{2, 9};  // 10 names topics by id
 
 std::optional<std::string> text(const std::optional<std::string_view>& from) {
   return from ? std::optional<std::string>(*from) : std::nullopt;
@@ -58,12 +57,8 @@ Result<GroupInfo> describe_consumer(Cluster& cluster, const std::string& name) {
 // What a consumer was assigned. Other kinds of groups have bytes of their own; nothing is shown of them.
 std::map<std::string, std::vector<int32_t>> read_assignment(Bytes bytes) {
   std::map<std::string, std::vector<int32_t>> out;
-  protocol::Decoder in(bytes);
-  const int16_t version = in.i16();
   protocol::ConsumerProtocolAssignment assignment;
-  if (!in.ok() || version < 0) return out;
-  const int16_t known = std::min(version, protocol::ConsumerProtocolAssignment::kVersions.last);
-  if (!protocol::decode(in, known, assignment)) return out;
+  if (!decode_consumer_protocol(bytes, assignment)) return out;
   for (const auto& topic : assignment.assigned_partitions) {
     auto& partitions = out[std::string(topic.topic)];
     partitions.assign(topic.partitions.begin(), topic.partitions.end());
@@ -171,8 +166,8 @@ Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster
   return out;
 }
 
-Status commit_offsets(Cluster& cluster, const std::string& group,
-                      const std::map<TopicPartitionName, int64_t>& offsets) {
+protocol::OffsetCommitRequest commit_request(const std::string& group,
+                                             const std::map<TopicPartitionName, int64_t>& offsets) {
   protocol::OffsetCommitRequest request;
   request.group_id = group;
   for (const auto& [name, offset] : offsets) {
@@ -180,14 +175,21 @@ Status commit_offsets(Cluster& cluster, const std::string& group,
       request.topics.emplace_back().name = name.topic;
     request.topics.back().partitions.push_back({name.partition, offset, -1, ""});
   }
-  const auto error_of = [](const protocol::OffsetCommitResponse& r) {
-    for (const auto& topic : r.topics)
-      for (const auto& partition : topic.partitions)
-        if (partition.error_code != 0) return static_cast<ErrorCode>(partition.error_code);
-    return ErrorCode::kNone;
-  };
-  TRY_ASSIGN(const auto reply, ask_coordinator(cluster, group, request, error_of, kOffsetCommit));
-  const ErrorCode error = error_of(reply.message);
+  return request;
+}
+
+ErrorCode first_commit_error(const protocol::OffsetCommitResponse& response) {
+  for (const auto& topic : response.topics)
+    for (const auto& partition : topic.partitions)
+      if (partition.error_code != 0) return static_cast<ErrorCode>(partition.error_code);
+  return ErrorCode::kNone;
+}
+
+Status commit_offsets(Cluster& cluster, const std::string& group,
+                      const std::map<TopicPartitionName, int64_t>& offsets) {
+  TRY_ASSIGN(const auto reply, ask_coordinator(cluster, group, commit_request(group, offsets),
+                                               first_commit_error, kOffsetCommitVersions));
+  const ErrorCode error = first_commit_error(reply.message);
   if (error == ErrorCode::kNone) return {};
   if (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kRebalanceInProgress)
     return fail(error, fmt::format("group {} has members; stop them first", group));

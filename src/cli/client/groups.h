@@ -7,6 +7,11 @@
 
 #include "cli/client/cluster.h"
 
+namespace moldau::protocol {
+struct OffsetCommitRequest;
+struct OffsetCommitResponse;
+}  // namespace moldau::protocol
+
 namespace moldau::cli {
 
 struct GroupMember {
@@ -45,6 +50,20 @@ Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster
 // As nobody's member: the group has to be empty. One error a partition at most, in the order of the map.
 Status commit_offsets(Cluster& cluster, const std::string& group,
                       const std::map<TopicPartitionName, int64_t>& offsets);
+
+inline constexpr protocol::VersionRange kOffsetCommitVersions{2, 9};  // 10 names topics by id
+// The request points into both arguments.
+protocol::OffsetCommitRequest commit_request(const std::string& group,
+                                             const std::map<TopicPartitionName, int64_t>& offsets);
+ErrorCode first_commit_error(const protocol::OffsetCommitResponse& response);
+
+// Decodes a consumer's subscription or assignment. A newer version starts with the fields of the newest known one.
+template <class Message>
+bool decode_consumer_protocol(Bytes bytes, Message& message) {
+  protocol::Decoder in(bytes);
+  const int16_t version = in.i16();
+  return in.ok() && version >= 0 && protocol::decode(in, std::min(version, Message::kVersions.last), message);
+}
 
 // Asks a group's coordinator, also while it moves or loads. `error_of(response)` is the answer's code.
 template <protocol::Message Request, class ErrorOf>

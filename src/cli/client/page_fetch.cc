@@ -15,14 +15,14 @@ void PageFetch::fail(const std::string& why) {
 }
 
 void PageFetch::give_up() {
-  fail("did not answer in time");
+  fail("did not respond in time");
 }
 
 void PageFetch::start(io::Transport& transport, io::Lane& lane) {
   transport.connect(lane, at_, [weak = weak_from_this()](io::IoResult<std::unique_ptr<io::Socket>> socket) {
     const auto self = weak.lock();
     if (!self || self->result_) return;
-    if (!socket) return self->fail("can't be reached: " + socket.error().message);
+    if (!socket) return self->fail("cannot be reached: " + socket.error().message);
     self->socket_ = std::move(*socket);
     self->write();
   });
@@ -63,12 +63,12 @@ void PageFetch::take() {
   const char* const status = head.data() + kBegin.size();
   if (end == answer_.npos || !head.starts_with(kBegin) ||
       std::from_chars(status, head.data() + head.size(), page.status).ec != std::errc())
-    return fail("is no admin port of a node: what it says isn't HTTP");
+    return fail("is not an admin port: its response is not HTTP");
   page.body = answer_.substr(end + 4);
   size_t length = 0;
   const size_t at = head.find(kLength);
   if (at != head.npos) std::from_chars(head.data() + at + kLength.size(), head.data() + head.size(), length);
-  if (page.body.size() != length) return fail("closed the connection in the midst of its answer");
+  if (page.body.size() != length) return fail("closed the connection in the middle of its response");
   result_ = std::move(page);
   socket_.reset();
 }

@@ -52,7 +52,15 @@ class AbortedFilter {
 
 Reader::Reader(Cluster& cluster, ReaderOptions options, std::map<TopicPartitionName, Position> positions)
     : cluster_(cluster), options_(options), positions_(std::move(positions)) {
-  std::erase_if(positions_, [](const auto& p) { return p.second.stop && p.second.next >= *p.second.stop; });
+  for (const auto& [name, position] : positions_)
+    if (position.stop && position.next >= *position.stop) stopped_at_[name] = position.next;
+  std::erase_if(positions_, [this](const auto& entry) { return stopped_at_.contains(entry.first); });
+}
+
+std::map<TopicPartitionName, int64_t> Reader::next_offsets() const {
+  std::map<TopicPartitionName, int64_t> offsets = stopped_at_;
+  for (const auto& [name, position] : positions_) offsets[name] = position.next;
+  return offsets;
 }
 
 Status Reader::find_leaders() {
@@ -152,10 +160,12 @@ Status Reader::take_error(const TopicPartitionName& name, ErrorCode error,
     Position& position = positions_[name];
     const std::optional<int64_t> first = found.front().known();
     if (!first || position.next >= *first)
-      return fail(error, fmt::format("{}: offset {} is not there; `moldau topic describe {}` shows what is",
-                                     text, position.next, name.topic));
-    warn(fmt::format("{}: records {} to {} are deleted, going on at {}", text, position.next, *first - 1,
-                     *first));
+      return fail(
+          error,
+          fmt::format("{}: offset {} is out of range; `moldau topic describe {}` shows the valid offsets",
+                      text, position.next, name.topic));
+    warn(fmt::format("{}: records {} to {} were deleted; continuing at offset {}", text, position.next,
+                     *first - 1, *first));
     position.next = *first;
     return {};
   }
@@ -186,7 +196,7 @@ Status Reader::take_partition(const TopicPartitionName& name, const Data& data, 
       });
       if (!read.ok())
         return fail(ErrorCode::kCorruptMessage,
-                    fmt::format("{}: the batch at offset {} can't be read: {}", text,
+                    fmt::format("{}: the batch at offset {} cannot be read: {}", text,
                                 load_be<int64_t>(next.bytes.data()), to_error(read).message));
     }
     if (!stopped_) position.next = std::max(position.next, last + 1);
@@ -194,7 +204,9 @@ Status Reader::take_partition(const TopicPartitionName& name, const Data& data, 
   if (const NextBatch next = walk.next(); !stopped_ && next.what == BatchFound::kCorrupt)
     return fail(ErrorCode::kCorruptMessage,
                 fmt::format("{} at offset {}: {}", text, position.next, describe(next)));
-  if (position.stop && position.next >= *position.stop) positions_.erase(name);
+  if (!position.stop || position.next < *position.stop) return {};
+  stopped_at_[name] = *position.stop;
+  positions_.erase(name);
   return {};
 }
 

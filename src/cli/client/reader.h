@@ -31,6 +31,8 @@ class Reader {
   Reader(Cluster& cluster, ReaderOptions options, std::map<TopicPartitionName, Position> positions);
 
   bool finished() const { return positions_.empty(); }  // every partition has reached its stop
+  // The offset of the next record to deliver, also for the partitions that have reached their stop.
+  std::map<TopicPartitionName, int64_t> next_offsets() const;
   // One fetch from each leader. Leaders that move are followed until the timeout is over. Where the log has been cut
   // below a position, reading goes on at its start, and `warn` is told.
   Status poll(const Each& each, const std::function<void(const std::string&)>& warn);
@@ -50,6 +52,7 @@ class Reader {
   Cluster& cluster_;
   ReaderOptions options_;
   std::map<TopicPartitionName, Position> positions_;
+  std::map<TopicPartitionName, int64_t> stopped_at_;  // the partitions that have left positions_
   std::map<TopicPartitionName, BrokerId> leaders_;
   std::optional<ErrorCode> passes_;  // the last round met this, and nothing else
   std::optional<Retry> retry_;       // while rounds fail

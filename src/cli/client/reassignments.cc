@@ -61,7 +61,7 @@ Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
   if (reply->error_code != 0)
     return std::unexpected(answer_error("reassignments", reply->error_code, reply->error_message));
   std::vector<ReassignmentAnswer> out(wishes.size(),
-                                      {ErrorCode::kUnknownServerError, "the cluster said nothing about it"});
+                                      {ErrorCode::kUnknownServerError, "the response lacks this partition"});
   for (const auto& topic : reply->responses) {
     for (const auto& p : topic.partitions) {
       const auto place = places.find({topic.name, p.partition_index});
@@ -77,12 +77,13 @@ Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
   return out;
 }
 
-Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignment> of) {
+Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignment> of,
+                                   std::set<BrokerId>& unresponsive) {
   TRY(cluster.learn_brokers());
   std::map<int32_t, Sizes> requests;  // by broker
   for (const Reassignment& r : of) {
     for (int32_t broker : r.replicas) {
-      if (!cluster.brokers().contains(BrokerId(broker))) continue;
+      if (!cluster.brokers().contains(BrokerId(broker)) || unresponsive.contains(BrokerId(broker))) continue;
       auto& topics = *requests[broker].topics;
       auto topic =
           std::ranges::find(topics, std::string_view(r.topic), &Sizes::DescribableLogDirTopic::topic);
@@ -96,9 +97,14 @@ Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignmen
   std::vector<Cluster::Ask<Sizes>> asks;
   for (const auto& [broker, request] : requests) asks.push_back({BrokerId(broker), request});
   ReplicaSizes sizes;
-  auto answers = cluster.ask_each(std::span<const Cluster::Ask<Sizes>>(asks));
-  for (size_t i = 0; i < answers.size(); ++i)
-    if (answers[i]) take_sizes(answers[i]->message, asks[i].broker.value, sizes);
+  auto answers =
+      cluster.ask_each(std::span<const Cluster::Ask<Sizes>>(asks), Sizes::kVersions, cluster.short_timeout());
+  for (size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i])
+      take_sizes(answers[i]->message, asks[i].broker.value, sizes);
+    else
+      unresponsive.insert(asks[i].broker);
+  }
   return sizes;
 }
 

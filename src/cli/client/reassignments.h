@@ -2,6 +2,7 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <tuple>
@@ -40,6 +41,8 @@ struct ReplicaSize {
 using ReplicaSizes =
     std::map<std::tuple<std::string, int32_t, int32_t>, ReplicaSize>;  // topic, partition, broker
 // Of each replica that is kept or comes; without those of brokers that can't be asked.
-Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignment> of);
+// Waits for the cluster's short timeout. Skips the brokers in `unresponsive`, and adds those that do not respond.
+Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignment> of,
+                                   std::set<BrokerId>& unresponsive);
 
 }  // namespace moldau::cli

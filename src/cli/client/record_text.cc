@@ -85,7 +85,7 @@ Result<RecordToSend> parse_record(std::string_view json) {
                                          "value", "headers",   "value_base64", "key_base64"};
   for (const auto& member : object.members)
     if (std::ranges::find(kKnown, member.name) == std::end(kKnown))
-      return invalid_request(fmt::format("{} is no member of a record", member.name));
+      return invalid_request(fmt::format("unknown record field {}", member.name));
   RecordToSend out;
   TRY_ASSIGN(out.key, read_bytes(object, "key"));
   TRY_ASSIGN(out.value, read_bytes(object, "value"));

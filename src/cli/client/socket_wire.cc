@@ -18,7 +18,7 @@ struct SocketWire::Exchange {
   std::vector<std::optional<io::IoResult<Buffer>>> results;
   size_t missing;
   bool expired = false;
-  io::Timer timer;
+  io::Timer timer, cancellation_timer;
 
   void put(size_t index, io::IoResult<Buffer> result) {
     if (results[index]) return;
@@ -90,6 +90,15 @@ void SocketWire::start(const std::shared_ptr<Exchange>& exchange, size_t index) 
                               });
 }
 
+void SocketWire::poll_cancellation(const std::shared_ptr<Exchange>& exchange) {
+  exchange->cancellation_timer = lane_.after(std::chrono::milliseconds(100), [this, exchange] {
+    if (cancelled_())
+      exchange->expired = true;
+    else
+      poll_cancellation(exchange);
+  });
+}
+
 std::vector<io::IoResult<Buffer>> SocketWire::exchange(std::vector<Outgoing> batch, Duration limit) {
   auto exchange = std::make_shared<Exchange>();
   exchange->missing = batch.size();
@@ -97,16 +106,18 @@ std::vector<io::IoResult<Buffer>> SocketWire::exchange(std::vector<Outgoing> bat
   exchange->batch = std::move(batch);
   lane_.post([this, exchange, limit] {
     exchange->timer = lane_.after(limit, [exchange] { exchange->expired = true; });
+    if (cancelled_) poll_cancellation(exchange);
     for (size_t i = 0; i < exchange->batch.size(); ++i) start(exchange, i);
   });
   pump_([exchange] { return exchange->missing == 0 || exchange->expired; });
   inside([this, exchange] {
     exchange->timer.cancel();
+    exchange->cancellation_timer.cancel();
     for (size_t i = 0; i < exchange->batch.size(); ++i) {
       const std::string to = exchange->batch[i].to.text();
       if (!exchange->results[i]) {  // its answer may still come, and would be taken for another's
         exchange->put(
-            i, std::unexpected(io::IoError{io::IoError::Kind::kFailed, to + " did not answer in time"}));
+            i, std::unexpected(io::IoError{io::IoError::Kind::kFailed, to + " did not respond in time"}));
         links_.erase(to);
       } else if (!*exchange->results[i]) {
         links_.erase(to);

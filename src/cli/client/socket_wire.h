@@ -20,6 +20,7 @@ class SocketWire final : public Wire {
   ~SocketWire() override;
 
   std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) override;
+  void cancel_when(std::function<bool()> cancelled) override { cancelled_ = std::move(cancelled); }
   io::IoResult<Page> get(const io::Endpoint& at, const std::string& target, Duration limit) override;
   std::vector<std::string> addresses_of(const std::string& host) override {
     return runtime_.transport().addresses_of(host);
@@ -31,11 +32,13 @@ class SocketWire final : public Wire {
   struct Link;
   struct Exchange;
   void start(const std::shared_ptr<Exchange>& exchange, size_t index);
+  void poll_cancellation(const std::shared_ptr<Exchange>& exchange);
   void inside(io::Task task);  // runs it on the lane and waits
 
   io::Runtime& runtime_;
   io::Lane& lane_;
   Pump pump_;
+  std::function<bool()> cancelled_;
   std::map<std::string, std::shared_ptr<Link>> links_;  // by endpoint
 };
 

@@ -61,8 +61,8 @@ Result<std::vector<TopicInfo>> named_topics(Cluster& cluster, std::span<const st
 
 Error no_topic(const TopicInfo& topic) {
   if (topic.error == ErrorCode::kUnknownTopicOrPartition) {
-    return {topic.error, fmt::format("topic {} does not exist; `moldau topic create {}` makes it", topic.name,
-                                     topic.name)};
+    return {topic.error, fmt::format("topic {} does not exist; `moldau topic create {}` creates it",
+                                     topic.name, topic.name)};
   }
   return answer_error(fmt::format("topic {}", topic.name), static_cast<int16_t>(topic.error));
 }
@@ -71,7 +71,7 @@ Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name) {
   for (Retry retry(cluster);;) {
     TRY_ASSIGN(auto found, named_topics(cluster, std::span(&name, 1)));
     if (found.empty())
-      return fail(ErrorCode::kUnknownServerError, fmt::format("no answer about topic {}", name));
+      return fail(ErrorCode::kUnknownServerError, fmt::format("the Metadata response lacks topic {}", name));
     if (found.front().error == ErrorCode::kNone) return std::move(found.front());
     const ErrorCode error = found.front().error;
     if (error == ErrorCode::kUnknownTopicOrPartition || !retry.again(error))
@@ -93,15 +93,20 @@ class OffsetSearch {
       open_.emplace(Key{queries[i].timestamp, queries[i].topic, queries[i].partition}, i);
   }
 
-  // Asks each leader for what is still open.
-  Status round() {
+  // Asks each leader for what is still open. With `unresponsive`, as find_offsets_quickly() describes.
+  Status round(std::set<BrokerId>* unresponsive = nullptr) {
     TRY_ASSIGN(const auto topics, named_topics(cluster_, names()));
     const std::vector<OffsetAsk> asks = assign(topics);
-    auto answers = cluster_.ask_each(std::span(asks));
+    auto answers = cluster_.ask_each(std::span(asks), protocol::ListOffsetsRequest::kVersions,
+                                     unresponsive ? cluster_.short_timeout() : cluster_.timeout());
     for (size_t i = 0; i < answers.size(); ++i) {
       if (answers[i])
         take(answers[i]->message, asks[i].request.topics.front().partitions.front().timestamp);
-      else if (answers[i].error().code != ErrorCode::kBrokerNotAvailable)
+      else if (const ErrorCode code = answers[i].error().code;
+               unresponsive &&
+               (code == ErrorCode::kBrokerNotAvailable || code == ErrorCode::kRequestTimedOut))
+        unresponsive->insert(asks[i].broker);
+      else if (code != ErrorCode::kBrokerNotAvailable)
         return std::unexpected(std::move(answers[i].error()));
     }
     std::erase_if(open_, [this](const auto& entry) { return !passes(found_[entry.second].error); });
@@ -178,6 +183,17 @@ Result<std::vector<FoundOffset>> find_offsets(Cluster& cluster, std::span<const 
   for (Retry retry(cluster);;) {
     TRY(search.round());
     if (search.error() == ErrorCode::kNone || !retry.again(search.error())) return std::move(search).found();
+  }
+}
+
+Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::span<const OffsetQuery> queries,
+                                                      std::set<BrokerId>& unresponsive) {
+  OffsetSearch search(cluster, queries, false);
+  if (queries.empty()) return std::move(search).found();
+  const size_t known = unresponsive.size();
+  for (Retry retry(cluster, cluster.short_timeout());;) {
+    TRY(search.round(&unresponsive));
+    if (unresponsive.size() > known || !retry.again(search.error())) return std::move(search).found();
   }
 }
 

@@ -1,6 +1,7 @@
 // Topics as metadata has them, and offsets of their partitions.
 #pragma once
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -58,5 +59,9 @@ struct FoundOffset {
 // LEADER_NOT_AVAILABLE.
 Result<std::vector<FoundOffset>> find_offsets(Cluster& cluster, std::span<const OffsetQuery> queries,
                                               bool read_committed = false);
+// Like find_offsets(), but waits only for the cluster's short timeout. Leaders that do not respond are added to
+// `unresponsive`, and their queries keep an error.
+Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::span<const OffsetQuery> queries,
+                                                      std::set<BrokerId>& unresponsive);
 
 }  // namespace moldau::cli

@@ -9,7 +9,10 @@ namespace moldau::cli {
 std::string transfer_summary(Cluster& cluster, std::span<const Reassignment> running) {
   std::string line =
       fmt::format("{} {} moving", running.size(), running.size() == 1 ? "partition is" : "partitions are");
-  const auto sizes = replica_sizes(cluster, running);
+  std::set<BrokerId> unresponsive;
+  const auto sizes = replica_sizes(cluster, running, unresponsive);
+  if (!unresponsive.empty())
+    return fmt::format("{}; broker {} does not respond", line, unresponsive.begin()->value);
   if (!sizes || sizes->empty()) return line;
   double left = 0;
   for (const Reassignment& r : running) {

@@ -2,6 +2,7 @@
 // admin port. The only part
 // of cli/ that knows sockets is behind it, so that everything above is plain code that asks and gets an answer.
 #pragma once
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ class Wire {
   // over: those without one get kFailed, and their connections are closed. Results in the order of the batch. Frames to
   // one endpoint share a connection, which is kept for later calls.
   virtual std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) = 0;
+  // While `cancelled` is set, exchange() also ends, as at its limit, soon after it returns true. Null removes it.
+  virtual void cancel_when(std::function<bool()> cancelled) = 0;
   // GET over HTTP/1.1, on a connection of its own.
   virtual io::IoResult<Page> get(const io::Endpoint& at, const std::string& target, Duration limit) = 0;
   // Every address of a host name; empty if the name is unknown.

@@ -36,9 +36,10 @@ void add_cluster_actions_with_health(CommandLine& line) {
 void add_safe_to_stop(CommandLine& line) {
   auto node = std::make_shared<int32_t>(0);
   auto options = std::make_shared<WaitOptions>();
-  CLI::App& app = line.add("safe-to-stop",
-                           "check that partitions and the quorum can do without a node; exit code 1 if not",
-                           [node, options](Session& s) { return check_safe_to_stop(s, *node, *options); });
+  CLI::App& app =
+      line.add("safe-to-stop",
+               "check that partitions and the quorum stay available without a node; exit code 1 if not",
+               [node, options](Session& s) { return check_safe_to_stop(s, *node, *options); });
   add_node_id(app, *node, "the node id of a broker or controller");
   add_check_options(app, *options, "it is safe");
 }
@@ -83,7 +84,7 @@ void add_elect_actions(CommandLine& line) {
 }
 
 void add_quorum_actions(CommandLine& line) {
-  line.add("describe", "the leader, the voters and the observers", show_quorum);
+  line.add("describe", "show the leader, the voters and the observers", show_quorum);
   auto options = std::make_shared<VoterOptions>();
   CLI::App& add = line.add("add", "make a running controller a voter",
                            [options](Session& s) { return add_voter(s, *options); });
@@ -105,9 +106,10 @@ std::vector<ClientCommand> list_commands() {
   for (ClientCommand& command : commands)
     if (command.add_actions == add_cluster_actions) command.add_actions = add_cluster_actions_with_health;
   commands.push_back(
-      {"broker", "take a broker out of service: safe-to-stop | decommission", add_broker_actions});
-  commands.push_back({"elect", "elect partition leaders: preferred | unclean", add_elect_actions});
-  commands.push_back({"quorum", "the controller quorum: describe | add | remove", add_quorum_actions});
+      {"broker", "check that a node is safe to stop, or decommission a broker", add_broker_actions});
+  commands.push_back({"elect", "elect preferred or unclean partition leaders", add_elect_actions});
+  commands.push_back(
+      {"quorum", "describe the controller quorum, and add or remove voters", add_quorum_actions});
   return commands;
 }
 

@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <filesystem>
 #include <ostream>
+#include <sstream>
 #include <thread>
 
 #include "base/escape.h"
@@ -23,16 +24,18 @@ class Command {
   int run(std::span<const std::string> args) {
     CLI::App app(std::string(kDescription), name_);
     add_options(app);
-    try {
-      app.parse(std::vector<std::string>(args.rbegin(), args.rend()));
-    } catch (const CLI::ParseError& error) {
-      return app.exit(error, out_, err_) == 0 ? kDone : kWrongUse;
-    }
+    if (const auto code = parse_arguments(app, args, out_, err_)) return *code;
     if (verb_) name_ += fmt::format(" {}", name_of(*verb_));
     const Status done = execute();
     if (done) return kDone;
     warn(done.error().message);
     return done.error().code == ErrorCode::kInvalidRequest ? kWrongUse : kRefused;
+  }
+
+  CommandSyntax syntax() {
+    CLI::App app;
+    add_options(app);
+    return syntax_of(app);
   }
 
  private:
@@ -47,9 +50,6 @@ class Command {
   }
 
   void add_options(CLI::App& app) {
-    app.failure_message([](const CLI::App*, const CLI::Error& error) {
-      return escape_controls(error.what()) + "\nRun with --help for more information.\n";
-    });
     app.require_subcommand(0, 1);
     add_common_options(app);
     app.add_option("--port", setup_.ports.bootstrap, "the bootstrap port; the nodes use the next six")
@@ -57,7 +57,7 @@ class Command {
     app.add_option("--admin-port", setup_.ports.admin,
                    "the port of the active controller's pages; the nodes use the next three")
         ->capture_default_str();
-    app.add_option("--override", setup_.overrides, "key=value for all nodes; may be given several times")
+    app.add_option("--override", setup_.overrides, "key=value for all nodes; may be repeated")
         ->allow_extra_args(false);
     app.add_flag("--fresh", setup_.fresh, "delete the data of earlier runs first");
     constexpr std::pair<Verb, const char*> kActions[] = {
@@ -170,6 +170,11 @@ class Command {
 
 int run_command(std::span<const std::string> args, std::ostream& out, std::ostream& err) {
   return Command(out, err).run(args);
+}
+
+CommandSyntax syntax() {
+  std::ostringstream unused;
+  return Command(unused, unused).syntax();
 }
 
 }  // namespace moldau::cli::playground

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "cli/command_line.h"
+
 namespace moldau::cli::playground {
 
 inline constexpr std::string_view kDescription =
@@ -12,5 +14,6 @@ inline constexpr std::string_view kDescription =
 
 // Returns the exit code: 0 done, 1 refused or failed, 2 wrong use.
 int run_command(std::span<const std::string> args, std::ostream& out, std::ostream& err);
+CommandSyntax syntax();
 
 }  // namespace moldau::cli::playground
