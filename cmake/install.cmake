@@ -6,7 +6,7 @@ install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES packaging/server.properties packaging/moldau.service DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(FILES packaging/prometheus-alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/moldau)
 
-# Made from the program's own --help, so that they cannot go stale.
+# Made from the program's own output, so that they cannot go stale.
 install(CODE "
   set(share [[${CMAKE_INSTALL_DATADIR}]])
   cmake_path(ABSOLUTE_PATH share BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}/\")

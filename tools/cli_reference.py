@@ -2,14 +2,14 @@
 """Writes docs/reference/cli.md from the --help texts of a binary: cli_reference.py [BINARY], by default build/moldau."""
 import pathlib
 import re
-import subprocess
 import sys
-from collections.abc import Iterator
+
+from packager.command_tree import read_commands
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs" / "reference" / "cli.md"
 COMMON_OPTIONS_FROM = ("topic", "list")
-COMMON_OPTIONS = ("--bootstrap-server", "--format", "--timeout")
+COMMON_OPTIONS = ("--bootstrap-server", "--context", "--format", "--timeout")
 
 INTRODUCTION = """\
 # Commands
@@ -17,7 +17,7 @@ INTRODUCTION = """\
 `./dev build && python3 tools/cli_reference.py` generates this page from the `--help` texts.
 
 Every command has `--help`. Commands that take `--bootstrap-server` use the Kafka protocol, so they also work with Apache Kafka.
-They support only PLAINTEXT listeners.
+They support only PLAINTEXT listeners. [Use the command line](../operate/command-line.md) explains contexts, completion and `consume`.
 
 | exit code | meaning |
 | ---: | --- |
@@ -30,8 +30,7 @@ byte-order mark, UTF-16 encoding and any line ending.
 """
 
 
-def help_text(binary: pathlib.Path, words: tuple[str, ...]) -> str:
-    text = subprocess.run([binary, *words, "--help"], capture_output=True, text=True, check=True).stdout
+def trimmed(text: str) -> str:
     return "".join(f"{line.rstrip()}\n" for line in text.strip().splitlines())
 
 
@@ -39,15 +38,6 @@ def option_entry(text: str, option: str) -> str:
     """The option's lines in a help text, or an empty string."""
     match = re.search(rf"^  (?:-\w,)?{option}\s.*\n(?: {{3,}}.*\n)*", text, re.MULTILINE)
     return match[0] if match else ""
-
-
-def commands(binary: pathlib.Path, words: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], str]]:
-    """Each command with its help text, followed by its subcommands."""
-    text = help_text(binary, words)
-    yield words, text
-    listed = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
-    for name in re.findall(r"^  ([a-z][\w-]*)", listed, re.MULTILINE):
-        yield from commands(binary, (*words, name))
 
 
 def section(words: tuple[str, ...], text: str, common: dict[str, str]) -> str:
@@ -60,7 +50,7 @@ def section(words: tuple[str, ...], text: str, common: dict[str, str]) -> str:
 
 
 def page(binary: pathlib.Path) -> str:
-    texts = dict(commands(binary))
+    texts = {command.path[1:]: trimmed(command.help_text) for command in read_commands(binary).walk()}
     common = {option: entry for option in COMMON_OPTIONS if (entry := option_entry(texts[COMMON_OPTIONS_FROM], option))}
     links = "".join(f"* [{words[0]}](#moldau-{words[0]})\n" for words in texts if len(words) == 1)
     sections = "".join(section(words, text, common) for words, text in texts.items())

@@ -4,7 +4,6 @@ import os
 import pathlib
 import sys
 
-from packager import completions
 from packager.command_tree import read_commands
 from packager.man_page import man_page
 from packager.programs import run
@@ -17,9 +16,9 @@ def main() -> None:
     program, share = (pathlib.Path(argument).absolute() for argument in sys.argv[1:])
     root = read_commands(program)
     files = {"man/man1/moldau.1": man_page((PACKAGING / "moldau.1.in").read_text(), root, run(program, "--version").strip()),
-             "bash-completion/completions/moldau": completions.bash(root),
-             "zsh/site-functions/_moldau": completions.zsh(root),
-             "fish/vendor_completions.d/moldau.fish": completions.fish(root)}
+             "bash-completion/completions/moldau": run(program, "completion", "bash"),
+             "zsh/site-functions/_moldau": run(program, "completion", "zsh"),
+             "fish/vendor_completions.d/moldau.fish": run(program, "completion", "fish")}
     os.umask(0o022)
     for name, text in files.items():
         put(share / name, text)

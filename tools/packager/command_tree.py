@@ -26,6 +26,7 @@ class Command:
     positionals: list[Option]
     options: list[Option]
     subcommands: list["Command"]
+    help_text: str
 
     @property
     def name(self) -> str:
@@ -42,7 +43,7 @@ def read_commands(program: pathlib.Path, path: tuple[str, ...] = ("moldau",), de
     usage = re.search(r"^Usage: (.*)$", text, re.MULTILINE)
     if not usage:
         raise SystemExit(f"{' '.join(path)} --help has no line that begins with 'Usage:'")
-    command = Command(path, description or " ".join(text[:usage.start()].split()), usage[1], [], [], [])
+    command = Command(path, description or " ".join(text[:usage.start()].split()), usage[1], [], [], [], text)
     for heading, body in re.findall(r"^(\S.*):\n((?:  .*\n)+)", text[usage.end():], re.MULTILINE):
         for term, explanation in _entries(body):
             if term.startswith("-"):
