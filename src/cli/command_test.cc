@@ -385,7 +385,7 @@ TEST_F(Commands, TheClusterAndItsConfiguration) {
 
 TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
   done("topic create t --partitions 2");
-  EXPECT_EQ(done("reassign plan --to 1").out, "no replica needs to move\n");
+  EXPECT_EQ(done("reassign plan --to 1").out, "nothing has to move\n");
   EXPECT_EQ(done("reassign plan t --to 1 --format json").out, R"({"version":1,"partitions":[]})"
                                                               "\n");
   refused("reassign plan t", 2, "no moves were given");
@@ -406,14 +406,14 @@ TEST_F(Commands, ReassignmentsAreCheckedStartedAndShown) {
   refused("reassign start --file other", 2, "other: there is none");
   refused("reassign start --file -", 2, "a plan looks like", "{}");
   EXPECT_EQ(done("reassign list --format json").out, "[]\n");
-  EXPECT_EQ(done("reassign progress").out, "no reassignment is running\n");
+  EXPECT_EQ(done("reassign progress").out, "nothing runs\n");
   EXPECT_EQ(
       done("reassign progress --file plan").out,
       "TOPIC  PARTITION  STATE        ADDING  REMOVING  IN-SYNC  BYTES  OF-BYTES  PERCENT  SECONDS-LEFT  "
       "WAITS-FOR\n"
       "t              0  complete     -       -         -        -      -         -        -             -\n"
       "t              1  not running  -       -         -        -      -         -        -             "
-      "its replicas are 1, and no reassignment is running\n");
+      "its replicas are 1, and nothing runs\n");
   refused("reassign cancel", 2, "nothing to cancel");
   EXPECT_EQ(done("reassign cancel --all --format json").out, "[]\n");
   refused("reassign cancel --file plan", 1, "t-0: NO_REASSIGNMENT_IN_PROGRESS");

@@ -101,7 +101,7 @@ Status plan(Session& session, const PlanOptions& options) {
     table.rows.push_back({move.topic, move.partition, now ? Cell(now->replicas) : Cell(), move.replicas});
   }
   if (moves.empty())
-    session.out << "no replica needs to move\n";
+    session.out << "nothing has to move\n";
   else
     print(session.out, session.format, table);
   return {};

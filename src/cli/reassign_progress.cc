@@ -103,8 +103,7 @@ std::vector<Cell> ReassignmentProgress::planned_row(const Look& now, const Move&
   const bool done = p && p->replicas == move.replicas;
   std::vector<std::string> why;
   if (!p) why = {"there is no such partition"};
-  if (p && !done)
-    why = {fmt::format("its replicas are {}, and no reassignment is running", fmt::join(p->replicas, ","))};
+  if (p && !done) why = {fmt::format("its replicas are {}, and nothing runs", fmt::join(p->replicas, ","))};
   return {move.topic,
           move.partition,
           done ? "complete" : "not running",
@@ -134,7 +133,7 @@ Status ReassignmentProgress::show() {
   for (const Move& move : plan_) table.rows.push_back(planned_row(now, move));
   before_ = std::move(now);
   if (table.rows.empty() && session_.format == Format::kTable)
-    session_.out << "no reassignment is running\n";
+    session_.out << "nothing runs\n";
   else
     print(session_.out, session_.format, table);
   session_.warn_unresponsive(before_->unresponsive, "the sizes of its replicas");

@@ -45,7 +45,7 @@ def moved(context, cluster, first, second):
     planned = answer(cluster, "reassign", "plan", name, "--from", str(first), "--to", str(second))
     assert planned == {"version": 1, "partitions": [
         {"topic": name, "partition": i, "replicas": [second], "log_dirs": ["any"]} for i in (0, 1)]}, planned
-    assert "no replica needs to move" in moldau(cluster, "reassign", "plan", name, "--to", str(first)).stdout
+    assert "nothing has to move" in moldau(cluster, "reassign", "plan", name, "--to", str(first)).stdout
     started = answer(cluster, "reassign", "start", "--file", "-", input=json.dumps(planned).encode())
     assert [(s["partition"], s["target"]) for s in started] == [(0, [second]), (1, [second])], started
     cluster.wait_for(name, lambda p: p["replica_nodes"] == [second], f"its replicas on broker {second}")

@@ -96,18 +96,16 @@ class OffsetSearch {
   // Asks each leader for what is still open. With `unresponsive`, as find_offsets_quickly() describes.
   Status round(std::set<BrokerId>* unresponsive = nullptr) {
     TRY_ASSIGN(const auto topics, named_topics(cluster_, names()));
-    const std::vector<OffsetAsk> asks = assign(topics);
-    auto answers = cluster_.ask_each(std::span(asks), protocol::ListOffsetsRequest::kVersions,
-                                     unresponsive ? cluster_.short_timeout() : cluster_.timeout());
+    std::vector<OffsetAsk> asks = assign(topics);
+    if (unresponsive) drop_unreachable(asks, *unresponsive);
+    auto answers = cluster_.ask_each(std::span<const OffsetAsk>(asks));
     for (size_t i = 0; i < answers.size(); ++i) {
       if (answers[i])
         take(answers[i]->message, asks[i].request.topics.front().partitions.front().timestamp);
-      else if (const ErrorCode code = answers[i].error().code;
-               unresponsive &&
-               (code == ErrorCode::kBrokerNotAvailable || code == ErrorCode::kRequestTimedOut))
-        unresponsive->insert(asks[i].broker);
-      else if (code != ErrorCode::kBrokerNotAvailable)
+      else if (answers[i].error().code != ErrorCode::kBrokerNotAvailable)
         return std::unexpected(std::move(answers[i].error()));
+      else if (unresponsive)
+        unresponsive->insert(asks[i].broker);
     }
     std::erase_if(open_, [this](const auto& entry) { return !passes(found_[entry.second].error); });
     return {};
@@ -122,6 +120,23 @@ class OffsetSearch {
   static bool passes(ErrorCode error) {
     return is_retriable(error) && error != ErrorCode::kUnknownTopicOrPartition &&
            error != ErrorCode::kLeaderNotAvailable;
+  }
+
+  // Sends each leader an empty Metadata request. One that fails the version handshake before it is unreachable.
+  void drop_unreachable(std::vector<OffsetAsk>& asks, std::set<BrokerId>& unreachable) {
+    using Probe = Cluster::Ask<protocol::MetadataRequest>;
+    std::set<BrokerId> leaders;
+    for (const OffsetAsk& ask : asks) leaders.insert(ask.broker);
+    std::vector<Probe> probes;
+    probes.reserve(leaders.size());
+    for (const BrokerId leader : leaders) probes.push_back({leader, {}});
+    const auto replies =
+        cluster_.ask_each(std::span<const Probe>(probes), {1, protocol::MetadataRequest::kVersions.last},
+                          cluster_.short_timeout());
+    for (size_t i = 0; i < replies.size(); ++i)
+      if (!replies[i] && replies[i].error().code == ErrorCode::kBrokerNotAvailable)
+        unreachable.insert(probes[i].broker);
+    std::erase_if(asks, [&](const OffsetAsk& ask) { return unreachable.contains(ask.broker); });
   }
 
   std::vector<std::string> names() const {
@@ -191,7 +206,7 @@ Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::spa
   OffsetSearch search(cluster, queries, false);
   if (queries.empty()) return std::move(search).found();
   const size_t known = unresponsive.size();
-  for (Retry retry(cluster, cluster.short_timeout());;) {
+  for (Retry retry(cluster);;) {
     TRY(search.round(&unresponsive));
     if (unresponsive.size() > known || !retry.again(search.error())) return std::move(search).found();
   }

@@ -59,8 +59,8 @@ struct FoundOffset {
 // LEADER_NOT_AVAILABLE.
 Result<std::vector<FoundOffset>> find_offsets(Cluster& cluster, std::span<const OffsetQuery> queries,
                                               bool read_committed = false);
-// Like find_offsets(), but waits only for the cluster's short timeout. Leaders that do not respond are added to
-// `unresponsive`, and their queries keep an error.
+// Like find_offsets(), but a leader that cannot be reached within the cluster's short timeout is added to `unresponsive`,
+// and its queries keep an error. A leader that is reached gets the whole timeout; exceeding that fails the call.
 Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::span<const OffsetQuery> queries,
                                                       std::set<BrokerId>& unresponsive);
 
