@@ -91,6 +91,21 @@ def consume_in_a_group_follows_its_coordinator_and_new_partitions(context):
     assert group["members"] == [] and [offset["lag"] for offset in group["offsets"]] == [0] * 4, group
 
 
+@case(within=120)
+def consume_in_a_group_waits_for_a_missing_leader(context):
+    cluster = three_nodes(context)
+    moldau(cluster, "topic", "create", "single", "-p", "3", "-r", "1")
+    sent = produce_to_each(cluster, "single", 3, "v")
+    moldau(cluster, "consume", "t", "-g", "creates-the-offsets-topic", "--exit")
+    cluster.in_sync("__consumer_offsets", 3)
+    stopped = next(iter(cluster.brokers.values()))
+    stopped.stop()
+    member = group_member(context, cluster.bootstrap, "single", "g")
+    member.wait_for_line("; retrying\n", 60)
+    stopped.start()
+    wait_until(lambda: sorted(printed(member)) == sent, 60, member.output)
+
+
 @case()
 def contexts_select_the_cluster(context):
     broker, stopped = context.broker, context.new_broker(folder="stopped")

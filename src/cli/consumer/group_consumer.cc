@@ -47,11 +47,12 @@ class GroupConsumer {
     const auto assigned = membership_.join();
     if (sink_.stop_requested()) return {};
     if (!assigned) return std::unexpected(assigned.error());
-    TRY_ASSIGN(committed_, committed_offsets(cluster_, group_));
-    TRY_ASSIGN(Positions positions, start_positions(cluster_, *assigned, range_, committed_, sink_.warn));
+    auto positions = wait_for_positions(*assigned);
+    if (sink_.stop_requested() || (!positions && needs_rejoin(positions.error().code))) return {};
+    if (!positions) return std::unexpected(positions.error());
     sink_.warn(fmt::format("group {}: assigned {}", group_, partitions_text(*assigned)));
     flushed_.clear();
-    Reader reader(cluster_, range_.reader, std::move(positions));
+    Reader reader(cluster_, range_.reader, std::move(*positions));
     Status read = read_until_rebalance(reader);
     const bool rejoins = !read && needs_rejoin(read.error().code);
     Status committed = commit();
@@ -65,6 +66,23 @@ class GroupConsumer {
     if (!read && read.error().code == ErrorCode::kOffsetOutOfRange)
       read.error().message += ". `moldau group reset-offsets` changes a group's offsets";
     return read;
+  }
+
+  Result<Positions> find_positions(const std::set<TopicPartitionName>& assigned) {
+    TRY_ASSIGN(committed_, committed_offsets(cluster_, group_));
+    return start_positions(cluster_, assigned, range_, committed_, sink_.warn);
+  }
+
+  // Without --exit, the member stays in the group while a leader or the coordinator is missing.
+  Result<Positions> wait_for_positions(const std::set<TopicPartitionName>& assigned) {
+    for (bool warned = false;; warned = true) {
+      auto positions = find_positions(assigned);
+      if (positions || range_.stop_at_end || sink_.stop_requested() || !is_retriable(positions.error().code))
+        return positions;
+      if (!warned) sink_.warn(positions.error().message + "; retrying");
+      cluster_.wire().pause(kHeartbeatInterval);
+      TRY(membership_.heartbeat());
+    }
   }
 
   Status read_until_rebalance(Reader& reader) {
