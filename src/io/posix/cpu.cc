@@ -4,8 +4,8 @@
 #include <sched.h>
 
 #include <algorithm>
-#include <cstdio>
-#include <memory>
+
+#include "io/posix/cpu_quota.h"
 
 namespace moldau::io {
 
@@ -26,12 +26,7 @@ const std::vector<int>& allowed_cpus() {
 
 int useful_lanes() {
   const int cpus = static_cast<int>(allowed_cpus().size());
-  const std::unique_ptr<FILE, decltype(&std::fclose)> file(std::fopen("/sys/fs/cgroup/cpu.max", "re"),
-                                                           &std::fclose);
-  long long quota_us = 0, period_us = 0;  // "max" instead of a quota: none
-  if (!file || std::fscanf(file.get(), "%lld %lld", &quota_us, &period_us) != 2 || period_us <= 0)
-    return cpus;
-  return std::clamp(static_cast<int>((quota_us + period_us - 1) / period_us), 1, cpus);
+  return std::min(cpus, cpu_quota_cores().value_or(cpus));
 }
 
 void pin_to(int cpu) {

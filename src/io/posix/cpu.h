@@ -7,7 +7,7 @@ namespace moldau::io {
 
 // The cores that the process was given when it started.
 const std::vector<int>& allowed_cpus();
-// How many lanes make sense: one a core, not more than a container's quota of time.
+// How many lanes make sense: one a core, not more than the CPU quota.
 int useful_lanes();
 void pin_to(int cpu);
 void use_every_cpu();
