@@ -18,6 +18,7 @@ namespace moldau::io {
 namespace {
 
 constexpr Duration kFlushPatience = std::chrono::seconds(1);
+constexpr Duration kMaxFileWait = std::chrono::milliseconds(2);
 constexpr size_t kMaxWriteBytes = size_t{16} << 10;  // so that flush() sees a slow reader's progress
 
 // After an error, such as a closed pipe or a full disk, the text is lost and the node goes on.
@@ -43,7 +44,7 @@ bool is_regular_file(int descriptor) {
 }  // namespace
 
 struct OutputQueue::State {
-  explicit State(int to) : descriptor(to), direct(is_regular_file(to)) {}
+  explicit State(int to) : descriptor(to), is_file(is_regular_file(to)) {}
 
   void drain() {
     name_thread("output");
@@ -65,7 +66,7 @@ struct OutputQueue::State {
   }
 
   const int descriptor;
-  const bool direct;
+  const bool is_file;
   std::mutex mutex;
   std::condition_variable changed;
   std::string queued;
@@ -85,11 +86,7 @@ OutputQueue::~OutputQueue() {
 
 bool OutputQueue::write(std::string_view text) {
   State& state = *state_;
-  const std::lock_guard lock(state.mutex);
-  if (state.direct) {
-    write_all(state.descriptor, text);
-    return true;
-  }
+  std::unique_lock lock(state.mutex);
   if (state.accepted - state.written + text.size() > kMaxQueuedBytes) return false;
   if (!state.has_thread) {
     try {
@@ -99,9 +96,12 @@ bool OutputQueue::write(std::string_view text) {
       return false;
     }
   }
+  const bool was_empty = state.written == state.accepted;
   state.queued += text;
-  state.accepted += text.size();
+  const size_t end = state.accepted += text.size();
   state.changed.notify_all();
+  if (state.is_file && was_empty)
+    state.changed.wait_for(lock, kMaxFileWait, [&] { return state.written >= end; });
   return true;
 }
 

@@ -1,7 +1,7 @@
 // OutputQueue: writes text to standard output or standard error without waiting for a reader. Any thread.
 //
-// A pipe, socket or terminal is written by a thread of the queue, because its reader may stall. A regular file is
-// written by the caller, like a segment, so that a crash loses no line.
+// A thread of the queue writes, because a reader or a disk may stall. If the output is a regular file and nothing is queued, the
+// caller waits up to 2 ms for that thread, so that a crash loses no line while the disk works.
 #pragma once
 #include <memory>
 #include <string_view>
