@@ -66,6 +66,17 @@ void write_requests(PrometheusText& out, const RequestWindow& requests) {
 
 // ---- connections
 
+void write_stalls(PrometheusText& out, const NodeSample& sample) {
+  if (sample.stalls.empty()) return;
+  out.family("moldau_lane_stalled", "gauge", "1 while the lane is blocked by a disk");
+  for (size_t lane = 0; lane < sample.stalls.size(); ++lane)
+    out.sample().label("lane", static_cast<int64_t>(lane)).value(int64_t{sample.stalls[lane].stalled});
+  out.family("moldau_lane_stalls_total", "counter",
+             "times that a disk blocked the lane for a second or more");
+  for (size_t lane = 0; lane < sample.stalls.size(); ++lane)
+    out.sample().label("lane", static_cast<int64_t>(lane)).value(sample.stalls[lane].stalls);
+}
+
 void write_connections(PrometheusText& out, const NodeSample& sample) {
   out.family("kafka_server_socket_server_metrics_connection_count", "gauge", "open connections");
   for (size_t lane = 0; lane < sample.lanes.size(); ++lane)
@@ -183,11 +194,13 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
   const size_t partitions = sample.image ? static_cast<size_t>(sample.image->partition_count()) : 0;
   PrometheusText out((64 << 10) + partitions * 1200);
   write_process(out, sample);
+  write_stalls(out, sample);
+  if (sample.raft) write_raft(out, *sample.raft);
+  if (sample.image) write_controller(out, sample);
+  if (sample.without_lanes) return out.take();
   write_requests(out, requests);
   write_connections(out, sample);
-  if (sample.raft) write_raft(out, *sample.raft);
   if (sample.image) {
-    write_controller(out, sample);
     write_topics(out, sample);
     write_quorum_acks(out, sample);
   }

@@ -47,6 +47,11 @@ struct ProcessSample {  // what the system tells of it; nothing where it doesn't
       disk_write_bytes;
 };
 
+struct StallSample {  // of a data lane
+  bool stalled = false;
+  int64_t stalls = 0;
+};
+
 struct NodeSample {
   BrokerId node_id;
   std::string cluster_id, version;
@@ -61,6 +66,8 @@ struct NodeSample {
   VacancySample vacancies;
   metrics::ElectionCounts log_end_elections;
   std::vector<LaneSample> lanes;
+  std::vector<StallSample> stalls;
+  bool without_lanes = false;  // one is stalled; sums over the others would look like counter resets
   ProcessSample process;
   std::optional<double> idle;  // share of one core a lane that was not used since the sample before
 };

@@ -23,6 +23,9 @@
 namespace moldau::cmd {
 namespace {
 
+// Four for the lane itself; the rest for segments and connections.
+constexpr size_t kDescriptorsPerLane = 16;
+
 // Text outside the log's own format: the banner and the last error.
 std::string as_output(const io::LogStyle& style, io::Level level, const std::string& text) {
   if (!style.json) return text + "\n";
@@ -94,7 +97,17 @@ int run_start(const StartCommand& command) {
   io::PosixOptions posix;
   posix.log_style = style;
   posix.listen_backlog = static_cast<int>(options->integer("socket.listen.backlog.size"));
-  // There are still threads for the syncs of the metadata log.
+  posix.control_lane = true;
+  // A node that is only a controller has no work for data lanes.
+  posix.lanes = options->is_broker ? static_cast<int>(options->integer("moldau.lanes")) : 1;
+  options->descriptor_limit = raise_descriptor_limit();
+  if (static_cast<size_t>(posix.lanes) * kDescriptorsPerLane > options->descriptor_limit)
+    return report_failure(style,
+                          fmt::format("moldau.lanes={} needs a limit of at least {} open files, but the "
+                                      "limit is {}. Raise it, or set fewer lanes",
+                                      posix.lanes, static_cast<size_t>(posix.lanes) * kDescriptorsPerLane,
+                                      options->descriptor_limit));
+  // There are still threads for flushes and reads while logs are loaded and created.
   posix.pool_threads += server::Node::busy_with_logs(*options);
   posix.on_stop_signal = [&](int) {
     notify("STOPPING=1");
@@ -114,7 +127,6 @@ int run_start(const StartCommand& command) {
     // What is acknowledged is on disk; nothing that still runs may touch a directory that has failed.
     std::_Exit(exit_code);
   };
-  options->descriptor_limit = raise_descriptor_limit();
   // Half of the descriptors are for log segments; net::DescriptorShares divides the rest.
   const size_t open_files = std::min<size_t>(options->descriptor_limit / 2, 20'000);
   node = std::make_unique<server::Node>(*runtime, std::move(*options), open_files, std::move(events));

@@ -54,8 +54,8 @@ class Transport {
   using Accepted = std::function<void(Lane& lane, std::unique_ptr<Socket>)>;
   using Connected = std::move_only_function<void(IoResult<std::unique_ptr<Socket>>)>;
 
-  // Hands accepted sockets to the lanes in turn; `accepted` runs on the socket's lane. The call itself is made on
-  // lanes.front(), and the listener is destroyed there; a socket that was on its way to another lane may still come.
+  // Hands accepted sockets to the lanes in turn, skipping blocked ones; `accepted` runs on the socket's lane. The calling
+  // lane accepts, and the listener is destroyed there; a socket that was on its way to another lane may still come.
   // Out of descriptors: pauses accepting for a moment, never spins, never gives up.
   virtual IoResult<std::unique_ptr<Listener>> listen(const Endpoint& at, std::span<Lane* const> lanes,
                                                      Accepted accepted) = 0;

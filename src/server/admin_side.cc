@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "admin/metrics_text.h"
+#include "io/stall_watch.h"
 #include "metrics/prometheus_text.h"
 #include "server/process_sample.h"
 
@@ -153,17 +154,19 @@ void AdminSide::answer_partition(std::string_view query, Done done) {
 
 // ---- metrics
 
-void AdminSide::scrape(Done done) {
-  waiting_.push_back(std::move(done));
-  if (collecting_) return;
-  collecting_ = std::make_shared<Collection>();
-  admin::NodeSample& sample = collecting_->sample;
+admin::NodeSample AdminSide::sample_control_lane() const {
+  admin::NodeSample sample;
   sample.node_id = options_.node_id;
   sample.version = options_.version;
   sample.start_time_s = start_time_s_;
   sample.running = parts_.has_value() && !shutting_down_;
   sample.min_insync_replicas = static_cast<int32_t>(options_.integer("min.insync.replicas"));
-  if (!parts_) return render(collecting_);
+  const io::StallWatch* watch = runtime_.stall_watch();
+  for (size_t lane = 0; watch && lane < watch->lanes(); ++lane) {
+    sample.stalls.push_back({watch->is_stalled(lane), watch->stalls(lane)});
+    sample.without_lanes |= watch->is_stalled(lane);
+  }
+  if (!parts_) return sample;
   sample.cluster_id = parts_->cluster_id;
   sample.quorum_leader = parts_->quorum.leader(home_);
   sample.raft = parts_->raft.sample();
@@ -175,8 +178,31 @@ void AdminSide::scrape(Done done) {
     sample.offline_directories = parts_->broker->directories().offline();
     sample.offline_replicas = parts_->broker->assignment().offline();
   }
+  return sample;
+}
+
+void AdminSide::scrape(Done done) {
+  admin::NodeSample sample = sample_control_lane();
+  if (sample.without_lanes) {  // a collection that is under way waits for the stalled lane
+    return runtime_.pool().call(
+        home_,
+        [&files = runtime_.files(), sample = std::move(sample)]() mutable {
+          sample.process = sample_process(files);
+          return admin::metrics_text(sample, {});
+        },
+        [done = std::move(done)](std::string text) mutable {
+          done({200, std::string(metrics::PrometheusText::kContentType), std::move(text)});
+        });
+  }
+  waiting_.push_back(std::move(done));
+  if (collecting_) return;
+  collecting_ = std::make_shared<Collection>();
+  collecting_->sample = std::move(sample);
+  if (!parts_) return render(collecting_);
   const size_t lanes = runtime_.lanes().size();
-  sample.lanes.resize(lanes);
+  collecting_->sample.lanes.resize(runtime_.all_lanes().size());
+  if (collecting_->sample.lanes.size() > lanes)
+    parts_->clients.sample(lanes, collecting_->sample.lanes.back());
   collecting_->partitions.resize(lanes);
   collecting_->missing = lanes + (parts_->broker ? 1 : 0);
   if (parts_->broker) {

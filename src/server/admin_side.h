@@ -60,6 +60,7 @@ class AdminSide final : public admin::HttpHandler {
   void answer_partition(std::string_view query, Done done);
   // From the pool.
   void answer_with(std::function<std::string()> text, Done done);
+  admin::NodeSample sample_control_lane() const;
   void scrape(Done done);
   void sample_lane(const std::shared_ptr<Collection>& collection, size_t lane);
   void slice(const std::shared_ptr<Collection>& collection, size_t lane, size_t from);

@@ -226,7 +226,11 @@ void BrokerSide::report_directory(const Uuid& topic_id, const TopicImage& topic,
 }
 
 void BrokerSide::on_state(BrokerState state) {
-  if (state == BrokerState::kRunning) return events_.on_running();
+  // The response to the heartbeat may come before the image in which this broker is unfenced.
+  if (state == BrokerState::kRunning)
+    return parts_.follower.when_published(parts_.follower.replay().image().end().offset, [this] {
+      if (!stopping_) events_.on_running();
+    });
   if (state != BrokerState::kShuttingDown) return;
   if (stopping_) return events_.on_may_stop();
   events_.on_failed({ErrorCode::kBrokerNotAvailable,

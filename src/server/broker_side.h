@@ -3,7 +3,7 @@
 //   start:  register → the first image that knows this broker: load the partitions' logs → ask to be unfenced → RUNNING
 //   end:    announce the shutdown → stop the upkeep → close coordinators and logs
 //
-// Owner: lane 0.
+// Owner: the control lane.
 #pragma once
 #include <functional>
 #include <memory>

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "config/value.h"
+#include "io/fan_out.h"
 
 namespace moldau::server {
 
@@ -72,7 +73,7 @@ ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options,
       broker_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       controller_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       connection_options_(connection_options(options, runtime.lanes().size())) {
-  for (size_t i = 0; i < runtime.lanes().size(); ++i) lanes_.push_back(std::make_unique<Lane>());
+  for (size_t i = 0; i < runtime.all_lanes().size(); ++i) lanes_.push_back(std::make_unique<Lane>());
   connection_options_.on_excess = [this] { close_excess(); };
 }
 
@@ -84,7 +85,7 @@ Status ClientSide::listen() {
   apply_limits();
   for (size_t i = 0; i < options_.listeners.size(); ++i) {
     const Listener& listener = options_.listeners[i];
-    auto bound = runtime_.transport().listen(listener.address, runtime_.lanes(),
+    auto bound = runtime_.transport().listen(listener.address, lanes_of(is_of_controllers(i)),
                                              [this, i](io::Lane& lane, std::unique_ptr<io::Socket> socket) {
                                                accepted(lane, i, std::move(socket));
                                              });
@@ -123,7 +124,7 @@ ClientSide::Settings ClientSide::settings_of(const config::BrokerValues& values)
 }
 
 void ClientSide::set_limits(const config::BrokerValues& values) {
-  if (!open_) return;
+  if (!open_.watch().alive()) return;
   settings_ = settings_of(values);
   if (!resolving_) resolve_overrides();
 }
@@ -135,17 +136,15 @@ void ClientSide::resolve_overrides() {
     apply_limits();
     return close_excess();
   }
-  auto resolved = std::make_shared<net::AddressOverrides>();
-  runtime_.pool().run(
+  runtime_.pool().call(
       runtime_.control_lane(),
-      [&transport = runtime_.transport(), text = settings_.overrides, resolved] {
-        *resolved = look_up_overrides(transport, text);
+      [&transport = runtime_.transport(), text = settings_.overrides] {
+        return look_up_overrides(transport, text);
       },
-      [this, open = std::weak_ptr(open_), text = settings_.overrides, resolved] {
-        if (open.expired()) return;
-        use_overrides(text, std::move(*resolved));
+      open_.guard([this, text = settings_.overrides](net::AddressOverrides resolved) {
+        use_overrides(text, std::move(resolved));
         resolve_overrides();  // the value may have changed again
-      });
+      }));
 }
 
 void ClientSide::use_overrides(std::string text, net::AddressOverrides resolved) {
@@ -170,7 +169,7 @@ void ClientSide::apply_limits() {
 // On any lane.
 void ClientSide::close_excess() {
   if (!broker_limits_->has_excess() && !controller_limits_->has_excess()) return;
-  for (io::Lane* at : runtime_.lanes()) {
+  for (io::Lane* at : runtime_.all_lanes()) {
     at->post([&lane = *lanes_[static_cast<size_t>(at->index())]] {
       if (lane.clients) lane.clients->close_excess();
       if (lane.controllers) lane.controllers->close_excess();
@@ -189,6 +188,11 @@ bool ClientSide::is_of_controllers(size_t listener) const {
   return std::ranges::find(controllers, options_.listeners[listener].name) != controllers.end();
 }
 
+std::vector<io::Lane*> ClientSide::lanes_of(bool controllers) const {
+  if (controllers) return {&runtime_.control_lane()};
+  return {runtime_.lanes().begin(), runtime_.lanes().end()};
+}
+
 void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Socket> socket) {
   Lane& lane = *lanes_[static_cast<size_t>(at.index())];
   if (lane.closed) return;
@@ -197,7 +201,8 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
   // These use the descriptors that the listener's connections will use.
   const bool of_controllers = is_of_controllers(listener);
   const net::SocketShare& share = of_controllers ? descriptors_.controller : descriptors_.broker;
-  const int64_t of_lane = (share.descriptors + share.reserve) / static_cast<int64_t>(lanes_.size());
+  const int64_t of_lane =
+      (share.descriptors + share.reserve) / static_cast<int64_t>(lanes_of(of_controllers).size());
   int64_t& waiting = of_controllers ? lane.waiting_for_controller : lane.waiting_for_broker;
   if (waiting >= std::min(of_lane, kMostWaiting)) return;  // closes it: the client comes again
   ++waiting;
@@ -215,16 +220,19 @@ void ClientSide::open_brokers() {
 }
 
 void ClientSide::open(Table Lane::*table, api::Dispatcher& handlers) {
-  for (io::Lane* at : runtime_.lanes()) {
-    at->run([this, at, table, &handlers] {
+  const bool controllers = table == &Lane::controllers;
+  for (io::Lane* at : lanes_of(controllers)) {
+    at->run([this, at, table, controllers, &handlers] {
       Lane& lane = *lanes_[static_cast<size_t>(at->index())];
-      const bool controllers = table == &Lane::controllers;
       net::ConnectionOptions options = connection_options_;
-      if (controllers) options.kind = protocol::ListenerKind::kController;
+      if (controllers) {
+        options.kind = protocol::ListenerKind::kController;
+        options.memory_limit *= runtime_.lanes().size();  // one table has the share of all lanes
+      }
       lane.waiting_for_broker = lane.waiting_for_controller = 0;
-      lane.*table =
-          std::make_unique<net::ConnectionTable>(*at, runtime_.pool(), runtime_.logger(), std::move(options),
-                                                 controllers ? controller_limits_ : broker_limits_, handlers);
+      lane.*table = std::make_unique<net::ConnectionTable>(
+          *at, controllers ? runtime_.metadata_pool() : runtime_.pool(), runtime_.logger(),
+          std::move(options), controllers ? controller_limits_ : broker_limits_, handlers);
       for (auto& [listener, socket] : std::exchange(lane.waiting, {}))
         accepted(*at, listener, std::move(socket));
     });
@@ -244,24 +252,21 @@ void ClientSide::sample(size_t lane, admin::LaneSample& into) const {
 
 void ClientSide::close(io::Task done) {
   listeners_.clear();
-  open_.reset();
-  auto left = std::make_shared<size_t>(lanes_.size());
-  auto finished = std::make_shared<io::Task>(std::move(done));
-  io::Lane& home = runtime_.control_lane();
-  for (io::Lane* at : runtime_.lanes()) {
-    const auto close_all = [this, at, left, finished, &home] {
-      Lane& lane = *lanes_[static_cast<size_t>(at->index())];
+  open_.end();
+  const std::vector<io::Lane*> lanes = runtime_.all_lanes();
+  const auto close_lane = [this, lanes](size_t index, io::Task closed) {
+    io::Task close_all = [&lane = *lanes_[index], closed = std::move(closed)]() mutable {
       lane.closed = true;
       lane.waiting.clear();
       if (lane.controllers) lane.controllers->close_all();
       if (lane.clients) lane.clients->close_all();
-      home.run([left, finished] {
-        if (--*left == 0) (*finished)();
-      });
+      closed();
     };
     // Behind the answers that are on their way to the lane, and then behind the writes that those have asked for.
-    at->post([at, close_all] { at->post(close_all); });
-  }
+    io::Lane* at = lanes[index];
+    at->post([at, close_all = std::move(close_all)]() mutable { at->post(std::move(close_all)); });
+  };
+  io::fan_out(runtime_.control_lane(), lanes, close_lane, std::move(done));
 }
 
 }  // namespace moldau::server

@@ -1,6 +1,7 @@
 // ClientSide: listeners, connections and handlers of a node. Listens at once; serves controllers' listeners from
 // open_controllers() on, brokers' from open_brokers() on. Connections that come before wait.
-// Owner: lane 0; connections belong to their lanes.
+// Owner: the control lane, which accepts all connections and keeps those of the controller listeners. The others belong to
+// the data lanes.
 #pragma once
 #include <memory>
 #include <string>
@@ -10,6 +11,7 @@
 #include "api/dispatcher.h"
 #include "api/services.h"
 #include "config/resolution.h"
+#include "io/lifetime.h"
 #include "net/address_overrides.h"
 #include "net/connection_table.h"
 #include "server/node_options.h"
@@ -27,12 +29,12 @@ class ClientSide {
   // From now on requests are handled. Services outlive this.
   void open_controllers(api::Services& services);
   void open_brokers();  // after the other
-  // The connections' limits as the broker's values have them now; callable on lane 0. If the overrides by host have
+  // The connections' limits as the broker's values have them now; callable on the control lane. If the overrides by host have
   // changed, the limits apply when the pool has resolved the names.
   void set_limits(const config::BrokerValues& values);
   // What a lane's connections did; call it on that lane.
   void sample(size_t lane, admin::LaneSample& into) const;
-  // Stops listening and closes all connections; `done` on lane 0.
+  // Stops listening and closes all connections; `done` on the control lane.
   void close(io::Task done);
 
  private:
@@ -49,6 +51,7 @@ class ClientSide {
   void apply_limits();
   void close_excess();
   using Table = std::unique_ptr<net::ConnectionTable>;
+  std::vector<io::Lane*> lanes_of(bool controllers) const;
   void open(Table Lane::*table, api::Dispatcher& handlers);
   void accepted(io::Lane& lane, size_t listener, std::unique_ptr<io::Socket> socket);
 
@@ -59,7 +62,7 @@ class ClientSide {
   std::string resolved_text_;  // the value of max.connections.per.ip.overrides that per_address_ comes from
   net::ConnectionLimits::Counts per_address_;
   bool resolving_ = false;
-  std::shared_ptr<bool> open_ = std::make_shared<bool>();  // until close()
+  io::Lifetime open_;  // until close()
   std::shared_ptr<net::ConnectionLimits> broker_limits_, controller_limits_;
   net::ConnectionOptions connection_options_;
   std::unique_ptr<api::Dispatcher> broker_handlers_, controller_handlers_;  // null until they are opened

@@ -48,9 +48,7 @@ Status ClusterIdDiscovery::on_commits_delivered() {
     if (own.empty() && parts_.storage.raft->quorum().fresh()) return {};
     compared_ = true;
     if (own.empty()) {
-      parts_.follower.when_published(image.end().offset, [this, life = std::weak_ptr(life_), id = *id] {
-        if (!life.expired()) store(id);
-      });
+      parts_.follower.when_published(image.end().offset, lifetime_.guard([this, id = *id] { store(id); }));
       return {};
     }
     return check_cluster_id(*id, own, parts_.options.metadata_log_dir);
@@ -77,22 +75,19 @@ std::string ClusterIdDiscovery::how_to_format() const {
 
 void ClusterIdDiscovery::store(const std::string& id) {
   state_ = State::kStoring;
-  auto outcome = std::make_shared<Status>();
-  parts_.runtime.pool().run(
+  parts_.runtime.pool().call(
       home_,
       [&files = parts_.runtime.files(), options = parts_.storage.identity_options,
-       identity = parts_.storage.identity, id,
-       outcome] { *outcome = store_cluster_id(files, options, identity, id); },
-      [this, life = std::weak_ptr(life_), id, outcome] {
-        if (life.expired()) return;
-        if (!*outcome) return events_.on_failed(outcome->error());
+       identity = parts_.storage.identity, id] { return store_cluster_id(files, options, identity, id); },
+      lifetime_.guard([this, id](const Status& stored) {
+        if (!stored) return events_.on_failed(stored.error());
         state_ = State::kKnown;
         parts_.runtime.logger().info(
             kComponent,
             "found the cluster id " + id + " in the metadata log, and wrote it into meta.properties");
         parts_.storage.raft->set_cluster_id(id);
         events_.on_known(id);
-      });
+      }));
 }
 
 void ClusterIdDiscovery::say() {

@@ -9,7 +9,7 @@
 //   D1  nothing is said in the name of a cluster before its id is committed, and in the directories
 //   D2  a node never changes its cluster: another id in the log is a fault, and the files stay as they are
 //   D3  while it waits, or, its id known, for a leader of the quorum, it says every 5 s what for
-// Owner: lane 0.
+// Owner: the control lane.
 #pragma once
 #include <functional>
 #include <string>
@@ -57,7 +57,7 @@ class ClusterIdDiscovery final : public RaftListener {
   State state_;
   bool compared_ = false;  // with the log
   io::Timer say_timer_;
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau::server

@@ -1,6 +1,6 @@
 // ControllerSide: what a node has to do with controllers: its own, if it is one, and the way to the active one, wherever it is.
 // The one voter of a quorum of one knows no other way than to itself.
-// Owner: lane 0.
+// Owner: the control lane.
 #pragma once
 #include <functional>
 #include <memory>

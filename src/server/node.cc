@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
+#include "io/stall_watch.h"
 #include "metadata/driver/metadata_follower.h"
 #include "metadata/driver/snapshot_maker.h"
 #include "metadata/driver/stored_metadata.h"
@@ -35,8 +37,9 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
         home_(runtime.control_lane()),
         options_(std::move(options)),
         open_files_(open_files),
-        descriptors_(net::DescriptorShares::of({options_.descriptor_limit, open_files, runtime.lanes().size(),
-                                                options_.is_broker, options_.is_controller})),
+        descriptors_(
+            net::DescriptorShares::of({options_.descriptor_limit, open_files, runtime.all_lanes().size(),
+                                       options_.is_broker, options_.is_controller})),
         events_(std::move(events)),
         clients_(runtime, options_, descriptors_),
         peers_(runtime, options_.version),
@@ -102,16 +105,17 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
 };
 
 void Node::Core::start() {
+  ASSERT(home_.inside());
   configs_ = std::make_unique<NodeConfigs>(options_, runtime_.logger().levels());
   for (const auto& [logger, level] : options_.log_levels) configs_->set_logger(logger, level);
   for (const std::string& warning : options_.warnings) runtime_.logger().warn("server", warning);
   if (auto bound = clients_.listen(); !bound) return fail(bound.error());
   if (auto bound = admin_.listen(); !bound) return fail(bound.error());
   limit_start();
-  auto checked = std::make_shared<Status>();
-  runtime_.pool().run(
-      home_, [this, checked] { *checked = check_storage(runtime_.files(), options_); },
-      [self = shared_from_this(), checked] { self->on_checked(*checked); });
+  if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
+  runtime_.metadata_pool().call(
+      home_, [this] { return check_storage(runtime_.files(), options_); },
+      [self = shared_from_this()](const Status& checked) { self->on_checked(checked); });
 }
 
 void Node::Core::on_checked(const Status& checked) {
@@ -129,13 +133,12 @@ void Node::Core::on_checked(const Status& checked) {
 }
 
 void Node::Core::open() {
-  auto opened = std::make_shared<std::optional<Result<Storage>>>();
   std::vector<VoterEndpoint> own;
   for (const RegisteredListener& at : controller_listeners(options_, clients_.bound()))
     own.push_back({at.name, at.host, at.port});
-  runtime_.pool().run(
-      home_, [this, opened, own] { opened->emplace(open_storage(runtime_, options_, own, &peers_)); },
-      [self = shared_from_this(), opened] { self->on_storage(std::move(**opened)); });
+  runtime_.metadata_pool().call(
+      home_, [this, own] { return open_storage(runtime_, options_, own, &peers_); },
+      [self = shared_from_this()](Result<Storage> opened) { self->on_storage(std::move(opened)); });
 }
 
 void Node::Core::limit_start() {
@@ -235,6 +238,7 @@ void Node::Core::running() {
 // ---- the end
 
 void Node::Core::stop() {
+  ASSERT(home_.inside());
   if (std::exchange(stopping_, true)) return;
   start_limit_.cancel();
   admin_.begin_shutdown();
@@ -280,9 +284,8 @@ void Node::Core::fail(const Error& error) {
 int Node::busy_with_logs(const NodeOptions& options) {
   const auto loading = options.integer("num.recovery.threads.per.data.dir");
   constexpr size_t kMaxThreads = 1024;
-  const size_t wanted =
-      options.log_dirs.size() * (static_cast<size_t>(loading) + DataDirectories::kCreatedTogether);
-  return static_cast<int>(std::min(wanted, kMaxThreads));
+  return static_cast<int>(
+      std::min(static_cast<size_t>(loading) + DataDirectories::kCreatedTogether, kMaxThreads));
 }
 
 Node::Node(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)

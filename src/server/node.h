@@ -5,7 +5,7 @@
 //   stop:   announce the shutdown → stop listening → close the partitions' logs → close the metadata log
 //
 // Connections that come while the node starts wait; they are served from RUNNING on.
-// Owner: lane 0.
+// Owner: the control lane.
 #pragma once
 #include <functional>
 #include <memory>
@@ -30,7 +30,7 @@ struct NodeInside {
   Partitions* partitions = nullptr;  // of a broker
 };
 
-struct NodeEvents {  // each on lane 0, at most once
+struct NodeEvents {  // each on the control lane, at most once
   std::function<void()> on_running;
   std::function<void()> on_stopped;  // after stop(): everything is closed
   std::function<void(const Error&)>
@@ -39,7 +39,7 @@ struct NodeEvents {  // each on lane 0, at most once
 
 class Node {
  public:
-  // How many threads of the pool its log.dirs may keep busy at a time: logs that are loaded, and created.
+  // How many threads one of log.dirs may keep busy at a time: logs that are loaded, and created.
   static int busy_with_logs(const NodeOptions& options);
 
   // `open_files`: how many segment files it may keep open, over all lanes.

@@ -72,7 +72,7 @@ TEST(NodeOptions, AKeyWithoutEffectIsOneWarningWithTheReason) {
                                                 {"ssl.key.password", "secret"}}));
   ASSERT_TRUE(options);
   ASSERT_EQ(options->warnings.size(), 2u);
-  EXPECT_EQ(options->warnings[0], "num.io.threads=16 has no effect: the node runs one thread for each core");
+  EXPECT_EQ(options->warnings[0], "num.io.threads=16 has no effect: moldau.lanes sets the number of threads");
   EXPECT_EQ(options->warnings[1].find("secret"), std::string::npos);
 }
 

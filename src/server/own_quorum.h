@@ -28,7 +28,7 @@ class OwnQuorum final : public ports::QuorumPort, public RaftListener {
   void tell_lanes(Tell tell);
 
   io::Runtime& runtime_;
-  RaftDriver& raft_;  // used on lane 0
+  RaftDriver& raft_;  // used on the control lane
   BrokerId id_;
   int16_t told_kraft_version_ = 0;
   std::vector<Known> known_;

@@ -1,5 +1,5 @@
 // ReplicationSide: how a broker's partitions and the other brokers come together: fetchers of what it follows, changes of the
-// ISRs that it leads. Owner: lane 0.
+// ISRs that it leads. Owner: the control lane.
 #pragma once
 #include <functional>
 #include <memory>
@@ -23,8 +23,8 @@ class ReplicationSide {
     ports::ControllerPort& controller;
     const ports::ImagesPort& images;
     ports::PeersPort& peers;
-    std::function<BrokerEpoch()> broker_epoch;      // asked on lane 0
-    std::function<void(io::Task done)> checkpoint;  // called on lane 0, so is `done`
+    std::function<BrokerEpoch()> broker_epoch;      // asked on the control lane
+    std::function<void(io::Task done)> checkpoint;  // called on the control lane, so is `done`
   };
   // Before any partition is there.
   explicit ReplicationSide(Parts parts);
@@ -33,7 +33,7 @@ class ReplicationSide {
   // From here on followers that lag leave the ISR, until the lanes' upkeep is stopped.
   void start();
   void stop() { sender_->stop(); }
-  // What is throttled (KIP-73), and the number of fetchers. On lane 0.
+  // What is throttled (KIP-73), and the number of fetchers. On the control lane.
   void apply(const ClusterImage& image, const ClusterDelta& delta);
 
  private:

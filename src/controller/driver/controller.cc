@@ -227,6 +227,8 @@ void Controller::operate(ports::Caller caller, ports::Kept<Request> request, por
   };
   if (std::is_same_v<Request, protocol::BrokerRegistrationRequest>)  // C5
     term_->when_committed(std::move(finish));
+  else if (caller.lane == &lane_ && &lane_ != runtime_.lanes().front())  // C8
+    term_->when_shown_or_late(std::move(finish));
   else
     term_->when_shown(std::move(finish));
 }

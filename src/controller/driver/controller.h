@@ -17,6 +17,8 @@
 //       them may have been formatted for a cluster (KIP-1262). Nobody uses the id before it is committed
 //   C6  an operation on a broker with very many partitions goes in passes, each planned on an image that has the ones before;
 //       other operations, heartbeats above all, get their turn in between
+//   C8  a request from the control lane (another node's, or this broker's own) is answered shortly after its commit even if C2
+//       is not met yet, so that a stalled data disk here doesn't hold up the cluster
 #pragma once
 #include <functional>
 #include <memory>

@@ -211,6 +211,23 @@ void ControllerTerm::when_shown(Finish finish) {
   expect_shown();
 }
 
+void ControllerTerm::when_shown_or_late(Finish finish) {
+  constexpr Duration kMaxWaitAfterCommit = std::chrono::milliseconds(250);
+  struct Race {
+    Finish finish;
+    io::Timer timer;
+    void end(Status status) {
+      if (finish) std::exchange(finish, nullptr)(std::move(status));
+    }
+  };
+  const auto race = std::make_shared<Race>(std::move(finish));
+  when_shown([race](Status status) { race->end(std::move(status)); });  // owns it, and so the timer
+  when_committed([this, weak = std::weak_ptr(race)](const Status& status) {
+    if (const auto race = weak.lock(); race && status)
+      race->timer = lane_.after(kMaxWaitAfterCommit, [weak] { weak.lock()->end({}); });
+  });
+}
+
 void ControllerTerm::expect_shown() {
   if (expecting_ || waiting_.empty()) return;
   expecting_ = true;

@@ -65,6 +65,8 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   }
   // Calls finish when everything that was applied so far is committed and shown, or the term has ended.
   void when_shown(Finish finish);
+  // The same, but at most 250 ms after the commit. For requests of nodes: this node's own data disks may hold up its image.
+  void when_shown_or_late(Finish finish);
   // Calls finish when everything that was applied so far is committed, or the term has ended.
   void when_committed(Finish finish);
   void on_committed(Offset end);

@@ -10,6 +10,7 @@
 #include <cerrno>
 
 #include "io/posix/system_error.h"
+#include "io/posix/watched_call.h"
 
 namespace moldau::io {
 namespace {
@@ -36,6 +37,7 @@ IoResult<int64_t> PosixFile::size() const {
 }
 
 IoResult<size_t> PosixFile::read_at(int64_t position, MutableBytes into) const {
+  const WatchedCall watched(path_);
   size_t done = 0;
   while (done < into.size()) {
     const ssize_t n = ::pread(descriptor_.get(), into.data() + done, into.size() - done,
@@ -50,6 +52,7 @@ IoResult<size_t> PosixFile::read_at(int64_t position, MutableBytes into) const {
 }
 
 IoStatus PosixFile::write_at(int64_t position, std::span<const Bytes> parts) {
+  const WatchedCall watched(path_);
   iovec vectors[kMostParts];
   size_t skip = 0;  // of parts.front()
   for (;;) {
@@ -71,6 +74,7 @@ IoStatus PosixFile::write_at(int64_t position, std::span<const Bytes> parts) {
 }
 
 IoStatus PosixFile::truncate(int64_t size) {
+  const WatchedCall watched(path_);
   while (::ftruncate(descriptor_.get(), size) != 0) {
     if (errno != EINTR) return system_error(errno, "truncate " + path_);
   }
@@ -79,6 +83,7 @@ IoStatus PosixFile::truncate(int64_t size) {
 
 // fdatasync leaves out only times: a changed size is needed to read the content, and is flushed.
 IoStatus PosixFile::sync() {
+  const WatchedCall watched(path_);
   if (::fdatasync(descriptor_.get()) != 0) return system_error(errno, "sync " + path_);
   return {};
 }

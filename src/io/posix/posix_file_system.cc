@@ -12,6 +12,7 @@
 
 #include "io/posix/posix_file.h"
 #include "io/posix/system_error.h"
+#include "io/posix/watched_call.h"
 
 namespace moldau::io {
 namespace {
@@ -52,6 +53,7 @@ std::string holder(int descriptor) {
 }  // namespace
 
 IoResult<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, OpenMode mode) {
+  const WatchedCall watched(path);
   int flags = O_CLOEXEC | (mode == OpenMode::kRead ? O_RDONLY : O_RDWR);
   if (mode == OpenMode::kCreate) flags |= O_CREAT;
   if (mode == OpenMode::kTruncate) flags |= O_CREAT | O_TRUNC;
@@ -69,6 +71,7 @@ IoResult<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, O
 }
 
 IoResult<bool> PosixFileSystem::exists(const std::string& path) {
+  const WatchedCall watched(path);
   struct stat state;
   if (::stat(path.c_str(), &state) == 0) return true;
   if (errno == ENOENT || errno == ENOTDIR) return false;
@@ -76,6 +79,7 @@ IoResult<bool> PosixFileSystem::exists(const std::string& path) {
 }
 
 IoResult<FileStatus> PosixFileSystem::status(const std::string& path) {
+  const WatchedCall watched(path);
   struct stat state {};
   if (::stat(path.c_str(), &state) != 0) return system_error(errno, path);
   constexpr int64_t kMaxSeconds = INT64_MAX / 1000 - 1;
@@ -84,6 +88,7 @@ IoResult<FileStatus> PosixFileSystem::status(const std::string& path) {
 }
 
 IoStatus PosixFileSystem::set_modified(const std::string& path, WallMs modified_ms) {
+  const WatchedCall watched(path);
   modified_ms = std::max<WallMs>(modified_ms, 0);
   const timespec times[] = {{0, UTIME_OMIT}, {modified_ms / 1000, modified_ms % 1000 * 1'000'000}};
   if (::utimensat(AT_FDCWD, path.c_str(), times, 0) == 0) return {};
@@ -122,11 +127,13 @@ IoStatus PosixFileSystem::create_directories(const std::string& path) {
 }
 
 IoStatus PosixFileSystem::rename(const std::string& from, const std::string& to) {
+  const WatchedCall watched(from);
   if (::rename(from.c_str(), to.c_str()) == 0) return {};
   return system_error(errno, "rename " + from + " to " + to);
 }
 
 IoStatus PosixFileSystem::remove(const std::string& path) {
+  const WatchedCall watched(path);
   if (std::remove(path.c_str()) == 0) return {};
   return system_error(errno, "remove " + path);
 }
@@ -139,6 +146,7 @@ IoStatus PosixFileSystem::remove_all(const std::string& path) {
 }
 
 IoStatus PosixFileSystem::sync_dir(const std::string& directory) {
+  const WatchedCall watched(directory);
   const Descriptor descriptor(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!descriptor) return system_error(errno, directory);
   if (::fsync(descriptor.get()) != 0) return system_error(errno, "sync " + directory);

@@ -46,6 +46,10 @@ PosixLane::PosixLane(int index, const Clock& clock)
 void PosixLane::post(Task task) {
   if (inside()) return queue_.push(std::move(task));
   if (current_) return current_->write_to(*this, std::move(task));
+  post_now(std::move(task));
+}
+
+void PosixLane::post_now(Task task) {
   auto letter = std::make_unique<Letter>();
   letter->first = std::move(task);
   if (mailbox_.push(std::move(letter))) wake();

@@ -28,6 +28,10 @@ class PosixLane final : public Lane {
   Timer at(Instant when, Task task) override;
   const Clock& clock() const override { return clock_; }
 
+  static PosixLane* current() { return current_; }  // null on any other thread
+  // From another thread. Unlike post() from a lane, it sends the task at once, ahead of what that lane has batched.
+  void post_now(Task task);
+
   // Runs on the calling thread until finish(): then what is queued, what that queues, and no more.
   void run_thread();
   // Runs on the calling thread until `done`, which is asked before every turn and every sleep. May be called again.

@@ -4,8 +4,10 @@
 #include <cerrno>
 
 #include "base/assert.h"
+#include "io/lifetime.h"
 #include "io/posix/posix_socket.h"
 #include "io/posix/posix_transport.h"
+#include "io/posix/socket_hand_over.h"
 #include "io/posix/system_error.h"
 
 namespace moldau::io {
@@ -15,7 +17,7 @@ using boost::system::error_code;
 using Acceptor = boost::asio::basic_socket_acceptor<Tcp, PosixLane::Executor>;
 
 constexpr int kMostAccepts = 64;  // at a time; other sockets of the lane wait meanwhile
-constexpr long kMaxHandedOver = 16;
+constexpr size_t kMaxHandedOver = 16;
 constexpr Duration kHandOverPause = std::chrono::milliseconds(1);
 constexpr Duration kPause = std::chrono::milliseconds(100);
 constexpr Duration kWarnEvery = std::chrono::seconds(10);
@@ -44,29 +46,27 @@ bool is_about_one_connection(int error) {
 // is taken as a bare descriptor, and its own lane registers it.
 class PosixListener final : public Listener {
  public:
-  PosixListener(Acceptor acceptor, Endpoint local, std::span<Lane* const> lanes, Transport::Accepted accepted,
-                Logger& logger)
+  PosixListener(Acceptor acceptor, Endpoint local, Lane& home, std::span<Lane* const> lanes,
+                Transport::Accepted accepted, Logger& logger)
       : acceptor_(std::move(acceptor)),
         local_(std::move(local)),
-        accepted_(std::make_shared<Transport::Accepted>(std::move(accepted))),
+        home_(home),
+        hand_over_(home, lanes, std::move(accepted)),
         logger_(logger) {
-    for (Lane* lane : lanes) lanes_.push_back(static_cast<PosixLane*>(lane));
     wait();
   }
   Endpoint local() const override { return local_; }
 
  private:
   void wait() {
-    acceptor_.async_wait(Acceptor::wait_read, [this, here = std::weak_ptr(here_)](error_code) {
-      if (!here.expired()) accept_some();
-    });
+    acceptor_.async_wait(Acceptor::wait_read, lifetime_.guard([this](error_code) { accept_some(); }));
   }
 
   void accept_some() {
     for (int i = 0; i < kMostAccepts; ++i) {
-      // Each socket on its way to a lane holds a copy of accepted_, and a descriptor that no limit counts yet.
-      if (accepted_.use_count() > kMaxHandedOver) {
-        again_ = lanes_.front()->after(kHandOverPause, [this] { wait(); });
+      // Each socket on its way to a lane holds a descriptor that no limit counts yet.
+      if (hand_over_.pending() >= kMaxHandedOver) {
+        again_ = home_.after(kHandOverPause, [this] { wait(); });
         return;
       }
       Tcp::endpoint peer;
@@ -74,7 +74,7 @@ class PosixListener final : public Listener {
       Descriptor accepted(
           ::accept4(acceptor_.native_handle(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
       if (accepted) {
-        hand_over(std::move(accepted), peer);
+        hand_over_.offer(std::move(accepted), peer);
       } else if (errno == EAGAIN) {
         break;
       } else if (!is_about_one_connection(errno)) {
@@ -84,33 +84,24 @@ class PosixListener final : public Listener {
     wait();
   }
 
-  void hand_over(Descriptor descriptor, const Tcp::endpoint& peer) {
-    PosixLane& lane = *lanes_[next_++ % lanes_.size()];
-    lane.post([&lane, peer, accepted = accepted_, descriptor = std::move(descriptor)]() mutable {
-      (*accepted)(lane, std::make_unique<PosixSocket>(lane, std::move(descriptor), peer));
-    });
-  }
-
   void pause(int error) {
-    PosixLane& home = *lanes_.front();
-    const Instant now = home.clock().now();
+    const Instant now = home_.clock().now();
     if (warned_ == Instant{} || now - warned_ > kWarnEvery) {
       warned_ = now;
       logger_.warn("io", "pausing new connections on " + local_.text() + ": " +
                              system_error(error, "accept").error().message);
     }
-    again_ = home.after(kPause, [this] { wait(); });
+    again_ = home_.after(kPause, [this] { wait(); });
   }
 
   Acceptor acceptor_;
   const Endpoint local_;
-  std::vector<PosixLane*> lanes_;
-  std::shared_ptr<Transport::Accepted> accepted_;
+  Lane& home_;
+  SocketHandOver hand_over_;
   Logger& logger_;
-  size_t next_ = 0;
   Instant warned_{};
   Timer again_;
-  const std::shared_ptr<bool> here_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 // Accepted sockets inherit no-delay and keep-alive: two calls a listener instead of two a connection.
@@ -141,8 +132,8 @@ IoResult<std::vector<Tcp::endpoint>> addresses_to_listen_on(const Endpoint& at) 
 
 IoResult<std::unique_ptr<Listener>> PosixTransport::listen(const Endpoint& at, std::span<Lane* const> lanes,
                                                            Accepted accepted) {
-  ASSERT(!lanes.empty() && lanes.front()->inside(), "listen is called on the first of its lanes");
-  auto& home = static_cast<PosixLane&>(*lanes.front());
+  ASSERT(!lanes.empty() && PosixLane::current(), "listen is called on a lane");
+  PosixLane& home = *PosixLane::current();
   error_code error;
   TRY_ASSIGN(const std::vector<Tcp::endpoint> addresses, addresses_to_listen_on(at));
   Acceptor acceptor(home.executor());
@@ -152,8 +143,8 @@ IoResult<std::unique_ptr<Listener>> PosixTransport::listen(const Endpoint& at, s
   }
   if (error) return system_error(error.value(), "cannot listen on " + at.text());
   Endpoint local{at.host, acceptor.local_endpoint(error).port()};
-  return std::make_unique<PosixListener>(std::move(acceptor), std::move(local), lanes, std::move(accepted),
-                                         logger_);
+  return std::make_unique<PosixListener>(std::move(acceptor), std::move(local), home, lanes,
+                                         std::move(accepted), logger_);
 }
 
 }  // namespace moldau::io

@@ -24,7 +24,7 @@ void PosixPool::run(Lane& back, Task work, Task done) {
 }
 
 void PosixPool::serve(int number) {
-  name_thread("disk-" + std::to_string(number));
+  name_thread(name_ + "-" + std::to_string(number));
   use_every_cpu();  // made by a lane's thread, it would stay on that lane's core
   std::unique_lock lock(mutex_);
   for (;;) {

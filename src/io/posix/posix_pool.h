@@ -1,8 +1,12 @@
 // PosixPool: a few threads for what waits for disks. They are made when there is work and none is free.
+//
+// The queue has no limit of its own. Callers bound it: each has a fixed number of tasks under way for a partition, a directory or
+// a request, and starts the next from the callback.
 #pragma once
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -12,7 +16,7 @@ namespace moldau::io {
 
 class PosixPool final : public BlockingPool {
  public:
-  explicit PosixPool(int threads) : most_threads_(threads) {}
+  PosixPool(std::string name, int threads) : name_(std::move(name)), most_threads_(threads) {}
   ~PosixPool() override { finish(); }
   // In order of arrival, as threads are free. After finish() it drops both.
   void run(Lane& back, Task work, Task done) override;
@@ -27,6 +31,7 @@ class PosixPool final : public BlockingPool {
   };
   void serve(int number);
 
+  const std::string name_;  // of its threads
   const int most_threads_;
   std::mutex mutex_;  // guards all below
   std::condition_variable wanted_;

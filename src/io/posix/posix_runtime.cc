@@ -2,6 +2,8 @@
 
 #include <signal.h>
 
+#include <map>
+#include <mutex>
 #include <optional>
 #include <thread>
 #include <vector>
@@ -15,6 +17,7 @@
 #include "io/posix/posix_sources.h"
 #include "io/posix/posix_transport.h"
 #include "io/posix/signal_watch.h"
+#include "io/posix/watched_call.h"
 
 namespace moldau::io {
 namespace {
@@ -24,34 +27,43 @@ class ReactorRuntime final : public PosixRuntime {
   explicit ReactorRuntime(PosixOptions options)
       : options_(std::move(options)),
         logger_(options_.log_level, options_.log_style),
-        pool_(options_.pool_threads),
+        pool_("pool", options_.pool_threads),
         transport_(logger_, options_.listen_backlog) {
     ::signal(SIGPIPE, SIG_IGN);
     allowed_cpus();  // as they are before any thread is pinned
     const int lanes = options_.lanes > 0 ? options_.lanes : useful_lanes();
     for (int i = 0; i < lanes; ++i) lanes_.push_back(std::make_unique<PosixLane>(i, clock_));
     for (const auto& lane : lanes_) pointers_.push_back(lane.get());
-    if (options_.on_stop_signal) signals_.emplace(*lanes_[0], options_.on_stop_signal);
+    if (options_.control_lane) {
+      control_ = lanes_.emplace_back(std::make_unique<PosixLane>(lanes, clock_)).get();
+      stall_watch_.emplace(
+          *control_, [this](Task task) { control_->post_now(std::move(task)); }, logger_, pointers_.size());
+    } else {
+      control_ = lanes_.front().get();
+    }
+    if (options_.on_stop_signal) signals_.emplace(*control_, options_.on_stop_signal);
   }
 
   ~ReactorRuntime() override {
-    pool_.finish();
+    finish_pools();
     signals_.reset();
+    stall_watch_.reset();
     for (const auto& lane : lanes_) lane->drop_tasks();
   }
 
   void run() override {
     std::vector<std::thread> threads;
-    for (size_t i = 1; i < lanes_.size(); ++i) threads.emplace_back([this, i] { run_lane(i); });
-    run_lane(0);  // until stop()
-    pool_.finish();
-    for (size_t i = 1; i < lanes_.size(); ++i) lanes_[i]->finish();
+    for (const auto& lane : lanes_)
+      if (lane.get() != control_) threads.emplace_back([this, &lane] { run_lane(*lane); });
+    run_lane(*control_);  // until stop()
+    finish_pools();
+    for (const auto& lane : lanes_) lane->finish();
     for (std::thread& thread : threads) thread.join();
-    lanes_[0]->run_thread();  // what the pool and the others have sent meanwhile
+    control_->run_thread();  // what the pools and the others have sent meanwhile
     if (pins()) use_every_cpu();
   }
 
-  void stop() override { lanes_[0]->finish(); }
+  void stop() override { control_->finish(); }
 
   void run_until(const std::function<bool()>& done) override {
     ASSERT(lanes_.size() == 1, "nobody would run the others");
@@ -59,20 +71,45 @@ class ReactorRuntime final : public PosixRuntime {
   }
 
   std::span<Lane* const> lanes() override { return pointers_; }
+  Lane& control_lane() override { return *control_; }
+  StallWatch* stall_watch() override { return stall_watch_ ? &*stall_watch_ : nullptr; }
   Clock& clock() override { return clock_; }
   Random& random() override { return random_; }
   FileSystem& files() override { return files_; }
   Transport& transport() override { return transport_; }
   BlockingPool& pool() override { return pool_; }
+  BlockingPool& metadata_pool() override { return metadata_pool_; }
+  BlockingPool& directory_pool(std::string_view log_directory) override {
+    const std::lock_guard lock(pools_mutex_);
+    if (const auto known = directory_pools_.find(log_directory); known != directory_pools_.end())
+      return known->second;
+    if (finished_) return pool_;  // which drops the work
+    const std::string name = "disk" + std::to_string(directory_pools_.size());
+    return directory_pools_.try_emplace(std::string(log_directory), name, options_.pool_threads)
+        .first->second;
+  }
   Logger& logger() override { return logger_; }
   OutputQueue& output() override { return logger_.output(); }
 
  private:
-  bool pins() const { return options_.pin && lanes_.size() == allowed_cpus().size(); }
-  void run_lane(size_t index) {
-    if (index > 0) name_thread("lane-" + std::to_string(index));  // lane 0 keeps the process's name
-    if (pins()) pin_to(allowed_cpus()[index]);
-    lanes_[index]->run_thread();
+  bool pins() const { return options_.pin && pointers_.size() == allowed_cpus().size(); }
+  // A separate control lane is not pinned, so that it runs on whichever core is free.
+  void run_lane(PosixLane& lane) {
+    const auto index = static_cast<size_t>(lane.index());
+    if (&lane != control_) {  // which keeps the process's name
+      name_thread("lane-" + std::to_string(index));
+      WatchedCall::watch_this_thread(stall_watch(), index);
+    }
+    if (pins() && index < pointers_.size()) pin_to(allowed_cpus()[index]);
+    lane.run_thread();
+  }
+  void finish_pools() {
+    pool_.finish();
+    metadata_pool_.finish();
+    std::unique_lock lock(pools_mutex_);
+    finished_ = true;  // the map stays as it is from here on
+    lock.unlock();
+    for (auto& [directory, pool] : directory_pools_) pool.finish();
   }
 
   const PosixOptions options_;
@@ -80,9 +117,15 @@ class ReactorRuntime final : public PosixRuntime {
   PosixRandom random_;
   PosixFileSystem files_;
   PosixLogger logger_;
-  std::vector<std::unique_ptr<PosixLane>> lanes_;  // before the pool, which posts to them
-  std::vector<Lane*> pointers_;
+  std::vector<std::unique_ptr<PosixLane>> lanes_;  // before the pools, which post to them
+  std::vector<Lane*> pointers_;                    // without a separate control lane
+  PosixLane* control_ = nullptr;
+  std::optional<StallWatch> stall_watch_;
   PosixPool pool_;
+  PosixPool metadata_pool_{"metadata", 1};
+  std::mutex pools_mutex_;  // guards the next two
+  std::map<std::string, PosixPool, std::less<>> directory_pools_;
+  bool finished_ = false;
   PosixTransport transport_;
   std::optional<SignalWatch> signals_;
 };

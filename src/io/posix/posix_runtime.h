@@ -1,7 +1,7 @@
 // PosixRuntime: the real world: one reactor thread a core, files and sockets of the machine, a few threads
 // for what waits for disks. Idle, it sleeps: no ticks.
 //
-//   main:  make → post to lanes()[0] what begins the node → run() … stop() from anywhere → destroy
+//   main:  make → post to control_lane() what begins the node → run() … stop() from anywhere → destroy
 //
 // What belongs to a lane (sockets, timers, listeners) goes before the runtime does.
 #pragma once
@@ -15,19 +15,20 @@
 namespace moldau::io {
 
 struct PosixOptions {
-  int lanes = 0;            // 0: one for each core that the process may use
-  bool pin = true;          // each lane to a core, if there are as many
-  int pool_threads = 4;     // at most; made when they are needed
-  int listen_backlog = 50;  // connections that wait to be accepted (Kafka's socket.listen.backlog.size)
+  int lanes = 0;              // 0: one for each core that the process may use
+  bool control_lane = false;  // a thread for it, beside `lanes`; otherwise it is the first of them
+  bool pin = true;            // each lane to a core, if there are as many
+  int pool_threads = 4;       // at most, in pool() and in each directory_pool(); made when they are needed
+  int listen_backlog = 50;    // connections that wait to be accepted (Kafka's socket.listen.backlog.size)
   Level log_level = Level::kInfo;
   LogStyle log_style;
-  // SIGTERM, SIGINT or SIGHUP arrived; runs on lane 0. Without it they kill the process, as ever.
+  // SIGTERM, SIGINT or SIGHUP arrived; runs on the control lane. Without it they kill the process, as ever.
   std::function<void(int signal)> on_stop_signal;
 };
 
 class PosixRuntime : public Runtime {
  public:
-  // Runs lane 0 on the calling thread, the others on their own, until stop(). Then: the pool does what it was
+  // Runs the control lane on the calling thread, the others on their own, until stop(). Then: the pools do what they were
   // given, the lanes do what is in their queues, and all threads are gone. Once.
   virtual void run() = 0;
   virtual void stop() = 0;  // from any thread; at once if run() hasn't begun

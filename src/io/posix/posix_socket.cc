@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "io/posix/system_error.h"
+#include "io/posix/watched_call.h"
 
 namespace moldau::io {
 namespace {
@@ -93,6 +94,7 @@ IoResult<size_t> PosixSocket::write_some(std::span<const Bytes> parts, bool more
 IoResult<size_t> PosixSocket::send_file(const File& file, int64_t position, int64_t length) {
   ASSERT(lane_.inside(), "a socket is used on its lane");
   if (length <= 0) return 0;
+  const WatchedCall watched(file.path());
   off_t offset = position;
   ssize_t n;
   do {

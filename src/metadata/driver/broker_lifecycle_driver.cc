@@ -1,5 +1,6 @@
 #include "metadata/driver/broker_lifecycle_driver.h"
 
+#include "base/assert.h"
 #include "metadata/driver/suggested_command.h"
 #include "metadata/registration_refusals.h"
 
@@ -59,6 +60,7 @@ bool BrokerLifecycleDriver::is_registration_outdated() const {
 }
 
 void BrokerLifecycleDriver::poll() {
+  ASSERT(lane_.inside());
   broker_.set_registration_outdated(is_registration_outdated());
   BrokerLifecycle::Output out = broker_.poll(now(), follower_.published_end());
   if (out.gave_up) runtime_.logger().error(kComponent, "could not register with the controller in time");
@@ -78,23 +80,21 @@ void BrokerLifecycleDriver::send(protocol::BrokerRegistrationRequest request) {
   ports::Caller caller{.lane = &lane_, .version = protocol::BrokerRegistrationRequest::kVersions.last};
   controller_.register_broker(
       std::move(caller), {std::move(request), {}, {}},
-      [this, life = std::weak_ptr(life_)](Result<ports::Kept<protocol::BrokerRegistrationResponse>> answer) {
-        if (life.expired()) return;
+      lifetime_.guard([this](Result<ports::Kept<protocol::BrokerRegistrationResponse>> answer) {
         if (answer) {
           const BrokerEpoch epoch(answer->message.broker_epoch);
           broker_.on_registered(now(), epoch);
           // Its epoch is the offset of the registration.
-          follower_.when_published(Offset(epoch.value + 1), [this, life] {
-            if (life.expired()) return;
+          follower_.when_published(Offset(epoch.value + 1), lifetime_.guard([this] {
             broker_.registration_shown(now());
             poll();
-          });
+          }));
         } else {
           log_refusal(answer.error());
           broker_.on_failure(now(), answer.error().code);
         }
         poll();
-      });
+      }));
 }
 
 // DUPLICATE_BROKER_REGISTRATION is retried ten times a second, and logged once in each session timeout.
@@ -126,8 +126,7 @@ void BrokerLifecycleDriver::send(protocol::BrokerHeartbeatRequest request) {
   ports::Caller caller{.lane = &lane_, .version = protocol::BrokerHeartbeatRequest::kVersions.last};
   controller_.heartbeat(
       std::move(caller), {std::move(request), {}, {}},
-      [this, life = std::weak_ptr(life_)](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> answer) {
-        if (life.expired()) return;
+      lifetime_.guard([this](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> answer) {
         if (answer) {
           broker_.on_heartbeat(now(), answer->message);
         } else {
@@ -136,7 +135,7 @@ void BrokerLifecycleDriver::send(protocol::BrokerHeartbeatRequest request) {
           broker_.on_failure(now(), answer.error().code);
         }
         poll();
-      });
+      }));
 }
 
 }  // namespace moldau

@@ -1,9 +1,10 @@
 // BrokerLifecycleDriver: sends a broker's registration and heartbeats to the active controller and says how it stands.
-// Owner: lane 0. Today the controller is in this process; any other is reached through the same port.
+// Owner: the control lane. Today the controller is in this process; any other is reached through the same port.
 #pragma once
 #include <functional>
 #include <memory>
 
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/broker_lifecycle.h"
 #include "metadata/driver/metadata_follower.h"
@@ -13,14 +14,14 @@ namespace moldau {
 
 class BrokerLifecycleDriver final : public RaftListener {
  public:
-  // Runs on lane 0 at each change of state, with a line about it for the log. At kShuttingDown the process may, or if the
+  // Runs on the control lane at each change of state, with a line about it for the log. At kShuttingDown the process may, or if the
   // broker could not register in time has to, stop.
   using OnState = std::function<void(BrokerState state)>;
 
   BrokerLifecycleDriver(io::Runtime& runtime, ports::ControllerPort& controller, MetadataFollower& follower,
                         BrokerLifecycleOptions options, OnState on_state);
 
-  // All on lane 0.
+  // All on the control lane.
   void set_cluster_id(std::string id) { broker_.set_cluster_id(std::move(id)); }  // before start()
   void set_config_arguments(std::string arguments) { config_arguments_ = std::move(arguments); }
   void start();
@@ -57,7 +58,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   BrokerState logged_ = BrokerState::kNotRunning;
   Instant log_duplicate_at_{};
   io::Timer timer_;
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

@@ -12,7 +12,7 @@ class ImageSubscriber {
  public:
   virtual ~ImageSubscriber() = default;
   virtual std::string_view name() const = 0;
-  // On lane 0. Calls `done` on lane 0, once, when the change has its effect: the next subscriber waits for
+  // On the control lane. Calls `done` on the control lane, once, when the change has its effect: the next subscriber waits for
   // it, and request handlers see the image only after all of them. The next apply() comes after `done`.
   virtual void apply(ImageChange change, io::Task done) = 0;
 };

@@ -1,26 +1,28 @@
 #include "metadata/driver/lane_images.h"
 
+#include "base/assert.h"
+#include "io/fan_out.h"
+#include "io/stall_watch.h"
+
 namespace moldau {
 
-LaneImages::LaneImages(std::span<io::Lane* const> lanes)
-    : lanes_(lanes.begin(), lanes.end()), slots_(lanes.size()) {}
+LaneImages::LaneImages(io::Runtime& runtime)
+    : runtime_(runtime), lanes_(runtime.all_lanes()), slots_(lanes_.size()) {}
 
 void LaneImages::publish(std::shared_ptr<const ClusterImage> image, io::Task done) {
-  struct Round {
-    size_t missing;
-    io::Task done;
-  };
-  auto round = std::make_shared<Round>(lanes_.size() - 1, std::move(done));
-  slots_[0].image = image;
-  if (round->missing == 0) return round->done();
-  for (size_t i = 1; i < lanes_.size(); ++i) {
-    lanes_[i]->post([this, i, image, round] {
+  io::Lane& control = runtime_.control_lane();
+  ASSERT(control.inside());
+  // The control lane itself waits for each lane, because only it knows which are stalled.
+  const std::vector<io::Lane*> waiters(lanes_.size(), &control);
+  const auto hand_to = [this, &control, image = std::move(image)](size_t i, io::Task handed) {
+    io::StallWatch* watch = runtime_.stall_watch();
+    if (watch && lanes_[i] != &control) handed = watch->or_when_stalled(i, std::move(handed));
+    lanes_[i]->run([this, &control, i, image, handed = std::move(handed)]() mutable {
       slots_[i].image = image;
-      lanes_[0]->post([round] {  // only lane 0 counts
-        if (--round->missing == 0) round->done();
-      });
+      control.run(std::move(handed));
     });
-  }
+  };
+  io::fan_out(control, waiters, hand_to, std::move(done));
 }
 
 }  // namespace moldau

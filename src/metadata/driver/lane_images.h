@@ -2,17 +2,16 @@
 // atomic operation.
 #pragma once
 #include <memory>
-#include <span>
 #include <vector>
 
-#include "io/lane.h"
+#include "io/runtime.h"
 #include "ports/images.h"
 
 namespace moldau {
 
 class LaneImages final : public ports::ImagesPort {
  public:
-  explicit LaneImages(std::span<io::Lane* const> lanes);
+  explicit LaneImages(io::Runtime& runtime);
 
   const ClusterImage& current(const io::Lane& lane) const override { return *shared(lane); }
   // To keep it beyond the task.
@@ -20,7 +19,8 @@ class LaneImages final : public ports::ImagesPort {
     return slots_[static_cast<size_t>(lane.index())].image;
   }
 
-  // On lane 0: hands the image to all lanes; `done` runs on lane 0 when each has it.
+  // On the control lane: hands the image to all lanes. `done` runs there when each has it or is stalled. A stalled lane
+  // gets the images in order when it resumes.
   void publish(std::shared_ptr<const ClusterImage> image, io::Task done);
 
  private:
@@ -28,6 +28,7 @@ class LaneImages final : public ports::ImagesPort {
     std::shared_ptr<const ClusterImage> image = std::make_shared<ClusterImage>();
   };
 
+  io::Runtime& runtime_;
   std::vector<io::Lane*> lanes_;
   std::vector<Slot> slots_;
 };

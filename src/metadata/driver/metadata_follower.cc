@@ -2,7 +2,7 @@
 
 namespace moldau {
 
-MetadataFollower::MetadataFollower(io::Runtime& runtime) : images_(runtime.lanes()) {}
+MetadataFollower::MetadataFollower(io::Runtime& runtime) : images_(runtime) {}
 
 // ---- what raft says
 
@@ -51,17 +51,14 @@ void MetadataFollower::publish_if_idle() {
 
 void MetadataFollower::apply_to(size_t subscriber, ImageChange change) {
   if (subscriber == subscribers_.size() || change.delta->empty()) return show(std::move(change.image));
-  io::Task next = [this, life = std::weak_ptr(life_), subscriber, change]() mutable {
-    if (!life.expired()) apply_to(subscriber + 1, std::move(change));
-  };
+  io::Task next =
+      lifetime_.guard([this, subscriber, change]() mutable { apply_to(subscriber + 1, std::move(change)); });
   subscribers_[subscriber]->apply(change, std::move(next));
 }
 
 void MetadataFollower::show(std::shared_ptr<const ClusterImage> image) {
   const Offset end = image->end().offset;
-  images_.publish(std::move(image), [this, life = std::weak_ptr(life_), end] {
-    if (!life.expired()) on_shown(end);
-  });
+  images_.publish(std::move(image), lifetime_.guard([this, end] { on_shown(end); }));
 }
 
 void MetadataFollower::on_shown(Offset end) {

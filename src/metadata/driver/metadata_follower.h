@@ -1,5 +1,5 @@
 // MetadataFollower: turns the committed metadata log into images and shows them to this node, on every node alike.
-// Owner: lane 0.
+// Owner: the control lane.
 //
 //   raft: batches ──► ImageReplay ──► subscriber 1 ──► subscriber 2 ──► … ──► every lane ──► published_end() rises
 //                         ▲ what is committed meanwhile goes into the next delta
@@ -14,6 +14,7 @@
 #include <memory>
 #include <vector>
 
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/driver/image_subscriber.h"
 #include "metadata/driver/lane_images.h"
@@ -30,9 +31,9 @@ class MetadataFollower final : public RaftListener {
   void add_subscriber(ImageSubscriber& subscriber) { subscribers_.push_back(&subscriber); }
 
   LaneImages& images() { return images_; }
-  // Everything before this offset has been shown on all lanes.
+  // Everything before this offset has been shown on all lanes, except those that are stalled.
   Offset published_end() const { return published_end_; }
-  // Runs the task on lane 0 once published_end() >= end; now if it already is.
+  // Runs the task on the control lane once published_end() >= end; now if it already is.
   void when_published(Offset end, io::Task task);
   // What is applied, shown or not: where a new controller begins.
   const ImageReplay& replay() const { return replay_; }
@@ -56,8 +57,8 @@ class MetadataFollower final : public RaftListener {
   OffsetAndEpoch snapshot_;  // that is being loaded
   Offset published_end_{0};
   bool publishing_ = false;
-  std::multimap<Offset, io::Task> waiting_;                // for published_end_ >= key
-  std::shared_ptr<char> life_ = std::make_shared<char>();  // tasks that find it gone do nothing
+  std::multimap<Offset, io::Task> waiting_;  // for published_end_ >= key
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

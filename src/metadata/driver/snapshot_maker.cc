@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "base/planted_bug.h"
 #include "metadata/image_writer.h"
 
@@ -52,6 +53,7 @@ Status SnapshotMaker::on_commits_delivered() {
 }
 
 void SnapshotMaker::consider() {
+  ASSERT(lane_.inside());
   if (making_ || retry_timer_ || (bytes_since_ == 0 && !failed_) || !follower_.replay().is_whole()) return;
   if (failed_)
     return make(std::make_shared<const ClusterImage>(follower_.replay().image()), "the last attempt failed");
@@ -82,17 +84,16 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
   if (!writer) return;
   making_ = true;
   runtime_.logger().info("metadata", "writing snapshot " + snapshot_name(writer->id()) + ": " + why);
-  auto outcome = std::make_shared<Status>();
-  runtime_.pool().run(
-      lane_, [image, writer, outcome] { *outcome = write_snapshot(*image, *writer); },
-      [this, life = std::weak_ptr(life_), writer, outcome] {
-        if (life.expired()) return;
+  // Not in metadata_pool(): the log's syncs must not wait behind a large snapshot.
+  runtime_.pool().call(
+      lane_, [image, writer] { return write_snapshot(*image, *writer); },
+      lifetime_.guard([this, writer](const Status& written) {
         making_ = false;
-        if (!*outcome) return retry_later(snapshot_name(writer->id()), outcome->error());
+        if (!written) return retry_later(snapshot_name(writer->id()), written.error());
         retry_after_ = {};
         raft_.complete_snapshot(writer->info());
         consider();  // for what was committed meanwhile
-      });
+      }));
 }
 
 void SnapshotMaker::retry_later(const std::string& name, const Error& error) {

@@ -1,5 +1,5 @@
 // SnapshotMaker: writes snapshots of the metadata, so that the log can be cut and a start needn't replay all of it. The last
-// subscriber: what it sees is committed and applied. Owner: lane 0; the writing runs in the pool, on the immutable image.
+// subscriber: what it sees is committed and applied. Owner: the control lane; the writing runs in the pool, on the immutable image.
 //
 // When: metadata.log.max.record.bytes.between.snapshots were committed since the last one, or
 // metadata.log.max.snapshot.interval.ms have passed and anything was committed. A snapshot that
@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/driver/metadata_follower.h"
 #include "raft/driver/raft_driver.h"
@@ -45,7 +46,7 @@ class SnapshotMaker final : public RaftListener {
   Duration retry_after_{};
   io::Timer timer_;
   io::Timer retry_timer_;
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

@@ -107,7 +107,7 @@ class ReplicaNode : public sim::Process {
         self_(self),
         options_(std::move(options)),
         max_lag_(max_lag),
-        images_(runtime.lanes()),
+        images_(runtime),
         peers_(std::move(links.send)),
         controller_(std::move(links.alter)) {
     home().post([this] { start(); });
