@@ -84,6 +84,8 @@ void SimNetwork::establish(const std::shared_ptr<Attempt>& attempt, int server, 
   }
   connections_.emplace(connection->id, connection);
 
+  for (size_t tried = 0; tried < listening.lanes.size(); ++tried)
+    if (listening.lanes[listening.next_lane % listening.lanes.size()]->is_stalled()) ++listening.next_lane;
   SimLane& lane = *listening.lanes[listening.next_lane++ % listening.lanes.size()];
   listening.runtime->note(lane.index(), "accept", connection->sides[0].local.text());
   auto accepted = std::make_unique<SimSocket>(*listening.runtime, lane, connection, 1);

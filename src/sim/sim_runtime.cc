@@ -73,6 +73,19 @@ void SimLane::run_next() {
   if (!mailbox_.empty() && !scheduled_ && runtime_.alive()) schedule();
 }
 
+void SimLane::stall(const std::string& path, Instant until) {
+  if (stalled_on_) return;
+  pause_until(until);
+  stalled_on_ = path;
+  const auto index = static_cast<size_t>(index_);
+  io::StallWatch* watch = this == &runtime_.control_lane() ? nullptr : runtime_.stall_watch();
+  if (watch) watch->enter(index, *stalled_on_);
+  runtime_.scheduler().at(until, runtime_.incarnation(), [this, watch, index] {
+    if (watch) watch->leave(index);
+    stalled_on_.reset();
+  });
+}
+
 // Waits in the scheduler until it is due, then in the lane's mailbox; they own the task, so that what keeps itself alive by its
 // own timer goes with them when the process dies.
 class SimTimer final : public io::Timer::State {
@@ -116,17 +129,22 @@ io::Timer SimLane::at(Instant when, io::Task task) {
 // -----------------------------------------------------------------------------------------------------
 
 SimRuntime::SimRuntime(SimRuntimeParts parts, uint64_t seed, uint64_t incarnation, int host, std::string name,
-                       int lanes)
+                       int lanes, Isolation isolation)
     : parts_(std::move(parts)),
       incarnation_(incarnation),
       host_(host),
       name_(std::move(name)),
       random_(fold(seed, incarnation), "random"),
+      isolation_(isolation),
       transport_(std::make_unique<SimTransport>(*this)) {
   for (int i = 0; i < lanes; ++i) {
     lanes_.push_back(std::make_unique<SimLane>(*this, i));
     lane_pointers_.push_back(lanes_.back().get());
   }
+  if (!isolation.control_lane) return;
+  SimLane& control = *lanes_.emplace_back(std::make_unique<SimLane>(*this, lanes));
+  stall_watch_ = std::make_unique<io::StallWatch>(
+      control, [&control](io::Task task) { control.post(std::move(task)); }, logger(), lane_pointers_.size());
 }
 
 SimRuntime::~SimRuntime() {
@@ -137,9 +155,21 @@ io::Transport& SimRuntime::transport() {
   return *transport_;
 }
 
+io::BlockingPool& SimRuntime::directory_pool(std::string_view log_directory) {
+  if (!isolation_.pools) return pool_;
+  return directory_pools_.try_emplace(std::string(log_directory), *this).first->second;
+}
+
+void SimRuntime::on_disk_call(const std::string& path) {
+  if (stall_.until <= scheduler().now() || !path.starts_with(stall_.directory)) return;
+  if (running_pool_) running_pool_->hold_thread(stall_.until);
+  if (running_ && !stall_.pools_only) running_->stall(path, stall_.until);
+}
+
 void SimRuntime::drop_tasks() {
   parts_.scheduler.purge(incarnation_);
   for (const auto& lane : lanes_) lane->take_mailbox();
+  stall_watch_.reset();
 }
 
 void SimRuntime::pause_until(Instant when) {
@@ -153,23 +183,38 @@ void SimRuntime::note(int lane, std::string_view kind, std::string_view label, i
 
 // The work happens at one moment, its completion at a later one, so a crash may come between; several works
 // that are under way finish in any order.
-void SimRuntime::run(io::Lane& back, io::Task work, io::Task done) {
-  if (!alive_) return;
-  Instant due = parts_.scheduler.now() + drawn(parts_.schedule, parts_.speed.blocking);
-  if (parts_.speed.hanging_percent > 0 && parts_.schedule.chance(parts_.speed.hanging_percent))
-    due = std::max(due, parts_.speed.hanging_until);
-  parts_.scheduler.at(due, incarnation_,
-                      [this, &back, work = std::move(work), done = std::move(done)]() mutable {
-                        note(-1, "work");
-                        work();
-                        work = nullptr;
-                        if (!alive_) return;
-                        parts_.scheduler.after(drawn(parts_.schedule, parts_.speed.task), incarnation_,
-                                               [this, &back, done = std::move(done)]() mutable {
-                                                 note(back.index(), "done");
-                                                 back.post(std::move(done));
-                                               });
-                      });
+void SimPool::run(io::Lane& back, io::Task work, io::Task done) {
+  if (!runtime_.alive()) return;
+  const SimRuntimeParts& parts = runtime_.parts_;
+  Instant due = parts.scheduler.now() + drawn(parts.schedule, parts.speed.blocking);
+  if (parts.speed.hanging_percent > 0 && parts.schedule.chance(parts.speed.hanging_percent))
+    due = std::max(due, parts.speed.hanging_until);
+  run_at(due, back, std::move(work), std::move(done));
+}
+
+void SimPool::run_at(Instant due, io::Lane& back, io::Task work, io::Task done) {
+  const SimRuntimeParts& parts = runtime_.parts_;
+  parts.scheduler.at(due, runtime_.incarnation(),
+                     [this, &parts, &back, work = std::move(work), done = std::move(done)]() mutable {
+                       const Instant now = parts.scheduler.now();
+                       if (held_until_ <= now) held_threads_ = 0;
+                       if (held_threads_ >= kThreads)
+                         return run_at(held_until_, back, std::move(work), std::move(done));
+                       runtime_.note(-1, "work");
+                       holding_until_ = now;
+                       runtime_.running_pool_ = this;
+                       work();
+                       work = nullptr;
+                       runtime_.running_pool_ = nullptr;
+                       if (!runtime_.alive()) return;
+                       if (holding_until_ > now) ++held_threads_, held_until_ = holding_until_;
+                       parts.scheduler.at(holding_until_ + drawn(parts.schedule, parts.speed.task),
+                                          runtime_.incarnation(),
+                                          [this, &back, done = std::move(done)]() mutable {
+                                            runtime_.note(back.index(), "done");
+                                            back.post(std::move(done));
+                                          });
+                     });
 }
 
 void SimRuntime::write(io::Level level, std::string_view component, std::string_view line) {

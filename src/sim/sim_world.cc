@@ -30,6 +30,7 @@ SimNode& SimWorld::add_node(std::string name, ProcessFactory factory, NodeOption
   node.name_ = std::move(name);
   node.factory_ = std::move(factory);
   node.lanes_ = options.lanes;
+  node.isolation_ = options.isolation;
   node.speed_ = options.speed;
   node.clock_ = {.drift_ppm = options.clock_drift_ppm,
                  .wall_zero_ms = options_.wall_zero_ms + options.wall_offset_ms};
@@ -54,12 +55,13 @@ void SimWorld::start(SimNode& node) {
                       [this, &node](io::Level level, std::string_view component, std::string_view line) {
                         if (on_log_) on_log_(node, level, component, line);
                       }},
-      options_.seed, incarnation, node.host_, node.name(), node.lanes_);
+      options_.seed, incarnation, node.host_, node.name(), node.lanes_, node.isolation_);
   if (node.factory_) node.process_ = node.factory_(*node.runtime_);
 }
 
 void SimWorld::disk_called(SimNode& node, DiskCall call, const std::string& path) {
   trace_.note(now(), node.name(), -1, name_of(call), path);
+  if (node.running()) node.runtime_->on_disk_call(path);
   if (node.disk_calls_until_crash_ > 0 && --node.disk_calls_until_crash_ == 0) {
     node.disk_->freeze();
     doom(node, node.planned_);

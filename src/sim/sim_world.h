@@ -33,6 +33,7 @@ struct NodeOptions {
   NodeSpeed speed;
   int64_t clock_drift_ppm = 0;
   WallMs wall_offset_ms = 0;
+  Isolation isolation;  // none, as tests of single drivers need it; a whole node gets kIsolated
 };
 
 class SimWorld;
@@ -61,6 +62,7 @@ class SimNode {
   std::string name_;
   int host_ = 0;
   int lanes_ = 0;
+  Isolation isolation_;
   ProcessFactory factory_;
   std::unique_ptr<SimFileSystem> disk_;
   NodeClock clock_;

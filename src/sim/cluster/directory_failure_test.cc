@@ -25,7 +25,7 @@ struct DirectoryFailure : ::testing::Test {
                                    properties["broker.heartbeat.interval.ms"] = "500";
                                    return std::make_unique<NodeProcess>(runtime, std::move(properties));
                                  },
-                                 {.lanes = 2, .disk = {}});
+                                 {.lanes = 2, .disk = {}, .isolation = kIsolated});
   SimNode& client = world.add_node("client");
 
   NodeProcess& process() { return node.process<NodeProcess>(); }

@@ -13,7 +13,8 @@ config::Properties single_node_properties(const std::string& host) {
 }
 
 NodeProcess::NodeProcess(io::Runtime& runtime, config::Properties properties,
-                         std::optional<std::string> cluster_id) {
+                         std::optional<std::string> cluster_id)
+    : control_lane_(runtime.control_lane()) {
   auto options = server::parse_node_options(std::move(properties));
   ASSERT(options.has_value(), "the simulation's own configuration is right");
   options->cluster_id = std::move(cluster_id);

@@ -18,11 +18,14 @@ class NodeProcess final : public Process {
   bool has_stopped() const { return stopped_; }
   const std::optional<Error>& failure() const {
     return failure_;
-  }                               // it gave up; a real process would have ended
-  void stop() { node_->stop(); }  // on lane 0
+  }  // it gave up; a real process would have ended
+  void stop() {
+    control_lane_.run([this] { node_->stop(); });
+  }
   server::NodeInside inside() const { return node_->inside(); }  // between two of its tasks
 
  private:
+  io::Lane& control_lane_;
   std::unique_ptr<server::Node> node_;
   bool running_ = false;
   bool stopped_ = false;

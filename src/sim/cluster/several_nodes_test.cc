@@ -137,9 +137,12 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
     properties["broker.session.timeout.ms"] = "3000";
     properties["broker.heartbeat.interval.ms"] = "500";
     for (const auto& [key, value] : more_) properties[key] = value;
-    nodes_[id] = &world_.add_node(name(id), [properties](io::Runtime& runtime) {
-      return std::make_unique<NodeProcess>(runtime, properties, "c2V2ZXJhbC1ub2Rlcy0wMQ");
-    });
+    nodes_[id] = &world_.add_node(name(id),
+                                  [properties](io::Runtime& runtime) {
+                                    return std::make_unique<NodeProcess>(runtime, properties,
+                                                                         "c2V2ZXJhbC1ub2Rlcy0wMQ");
+                                  },
+                                  {.isolation = kIsolated});
   }
 
   std::string voters_;

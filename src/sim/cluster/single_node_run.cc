@@ -86,6 +86,7 @@ void SingleNodeRun::build() {
   }
   NodeOptions machine;
   machine.lanes = plan_.lanes;
+  machine.isolation = kIsolated;
   node_ = &world_.add_node(
       "broker",
       [this](io::Runtime& runtime) {

@@ -148,9 +148,11 @@ class UnformattedNodes : public ::testing::TestWithParam<uint64_t> {
     return properties;
   }
   void add(int id, const std::string& roles) {
-    nodes_[id] = &world_.add_node(name(id), [properties = properties_of(id, roles)](io::Runtime& runtime) {
-      return std::make_unique<NodeProcess>(runtime, properties);
-    });
+    nodes_[id] = &world_.add_node(name(id),
+                                  [properties = properties_of(id, roles)](io::Runtime& runtime) {
+                                    return std::make_unique<NodeProcess>(runtime, properties);
+                                  },
+                                  {.isolation = kIsolated});
   }
   void format(int id, const std::string& cluster, const std::string& release,
               server::FirstVoters voters = server::FirstVoters::kConfigured,

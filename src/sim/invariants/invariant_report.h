@@ -4,7 +4,7 @@
 //   I4 candidate completeness         I5 replication quorum           I6 high watermark
 //   I7 last stable offset             I8 log offsets and epochs       I9 one metadata image an offset
 //   I10 votes are durable             I11 producer state              I12 one owner of a group's partition
-//   I17 answered or failed            history (check_history)         liveness
+//   I17 answered or failed            history (check_history)         liveness                        isolation
 #pragma once
 #include <string>
 #include <string_view>

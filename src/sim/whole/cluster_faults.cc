@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "sim/whole/stalled_disks.h"
+
 namespace moldau::sim {
 namespace {
 
@@ -73,7 +75,7 @@ void ClusterFaults::strike() {
     case 4:
     case 5: return lose_power(node);
     case 6: return crash_at_disk_call(node);
-    case 7: return pause(node);
+    case 7: return c_.plan().disk_stalls && dice_.chance(50) ? stall_disk(node) : pause(node);
     case 8: return stop_cleanly(node);
     case 9: return dice_.chance(50) ? fail_sync(node) : fail_writes(node);
     case 10: return dice_.chance(70) ? fill_disk(node) : use_up_descriptors(node);
@@ -86,7 +88,7 @@ void ClusterFaults::strike() {
     case 17: return drop_connections(node);
     case 18: return slow_down(node);
     case 19: return outlive_isr_change(node);
-    case 20:
+    case 20: return c_.plan().disk_stalls ? stall_disk(node) : hang_works(node);
     case 21: return hang_works(node);
     default: return jump_clock(node);
   }
@@ -221,6 +223,13 @@ void ClusterFaults::fill_disk(Node& node) {
   SimFileSystem& disk = node.machine->disk();
   disk.set_capacity(disk.used_bytes() + static_cast<int64_t>(dice_.below(20'000)));
   c_.world().after(how_long, [&node] { node.machine->disk().set_capacity(int64_t{1} << 40); });
+}
+
+void ClusterFaults::stall_disk(Node& node) {
+  if (!node.running() || !node.is_broker) return;
+  c_.rare().met("fault: a data disk stalls");
+  const Duration how_long = ms(200 + dice_.below(5000));
+  stall_data_disk(c_, node, how_long, dice_.chance(40));
 }
 
 // No node may give up, and no directory may go offline.

@@ -32,6 +32,7 @@ class ClusterFaults {
   void fail_sync(Node& node);
   void fail_writes(Node& node);
   void fill_disk(Node& node);
+  void stall_disk(Node& node);
   void use_up_descriptors(Node& node);
   void cut(Node& node);
   void isolate(Node& node);

@@ -22,7 +22,7 @@ std::optional<Reply<typename Request::Response>> ClusterOperator::call(const Req
   const auto broker = std::ranges::find_if(cluster_.nodes(), [](const ClusterWorld::Node& node) {
     return node.is_broker && !node.ill && node.running() && node.process().is_running();
   });
-  if (broker == cluster_.nodes().end()) return std::nullopt;
+  if (!to_ && broker == cluster_.nodes().end()) return std::nullopt;
   const auto state = std::make_shared<Call>();
   auto on_open = [state, &request, version](const std::shared_ptr<KafkaConnection>& connection) {
     if (!connection) state->done = true;
@@ -34,7 +34,7 @@ std::optional<Reply<typename Request::Response>> ClusterOperator::call(const Req
     });
   };
   SimNode& client = cluster_.client();
-  client.post([&client, to = io::Endpoint{broker->machine->name(), 9092}, on_open] {
+  client.post([&client, to = to_ ? *to_ : io::Endpoint{broker->machine->name(), 9092}, on_open] {
     KafkaConnection::open(client.runtime(), *client.runtime().lanes().front(), to, on_open);
   });
   cluster_.until([&] { return state->done; }, kClientPatience);

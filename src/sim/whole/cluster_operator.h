@@ -15,7 +15,9 @@ namespace moldau::sim {
 
 class ClusterOperator {
  public:
-  ClusterOperator(ClusterWorld& cluster, std::string topic) : cluster_(cluster), topic_(std::move(topic)) {}
+  // Without `to`, requests go to a healthy broker.
+  ClusterOperator(ClusterWorld& cluster, std::string topic, std::optional<io::Endpoint> to = std::nullopt)
+      : cluster_(cluster), topic_(std::move(topic)), to_(std::move(to)) {}
 
   ErrorCode set_config(std::string_view key, std::string_view value);
   ErrorCode reassign(std::optional<std::vector<int32_t>> replicas);  // nullopt cancels
@@ -27,6 +29,7 @@ class ClusterOperator {
 
   ClusterWorld& cluster_;
   const std::string topic_;
+  const std::optional<io::Endpoint> to_;
 };
 
 }  // namespace moldau::sim

@@ -39,6 +39,7 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
     plan.brokers = plan.replicas = 4 + static_cast<int>(prng.below(2));
     plan.k = 2 + static_cast<int>(prng.below(2));
   }
+  plan.disk_stalls = prng.chance(30);
   return plan;
 }
 

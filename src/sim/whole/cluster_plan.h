@@ -5,6 +5,7 @@
 
 #include "base/time.h"
 #include "sim/prng.h"
+#include "sim/sim_runtime.h"
 
 namespace moldau::sim {
 
@@ -41,6 +42,8 @@ struct ClusterPlan {
   bool administration = false;
   bool clock_faults = false;
   bool disk_full = false;
+  bool disk_stalls = false;  // of the data disk; the metadata log then has a disk of its own
+  Isolation isolation = kIsolated;
   Duration faulty{};
   Duration between_faults{};
 

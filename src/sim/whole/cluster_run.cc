@@ -12,6 +12,7 @@
 #include "sim/whole/cluster_consumer.h"
 #include "sim/whole/cluster_faults.h"
 #include "sim/whole/cluster_producer.h"
+#include "sim/whole/stalled_disks.h"
 
 namespace moldau::sim {
 namespace {
@@ -62,6 +63,7 @@ class ClusterRun {
   bool begin();
   void add_producers(const PartitionTarget& target, int32_t& client);
   void start_clients();
+  void stall_disks();
   void be_unsafe();
   std::set<int> choose_core();
   void live();
@@ -150,6 +152,16 @@ void ClusterRun::start_clients() {
       return least;
     });
   });
+}
+
+void ClusterRun::stall_disks() {
+  Prng& dice = cluster_.world().faults();
+  cluster_.world().run_for(300ms);
+  std::set<int> brokers;
+  for (const auto& node : cluster_.nodes())
+    if (node.is_broker && dice.chance(70)) brokers.insert(node.id);
+  check_isolation(cluster_, brokers, dice.chance(30));
+  if (cluster_.report().clean()) settle();
 }
 
 void ClusterRun::be_unsafe() {
@@ -350,7 +362,8 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (script) {
       script(cluster_, producers_);
     } else {
-      be_unsafe();
+      if (plan().disk_stalls) stall_disks();
+      if (cluster_.report().clean()) be_unsafe();
       if (cluster_.report().clean()) live();
     }
     if (cluster_.report().clean()) settle();

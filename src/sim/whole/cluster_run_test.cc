@@ -49,6 +49,8 @@ constexpr const char* kMustBeMet[] = {
     "the active controller changed",
     "fault: a change of an ISR outlives its broker",
     "fault: a clogged link",
+    "fault: a data disk stalls",
+    "a stalled lane was reported",
     "fault: a disk is full",
     "fault: a node is isolated",
     "fault: a one-way cut",

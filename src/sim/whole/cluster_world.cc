@@ -48,6 +48,7 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   properties["log.message.timestamp.after.max.ms"] = std::to_string(INT64_MAX);  // clocks differ by hours
   properties["min.insync.replicas"] = std::to_string(plan.min_isr);
   properties["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(plan.snapshot_every_bytes);
+  if (plan.disk_stalls) properties["metadata.log.dir"] = "/metadata";
   if (plan.under_replicated) properties["enable.under.replicated.topic.creation"] = "true";
   if (plan.snapshot_every_bytes < 100'000) {
     properties["internal.metadata.log.segment.bytes"] = "4096";
@@ -96,6 +97,7 @@ void ClusterWorld::add(int id, bool controller, bool broker, const std::string& 
   const config::Properties properties = properties_of(id, controller, broker, voters, plan_);
   NodeOptions machine;
   machine.lanes = plan_.lanes;
+  machine.isolation = plan_.isolation;
   if (plan_.clock_faults) {
     machine.clock_drift_ppm = world_.faults().between(-1000, 1000);
     machine.wall_offset_ms = world_.faults().between(-3'600'000, 3'600'000);

@@ -168,7 +168,7 @@ void StartRun::add(const StartNode& given) {
   node->machine = &world_.add_node(
       name_of(given.id),
       [properties](io::Runtime& runtime) { return std::make_unique<NodeProcess>(runtime, properties); },
-      {.lanes = plan_.lanes});
+      {.lanes = plan_.lanes, .isolation = kIsolated});
   // Its first start is a later one, on a disk that is as the plan says.
   world_.crash(*node->machine, Crash::kPowerLoss);
   if (given.is_formatted) format(*node->machine, given);
