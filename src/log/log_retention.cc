@@ -15,6 +15,20 @@ bool is_gone(const io::IoStatus& status) {
   return !status && status.error().kind == io::IoError::Kind::kNotFound;
 }
 
+// `reasons`: "segment N (B bytes): cause". Consecutive segments with the same cause share a line.
+std::vector<std::string> summarize_deletions(const std::vector<std::string>& reasons) {
+  const auto cause = [&](size_t i) { return reasons[i].substr(reasons[i].find(':')); };
+  const auto segment = [&](size_t i) { return reasons[i].substr(0, reasons[i].find(" (")); };
+  std::vector<std::string> lines;
+  for (size_t first = 0, end = 0; first < reasons.size(); first = end) {
+    while (end < reasons.size() && cause(end) == cause(first)) ++end;
+    lines.push_back(end - first == 1 ? reasons[first]
+                                     : std::to_string(end - first) + " segments, from " + segment(first) +
+                                           " to " + segment(end - 1) + cause(first));
+  }
+  return lines;
+}
+
 }  // namespace
 
 bool RetentionScan::expired(Candidate& candidate) {
@@ -231,7 +245,8 @@ void SegmentRemoval::remove() {
 
 Status Log::complete_removal(const SegmentRemoval& removal) {
   --works_outstanding_, --retaining_;
-  for (const std::string& reason : removal.reasons_) logger_.info("log", name() + ": deleted " + reason);
+  for (const std::string& line : summarize_deletions(removal.reasons_))
+    logger_.info("log", name() + ": deleted " + line);
   dropped_.insert(dropped_.begin(), removal.left_.begin(), removal.left_.end());
   if (!removal.outcome_) return retention_failed("delete old segments", removal.outcome_.error());
   return {};
