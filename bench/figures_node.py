@@ -16,10 +16,10 @@ TOPICS, PARTITIONS = 10, 1000
 _many = {}
 
 
-def _fill(subject):
+def _fill(subject, topics=TOPICS):
     """A small batch into each partition."""
     records = batch([b"x" * 1024], int(time.time() * 1000))
-    for n in range(TOPICS):
+    for n in range(topics):
         subject.create(f"many-{n}", PARTITIONS)
         answer = call(subject.port, "Produce", 9, {"acks": -1, "timeout_ms": 60000, "topic_data": [
             {"name": f"many-{n}", "partition_data": [{"index": p, "records": records} for p in range(PARTITIONS)]}]})
@@ -60,6 +60,20 @@ def _many_partitions(setting):
 
 def _of_many(what):
     return lambda setting: {name: values[what] for name, values in _many_partitions(setting).items()}
+
+
+def _stop_after_writing(setting):
+    """Seconds from SIGTERM to the end of the process, with 2,000 partitions that have unflushed records."""
+    out = {name: [] for name in setting.brokers()}
+    for n in range(setting.options.runs):
+        for name in setting.brokers():
+            subject = new_subject(name, setting.folder / f"{name}-{n}").start()
+            try:
+                _fill(subject, topics=2)
+                out[name].append(subject.broker.stop(within=300))
+            finally:
+                subject.stop()
+    return out
 
 
 # ---- idle connections
@@ -140,6 +154,7 @@ FIGURES = [
     Figure("many-memory", "10,000 partitions, one batch in each: resident memory above idle", "MB", _of_many("memory"), at_most=100),
     Figure("many-clean", "10,000 partitions: clean restart until all are led", "s", _of_many("clean"), share_of_kafka=1 / 5),
     Figure("many-killed", "10,000 partitions: restart after kill -9", "s", _of_many("killed"), share_of_kafka=1 / 3),
+    Figure("many-stop", "2,000 freshly written partitions: clean stop", "s", _stop_after_writing, at_most=10),
     Figure("connections", "5,000 idle connections: memory each", "KB", _idle_connections, at_most=16),
     Figure("open-beside", "open loop as above beside 100 MB/s of cold reads and a topic that is compacted: p99.9", "ms", _beside_old_data,
            share_of_kafka=0.6),
