@@ -77,7 +77,8 @@ int32_t Log::segment_count() const {
 
 std::vector<Log::SegmentInfo> Log::segments() const {
   std::vector<SegmentInfo> out;
-  for (const auto& segment : segments_) out.push_back({segment->base, segment->size});
+  for (const auto& segment : segments_)
+    out.push_back({segment->base, segment->size, segment->revision, !segment->growing, segment->swapping});
   return out;
 }
 
@@ -128,6 +129,8 @@ Result<bool> Log::advance_log_start(Offset to, Offset high_watermark) {
 
 void Log::on_renamed(const std::string& directory) {
   directory_ = directory;
+  ++layout_;  // cold reads that are under way use the old paths
+  for (auto& segment : segments_) segment->files.reset();
 }
 
 io::IoResult<std::shared_ptr<io::File>> Log::open_slot(FileSlot& slot, const Segment& segment,

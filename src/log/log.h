@@ -173,6 +173,9 @@ class Log {
   struct SegmentInfo {
     Offset base;
     int64_t size;
+    uint64_t revision = 0;  // while it stays the same, the segment's file only grows
+    bool sealed = false;    // its index files are complete
+    bool swapping = false;  // its files don't have their final names yet
   };
   std::vector<SegmentInfo> segments() const;
 
@@ -278,7 +281,8 @@ class Log {
   bool truncation_unfinished() const { return truncation_ != Truncation::kNone && !fenced_; }
   // Flushes everything, writes the snapshot and the last index entries. Only reading is allowed afterwards.
   Status close(WallMs now_ms);
-  // The directory has got this name; the log uses it from now on.
+  // The directory has got this name, or was copied there; the log uses it from now on. Also on the lane, while no work is
+  // outstanding.
   void on_renamed(const std::string& directory);
 
  private:

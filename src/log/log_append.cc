@@ -251,6 +251,7 @@ Status Log::begin_segment(Offset base, WallMs now_ms) {
   fresh->touched_ms = fresh->created_ms = now_ms;
   fresh->max_timestamp_known = fresh->first_timestamp_known = true;
   fresh->txn_entries = 0;
+  fresh->revision = layout_;
   fresh->jitter_ms = draw_jitter();
   segments_.push_back(std::move(fresh));
   recent_.clear();

@@ -191,7 +191,7 @@ void Log::install_cleaned(LogCleaning& c) {
   const auto at = segments_.begin() + static_cast<ptrdiff_t>(first);
   segments_.erase(at + 1, at + static_cast<ptrdiff_t>(group.count));
   segments_[first] = std::move(fresh);
-  ++layout_;
+  segments_[first]->revision = ++layout_;
   c.old_readers_ = std::exchange(readers_, std::make_shared<int>(0));
 }
 

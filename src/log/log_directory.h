@@ -64,6 +64,7 @@ class LogDirectory {
                                                     const Options& options);
 
   const std::string& root() const { return root_; }
+  io::FileSystem& files() const { return files_; }
   const std::optional<MetaProperties>& meta_properties() const { return meta_properties_; }
   const std::string& meta_properties_problem() const {
     return meta_properties_problem_;

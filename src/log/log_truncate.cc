@@ -121,6 +121,7 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
 
 Status Log::cut_segment(size_t index, Offset to, WallMs now_ms) {
   Segment& segment = *segments_[index];
+  segment.revision = layout_;
   SegmentView view = view_of(index);
   view.stem = segment.path(directory_, "");
   const auto at = SegmentSearch(&files_, view, SegmentSearch::Waiting::kAllowed).locate(to);
@@ -243,6 +244,7 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
   fresh->touched_ms = fresh->created_ms = now_ms;
   fresh->max_timestamp_known = fresh->first_timestamp_known = true;
   fresh->txn_entries = 0;
+  fresh->revision = layout_;
   fresh->jitter_ms = draw_jitter();
   segments_.push_back(std::move(fresh));
   log_end_ = start;

@@ -44,6 +44,7 @@ struct Segment {
 
   Offset base;
   int64_t size = 0;
+  uint64_t revision = 0;  // the log's layout_ when the segment was begun, truncated or compacted
   // Entries in the files of a segment that doesn't grow; kUnknownEntries until somebody had to look.
   int32_t offset_entries = kUnknownEntries;
   int32_t time_entries = kUnknownEntries;

@@ -218,7 +218,7 @@ void ReplicaFetcher::on_response(Result<Response> response) {
   if (stopped_) return;
   if (!response) {
     if (!std::exchange(failing_, true))
-      logger_.warn("replication", fmt::format("{}: can't fetch from {}:{}: {} {}", name_, leader_->at().host,
+      logger_.warn("replication", fmt::format("{}: cannot fetch from {}:{}: {} {}", name_, leader_->at().host,
                                               leader_->at().port, error_name(response.error().code),
                                               response.error().message));
     session_.on_lost();
@@ -290,7 +290,7 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
     case Follower::Step::kAskRange: ask_range(id, epoch); break;
     default:
       if (error != ErrorCode::kNone)
-        logger_.info("replication", fmt::format("{}: {}-{}: the leader answers {}", name_, it->topic,
+        logger_.info("replication", fmt::format("{}: {}-{}: the leader returned {}", name_, it->topic,
                                                 id.partition.value, error_name(error)));
       break;
   }
@@ -312,10 +312,15 @@ void ReplicaFetcher::run(std::shared_ptr<Batch> batch) {
         batch->finished.push_back({id, epoch, outcome});
         finish_one();
       };
-      if (const auto partition = lane.find(work.id))
+      const auto partition = lane.find(work.id);
+      if (!partition)
+        done({.error = ErrorCode::kNotLeaderOrFollower});
+      else if (!partition->paused())
         partition->append_fetched(std::move(work.fetched), done);
       else
-        done({.error = ErrorCode::kNotLeaderOrFollower});
+        partition->when_resumed([&resumed = *partition, fetched = std::move(work.fetched), done]() mutable {
+          resumed.append_fetched(std::move(fetched), done);
+        });
     }
     batch->works.clear();  // let go of the frame
     finish_one();
@@ -376,10 +381,10 @@ void ReplicaFetcher::work_on(const TopicPartition& id, LeaderEpoch epoch, LogWor
   };
   PartitionLane& lane = all_.lane(all_.lane_of(id));
   lane.lane().run([&lane, id, work = std::move(work), done = std::move(done)]() mutable {
-    if (const auto partition = lane.find(id))
-      work(*partition, std::move(done));
-    else
-      done({.error = ErrorCode::kNotLeaderOrFollower});
+    const auto partition = lane.find(id);
+    if (!partition) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    partition->when_resumed([&resumed = *partition, work = std::move(work),
+                             done = std::move(done)]() mutable { work(resumed, std::move(done)); });
   });
 }
 

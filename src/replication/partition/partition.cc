@@ -105,7 +105,7 @@ ErrorCode Partition::check_epoch(LeaderEpoch current_leader_epoch) const {
 }
 
 ErrorCode Partition::check_leader(LeaderEpoch current_leader_epoch) const {
-  if (resting()) return ErrorCode::kNotLeaderOrFollower;
+  if (unavailable()) return ErrorCode::kNotLeaderOrFollower;
   if (const ErrorCode error = check_epoch(current_leader_epoch); error != ErrorCode::kNone) return error;
   return leader_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
 }

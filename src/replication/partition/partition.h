@@ -14,6 +14,7 @@
 //   P7  nothing is appended while the checkpoint files may name offsets beyond the log's end: after a crash, new records there
 //       would count as durable and committed
 //   P8  DeleteRecords is acknowledged, and a follower reports a log start offset, only when that is in the checkpoint
+//   P9  while it is paused, the log's files neither change nor are read
 #pragma once
 #include <algorithm>
 #include <deque>
@@ -207,6 +208,13 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void hold_appends_until_checkpoint();
   // Forgets producers that have been idle for producer.id.expiration.ms.
   void expire_producers();
+  // P9, for a move to another log directory; needs has_log(). `idle` runs once no work is under way. The log stays on the lane
+  // and the partition keeps its role. Fetches get no records, append_own is refused, and retirement waits. Callers hold back
+  // append, find_offset and a follower's calls with when_resumed.
+  void pause(io::Task idle);
+  void resume();
+  bool paused() const { return paused_; }
+  void when_resumed(io::Task task);  // at once if it isn't paused
   // Calls `ready` once no work is under way; then the log may be taken. No new works begin.
   void retire(io::Task ready);
   std::unique_ptr<Log> take_log();
@@ -301,7 +309,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
         });
   }
   void work_done();
-  bool resting() const { return retired_ || cutting_; }  // no new works begin
+  bool unavailable() const { return retired_ || cutting_; }  // requests are refused
+  bool resting() const { return unavailable() || paused_; }  // no new works begin
   void broke(const Error& error) const;
   void append_failed(const Error& error);
   void append_succeeded();
@@ -352,6 +361,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Checkpointed before_cut_{};
   io::Task when_idle_;  // of the cut that waits for works
   std::vector<io::Task> when_back_;
+  bool paused_ = false;  // P9
+  std::vector<io::Task> when_resumed_;
   std::shared_ptr<CleaningRun> cleaning_;
   bool uncleanable_ = false;  // damage was met; until the log is opened anew
   bool retired_ = false;

@@ -18,13 +18,13 @@ constexpr int64_t kLongestFlushMs = 365LL * 24 * 3600 * 1000;  // more is never
 void Partition::work_done() {
   if (--works_ > 0) return;
   if (when_idle_) return std::exchange(when_idle_, {})();
-  if (when_retired_) std::exchange(when_retired_, {})();
+  if (when_retired_ && !paused_) std::exchange(when_retired_, {})();
 }
 
 // `done` is kept in this partition and called while it lives, so it must not own it.
 void Partition::flush(FlushDone done) {
   flush_waiters_.push_back(std::move(done));
-  if (!flushing_ && !cutting_) start_flush();
+  if (!flushing_ && !cutting_ && !paused_) start_flush();
 }
 
 void Partition::start_flush() {
@@ -56,7 +56,8 @@ void Partition::start_flush() {
     for (FlushDone& done : waiters)
       if (done) done(status);
     // What was appended meanwhile goes with the next one, all together.
-    if (!self.flush_waiters_.empty() && !self.flushing_ && !self.cutting_) self.start_flush();
+    if (!self.flush_waiters_.empty() && !self.flushing_ && !self.cutting_ && !self.paused_)
+      self.start_flush();
     if (status || self.log_->fenced()) return;
     self.flush_within(kFlushAgainAfterMs);
   });
@@ -89,6 +90,30 @@ void Partition::expire_producers() {
   log_->producers().remove_expired(host_->lane.clock().wall_ms(), options_.log.producer_id_expiration_ms);
 }
 
+void Partition::pause(io::Task idle) {
+  ASSERT(has_log() && !paused_, "P9");
+  paused_ = true;
+  if (cleaning_) cleaning_->stop();
+  if (works_ == 0) return idle();
+  when_idle_ = std::move(idle);
+}
+
+void Partition::resume() {
+  paused_ = false;
+  when_idle_ = nullptr;
+  ++works_;  // retirement waits for the rest of this function
+  if (!flush_waiters_.empty() && !flushing_) start_flush();
+  for (io::Task& task : std::exchange(when_resumed_, {})) task();
+  ++host_->news;
+  for (auto* listeners : {&listeners_, &log_end_listeners_}) tell_growth(*listeners, INT32_MAX);
+  work_done();
+}
+
+void Partition::when_resumed(io::Task task) {
+  if (!paused_) return task();
+  when_resumed_.push_back(std::move(task));
+}
+
 void Partition::retire(io::Task ready) {
   stop_leading();
   retired_ = true;
@@ -100,7 +125,7 @@ void Partition::retire(io::Task ready) {
   retention_timer_.cancel();
   flush_timer_.cancel();
   when_flushed_ = nullptr;
-  if (works_ == 0 && !cutting_) return ready();
+  if (works_ == 0 && !cutting_ && !paused_) return ready();
   when_retired_ = std::move(ready);
 }
 

@@ -143,7 +143,7 @@ void Partition::restart_in(LeaderEpoch epoch, LeaderRange leader, FollowDone don
 
 // Waits until no work is under way; then the log is the pool's.
 void Partition::cut(Cut how, FollowDone done) {
-  ASSERT(!cutting_, "P4");
+  ASSERT(!cutting_ && !paused_, "P4, P9");
   before_cut_ = checkpointed();
   cutting_ = true;
   if (cleaning_) cleaning_->stop();

@@ -99,6 +99,21 @@ void collect(size_t count, std::move_only_function<void(std::vector<Outcome>)> d
   collector->finish_one();
 }
 
+// Runs `call(later)` once the partition is resumed, in the order of arrival.
+template <class Outcome, class Call>
+std::nullopt_t after_pause(Partition& partition, Later<Outcome>& later, Call call) {
+  struct Taken final : Later<Outcome> {
+    std::move_only_function<void(Outcome)> done;
+    std::move_only_function<void(Outcome)> take() override { return std::move(done); }
+  };
+  partition.when_resumed([&partition, call = std::move(call), done = later.take()]() mutable {
+    Taken taken;
+    taken.done = std::move(done);
+    if (auto outcome = call(partition, taken)) taken.done(std::move(*outcome));
+  });
+  return std::nullopt;
+}
+
 }  // namespace
 
 void PartitionLane::append(const ports::AppendRequest& request, const Indexes& parts,
@@ -108,12 +123,15 @@ void PartitionLane::append(const ports::AppendRequest& request, const Indexes& p
         const ports::AppendPart& part = request.parts[parts[i]];
         const auto partition = find(part.partition);
         if (!partition) return ports::AppendOutcome{.error = error_of_missing(part.partition)};
-        return partition->append({request.frame.span().subspan(part.position, part.size),
-                                  request.acks,
-                                  request.produce_version,
-                                  request.timeout_ms,
-                                  {request.copies}},
-                                 later);
+        const Partition::AppendCall call{request.frame.span().subspan(part.position, part.size),
+                                         request.acks,
+                                         request.produce_version,
+                                         request.timeout_ms,
+                                         {request.copies}};
+        if (!partition->paused()) return partition->append(call, later);
+        return after_pause(*partition, later, [call, frame = request.frame](Partition& resumed, auto& then) {
+          return resumed.append(call, then);
+        });
       });
 }
 
@@ -124,14 +142,16 @@ void PartitionLane::fetch(std::shared_ptr<const ports::FetchRequest> request, In
 
 void PartitionLane::list_offsets(const std::vector<ports::OffsetQuery>& queries, const Indexes& parts,
                                  ports::OffsetsDone done) {
-  collect<ports::OffsetAnswer>(parts.size(), std::move(done),
-                               [&](size_t i, auto& later) -> std::optional<ports::OffsetAnswer> {
-                                 const ports::OffsetQuery& query = queries[parts[i]];
-                                 const auto partition = find(query.partition);
-                                 if (!partition)
-                                   return ports::OffsetAnswer{.error = error_of_missing(query.partition)};
-                                 return partition->find_offset(query, later);
-                               });
+  collect<ports::OffsetAnswer>(
+      parts.size(), std::move(done), [&](size_t i, auto& later) -> std::optional<ports::OffsetAnswer> {
+        const ports::OffsetQuery& query = queries[parts[i]];
+        const auto partition = find(query.partition);
+        if (!partition) return ports::OffsetAnswer{.error = error_of_missing(query.partition)};
+        if (!partition->paused()) return partition->find_offset(query, later);
+        return after_pause(*partition, later, [query](Partition& resumed, auto& then) {
+          return resumed.find_offset(query, then);
+        });
+      });
 }
 
 std::vector<ports::EpochAnswer> PartitionLane::end_offsets_for_epochs(

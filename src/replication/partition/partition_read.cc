@@ -16,7 +16,7 @@ Offset Partition::readable_end(const ports::FetchRequest& request) const {
 }
 
 ErrorCode Partition::check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const {
-  if (resting()) return ErrorCode::kNotLeaderOrFollower;
+  if (unavailable()) return ErrorCode::kNotLeaderOrFollower;
   if (const ErrorCode error = check_epoch(part.current_leader_epoch); error != ErrorCode::kNone) return error;
   if (!leader_ && !request.any_replica) return ErrorCode::kNotLeaderOrFollower;
   if (!request.replica || leader_->knows(request.replica->id)) return ErrorCode::kNone;
@@ -44,7 +44,7 @@ Partition::Read Partition::read(const ports::FetchRequest& request, const ports:
     if (outcome.preferred_replica) return read;
   }
   if (diverges(part, outcome)) return read;
-  if (!is_held_back(request)) read_log(request, part, limits, answered, read);
+  if (!paused_ && !is_held_back(request)) read_log(request, part, limits, answered, read);
   if (request.replica && limits.first && !read.cold && outcome.error == ErrorCode::kNone)
     on_follower_fetch(request, part, outcome);
   outcome.settled = is_settled(request, part, outcome);
