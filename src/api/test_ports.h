@@ -318,6 +318,15 @@ class TestVoting final : public ports::VotingPort {
 class TestLogDirs final : public ports::LogDirsPort {
  public:
   void describe(io::Lane&, std::function<void(std::vector<ports::LogDir>)> done) override { done(dirs); }
+  void alter(io::Lane&, std::vector<ports::ReplicaLogDir> replicas,
+             std::function<void(std::vector<ErrorCode>)> done) override {
+    std::vector<ErrorCode> errors;
+    for (const ports::ReplicaLogDir& replica : replicas) {
+      const auto dir = std::ranges::find(dirs, replica.path, &ports::LogDir::path);
+      errors.push_back(dir == dirs.end() ? ErrorCode::kLogDirNotFound : dir->error);
+    }
+    done(std::move(errors));
+  }
   std::vector<ports::LogDir> dirs;
 };
 

@@ -13,8 +13,10 @@ namespace moldau::ports {
 struct LogDirPartition {
   std::string topic;
   PartitionId partition;
-  int64_t size = 0;        // bytes of its segments
-  int64_t offset_lag = 0;  // how far its end is behind the high watermark
+  int64_t size = 0;  // bytes of its segments
+  int64_t offset_lag =
+      0;  // how far its end is behind the high watermark; a future replica's, behind the log's end
+  bool is_future = false;  // the replica is being moved here
 };
 
 struct LogDir {
@@ -26,11 +28,20 @@ struct LogDir {
   Uuid directory_id;
 };
 
+struct ReplicaLogDir {
+  std::string topic;
+  PartitionId partition;
+  std::string path;  // where the replica is to be
+};
+
 class LogDirsPort {
  public:
   virtual ~LogDirsPort() = default;
   // From any lane; `done` runs on `from`, once, with all directories in the order of log.dirs.
   virtual void describe(io::Lane& from, std::function<void(std::vector<LogDir>)> done) = 0;
+  // From any lane; `done` runs on `from`, once, with an error code for each replica, when their moves have begun (KIP-113).
+  virtual void alter(io::Lane& from, std::vector<ReplicaLogDir> replicas,
+                     std::function<void(std::vector<ErrorCode>)> done) = 0;
 };
 
 }  // namespace moldau::ports

@@ -63,6 +63,12 @@ LogCleanerOptions cleaner_options(const config::BrokerValues& values) {
           .backoff_ms = integer("log.cleaner.backoff.ms")};
 }
 
+ReplicaMoveOptions move_options(const config::BrokerValues& values, size_t directories) {
+  const auto threads = config::parse_integer(text_of("num.replica.alter.log.dirs.threads", values));
+  const auto rate = config::parse_integer(text_of("replica.alter.log.dirs.io.max.bytes.per.second", values));
+  return {static_cast<int>(threads.value_or(static_cast<int64_t>(directories))), rate.value_or(INT64_MAX)};
+}
+
 }  // namespace
 
 BrokerSide::BrokerSide(Parts parts, Events events)
@@ -88,6 +94,7 @@ void BrokerSide::build_partitions() {
   const size_t missing = options_.log_dirs.size() - parts_.storage.directories.size();
   directories_ = std::make_unique<DataDirectories>(home_, runtime_.pool(),
                                                    std::move(parts_.storage.directories), threads, missing);
+  for (size_t i = 0; i < directories_->roots(); ++i) directories_->set_id(i, directory_id(i));
   std::vector<std::unique_ptr<PartitionLane>> lanes;
   for (io::Lane* lane : runtime_.lanes()) {
     lanes.push_back(std::make_unique<PartitionLane>(*lane, runtime_.pool(), runtime_.logger(),
@@ -104,7 +111,13 @@ void BrokerSide::build_partitions() {
       [this](const ClusterImage& image, std::string_view topic) {
         return topic_options(options_, image, topic);
       },
-      [this](size_t root, const Error& error) { on_root_failed(root, error); }, replication_->following()});
+      [this](size_t root, const Error& error) { on_root_failed(root, error); }, replication_->following(),
+      [this](const ClusterImage& image, const TopicPartition& id) {
+        const TopicImage* topic = image.topic(id.topic_id);
+        if (topic && image.metadata_version().directory_assignment)
+          report_directory(id.topic_id, *topic, id.partition);
+      }});
+  assignment_->moves().set_options(move_options({options_.given}, options_.log_dirs.size()));
   for (size_t i = 0; i < partitions_->lanes(); ++i) {
     PartitionHost& host = *partitions_->lane(i).host();
     host.on_broken = [this](const TopicPartition& id, const Error& error) {
@@ -160,7 +173,8 @@ void BrokerSide::build_upkeep() {
                           options_.integer("log.retention.check.interval.ms")});
   cleaner_ = std::make_unique<LogCleaner>(
       LogCleaner::Parts{home_, runtime_.logger(), runtime_.random(), *partitions_,
-                        [this] { assignment_->checkpoint([] {}); }},
+                        [this] { assignment_->checkpoint([] {}); },
+                        [this](const TopicPartition& id) { return assignment_->moves().is_moving(id); }},
       cleaner_options({options_.given}));
 }
 
@@ -215,6 +229,11 @@ void BrokerSide::report_directories(const ClusterImage& image, const ClusterDelt
 void BrokerSide::report_directory(const Uuid& topic_id, const TopicImage& topic, PartitionId partition) {
   const TopicPartition id{topic_id, partition};
   const PartitionRegistration* registration = topic.partition(partition);
+  if (registration && assignment_->is_lost(id)) {
+    // A move that was announced and then failed: the controller must not take the replica for online.
+    const auto assigned = directories_->root_of(registration->directory_of(options_.node_id));
+    if (assigned && !directories_->failed(*assigned)) return reports_->report(id, kLostDirectory);
+  }
   const auto root = assignment_->root_of(id);
   if (!registration || !root || !registration->replicas.contains(options_.node_id))
     return reports_->forget(id);
@@ -251,6 +270,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
                           [](const auto& c) { return c.type == ConfigType::kBroker; })) {
     const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
     cleaner_->set_options(cleaner_options(values));
+    assignment_->moves().set_options(move_options(values, options_.log_dirs.size()));
     const auto threads = config::parse_integer(text_of("num.recovery.threads.per.data.dir", values));
     directories_->set_recovery_threads(static_cast<int>(threads.value_or(1)));
   }

@@ -35,6 +35,7 @@ void put(protocol::DescribeLogDirsResponse& response, const ports::LogDir& dir,
     partition.partition_index = p.partition.value;
     partition.partition_size = p.size;
     partition.offset_lag = p.offset_lag;
+    partition.is_future_key = p.is_future;
   }
 }
 
@@ -63,56 +64,26 @@ void handle_describe_log_dirs(Services& services, Call call) {
       });
 }
 
-namespace {
-
-// The replicas' wishes: for each partition the directory that comes last.
-using Moves = std::map<LogDirPartition, std::string>;
-
-// The partitions in each log directory, by its path.
-using HostedPartitions = std::map<std::string, std::set<LogDirPartition>>;
-
-HostedPartitions hosted_in(const std::vector<ports::LogDir>& dirs) {
-  HostedPartitions hosted;
-  for (const ports::LogDir& dir : dirs) {
-    auto& partitions = hosted[dir.path];
-    for (const ports::LogDirPartition& p : dir.partitions) partitions.emplace(p.topic, p.partition.value);
-  }
-  return hosted;
-}
-
-ErrorCode outcome_of(const Services& services, const io::Lane& lane, const LogDirPartition& which,
-                     const std::string& path, const HostedPartitions& dirs) {
-  // The copy's directory would be named TOPIC-INDEX.UUID-future: file names end at 255.
-  if (which.first.size() + 1 + std::to_string(which.second).size() + 40 > 255)
-    return ErrorCode::kInvalidTopicException;
-  const auto target = dirs.find(path);
-  if (target == dirs.end()) return ErrorCode::kLogDirNotFound;
-  const TopicImage* topic = services.image(lane).topic(which.first);
-  if (!topic || !topic->partition(PartitionId(which.second))) return ErrorCode::kUnknownTopicOrPartition;
-  return target->second.contains(which) ? ErrorCode::kNone : ErrorCode::kKafkaStorageError;
-}
-
-}  // namespace
-
 void handle_alter_replica_log_dirs(Services& services, Call call) {
   const auto request = call.decode<protocol::AlterReplicaLogDirsRequest>();
   if (!request) return;
-  Moves moves;
+  std::map<LogDirPartition, std::string_view> paths;  // a partition's last directory counts
   for (const auto& dir : request->dirs)
     for (const auto& topic : dir.topics)
-      for (int32_t index : topic.partitions) moves[{std::string(topic.name), index}] = dir.path;
+      for (int32_t index : topic.partitions) paths[{std::string(topic.name), index}] = dir.path;
+  std::vector<ports::ReplicaLogDir> replicas;
+  for (const auto& [which, path] : paths)
+    replicas.push_back({which.first, PartitionId(which.second), std::string(path)});
   io::Lane& lane = call.lane();
   auto open = std::make_shared<Call>(std::move(call));
-  services.broker->log_dirs.describe(lane, [&services, open,
-                                            moves = std::move(moves)](std::vector<ports::LogDir> dirs) {
+  services.broker->log_dirs.alter(lane, replicas, [open, replicas](const std::vector<ErrorCode>& errors) {
     protocol::AlterReplicaLogDirsResponse response;
-    const HostedPartitions hosted = hosted_in(dirs);
-    for (const auto& [which, path] : moves) {
-      if (response.results.empty() || response.results.back().topic_name != which.first)
-        response.results.emplace_back().topic_name = which.first;
+    for (size_t i = 0; i < replicas.size(); ++i) {
+      if (response.results.empty() || response.results.back().topic_name != replicas[i].topic)
+        response.results.emplace_back().topic_name = replicas[i].topic;
       auto& partition = response.results.back().partitions.emplace_back();
-      partition.partition_index = which.second;
-      partition.error_code = static_cast<int16_t>(outcome_of(services, open->lane(), which, path, hosted));
+      partition.partition_index = replicas[i].partition.value;
+      partition.error_code = static_cast<int16_t>(errors[i]);
     }
     open->reply(response);
   });

@@ -68,7 +68,7 @@ void AlterPartitionSender::on_reply(const Reply& reply) {
     }
   } else {
     p_.logger.warn("replication",
-                   "ISRs could not be changed, trying again: " + std::string(error_name(error)));
+                   "AlterPartition failed and will be retried: " + std::string(error_name(error)));
   }
   waiting_.merge(sent);  // what has no answer, unless there is something newer
   if (error == ErrorCode::kNone && sent.empty()) return send();

@@ -49,6 +49,8 @@ void Assignment::find_logs() {
     for (const FoundLog& log : p_.directories.root(root).found()) {
       if (log.parsed.kind == LogDirectoryKind::kLog) {
         found_.emplace(std::pair(log.parsed.topic, log.parsed.partition), std::pair(root, log));
+      } else if (log.parsed.kind == LogDirectoryKind::kFuture) {
+        futures_.emplace(std::pair(log.parsed.topic, log.parsed.partition), std::pair(root, log));
       } else if (log.parsed.kind == LogDirectoryKind::kDelete) {
         removed({root, log.name}, 0);  // an earlier run ended before it could
       }
@@ -98,7 +100,10 @@ void Assignment::run(const std::shared_ptr<Step>& step) {
 
 void Assignment::finish(const std::shared_ptr<Step>& step) {
   if (!closing_) {
-    if (std::exchange(first_, false)) set_strays_aside();
+    if (std::exchange(first_, false)) {
+      set_strays_aside();
+      restart_moves();
+    }
     const bool released = release_losses();
     if (std::exchange(checkpoint_after_step_, false) || released)
       return checkpoint([this, step] { finish(step); });
@@ -148,22 +153,22 @@ void Assignment::remove_one(const std::shared_ptr<Step>& step, const TopicPartit
   const Hosted hosted = hosted_.extract(id).mapped();
   log_ends_.forget(id);
   unfollow(id);
+  moves_.on_removed(id);
   ++step->pending;
   PartitionLane& lane = p_.partitions.lane(hosted.lane);
-  lane.lane().run([this, step, id, hosted, &lane] {
+  lane.lane().run([this, step, id, &lane] {
     const auto partition = lane.find(id);
     lane.remove(id);
-    partition->retire([this, step, hosted, partition] {
-      p_.lane.run([this, step, hosted, log = partition->take_log()]() mutable {
-        set_deleted_aside(step, hosted.place, std::move(log));
-      });
+    partition->retire([this, step, partition] {
+      p_.lane.run(
+          [this, step, log = partition->take_log()]() mutable { set_deleted_aside(step, std::move(log)); });
     });
   });
 }
 
 // Ends one thing that the step waits for.
-void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, DataDirectories::Place place,
-                                   std::unique_ptr<Log> log) {
+void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, std::unique_ptr<Log> log) {
+  const DataDirectories::Place place = p_.directories.place_of(*log);  // a move may just have changed it
   const int64_t delay_ms = log->options().file_delete_delay_ms;
   rename_deleted(step, place, delay_ms, std::move(log));
 }
@@ -180,10 +185,8 @@ void Assignment::rename_deleted(const std::shared_ptr<Step>& step, const DataDir
               [this, step, place, delay_ms] { rename_deleted(step, place, delay_ms, nullptr); },
               kRetryAfterShortageMs);
         }
-        const std::optional<Full>& full = full_[place.root];
         if (name)
-          removed({place.root, *name},
-                  full && p_.lane.clock().now() - full->last <= kFullAgain ? 0 : delay_ms);
+          removed({place.root, *name}, is_full(place.root) ? 0 : delay_ms);
         else
           fail_root(place.root, name.error());
         step->finish_one();
@@ -265,12 +268,12 @@ void Assignment::update_one(const std::shared_ptr<Step>& step, const TopicPartit
 
 void Assignment::set_strays_aside() {
   for (const auto& [which, found] : std::exchange(found_, {}))
-    set_stray_aside(found.first, found.second.name, "isn't this broker's according to the metadata");
+    set_stray_aside(found.first, found.second.name, "is not assigned to this broker in the metadata");
 }
 
 void Assignment::set_stray_aside(size_t root, const std::string& name, const char* why) {
-  p_.logger.warn(
-      "log", fmt::format("{}/{} {}; it is set aside as -stray", p_.directories.root(root).root(), name, why));
+  p_.logger.warn("log",
+                 fmt::format("{}/{} {}; renaming it to -stray", p_.directories.root(root).root(), name, why));
   p_.directories.rename({root, name}, LogDirectoryKind::kStray, p_.random.uuid(), nullptr,
                         [this, root](Result<std::string> renamed) {
                           if (renamed) return;
@@ -293,6 +296,10 @@ void Assignment::on_no_room(const TopicPartition& id, const Error& error) {
 
 void Assignment::on_room(const TopicPartition& id) {
   if (const auto hosted = hosted_.find(id); hosted != hosted_.end()) full_[hosted->second.place.root].reset();
+}
+
+bool Assignment::is_full(size_t root) const {
+  return full_[root] && p_.lane.clock().now() - full_[root]->last <= kFullAgain;
 }
 
 void Assignment::fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error) {
@@ -328,9 +335,10 @@ void Assignment::fail_root(size_t root, const Error& error) {
   for (const auto& [id, hosted] : hosted_)
     if (hosted.place.root == root) gone.push_back(id);
   const auto not_created = std::exchange(beside_[root].queue, {});
-  p_.logger.error("log", fmt::format("{} is offline from now on, with {} partitions: {}",
+  p_.logger.error("log", fmt::format("log directory {} is offline, with {} partitions: {}",
                                      p_.directories.root(root).root(), gone.size(), error.message));
   for (const TopicPartition& id : gone) lose(id);
+  moves_.on_root_failed(root);
   p_.on_root_failed(root, error);
   for (const auto& [id, creation] : not_created) create_elsewhere(id);
 }
@@ -341,6 +349,7 @@ void Assignment::lose(const TopicPartition& id) {
   hosted_.erase(id);
   log_ends_.forget(id);
   unfollow(id);
+  moves_.on_offline(id);
   PartitionLane& lane = p_.partitions.lane(p_.partitions.lane_of(id));
   lane.lane().post([&lane, id] {
     lane.set_offline(id, true);

@@ -48,12 +48,13 @@
 #include "replication/driver/checkpoints.h"
 #include "replication/driver/loading_lines.h"
 #include "replication/driver/replica_fetchers.h"
+#include "replication/driver/replica_moves.h"
 #include "replication/partition/log_end_reporter.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {
 
-class Assignment {
+class Assignment final : private ReplicaMoves::Host {
  public:
   // How partitions of other brokers are followed.
   struct Following {
@@ -71,6 +72,8 @@ class Assignment {
     // One of the directories, by its index, can't be used any more; the sentence says why. Its partitions are offline.
     std::function<void(size_t root, const Error&)> on_root_failed;
     Following following{};
+    // root_of() or is_lost() of a partition has changed, and not through a step.
+    std::function<void(const ClusterImage&, const TopicPartition&)> on_directory_changed{};
   };
   explicit Assignment(Parts parts);
 
@@ -90,8 +93,15 @@ class Assignment {
   void close(int64_t broker_epoch, DataDirectories::Done done);
   LogEndReporter& log_ends() { return log_ends_; }
   size_t hosted() const { return hosted_.size(); }
-  // The index of the directory that a partition lies in, or will lie in once it is created.
+  // The index of the directory that a partition lies in, or will lie in once it is created or swapped.
   std::optional<size_t> root_of(const TopicPartition& id) const;
+  std::optional<DataDirectories::Place> place_of(const TopicPartition& id) const override;
+  bool is_lost(const TopicPartition& id) const {
+    return lost_.contains(id);
+  }  // in a directory that is offline
+  // AlterReplicaLogDirs. A replica that isn't here yet will be created in `root`.
+  void move_replica(const std::string& topic, PartitionId partition, size_t root, ReplicaMoves::Done done);
+  ReplicaMoves& moves() { return moves_; }
   // Replicas of this broker that it can't serve: their directory has failed, or had no room for them.
   size_t offline() const { return offline_.size() + lost_.size(); }
   // Replicas whose logs, at the start, were gone or ended before what the checkpoints know as committed.
@@ -130,6 +140,7 @@ class Assignment {
     Partition::Identity identity;
     size_t root = 0;
     Partition::Checkpointed now;
+    std::optional<size_t> future_root{};  // of a move
   };
   struct Loss {  // A6
     size_t root = 0;
@@ -146,8 +157,7 @@ class Assignment {
   void finish(const std::shared_ptr<Step>& step);
   void remove_deleted(const std::shared_ptr<Step>& step);
   void remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id);
-  void set_deleted_aside(const std::shared_ptr<Step>& step, DataDirectories::Place place,
-                         std::unique_ptr<Log> log);
+  void set_deleted_aside(const std::shared_ptr<Step>& step, std::unique_ptr<Log> log);
   void rename_deleted(const std::shared_ptr<Step>& step, const DataDirectories::Place& place,
                       int64_t delay_ms, std::unique_ptr<Log> log);
   void hurry_removals();
@@ -162,11 +172,22 @@ class Assignment {
   void update_one(const std::shared_ptr<Step>& step, const TopicPartition& id, bool options_changed);
   void set_strays_aside();
   void set_stray_aside(size_t root, const std::string& name, const char* why);
-  void fail_root(size_t root, const Error& error);
+  void fail_root(size_t root, const Error& error) override;
+  bool is_full(size_t root) const;
   void fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error);
   void check_complete(const TopicPartition& id, const Hosted& hosted, std::optional<Offset> log_end);
   bool another_can_lead(const TopicPartition& id) const;
-  void lose(const TopicPartition& id);
+  void lose(const TopicPartition& id) override;
+
+  void checkpoint_root(size_t root, std::move_only_function<void(bool)> done) override;
+  void on_directory_changed(const TopicPartition& id) override;
+  bool is_assigned(const TopicPartition& id, size_t root) const override;
+  void on_moved(const TopicPartition& id, const DataDirectories::Place& to,
+                const DataDirectories::Place& deleted) override;
+  void discard(const DataDirectories::Place& place, io::Task renamed) override;
+  bool promote_future(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted& hosted,
+                      LogOpen& how);
+  void restart_moves();
 
   void add_new(const std::shared_ptr<Step>& step);
   void add_one(const std::shared_ptr<Step>& step, const TopicImage& topic, PartitionId partition);
@@ -215,10 +236,14 @@ class Assignment {
   Parts p_;
   LastOptions last_options_;
   Checkpoints checkpoints_;
-  LoadingLines loading_{p_.lane, p_.logger};
-  std::map<TopicPartition, Hosted> hosted_;  // loaded, and handed to their lanes
-  std::set<TopicPartition> offline_;         // ours, but can't be created for now
-  std::set<TopicPartition> lost_;            // ours, in a directory that has failed
+  LoadingLines loading_{p_.lane, p_.logger, "loaded"};
+  LoadingLines closing_lines_{p_.lane, p_.logger, "closed"};
+  ReplicaMoves moves_{{p_.lane, p_.logger, p_.random, p_.directories, p_.partitions, *this}};
+  std::multimap<Checkpoints::Key, std::pair<size_t, FoundLog>> futures_;  // found at the start
+  std::map<Checkpoints::Key, size_t> preferred_;  // roots for replicas that aren't here yet
+  std::map<TopicPartition, Hosted> hosted_;       // loaded, and handed to their lanes
+  std::set<TopicPartition> offline_;              // ours, but can't be created for now
+  std::set<TopicPartition> lost_;                 // ours, in a directory that has failed
   std::map<std::pair<std::string, PartitionId>, std::pair<size_t, FoundLog>>
       found_;  // at the start, not loaded yet
   LogEndReporter log_ends_;

@@ -57,17 +57,21 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
       return load(step, id, std::move(hosted), std::move(how));
     }
     set_stray_aside(root, log.name,
-                    log.topic_id ? "belongs to a topic that isn't in the metadata any more"
-                                 : "has no partition.metadata that says which topic it belongs to");
+                    log.topic_id ? "belongs to a topic that is no longer in the metadata"
+                                 : "has no topic id in partition.metadata");
     replaces = log.topic_id.has_value();
     found_.erase(found);
   }
   if (first_ && p_.directories.missing() > 0) return lose(id);
+  if (first_ && promote_future(step, id, hosted, how)) return;
   std::vector<size_t> planned;
   for (size_t root = 0; root < beside_.size(); ++root)
     planned.push_back(step->creations[root].size() + beside_[root].queue.size());
-  const size_t root = p_.directories.root_of(registration.directory_of(p_.self))
-                          .value_or(p_.directories.emptiest_root(planned));
+  size_t root = p_.directories.root_of(registration.directory_of(p_.self))
+                    .value_or(p_.directories.emptiest_root(planned));
+  if (const auto preferred = preferred_.find({topic.name, partition});
+      preferred != preferred_.end() && !p_.directories.failed(preferred->second))
+    root = preferred->second;
   if (p_.directories.failed(root)) return lose(id);
   hosted.place = {root, partition_directory_name(topic.name, partition)};
   if (first_ && !replaces) check_complete(id, hosted, std::nullopt);
@@ -98,9 +102,9 @@ void Assignment::check_complete(const TopicPartition& id, const Hosted& hosted,
   unreported_[id] = {hosted.place.root, hosted.topic, had};
   p_.logger.warn("log",
                  fmt::format("{} had committed records up to offset {}, and its log {}: only another replica "
-                             "can bring them back",
+                             "can restore them",
                              p_.directories.root(hosted.place.root).path_of(hosted.place.name), had.value,
-                             log_end ? fmt::format("ends at {}", log_end->value) : "is gone"));
+                             log_end ? fmt::format("ends at {}", log_end->value) : "is missing"));
 }
 
 void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted hosted,
@@ -193,9 +197,10 @@ void Assignment::not_created(size_t root, const TopicPartition& id, const Error&
     return create_elsewhere(id);
   }
   const bool full = p_.directories.shortage(root) == Shortage::kDiskSpace;
-  p_.logger.limited(io::Level::kError, "log",
-                    fmt::format("the partition is offline, until there {}: {}",
-                                full ? "is room" : "are file descriptors", error.message));
+  p_.logger.limited(
+      io::Level::kError, "log",
+      fmt::format("the partition is offline until {}: {}",
+                  full ? "disk space is freed" : "file descriptors are available", error.message));
   set_offline(id, true);
   if (full) fail_if_full_for_long(root, id, error);
   retry_soon_ |= !full;
@@ -238,8 +243,9 @@ void Assignment::host(const std::shared_ptr<Step>& step, const TopicPartition& i
     return step->finish_one();
   }
   if (!is_ours(*image_, id))  // it went while its log was created
-    return set_deleted_aside(step, std::move(hosted.place), std::move(log));
+    return set_deleted_aside(step, std::move(log));
   offline_.erase(id);
+  preferred_.erase({hosted.topic, id.partition});
   PartitionLane& lane = p_.partitions.lane(hosted.lane);
   std::string topic = hosted.topic;
   TopicOptions topic_options = options_of(image_, topic);

@@ -60,7 +60,7 @@ bool Assignment::take_from_beside(const std::shared_ptr<Step>& step, const Topic
 
 std::optional<size_t> Assignment::root_of(const TopicPartition& id) const {
   const auto at = hosted_.find(id);
-  if (at != hosted_.end()) return at->second.place.root;
+  if (at != hosted_.end()) return moves_.announced_root(id).value_or(at->second.place.root);
   // A loss is reported even if a full disk has refused the new log.
   if (const auto loss = unreported_.find(id); loss != unreported_.end()) return loss->second.root;
   return beside_root_of(id);

@@ -25,6 +25,7 @@ void Assignment::gather_offsets(std::move_only_function<void(std::vector<Offsets
           const auto hosted = hosted_.find(offsets.identity.id);
           if (hosted == hosted_.end()) continue;
           offsets.root = hosted->second.place.root;
+          offsets.future_root = moves_.checkpointed_root(offsets.identity.id);
           state->all.push_back(std::move(offsets));
         }
         if (--state->lanes_left == 0) state->done(std::move(state->all));
@@ -58,12 +59,15 @@ std::vector<Checkpoints::Content> Assignment::checkpoint_contents(const std::set
   for (size_t root = 0; root < contents.size(); ++root)
     for (const auto& [key, offset] : unchecked_high_watermarks(root))
       put(root, CheckpointKind::kHighWatermark, key, offset);
-  for (const auto& [partition, identity, root, now] : all) {
+  for (const auto& [partition, identity, own_root, now, future_root] : all) {
     const Checkpoints::Key key(identity.topic, identity.id.partition);
-    put(root, CheckpointKind::kRecoveryPoint, key, now.recovery_point);
-    put(root, CheckpointKind::kHighWatermark, key, now.high_watermark);
-    if (now.log_start > Offset(0)) put(root, CheckpointKind::kLogStart, key, now.log_start);
-    if (now.cleaned) put(root, CheckpointKind::kCleaner, key, *now.cleaned);
+    for (const size_t root : {own_root, future_root.value_or(own_root)}) {
+      put(root, CheckpointKind::kRecoveryPoint, key, now.recovery_point);
+      put(root, CheckpointKind::kHighWatermark, key, now.high_watermark);
+      if (now.log_start > Offset(0)) put(root, CheckpointKind::kLogStart, key, now.log_start);
+      if (now.cleaned) put(root, CheckpointKind::kCleaner, key, *now.cleaned);
+      if (!future_root) break;
+    }
   }
   for (const auto& [id, loss] : unreported_)  // A6
     for (const CheckpointKind kind : {CheckpointKind::kRecoveryPoint, CheckpointKind::kHighWatermark})
@@ -98,7 +102,12 @@ void Assignment::run_checkpoint() {
     });
     checkpoints_.write(std::move(contents), [this, request, finish, waiting = std::move(all)](
                                                 const std::vector<Checkpoints::Written>& written) {
-      for (const Offsets& offsets : waiting) report_checkpoint(offsets, written[offsets.root]);
+      for (const Offsets& offsets : waiting)
+        report_checkpoint(offsets, written[offsets.root] == Checkpoints::Written::kYes &&
+                                           offsets.future_root &&
+                                           written[*offsets.future_root] != Checkpoints::Written::kYes
+                                       ? Checkpoints::Written::kNo
+                                       : written[offsets.root]);
       for (size_t root = 0; root < written.size() && !closing_; ++root) {
         if (written[root] == Checkpoints::Written::kYes || p_.directories.failed(root)) continue;
         if (written[root] == Checkpoints::Written::kDiskFull) hurry_removals();

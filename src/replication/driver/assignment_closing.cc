@@ -1,4 +1,6 @@
 // Assignment: the end.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -18,6 +20,7 @@ void Assignment::close(int64_t broker_epoch, DataDirectories::Done done) {
   closing_ = true;
   *loads_cancelled_ = true;
   if (p_.following.fetchers) p_.following.fetchers->stop();
+  moves_.stop();
   retry_timer_.cancel();
   checkpoint_retry_.cancel();
   auto closing = std::make_shared<Closing>();
@@ -53,8 +56,9 @@ void Assignment::close_logs(std::shared_ptr<Closing> closing) {
       const Offset high_watermark = partition->high_watermark();
       lane.remove(id);
       partition->retire([this, closing, id, hosted, partition, high_watermark, finish_one] {
-        p_.lane.run([closing, id, hosted, high_watermark, finish_one, log = partition->take_log()]() mutable {
-          auto& root = closing->roots[hosted.place.root];
+        p_.lane.run([this, closing, id, hosted, high_watermark, finish_one,
+                     log = partition->take_log()]() mutable {
+          auto& root = closing->roots[p_.directories.place_of(*log).root];  // a move may just have changed it
           const std::pair key(hosted.topic, id.partition);
           root.recovery_points[key] = log->log_end();  // closing makes all of it durable
           root.high_watermarks[key] = high_watermark;
@@ -92,6 +96,11 @@ void Assignment::close_roots(std::shared_ptr<Closing> closing) {
     if (--closing->left == 0) closing->done(std::move(closing->status));
   };
   closing->left = closing->roots.size() + 1;
+  size_t logs = 0;
+  for (size_t index = 0; index < closing->roots.size(); ++index)
+    if (!p_.directories.failed(index)) logs += closing->roots[index].logs.size();
+  if (logs > 0) p_.logger.info("log", fmt::format("flushing and closing {} logs", logs));
+  closing_lines_.expect(static_cast<int64_t>(logs));
   for (size_t index = 0; index < closing->roots.size(); ++index) {
     auto& root = closing->roots[index];
     if (p_.directories.failed(index)) {  // A5
@@ -100,6 +109,7 @@ void Assignment::close_roots(std::shared_ptr<Closing> closing) {
     }
     root.high_watermarks.merge(unchecked_high_watermarks(index));
     root.root = index;
+    root.on_log_closed = [this] { closing_lines_.end(); };
     root.broker_epoch = closing->broker_epoch;
     root.now_ms = p_.lane.clock().wall_ms();
     p_.directories.close(std::move(root), [closing, finish_one](Status closed) {

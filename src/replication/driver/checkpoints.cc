@@ -55,7 +55,7 @@ void Checkpoints::write(std::vector<Content> now, std::move_only_function<void(s
         if (shortage == Shortage::kNone)
           on_storage_failure_(root, written.error());
         else
-          logger_.limited(io::Level::kWarn, "log", "will be tried again: " + written.error().message);
+          logger_.limited(io::Level::kWarn, "log", written.error().message + "; will try again");
         state->finish_one();
       });
     }

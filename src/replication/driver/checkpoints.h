@@ -8,6 +8,7 @@
 //   C3  a full disk is no fault: what couldn't be written is written the next time
 //   C4  `done` waits for a write under way, also where the call itself has changed nothing
 #pragma once
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -30,6 +31,10 @@ class Checkpoints {
 
   // As written last, or read at the start.
   const OffsetCheckpoint& of(size_t root, CheckpointKind kind) const { return files_[root].at(kind).content; }
+  // Whether the last write of one of its files has failed.
+  bool has_failed(size_t root) const {
+    return std::ranges::any_of(files_[root], [](const auto& file) { return file.second.failed; });
+  }
   // Writes those of the given kinds whose content differs. `now` and what `done` gets: by root.
   enum class Written { kYes, kDiskFull, kNo };
   void write(std::vector<Content> now, std::move_only_function<void(std::vector<Written>)> done);

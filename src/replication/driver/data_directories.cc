@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/assert.h"
+
 namespace moldau {
 namespace {
 
@@ -18,9 +20,12 @@ DataDirectories::DataDirectories(io::Lane& lane, io::BlockingPool& pool,
                                  size_t missing)
     : lane_(lane), pool_(pool), missing_(missing) {
   for (auto& directory : roots) {
-    const auto logs = std::ranges::count_if(
-        directory->found(), [](const FoundLog& log) { return log.parsed.kind == LogDirectoryKind::kLog; });
+    const auto logs = std::ranges::count_if(directory->found(), [](const FoundLog& log) {
+      return log.parsed.kind == LogDirectoryKind::kLog || log.parsed.kind == LogDirectoryKind::kFuture;
+    });
+    const auto id = directory->meta_properties().and_then([](const auto& p) { return p.directory_id; });
     roots_.push_back(Root{.directory = std::move(directory),
+                          .id = id,
                           .loads = {.limit = static_cast<size_t>(recovery_threads)},
                           .creations = {.limit = kCreatedTogether},
                           .partitions = static_cast<size_t>(logs)});
@@ -31,11 +36,17 @@ void DataDirectories::set_recovery_threads(int threads) {
   for (Root& root : roots_) root.loads.limit = static_cast<size_t>(threads);
 }
 
+DataDirectories::Place DataDirectories::place_of(const Log& log) const {
+  std::string name = log.directory().substr(log.directory().rfind('/') + 1);
+  const auto root = std::ranges::find_if(
+      roots_, [&](const Root& each) { return each.directory->path_of(name) == log.directory(); });
+  ASSERT(root != roots_.end(), "every log is in one of log.dirs");
+  return {static_cast<size_t>(root - roots_.begin()), std::move(name)};
+}
+
 std::optional<size_t> DataDirectories::root_of(const Uuid& directory_id) const {
-  for (size_t i = 0; i < roots_.size(); ++i) {
-    const auto& properties = roots_[i].directory->meta_properties();
-    if (properties && properties->directory_id == directory_id) return i;
-  }
+  for (size_t i = 0; i < roots_.size(); ++i)
+    if (roots_[i].id == directory_id) return i;
   return std::nullopt;
 }
 
@@ -156,6 +167,44 @@ void DataDirectories::create(size_t root, std::string topic, PartitionId partiti
          }});
 }
 
+void DataDirectories::create_future(size_t root, std::string topic, const TopicPartition& id, Uuid suffix,
+                                    Done done) {
+  if (roots_[root].failed) {
+    roots_[root].shortage = Shortage::kNone;
+    return done(refused(root));
+  }
+  auto outcome = std::make_shared<Opened>();
+  queue(root, &Root::creations,
+        {[&directory = *roots_[root].directory, outcome, topic = std::move(topic), id, suffix] {
+           LogOpen how;
+           how.shortage = &outcome->shortage;
+           outcome->log = directory.create(topic, id.partition, id.topic_id, std::move(how),
+                                           LogDirectoryKind::kFuture, suffix);
+           if (outcome->log) outcome->log->reset();
+         },
+         [this, root, outcome, done = std::move(done)]() mutable {
+           roots_[root].shortage = outcome->shortage;
+           if (!outcome->log) return done(std::unexpected(outcome->log.error()));
+           ++roots_[root].partitions;
+           done({});
+         }});
+}
+
+void DataDirectories::promote(Place future, Done done) {
+  std::vector<std::string> paths;
+  for (const Root& root : roots_)
+    if (!root.failed) paths.push_back(root.directory->root());
+  change<Status>(
+      future.root,
+      [name = std::move(future.name), paths = std::move(paths)](LogDirectory& directory) -> Status {
+        // The process may have been killed before it synced the source's directory.
+        for (const std::string& path : paths) (void)directory.files().sync_dir(path);
+        TRY(directory.rename(name, LogDirectoryKind::kLog, {}));
+        return {};
+      },
+      std::move(done));
+}
+
 void DataDirectories::rename(Place place, LogDirectoryKind to, Uuid random_id, std::unique_ptr<Log> log,
                              std::move_only_function<void(Result<std::string>)> done) {
   change<Result<std::string>>(
@@ -186,13 +235,39 @@ void DataDirectories::write_checkpoint(size_t root, CheckpointKind kind, OffsetC
       std::move(done));
 }
 
+// Closing a log takes several syncs, and the file system commits those of logs that are closed together as one.
 void DataDirectories::close(Closing closing, Done done) {
+  struct State {
+    Closing closing;
+    Done done;
+    size_t left = 0;
+    Status status;
+  };
+  auto logs = std::exchange(closing.logs, {});
+  if (logs.empty() || roots_[closing.root].failed)
+    return write_last_files(std::move(closing), std::move(done));
+  const auto state = std::make_shared<State>(std::move(closing), std::move(done), logs.size());
+  for (auto& log : logs) {
+    auto closed = std::make_shared<Status>();
+    queue(state->closing.root, &Root::creations,
+          {[closed, log = std::move(log), now_ms = state->closing.now_ms]() mutable {
+             *closed = std::exchange(log, nullptr)->close(now_ms);
+           },
+           [this, state, closed] {
+             if (state->status) state->status = std::move(*closed);
+             state->closing.on_log_closed();
+             if (--state->left > 0) return;
+             if (!state->status) return state->done(std::move(state->status));
+             write_last_files(std::move(state->closing), std::move(state->done));
+           }});
+  }
+}
+
+void DataDirectories::write_last_files(Closing closing, Done done) {
   const size_t root = closing.root;
   change<Status>(
       root,
       [closing = std::move(closing)](LogDirectory& directory) mutable -> Status {
-        for (auto& log : closing.logs) TRY(log->close(closing.now_ms));
-        closing.logs.clear();
         TRY(directory.write_checkpoint(CheckpointKind::kRecoveryPoint, closing.recovery_points));
         TRY(directory.write_checkpoint(CheckpointKind::kHighWatermark, closing.high_watermarks));
         TRY(directory.write_checkpoint(CheckpointKind::kLogStart, closing.log_starts));

@@ -1,9 +1,10 @@
 // DataDirectories: the broker's log.dirs. Everything here ends up in the pool; per directory one change at a
 // time, and beside it at most `recovery_threads` logs loading (num.recovery.threads.per.data.dir) and kCreatedTogether being
-// created: what they wait for is the disk's syncs, and a file system has one for all who wait.
+// created or closed: what they wait for is the disk's syncs, and a file system has one for all who wait.
 // Owner: lane 0. `done` runs there.
 #pragma once
 #include <deque>
+#include <functional>
 #include <memory>
 #include <set>
 #include <span>
@@ -35,6 +36,11 @@ class DataDirectories {
 
   size_t roots() const { return roots_.size(); }
   const LogDirectory& root(size_t index) const { return *roots_[index].directory; }
+  io::BlockingPool& pool(size_t /*index*/) const { return pool_; }
+  Place place_of(const Log& log) const;
+  // From meta.properties. Set it for a directory that was formatted after it was opened.
+  const std::optional<Uuid>& id(size_t index) const { return roots_[index].id; }
+  void set_id(size_t index, const Uuid& id) { roots_[index].id = id; }
   // The root that a directory id names; nullopt: none of ours.
   std::optional<size_t> root_of(const Uuid& directory_id) const;
   // With the fewest partitions, of those that work. `planned`: by root, so many more will come.
@@ -52,6 +58,11 @@ class DataDirectories {
   // After the changes that were asked for before.
   void create(size_t root, std::string topic, PartitionId partition, Uuid topic_id, LogOpen how,
               LogDone done);
+  // Makes <topic>-<partition>.<suffix>-future.
+  void create_future(size_t root, std::string topic, const TopicPartition& id, Uuid suffix, Done done);
+  // Gives a future directory the partition's name, once the renaming of its source is durable.
+  void promote(Place future, Done done);
+  void on_moved_away(size_t root) { --roots_[root].partitions; }
   // To <name>.<id>-delete or -stray; `log`, if there is one, is closed by that.
   void rename(Place place, LogDirectoryKind to, Uuid random_id, std::unique_ptr<Log> log,
               std::move_only_function<void(Result<std::string>)> done);
@@ -65,6 +76,7 @@ class DataDirectories {
     bool clean = true;  // nothing is left that the next start would have to recover
     int64_t broker_epoch = -1;
     WallMs now_ms = 0;
+    std::function<void()> on_log_closed;
   };
   void close(Closing closing, Done done);
 
@@ -80,6 +92,7 @@ class DataDirectories {
   };
   struct Root {
     std::unique_ptr<LogDirectory> directory;
+    std::optional<Uuid> id;
     Line changes, loads, creations;
     size_t partitions = 0;  // directories of logs: found, or created since
     Shortage shortage = Shortage::kNone;
@@ -91,6 +104,7 @@ class DataDirectories {
   template <class T>
   void change(size_t root, std::move_only_function<T(LogDirectory&)> work,
               std::move_only_function<void(T)> done);
+  void write_last_files(Closing closing, Done done);
   std::unexpected<Error> refused(size_t root) const;
   void queue(size_t root, Line Root::*line, Change change);
   void run_next(size_t root, Line Root::*line);

@@ -86,8 +86,8 @@ void DirectoryReports::answered(const Result<ports::Kept<protocol::AssignReplica
   }
   if (lost_.empty() && lost_known_) std::exchange(lost_known_, nullptr)();
   if (failed)
-    runtime_.logger().warn(kComponent, "the controller doesn't know yet where " +
-                                           std::to_string(waiting_.size()) + " replicas lie" +
+    runtime_.logger().warn(kComponent, "AssignReplicasToDirs failed for " + std::to_string(waiting_.size()) +
+                                           " replicas and will be retried" +
                                            (answer ? "" : ": " + answer.error().message));
   if (waiting_.empty()) {
     retry_ = kFirstRetry;

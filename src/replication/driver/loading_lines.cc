@@ -7,14 +7,19 @@
 namespace moldau {
 namespace {
 
-constexpr auto kEvery = std::chrono::seconds(5);
+constexpr auto kEvery = std::chrono::seconds(2);
 constexpr double kMegabyte = 1 << 20;
 
 }  // namespace
 
+void LoadingLines::expect(int64_t logs) {
+  if (wanted_ == 0) began_ = told_ = lane_.clock().now();
+  wanted_ += logs;
+}
+
 std::function<bool(const RecoveryProgress&)> LoadingLines::begin(const std::string& log) {
   const Instant now = lane_.clock().now();
-  if (wanted_++ == 0) began_ = told_ = now;
+  expect(1);
   return [this, log, told = now](const RecoveryProgress& p) mutable {
     const Instant at = lane_.clock().now();
     if (at - told < kEvery) return true;
@@ -32,12 +37,12 @@ void LoadingLines::end() {
   const Instant now = lane_.clock().now();
   if (loaded_ == wanted_) {
     logger_.info("log",
-                 fmt::format("loaded {} logs in {} ms", loaded_,
+                 fmt::format("{} {} logs in {} ms", verb_, loaded_,
                              std::chrono::duration_cast<std::chrono::milliseconds>(now - began_).count()));
     wanted_ = loaded_ = 0;
   } else if (now - told_ >= kEvery) {
     told_ = now;
-    logger_.info("log", fmt::format("loaded {} of {} logs", loaded_, wanted_));
+    logger_.info("log", fmt::format("{} {} of {} logs", verb_, loaded_, wanted_));
   }
 }
 

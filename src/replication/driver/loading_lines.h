@@ -1,4 +1,4 @@
-// LoadingLines: what a start says while it loads and recovers logs: how many are loaded, every few seconds, and where the
+// LoadingLines: progress lines while logs are loaded or closed: how many are done, every few seconds, and where the
 // recovery of a large one is; and at the end, how long all took. Owner: lane 0; a log's own lines come from the pool.
 #pragma once
 #include <functional>
@@ -12,7 +12,11 @@ namespace moldau {
 
 class LoadingLines {
  public:
-  LoadingLines(io::Lane& lane, io::Logger& logger) : lane_(lane), logger_(logger) {}
+  // `verb`: "loaded" or "closed".
+  LoadingLines(io::Lane& lane, io::Logger& logger, const char* verb)
+      : lane_(lane), logger_(logger), verb_(verb) {}
+
+  void expect(int64_t logs);
 
   // One more log will be loaded. Returns what Log::open is to be given as `progress`.
   std::function<bool(const RecoveryProgress&)> begin(const std::string& log);
@@ -22,6 +26,7 @@ class LoadingLines {
  private:
   io::Lane& lane_;
   io::Logger& logger_;
+  const char* verb_;
   int64_t wanted_ = 0;
   int64_t loaded_ = 0;
   Instant began_{};

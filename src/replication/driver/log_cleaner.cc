@@ -81,8 +81,9 @@ void LogCleaner::look_at(size_t index, std::function<void(std::vector<Candidate>
 void LogCleaner::on_look(std::vector<Candidate> candidates) {
   looking_ = false;
   if (stopped_) return;
-  std::erase_if(candidates,
-                [&](const Candidate& c) { return running_.contains(c.id) || fruitless_.contains(c.id); });
+  std::erase_if(candidates, [&](const Candidate& c) {
+    return running_.contains(c.id) || fruitless_.contains(c.id) || p_.is_moving(c.id);
+  });
   while (static_cast<int>(running_.size()) < options_.threads) {
     std::vector<CleaningCandidate> choice;
     for (const Candidate& c : candidates) choice.push_back(c.what);

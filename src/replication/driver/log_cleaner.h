@@ -34,6 +34,8 @@ class LogCleaner {
     Partitions& partitions;
     // Something was compacted, and there is nothing more to do: how far is to be written down.
     std::function<void()> on_progress;
+    // A log is not compacted while it moves to another directory.
+    std::function<bool(const TopicPartition&)> is_moving = [](const TopicPartition&) { return false; };
   };
   LogCleaner(Parts parts, const LogCleanerOptions& options);
 

@@ -11,6 +11,7 @@ struct LogDirReader::Reading {
   std::function<void(std::vector<ports::LogDir>)> done;
   std::vector<ports::LogDir> dirs;
   size_t lanes_left = 0;
+  std::map<TopicPartition, ReplicaMoves::Future> futures{};
 };
 
 void LogDirReader::describe(io::Lane& from, std::function<void(std::vector<ports::LogDir>)> done) {
@@ -24,29 +25,71 @@ void LogDirReader::gather(const std::shared_ptr<Reading>& reading) {
     dir.path = path;
     if (!root || p_.directories.failed(*root)) dir.error = ErrorCode::kKafkaStorageError;
     if (!root) continue;
-    if (const auto& properties = p_.directories.root(*root).meta_properties())
-      dir.directory_id = properties->directory_id.value_or(Uuid());
+    dir.directory_id = p_.directories.id(*root).value_or(Uuid());
   }
+  for (const auto& future : p_.assignment.moves().futures()) reading->futures[future.id] = future;
   reading->lanes_left = p_.partitions.lanes();
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionLane& lane = p_.partitions.lane(i);
     lane.lane().run([this, reading, &lane] {
-      std::vector<std::pair<TopicPartition, ports::LogDirPartition>> some;
+      std::vector<std::tuple<TopicPartition, Offset, ports::LogDirPartition>> some;
       lane.for_each([&](const std::shared_ptr<Partition>& partition) {
         if (!partition->has_log()) return;  // it is being cut
         const auto& [id, topic] = partition->identity();
         const int64_t lag = partition->high_watermark() - partition->log().log_end();
-        some.emplace_back(id, ports::LogDirPartition{topic, id.partition, partition->log().size(),
-                                                     std::max<int64_t>(lag, 0)});
+        some.emplace_back(
+            id, partition->log().log_end(),
+            ports::LogDirPartition{topic, id.partition, partition->log().size(), std::max<int64_t>(lag, 0)});
       });
       p_.lane.run([this, reading, some = std::move(some)]() mutable {
-        for (auto& [id, partition] : some)
-          if (const auto root = p_.assignment.root_of(id))
-            reading->dirs[position_of(*root)].partitions.push_back(std::move(partition));
+        for (auto& [id, log_end, partition] : some) {
+          const auto place = p_.assignment.place_of(id);
+          if (!place) continue;
+          reading->dirs[position_of(place->root)].partitions.push_back(partition);
+          const auto at = reading->futures.find(id);
+          if (at == reading->futures.end() || at->second.root == place->root) continue;
+          partition.size = at->second.size;
+          partition.offset_lag = std::max<int64_t>(log_end - at->second.end, 0);
+          partition.is_future = true;
+          reading->dirs[position_of(at->second.root)].partitions.push_back(std::move(partition));
+        }
         if (--reading->lanes_left == 0) measure(reading);
       });
     });
   }
+}
+
+void LogDirReader::alter(io::Lane& from, std::vector<ports::ReplicaLogDir> replicas,
+                         std::function<void(std::vector<ErrorCode>)> done) {
+  struct State {
+    std::vector<ErrorCode> errors;
+    size_t left;
+    std::function<void(std::vector<ErrorCode>)> done;
+  };
+  auto state =
+      std::make_shared<State>(std::vector<ErrorCode>(replicas.size()), replicas.size() + 1, std::move(done));
+  p_.lane.run([this, &from, state, replicas = std::move(replicas)] {
+    const auto finish_one = [&from, state] {
+      if (--state->left == 0) from.run([state] { std::exchange(state->done, {})(std::move(state->errors)); });
+    };
+    for (size_t i = 0; i < replicas.size(); ++i)
+      move(replicas[i], [state, i, finish_one](ErrorCode error) {
+        state->errors[i] = error;
+        finish_one();
+      });
+    finish_one();
+  });
+}
+
+void LogDirReader::move(const ports::ReplicaLogDir& replica, ReplicaMoves::Done done) {
+  constexpr size_t kMaxFileName = 255;
+  if (partition_directory_name(replica.topic, replica.partition, LogDirectoryKind::kFuture, {}).size() >
+      kMaxFileName)
+    return done(ErrorCode::kInvalidTopicException);
+  const auto dir = std::ranges::find(p_.dirs, replica.path, &Dir::path);
+  if (dir == p_.dirs.end()) return done(ErrorCode::kLogDirNotFound);
+  if (!dir->root) return done(ErrorCode::kKafkaStorageError);
+  p_.assignment.move_replica(replica.topic, replica.partition, *dir->root, std::move(done));
 }
 
 size_t LogDirReader::position_of(size_t root) const {

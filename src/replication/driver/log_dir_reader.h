@@ -1,5 +1,5 @@
-// LogDirReader: what lies in log.dirs: which partitions, how large, how much space is left.
-// Owner: lane 0; describe() may be called anywhere.
+// LogDirReader: what lies in log.dirs: which partitions, how large, how much space is left; and requests to move them.
+// Owner: lane 0; describe() and alter() may be called anywhere.
 #pragma once
 #include <optional>
 
@@ -21,16 +21,19 @@ class LogDirReader final : public ports::LogDirsPort {
     io::FileSystem& files;
     const DataDirectories& directories;
     Partitions& partitions;
-    const Assignment& assignment;
+    Assignment& assignment;
     std::vector<Dir> dirs;  // in the order of log.dirs
   };
   explicit LogDirReader(Parts parts) : p_(std::move(parts)) {}
 
   void describe(io::Lane& from, std::function<void(std::vector<ports::LogDir>)> done) override;
+  void alter(io::Lane& from, std::vector<ports::ReplicaLogDir> replicas,
+             std::function<void(std::vector<ErrorCode>)> done) override;
 
  private:
   struct Reading;
   void gather(const std::shared_ptr<Reading>& reading);
+  void move(const ports::ReplicaLogDir& replica, ReplicaMoves::Done done);
   void measure(const std::shared_ptr<Reading>& reading);
   size_t position_of(size_t root) const;  // in dirs
 
