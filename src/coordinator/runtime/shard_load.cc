@@ -39,7 +39,7 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
     return finish(fail(ErrorCode::kNotLeaderOrFollower, "this broker is no longer the leader"));
   if (next_ >= end_) return finish({});
   if (partition_->paused())
-    return partition_->when_resumed([self = shared_from_this()] { self->next(nullptr); });
+    return partition_->when_resumed([self = shared_from_this()] { self->read_next(nullptr); });
   ReadRequest request;
   request.offset = next_;
   request.max_bytes = buffer_bytes_;
