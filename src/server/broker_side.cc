@@ -116,7 +116,8 @@ void BrokerSide::build_partitions() {
         const TopicImage* topic = image.topic(id.topic_id);
         if (topic && image.metadata_version().directory_assignment)
           report_directory(id.topic_id, *topic, id.partition);
-      }});
+      },
+      runtime_.stall_watch()});
   assignment_->moves().set_options(move_options({options_.given}, options_.log_dirs.size()));
   for (size_t i = 0; i < partitions_->lanes(); ++i) {
     PartitionHost& host = *partitions_->lane(i).host();

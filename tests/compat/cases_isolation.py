@@ -10,6 +10,8 @@ from harness.processes import run
 from harness.stalled_disk import StalledDisk
 from harness.waiting import wait_until
 
+MESSAGE_TOO_LARGE = 10
+
 
 def produce_request(partition):
     return bodies.produce("t", batches.batch([b"x"]), partition=partition)
@@ -47,8 +49,11 @@ def a_stalled_append_holds_up_only_its_lane_and_is_reported(context):
             for _ in range(4):  # new connections, whichever lane's turn it is
                 assert produce_error(call(broker.port, "Produce", 9, produce_request(1))) == 0
             set_topic_config(broker.controller_port, "retention.ms", "86400000")
+            set_topic_config(broker.port, "max.message.bytes", "10")  # the other lane applies it meanwhile
+            assert produce_error(call(broker.port, "Produce", 9, produce_request(1))) == MESSAGE_TOO_LARGE
             assert f'moldau_lane_stalled{{lane="{lane}"}} 1' in metrics_text(broker)
         assert produce_error(held.receive()) == 0
+        assert produce_error(held.call("Produce", 9, produce_request(0))) == MESSAGE_TOO_LARGE
     broker.process.wait_for_line(f"WARN lane {lane} has resumed", 30)
     text = metrics_text(broker)
     assert f'moldau_lane_stalled{{lane="{lane}"}} 0' in text and f'moldau_lane_stalls_total{{lane="{lane}"}} 1' in text

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/assert.h"
@@ -245,6 +246,25 @@ const TopicOptions& Assignment::options_of(const std::shared_ptr<const ClusterIm
   return last.options;
 }
 
+// A step for one update on `lane`, which `step` waits for unless that lane stalls. Then `step` goes on, so that the other lanes
+// get this image and later ones. The stalled lane applies its updates in order when it resumes.
+std::shared_ptr<Assignment::Step> Assignment::unless_stalled(const std::shared_ptr<Step>& step, size_t lane) {
+  ++step->pending;
+  if (!p_.stalls) return step;
+  auto update = std::make_shared<Step>();
+  auto waiting = std::make_shared<std::shared_ptr<Step>>(step);  // null once it has gone on
+  io::Task go_on =
+      p_.stalls->or_when_stalled(lane, [waiting] { std::exchange(*waiting, nullptr)->finish_one(); });
+  update->begin([this, &own = *update, waiting, go_on = std::move(go_on)]() mutable {
+    if (*waiting)
+      std::ranges::move(own.orders, std::back_inserter((*waiting)->orders));
+    else
+      start_following(own);
+    go_on();
+  });
+  return update;
+}
+
 void Assignment::update_one(const std::shared_ptr<Step>& step, const TopicPartition& id,
                             bool options_changed) {
   const Hosted& hosted = hosted_.at(id);
@@ -252,10 +272,9 @@ void Assignment::update_one(const std::shared_ptr<Step>& step, const TopicPartit
   ASSERT(registration, "partitions of deleted topics are gone by now");
   std::optional<TopicOptions> options;
   if (options_changed) options = options_of(step->image, hosted.topic);
-  ++step->pending;
   PartitionLane& lane = p_.partitions.lane(hosted.lane);
-  lane.lane().run([this, step, id, &lane, part = part_of(*step->image, id, *registration),
-                   options = std::move(options)]() mutable {
+  lane.lane().run([this, step = unless_stalled(step, hosted.lane), id, &lane,
+                   part = part_of(*step->image, id, *registration), options = std::move(options)]() mutable {
     const auto partition = lane.find(id);
     if (!partition) return p_.lane.run([step] { step->finish_one(); });
     partition->when_back(

@@ -44,6 +44,7 @@
 #include <vector>
 
 #include "io/random.h"
+#include "io/stall_watch.h"
 #include "metadata/cluster_delta.h"
 #include "replication/driver/checkpoints.h"
 #include "replication/driver/loading_lines.h"
@@ -74,6 +75,7 @@ class Assignment final : private ReplicaMoves::Host {
     Following following{};
     // root_of() or is_lost() of a partition has changed, and not through a step.
     std::function<void(const ClusterImage&, const TopicPartition&)> on_directory_changed{};
+    io::StallWatch* stalls = nullptr;
   };
   explicit Assignment(Parts parts);
 
@@ -169,6 +171,7 @@ class Assignment final : private ReplicaMoves::Host {
   void start_following(Step& step);
   void unfollow(const TopicPartition& id);
   void update_changed(const std::shared_ptr<Step>& step);
+  std::shared_ptr<Step> unless_stalled(const std::shared_ptr<Step>& step, size_t lane);
   void update_one(const std::shared_ptr<Step>& step, const TopicPartition& id, bool options_changed);
   void set_strays_aside();
   void set_stray_aside(size_t root, const std::string& name, const char* why);
