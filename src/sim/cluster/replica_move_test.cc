@@ -25,18 +25,20 @@ using namespace std::chrono_literals;
 class MoveWorld {
  public:
   explicit MoveWorld(uint64_t seed, const config::Properties& more = {}) : world({.seed = seed}) {
-    node = &world.add_node("broker", [more](io::Runtime& runtime) {
-      auto properties = single_node_properties("broker");
-      properties["log.dirs"] = "/one,/two,/three";
-      properties["metadata.log.dir"] = "/meta";
-      properties["broker.heartbeat.interval.ms"] = "500";
-      properties["log.segment.delete.delay.ms"] = "100";
-      properties["log.initial.task.delay.ms"] = "100";
-      properties["log.retention.check.interval.ms"] = "100";
-      properties["log.cleaner.backoff.ms"] = "50";
-      for (const auto& [key, value] : more) properties[key] = value;
-      return std::make_unique<NodeProcess>(runtime, std::move(properties));
-    });
+    node = &world.add_node("broker",
+                           [more](io::Runtime& runtime) {
+                             auto properties = single_node_properties("broker");
+                             properties["log.dirs"] = "/one,/two,/three";
+                             properties["metadata.log.dir"] = "/meta";
+                             properties["broker.heartbeat.interval.ms"] = "500";
+                             properties["log.segment.delete.delay.ms"] = "100";
+                             properties["log.initial.task.delay.ms"] = "100";
+                             properties["log.retention.check.interval.ms"] = "100";
+                             properties["log.cleaner.backoff.ms"] = "50";
+                             for (const auto& [key, value] : more) properties[key] = value;
+                             return std::make_unique<NodeProcess>(runtime, std::move(properties));
+                           },
+                           {.isolation = kIsolated});
     client_ = &world.add_node("client");
     wait_until_running();
   }
