@@ -3,6 +3,7 @@
 
 # What each folder links beside the other folders.
 set(EXTERNAL_base isal absl::hash absl::flat_hash_map fmt::fmt)
+set(EXTERNAL_json -l:libboost_json.a)
 set(EXTERNAL_io_posix Threads::Threads Boost::headers)
 set(EXTERNAL_record isal z zstd lz4 snappy)
 
@@ -11,10 +12,10 @@ function(moldau_target_name folder out)
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/playground cmd)
+set(COLD_FOLDERS http health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/playground cmd)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS base protocol record log/state log/cleaner)
+set(PARSING_FOLDERS base json protocol record log/state log/cleaner)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 include(cmake/compiling.cmake)
 include(GoogleTest)
@@ -98,7 +99,7 @@ endfunction()
 
 # Tests and fuzzers may use more than their folder may: the simulator's file system, for example.
 set(TEST_USES_protocol zstd)
-set(TEST_USES_record Boost::headers crypto)
+set(TEST_USES_record moldau_json crypto)
 set(TEST_USES_log moldau_sim)
 set(TEST_USES_replication moldau_log_state)
 set(TEST_USES_raft_driver moldau_sim)

@@ -1,7 +1,6 @@
 // Every batch that Kafka's own classes wrote: read back field by field.
 #include <gtest/gtest.h>
 #include <openssl/sha.h>
-#include <boost/json/src.hpp>
 
 #include "record/batch_walk.h"
 #include "record/record_reader.h"

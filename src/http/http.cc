@@ -1,0 +1,73 @@
+#include "http/http.h"
+
+#include <boost/beast/core/buffers_to_string.hpp>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+
+namespace moldau::http {
+namespace {
+
+namespace beast = boost::beast::http;
+using boost::beast::buffers_to_string;
+using Input = boost::beast::net::const_buffer;
+
+constexpr unsigned kVersion = 11;
+
+}  // namespace
+
+Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uint32_t max_size) {
+  beast::request_parser<beast::empty_body> parser;
+  parser.header_limit(max_size);
+  parser.body_limit(boost::none);
+  boost::system::error_code error;
+  const size_t size = parser.put(Input(text.data(), text.size()), error);
+  if (error == beast::error::need_more && text.size() < max_size) return std::nullopt;
+  if (error || !parser.is_header_done()) return invalid_request("malformed or oversized HTTP request");
+  const auto& request = parser.get();
+  const std::string_view target = request.target();
+  const size_t mark = target.find('?');
+  return RequestHead{size,
+                     request.method_string(),
+                     std::string(target.substr(0, mark)),
+                     mark == target.npos ? "" : std::string(target.substr(mark + 1)),
+                     request.keep_alive(),
+                     !parser.is_done()};
+}
+
+std::string format_response_head(const Response& response, bool keep_alive) {
+  beast::fields fields;
+  if (response.status != 204) fields.set(beast::field::content_length, std::to_string(response.body.size()));
+  if (!response.body.empty()) fields.set(beast::field::content_type, response.content_type);
+  if (response.status == 405) fields.set(beast::field::allow, "GET, HEAD");
+  if (!keep_alive) fields.set(beast::field::connection, "close");
+  return buffers_to_string(
+      beast::fields::writer(fields, kVersion, static_cast<unsigned>(response.status)).get());
+}
+
+std::string format_get(std::string_view host, std::string_view target) {
+  beast::request_header<> request;
+  request.target(target);
+  request.set(beast::field::host, host);
+  request.set(beast::field::connection, "close");
+  return buffers_to_string(beast::fields::writer(request, kVersion, beast::verb::get).get());
+}
+
+Result<Response> parse_response(std::string_view text) {
+  if (!text.starts_with("HTTP/")) return fail(ErrorCode::kCorruptMessage, "the response is not HTTP");
+  beast::response_parser<beast::string_body> parser;
+  parser.body_limit(text.size());  // Beast reserves the length that the server announces
+  boost::system::error_code error;
+  while (!error && !parser.is_done() && !text.empty())
+    text.remove_prefix(parser.put(Input(text.data(), text.size()), error));
+  if (!error && !parser.is_done()) parser.put_eof(error);
+  if (error == beast::error::need_more || error == beast::error::partial_message ||
+      error == beast::error::body_limit)
+    return fail(ErrorCode::kNetworkException, "the response is incomplete");
+  if (error) return fail(ErrorCode::kCorruptMessage, "the response is not HTTP: " + error.message());
+  auto& response = parser.get();
+  return Response{static_cast<int>(response.result_int()), response[beast::field::content_type],
+                  std::move(response.body())};
+}
+
+}  // namespace moldau::http

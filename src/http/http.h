@@ -1,0 +1,42 @@
+// HTTP/1.1 messages as text, for the admin port and its clients. Only http.cc includes Boost.Beast, which is slow to compile.
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace moldau::http {
+
+struct Response {
+  int status = 200;
+  std::string content_type;
+  std::string body;
+};
+
+// ---- for a server
+
+struct RequestHead {
+  size_t size = 0;  // bytes of the text that it takes
+  std::string method, path, query;
+  bool keep_alive = false;
+  bool has_body = false;
+};
+
+// The request at the front of `text`. Nothing: more text is needed. INVALID_REQUEST: malformed, or longer than `max_size`.
+Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uint32_t max_size);
+
+// The status line and the headers, up to the body. A response with 405 allows GET and HEAD.
+std::string format_response_head(const Response& response, bool keep_alive);
+
+// ---- for a client
+
+inline constexpr size_t kMaxResponseBytes = 256 << 20;  // a client stops reading there
+
+// The request asks the server to close the connection after its response.
+std::string format_get(std::string_view host, std::string_view target);
+
+// `text` is all that the server sent. NETWORK_EXCEPTION: it ends early. CORRUPT_MESSAGE: it is not HTTP.
+Result<Response> parse_response(std::string_view text);
+
+}  // namespace moldau::http

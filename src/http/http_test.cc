@@ -1,0 +1,35 @@
+// The server's side is tested with its connections, in admin/http_server_test.cc.
+#include "http/http.h"
+
+#include <gtest/gtest.h>
+
+namespace moldau::http {
+namespace {
+
+TEST(HttpClient, AsksTheServerToClose) {
+  EXPECT_EQ(format_get("a:1", "/p?q=1"), "GET /p?q=1 HTTP/1.1\r\nHost: a:1\r\nConnection: close\r\n\r\n");
+}
+
+TEST(HttpClient, ReadsEachWayToEndABody) {
+  for (const char* text :
+       {"HTTP/1.1 503 No\r\ncontent-length: 3\r\n\r\nabc", "HTTP/1.0 503 No\r\n\r\nabc",
+        "HTTP/1.1 503 No\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1\r\nc\r\n0\r\n\r\n"}) {
+    const Response response = parse_response(text).value();
+    EXPECT_EQ(response.status, 503) << text;
+    EXPECT_EQ(response.body, "abc") << text;
+  }
+  EXPECT_EQ(parse_response(format_response_head({204, {}, {}}, false)).value().status, 204);
+}
+
+TEST(HttpClient, RefusesIncompleteAndForeignResponses) {
+  const std::string whole = "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nabc";
+  for (size_t size = 5; size < whole.size(); ++size)
+    EXPECT_EQ(parse_response(whole.substr(0, size)).error().code, ErrorCode::kNetworkException) << size;
+  EXPECT_EQ(parse_response("HTTP/1.1 200 OK\r\nContent-Length: 999999999999999\r\n\r\n").error().code,
+            ErrorCode::kNetworkException);
+  for (const char* text : {"", "SSH-2.0\r\n", "HTTP/1.1 two hundred\r\n\r\n"})
+    EXPECT_EQ(parse_response(text).error().code, ErrorCode::kCorruptMessage) << text;
+}
+
+}  // namespace
+}  // namespace moldau::http

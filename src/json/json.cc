@@ -1,0 +1,99 @@
+#include "json/json.h"
+
+#include <fmt/format.h>
+
+#include <boost/json/basic_parser_impl.hpp>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_stack.hpp>
+#include <charconv>
+
+#include "base/utf8.h"
+
+namespace moldau::json {
+namespace {
+
+using Text = boost::json::string_view;
+using Code = boost::json::error_code;
+
+// Builds a value as Boost's own parser does, except that doubles are rounded correctly: Boost 1.81 can miss their last digit.
+struct ValueBuilder {
+  static constexpr size_t max_object_size = Object::max_size(), max_array_size = Array::max_size();
+  static constexpr size_t max_key_size = boost::json::string::max_size(), max_string_size = max_key_size;
+
+  bool on_document_begin(Code&) { return stack.reset(), true; }
+  bool on_document_end(Code&) { return true; }
+  bool on_object_begin(Code&) { return true; }
+  bool on_object_end(size_t size, Code&) { return stack.push_object(size), true; }
+  bool on_array_begin(Code&) { return true; }
+  bool on_array_end(size_t size, Code&) { return stack.push_array(size), true; }
+  bool on_key_part(Text part, size_t, Code&) { return stack.push_chars(part), true; }
+  bool on_key(Text part, size_t, Code&) { return stack.push_key(part), true; }
+  bool on_string_part(Text part, size_t, Code&) { return stack.push_chars(part), true; }
+  bool on_string(Text part, size_t, Code&) { return stack.push_string(part), true; }
+  bool on_number_part(Text, Code&) { return true; }  // not called: the parser gets the whole text at once
+  bool on_int64(int64_t number, Text, Code&) { return stack.push_int64(number), true; }
+  bool on_uint64(uint64_t number, Text, Code&) { return stack.push_uint64(number), true; }
+  bool on_double(double number, Text text, Code& error) {
+    if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc())
+      return error = boost::json::error::exponent_overflow, false;
+    return stack.push_double(number), true;
+  }
+  bool on_bool(bool yes, Code&) { return stack.push_bool(yes), true; }
+  bool on_null(Code&) { return stack.push_null(), true; }
+  bool on_comment_part(Text, Code&) { return true; }
+  bool on_comment(Text, Code&) { return true; }
+
+  boost::json::value_stack stack;
+};
+
+}  // namespace
+
+Result<Value> parse(std::string_view text) {
+  boost::json::parse_options options;
+  options.max_depth = kMaxDepth;
+  options.allow_invalid_utf8 = true;
+  boost::json::basic_parser<ValueBuilder> parser(options);
+  Code error;
+  const size_t used = parser.write_some(false, text.data(), text.size(), error);
+  if (!error && used == text.size()) return parser.handler().stack.release();
+  return invalid_request(fmt::format("not JSON at character {}: {}", used + 1,
+                                     error ? error.message() : "text follows the value"));
+}
+
+// Boost escapes only the C0 controls and does not check UTF-8. The bytes that are replaced here occur only inside strings.
+std::string serialize(const Value& value) {
+  std::string text = boost::json::serialize(value);
+  std::string out;
+  size_t copied = 0;  // of `text`
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (static_cast<uint8_t>(text[at]) < 0x7f) continue;
+    std::string_view rest = std::string_view(text).substr(at);
+    const auto point = take_code_point(rest);
+    const size_t end = point ? text.size() - rest.size() : at + 1;
+    if (!point || *point < 0xa0) {
+      out.append(text, copied, at - copied);
+      out += point ? fmt::format("\\u{:04x}", static_cast<uint32_t>(*point)) : "\xef\xbf\xbd";
+      copied = end;
+    }
+    at = end - 1;
+  }
+  if (copied == 0) return text;
+  out.append(text, copied);
+  return out;
+}
+
+const Value* find(const Value* object, std::string_view name) {
+  return object && object->is_object() ? object->get_object().if_contains(name) : nullptr;
+}
+
+std::span<const Value> elements(const Value* array) {
+  if (!array || !array->is_array()) return {};
+  return {array->get_array().data(), array->get_array().size()};
+}
+
+std::optional<std::string_view> as_string(const Value* value) {
+  if (!value || !value->is_string()) return std::nullopt;
+  return std::string_view(value->get_string());
+}
+
+}  // namespace moldau::json
