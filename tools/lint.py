@@ -69,6 +69,9 @@ def check_includes(path, table, findings):
                 findings.append(f"{where}: {folder} is pure and may not include {system}")
         if system and system.startswith("<boost/asio") and folder != "io/posix":
             findings.append(f"{where}: {system}: only io/posix knows Asio; others use io/")
+        for library, owner in (("<boost/beast", "http"), ("<boost/json", "json")):
+            if system and system.startswith(library) and folder != owner and not outside:
+                findings.append(f"{where}: {system}: use {owner}/{owner}.h")
         if system and path.suffix == ".h" and HIDDEN.match(system) and not outside and folder != "io/posix":
             findings.append(f"{where}: {system} in a header; keep it in the .cc file")
 

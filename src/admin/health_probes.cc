@@ -1,55 +1,52 @@
 #include "admin/health_probes.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <charconv>
 
 #include "admin/image_state.h"
+#include "admin/responses.h"
 #include "base/assert.h"
 #include "health/verdict.h"
-#include "protocol/json_value.h"
+#include "json/json.h"
 
 namespace moldau::admin {
 namespace {
 
-std::string json_string(std::string_view text) {
-  std::string out;
-  protocol::append_json_string(out, text);
-  return out;
-}
-
-HttpAnswer probe_error(int status, std::string_view message) {
-  return {status, "application/json", fmt::format("{{\"error\":{}}}\n", json_string(message))};
-}
-
-HttpAnswer probe_response(const Result<health::ClusterState>& state, std::optional<int32_t> stopping) {
+http::Response probe_response(const Result<health::ClusterState>& state, std::optional<int32_t> stopping) {
   const Result<health::Verdict> verdict = !state     ? health::verdict_without_state(state.error())
                                           : stopping ? health::judge_stop(*state, *stopping)
                                                      : health::judge_health(*state);
-  if (!verdict) return probe_error(404, verdict.error().message);
+  if (!verdict) return error_response(404, verdict.error().message);
   const bool good = verdict->reasons.empty();
-  std::string head = R"("healthy":false,"controller":null,"voters":null,"brokers":null,"partitions":null)";
+  json::Object out;
   if (stopping)
-    head = fmt::format(R"("broker":{},"safe_to_stop":{})", *stopping, good);
+    out = {{"broker", *stopping}, {"safe_to_stop", good}};
   else if (state)
-    head = fmt::format(R"("healthy":{},"controller":{},"voters":{},"brokers":{},"partitions":{})", good,
-                       state->quorum.leader, state->quorum.voter_count(), state->brokers.size(),
-                       state->partitions.size());
-  std::vector<std::string> reasons, partitions;
-  reasons.reserve(verdict->reasons.size());
+    out = {{"healthy", good},
+           {"controller", state->quorum.leader},
+           {"voters", state->quorum.voter_count()},
+           {"brokers", state->brokers.size()},
+           {"partitions", state->partitions.size()}};
+  else
+    out = {{"healthy", false},
+           {"controller", nullptr},
+           {"voters", nullptr},
+           {"brokers", nullptr},
+           {"partitions", nullptr}};
+  json::Array& reasons = out["reasons"].emplace_array();
   for (const auto& [kind, message] : verdict->reasons)
-    reasons.push_back(fmt::format(R"({{"reason":"{}","message":{}}})", kind, json_string(message)));
+    reasons.push_back(json::Object{{"reason", kind}, {"message", message}});
+  json::Array& partitions = out["affected_partitions"].emplace_array();
   for (const auto& [kind, p] : verdict->partitions) {
     if (partitions.size() == HealthProbes::kMaxListedPartitions) break;
-    partitions.push_back(fmt::format(
-        R"({{"topic":{},"partition":{},"reason":"{}","leader":{},"replicas":[{}],"isr":[{}],"min_isr":{}}})",
-        json_string(p->topic), p->index, kind, p->leader < 0 ? "null" : std::to_string(p->leader),
-        fmt::join(p->replicas, ","), fmt::join(p->isr, ","), p->min_isr()));
+    partitions.push_back(json::Object{{"topic", p->topic},
+                                      {"partition", p->index},
+                                      {"reason", kind},
+                                      {"leader", p->leader < 0 ? json::Value() : json::Value(p->leader)},
+                                      {"replicas", json::array_of(p->replicas)},
+                                      {"isr", json::array_of(p->isr)},
+                                      {"min_isr", p->min_isr()}});
   }
-  return {good ? 200 : 503, "application/json",
-          fmt::format("{{{},\"reasons\":[{}],\"affected_partitions\":[{}]}}\n", head, fmt::join(reasons, ","),
-                      fmt::join(partitions, ","))};
+  return json_response(good ? 200 : 503, json::serialize(std::move(out)) + "\n");
 }
 
 }  // namespace
@@ -72,7 +69,7 @@ void HealthProbes::safe_to_stop(std::string_view query, HttpHandler::Done done) 
     const std::string_view text = query_value(query, "broker");
     const auto end = std::from_chars(text.data(), text.data() + text.size(), node);
     if (end.ec != std::errc() || end.ptr != text.data() + text.size() || node < 0)
-      return done(probe_error(400, "give a node id, as in ?broker=1, or no query for this node"));
+      return done(error_response(400, "give a node id, as in ?broker=1, or no query for this node"));
   }
   enqueue({node, std::move(done)});
 }
@@ -105,12 +102,12 @@ void HealthProbes::judge(Result<NodeSurvey::Findings> findings) {
         const State state = findings
                                 ? State(cluster_state_of(*findings->image, findings->quorum, node, min_isr))
                                 : State(std::unexpected(findings.error()));
-        std::vector<HttpAnswer> responses;
+        std::vector<http::Response> responses;
         responses.reserve(subjects.size());
         for (const auto& stopping : subjects) responses.push_back(probe_response(state, stopping));
         return responses;
       },
-      lifetime_.guard([this](std::vector<HttpAnswer> responses) {
+      lifetime_.guard([this](std::vector<http::Response> responses) {
         auto requests = std::exchange(current_, {});
         survey_.reset();
         begin_survey();

@@ -35,15 +35,15 @@ class HealthProbesTest : public ::testing::Test, ports::QuorumPort, ports::Peers
     });
   }
   // /safe-to-stop with this query; /health if there is none.
-  std::shared_ptr<HttpAnswer> send(const char* query = nullptr) {
-    auto response = std::make_shared<HttpAnswer>(0);
+  std::shared_ptr<http::Response> send(const char* query = nullptr) {
+    auto response = std::make_shared<http::Response>(0);
     on_lane([=, this] {
-      const auto done = [response](HttpAnswer given) { *response = std::move(given); };
+      const auto done = [response](http::Response given) { *response = std::move(given); };
       query ? probes_->safe_to_stop(query, done) : probes_->health(done);
     });
     return response;
   }
-  std::string text_of(const std::shared_ptr<HttpAnswer>& response) {
+  std::string text_of(const std::shared_ptr<http::Response>& response) {
     EXPECT_TRUE(world_.run_until([&] { return response->status != 0; }, 2 * NodeSurvey::kTimeout));
     return std::to_string(response->status) + " " + response->body;
   }

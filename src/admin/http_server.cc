@@ -1,31 +1,15 @@
 #include "admin/http_server.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/parser.hpp>
 #include <utility>
+
+#include "base/assert.h"
 
 namespace moldau::admin {
 namespace {
 
-namespace http = boost::beast::http;
-using Parser = http::request_parser<http::empty_body>;
-
-std::string head_of(const HttpAnswer& answer, bool keep) {
-  const auto reason = http::obsolete_reason(static_cast<http::status>(answer.status));
-  std::string head =
-      fmt::format("HTTP/1.1 {} {}\r\n", answer.status, std::string_view(reason.data(), reason.size()));
-  if (answer.status != 204) head += fmt::format("Content-Length: {}\r\n", answer.body.size());
-  if (!answer.body.empty()) head += fmt::format("Content-Type: {}\r\n", answer.content_type);
-  if (answer.status == 405) head += "Allow: GET, HEAD\r\n";
-  if (!keep) head += "Connection: close\r\n";
-  return head + "\r\n";
-}
-
-HttpAnswer refusal(int status, std::string sentence) {
+http::Response refusal(int status, std::string sentence) {
   return {status, "text/plain; charset=utf-8", std::move(sentence) + "\n"};
 }
 
@@ -52,8 +36,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
  private:
   bool take_request();  // false: more bytes are needed
-  void handle(const Parser::value_type& request);
-  void answer(HttpAnswer answer, bool keep, bool with_body);
+  void handle(const http::RequestHead& request);
+  void answer(http::Response answer, bool keep, bool with_body);
   void write();
   void restart_timer();
 
@@ -81,6 +65,7 @@ void HttpServer::Connection::restart_timer() {
 }
 
 void HttpServer::Connection::read() {
+  ASSERT(server_.lane_.inside());
   restart_timer();
   while (socket_ && !busy_) {
     if (!in_.empty() && take_request()) continue;
@@ -97,44 +82,34 @@ void HttpServer::Connection::read() {
 }
 
 bool HttpServer::Connection::take_request() {
-  Parser parser;
-  parser.header_limit(kLongestHead);
-  parser.body_limit(boost::none);
-  boost::system::error_code error;
-  const size_t used = parser.put(boost::beast::net::const_buffer(in_.data(), in_.size()), error);
-  if (error == http::error::need_more && in_.size() < kLongestHead) return false;
-  if (error || !parser.is_header_done()) {
-    answer(refusal(400, "malformed or oversized HTTP request"), false, true);
-    return true;
-  }
-  if (!parser.is_done()) {
+  const auto request = http::parse_request_head(in_, kLongestHead);
+  if (request && !*request) return false;
+  if (!request) {
+    answer(refusal(400, request.error().message), false, true);
+  } else if ((*request)->has_body) {
     answer(refusal(413, "requests with a body are not supported"), false, true);
-    return true;
+  } else {
+    in_.erase(0, (*request)->size);
+    handle(**request);
   }
-  in_.erase(0, used);
-  handle(parser.get());
   return true;
 }
 
-void HttpServer::Connection::handle(const Parser::value_type& request) {
-  const bool keep = request.keep_alive();
-  const bool head = request.method() == http::verb::head;
-  if (!head && request.method() != http::verb::get)
+void HttpServer::Connection::handle(const http::RequestHead& request) {
+  const bool keep = request.keep_alive, head = request.method == "HEAD";
+  if (!head && request.method != "GET")
     return answer(refusal(405, "only GET and HEAD are supported"), keep, true);
-  const std::string_view target(request.target().data(), request.target().size());
-  const std::string_view path = target.substr(0, target.find('?'));
-  const std::string_view query =
-      path.size() < target.size() ? target.substr(path.size() + 1) : std::string_view();
   busy_ = true;
-  server_.handler_.get(path, query, [self = shared_from_this(), keep, head](HttpAnswer given) {
-    if (self->socket_) self->answer(std::move(given), keep, !head);
-  });
+  server_.handler_.get(request.path, request.query,
+                       [self = shared_from_this(), keep, head](http::Response given) {
+                         if (self->socket_) self->answer(std::move(given), keep, !head);
+                       });
 }
 
-void HttpServer::Connection::answer(HttpAnswer answer, bool keep, bool with_body) {
+void HttpServer::Connection::answer(http::Response answer, bool keep, bool with_body) {
   busy_ = true;
   keep_ = keep;
-  head_ = head_of(answer, keep);
+  head_ = http::format_response_head(answer, keep);
   body_ = with_body ? std::move(answer.body) : std::string();
   sent_ = 0;
   restart_timer();

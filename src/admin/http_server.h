@@ -9,15 +9,10 @@
 #include <string>
 #include <string_view>
 
+#include "http/http.h"
 #include "io/transport.h"
 
 namespace moldau::admin {
-
-struct HttpAnswer {
-  int status = 200;
-  std::string content_type;
-  std::string body;
-};
 
 // The value of `key` in a query, not decoded: topic names and numbers need no escapes. Empty if it is missing.
 std::string_view query_value(std::string_view query, std::string_view key);
@@ -25,7 +20,7 @@ std::string_view query_value(std::string_view query, std::string_view key);
 class HttpHandler {
  public:
   virtual ~HttpHandler() = default;
-  using Done = std::move_only_function<void(HttpAnswer)>;
+  using Done = std::move_only_function<void(http::Response)>;
   // On the server's lane; `done` there too, at once or later, once. `query`: what follows the path's '?'. Both are valid
   // during the call.
   virtual void get(std::string_view path, std::string_view query, Done done) = 0;

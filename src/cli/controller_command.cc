@@ -2,43 +2,40 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cstdlib>
 #include <ostream>
 
 #include "cli/client/active_controller.h"
 #include "cli/commands.h"
 #include "cli/times.h"
 #include "cli/watch.h"
+#include "json/json.h"
 #include "metadata/topic_names.h"
-#include "protocol/json_value.h"
 
 namespace moldau::cli {
 namespace {
 
-using protocol::JsonValue;
-using Kind = JsonValue::Kind;
-
 struct Told {
-  JsonValue json;
+  json::Value json;
   std::string text;
 };
 
-std::string text_of(const JsonValue* value) {
-  if (!value || value->kind == Kind::kNull) return "-";
-  if (value->kind == Kind::kBool) return value->boolean ? "yes" : "no";
-  if (value->kind != Kind::kArray) return value->text;
+std::string text_of(const json::Value* value) {
+  if (!value || value->is_null()) return "-";
+  if (value->is_bool()) return value->get_bool() ? "yes" : "no";
+  if (value->is_string()) return std::string(value->get_string());
+  if (!value->is_array()) return json::serialize(*value);
   std::string out;
-  for (const JsonValue& each : value->elements) out += (out.empty() ? "" : ", ") + text_of(&each);
+  for (const json::Value& each : value->get_array()) out += (out.empty() ? "" : ", ") + text_of(&each);
   return out.empty() ? "-" : out;
 }
-std::string text_of(const JsonValue& object, std::string_view member) {
-  return text_of(object.find(member));
+std::string text_of(const json::Value& object, std::string_view member) {
+  return text_of(json::find(&object, member));
 }
 
 // "1h 2m", "3m 4s", "5.6s"
-std::string duration_text(const JsonValue* ms) {
-  if (!ms || ms->kind != Kind::kNumber) return "-";
-  const int64_t value = std::strtoll(ms->text.c_str(), nullptr, 10), s = value / 1000;
+std::string duration_text(const json::Value* ms) {
+  if (!ms || !ms->is_int64()) return "-";
+  const int64_t value = ms->get_int64(), s = value / 1000;
   if (s < 60) return fmt::format("{}.{}s", s, value % 1000 / 100);
   if (s < 3600) return fmt::format("{}m {}s", s / 60, s % 60);
   return fmt::format("{}h {}m", s / 3600, s % 3600 / 60);
@@ -50,14 +47,14 @@ Result<Told> get_from_active(Session& session, const io::Endpoint& at, const std
   const auto not_active = [](std::string why) { return fail(ErrorCode::kNotController, std::move(why)); };
   const auto page = session.cluster.wire().get(at, target, limit);
   if (!page) return not_active(page.error().message);
-  auto json = protocol::parse_json(page->body);
-  const JsonValue* error = json ? json->find("error") : nullptr;
+  auto json = json::parse(page->body);
+  const json::Value* error = json ? json::find(&*json, "error") : nullptr;
   if (!json || (page->status != 200 && !error))
     return not_active(fmt::format("{} is not a Moldau admin port (HTTP status {})", at.text(), page->status));
-  if (page->status == 503) return not_active(fmt::format("{}: {}", at.text(), error->text));
-  if (error) return fail(ErrorCode::kUnknownTopicOrPartition, error->text);
+  if (page->status == 503) return not_active(fmt::format("{}: {}", at.text(), text_of(error)));
+  if (error) return fail(ErrorCode::kUnknownTopicOrPartition, text_of(error));
   // The leader that a standby names may be dead, so it is not repeated here.
-  if (const JsonValue* active = json->find("active"); active && !active->boolean)
+  if (const json::Value* active = json::find(&*json, "active"); active && *active == false)
     return not_active(fmt::format("{} is node {}, which is not the active controller", at.text(),
                                   text_of(*json, "node_id")));
   return Told{std::move(*json), page->body};
@@ -104,8 +101,8 @@ Result<Told> get_from_controller(Session& session, const ActiveController& contr
   for (const io::Endpoint& at : admin.candidates) {
     auto page = get_from_active(session, at, target, session.cluster.short_timeout());
     if (!page && page.error().code != ErrorCode::kNotController) return page;
-    if (page &&
-        (!page->json.find("node_id") || text_of(page->json, "node_id") == std::to_string(controller.id)))
+    if (page && (!json::find(&page->json, "node_id") ||
+                 text_of(page->json, "node_id") == std::to_string(controller.id)))
       return page;
     why = page ? fmt::format("{} belongs to another node", at.text()) : page.error().message;
   }
@@ -120,38 +117,39 @@ Result<Told> get_from_controller(Session& session, const ActiveController& contr
 
 // ---- status
 
-Table counts_table(const JsonValue& status, std::string_view member) {
+Table counts_table(const json::Value& status, std::string_view member) {
   Table table{
       std::string(member), {std::string(member.substr(0, member.size() - 1)) + "_state", "count"}, {}};
-  if (const JsonValue* counts = status.find(member))
-    for (const auto& [name, value] : counts->members)
-      table.rows.push_back({name, int64_t{std::strtoll(value.text.c_str(), nullptr, 10)}});
+  if (const json::Value* counts = json::find(&status, member); counts && counts->is_object())
+    for (const auto& [name, value] : counts->get_object())
+      table.rows.push_back({std::string_view(name), json::as_integer<int64_t>(&value)});
   return table;
 }
 
-std::string subject_of(const JsonValue& operation) {
-  const JsonValue* topic = operation.find("topic");
-  if (topic && operation.find("partition")) return topic->text + "-" + text_of(operation, "partition");
-  if (topic) return topic->text;
-  return operation.find("broker") ? "broker " + text_of(operation, "broker") : "-";
+std::string subject_of(const json::Value& operation) {
+  const json::Value* topic = json::find(&operation, "topic");
+  if (topic && json::find(&operation, "partition"))
+    return text_of(topic) + "-" + text_of(operation, "partition");
+  if (topic) return text_of(topic);
+  return json::find(&operation, "broker") ? "broker " + text_of(operation, "broker") : "-";
 }
 
-std::string progress_of(const JsonValue& operation) {
-  const JsonValue* progress = operation.find("progress");
+std::string progress_of(const json::Value& operation) {
+  const json::Value* progress = json::find(&operation, "progress");
   if (!progress) return "-";
   const std::string of = text_of(*progress, "of");
   return text_of(*progress, "done") + (of == "-" ? "" : "/" + of) + " " + text_of(*progress, "unit");
 }
 
-void print_status(Session& session, const JsonValue& status) {
+void print_status(Session& session, const json::Value& status) {
   const auto counted = [&](std::string_view object, std::string_view member) {
-    const JsonValue* in = status.find(object);
+    const json::Value* in = json::find(&status, object);
     return in ? text_of(*in, member) : "-";
   };
   Description d;
   d.fields = {{"active_controller", text_of(status, "node_id")},
               {"epoch", text_of(status, "epoch")},
-              {"active_for", duration_text(status.find("active_ms"))},
+              {"active_for", duration_text(json::find(&status, "active_ms"))},
               {"log_end_offset", text_of(status, "log_end_offset")},
               {"committed_up_to", text_of(status, "committed_end_offset")},
               {"active_brokers", counted("brokers", "active")},
@@ -164,11 +162,10 @@ void print_status(Session& session, const JsonValue& status) {
               {"refused_transitions", counted("refused_transitions", "count")}};
   d.tables = {counts_table(status, "partitions"), counts_table(status, "replicas")};
   Table running{"operations", {"operation", "of", "step", "progress", "runs", "left", "waits_for"}, {}};
-  if (const JsonValue* operations = status.find("operations"))
-    for (const JsonValue& o : operations->elements)
-      running.rows.push_back({text_of(o, "operation"), subject_of(o), text_of(o, "step"), progress_of(o),
-                              duration_text(o.find("running_ms")), duration_text(o.find("eta_ms")),
-                              text_of(o, "waits_for")});
+  for (const json::Value& o : json::elements(json::find(&status, "operations")))
+    running.rows.push_back({text_of(o, "operation"), subject_of(o), text_of(o, "step"), progress_of(o),
+                            duration_text(json::find(&o, "running_ms")),
+                            duration_text(json::find(&o, "eta_ms")), text_of(o, "waits_for")});
   d.tables.push_back(std::move(running));
   print(session.out, session.format, d);
 }
@@ -215,13 +212,13 @@ Status show_status(Session& session) {
 
 // ---- partition
 
-std::string shape_text(const JsonValue* shape) {
+std::string shape_text(const json::Value* shape) {
   if (!shape) return "-";
   std::string out =
       fmt::format("leader {} epoch {} replicas {} isr {}", text_of(*shape, "leader"),
                   text_of(*shape, "leader_epoch"), text_of(*shape, "replicas"), text_of(*shape, "isr"));
   for (const std::string_view list : {"adding", "removing"})
-    if (shape->find(list)) out += fmt::format(" {} {}", list, text_of(*shape, list));
+    if (json::find(shape, list)) out += fmt::format(" {} {}", list, text_of(*shape, list));
   return out;
 }
 
@@ -242,17 +239,16 @@ Status show_partition(Session& session, const std::string& topic, int32_t partit
   Description d;
   d.fields = {{"partition", fmt::format("{}-{}", topic, partition)},
               {"state", text_of(told.json, "state")},
-              {"now", shape_text(told.json.find("now"))}};
+              {"now", shape_text(json::find(&told.json, "now"))}};
   Table replicas{"replicas", {"broker", "state"}, {}};
-  if (const JsonValue* list = told.json.find("replicas"))
-    for (const JsonValue& r : list->elements)
-      replicas.rows.push_back({text_of(r, "broker"), text_of(r, "state")});
+  for (const json::Value& r : json::elements(json::find(&told.json, "replicas")))
+    replicas.rows.push_back({text_of(r, "broker"), text_of(r, "state")});
   Table transitions{"transitions", {"at", "offset", "cause", "broker", "states", "record", "after"}, {}};
-  if (const JsonValue* list = told.json.find("transitions"))
-    for (const JsonValue& t : list->elements)
-      transitions.rows.push_back({time_text(std::strtoll(text_of(t, "at_ms").c_str(), nullptr, 10)),
-                                  text_of(t, "offset"), text_of(t, "cause"), text_of(t, "broker"),
-                                  text_of(t, "states"), text_of(t, "record"), shape_text(t.find("after"))});
+  for (const json::Value& t : json::elements(json::find(&told.json, "transitions")))
+    transitions.rows.push_back({time_text(json::as_integer<int64_t>(json::find(&t, "at_ms")).value_or(0)),
+                                text_of(t, "offset"), text_of(t, "cause"), text_of(t, "broker"),
+                                text_of(t, "states"), text_of(t, "record"),
+                                shape_text(json::find(&t, "after"))});
   d.tables = {std::move(replicas), std::move(transitions)};
   print(session.out, session.format, d);
   return {};

@@ -77,7 +77,7 @@ TEST(ProtocolCommand, SaysWhatAVersionCanNotCarry) {
       "line 2: HeartbeatRequest: groupId can't be null\n"
       "line 3: HeartbeatRequest: generationId is out of its type's range\n"
       "line 4: HeartbeatRequest: x is not a field of this message\n"
-      "line 5: not JSON at character 2: a name is expected\n");
+      "line 5: not JSON at character 2: incomplete JSON\n");
 }
 
 TEST(ProtocolCommand, RefusesWrongCommands) {

@@ -3,18 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <tuple>
 
 #include "cli/balance/balance.h"
 #include "cli/client/json_input.h"
-#include "protocol/json_value.h"
 
 namespace moldau::cli {
 namespace {
-
-using protocol::JsonValue;
 
 std::unexpected<Error> bad(const std::string& why) {
   return fail(
@@ -23,34 +19,25 @@ std::unexpected<Error> bad(const std::string& why) {
           R"(; a plan looks like {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]})");
 }
 
-std::optional<int32_t> number(const JsonValue* value) {
-  int32_t out = 0;
-  if (!value || value->kind != JsonValue::Kind::kNumber) return std::nullopt;
-  const char* const end = value->text.data() + value->text.size();
-  const auto parsed = std::from_chars(value->text.data(), end, out);
-  return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(out) : std::nullopt;
-}
-
-Result<Move> parse_move(const JsonValue& json) {
-  const JsonValue* topic = json.find("topic");
-  const auto partition = number(json.find("partition"));
-  const JsonValue* replicas = json.find("replicas");
-  if (!topic || topic->kind != JsonValue::Kind::kString || !partition || !replicas ||
-      replicas->kind != JsonValue::Kind::kArray)
+Result<Move> parse_move(const json::Value& entry) {
+  const auto topic = json::as_string(json::find(&entry, "topic"));
+  const auto partition = json::as_integer<int32_t>(json::find(&entry, "partition"));
+  const json::Value* replicas = json::find(&entry, "replicas");
+  if (!topic || !partition || !replicas || !replicas->is_array())
     return bad("each partition needs topic, partition and replicas");
-  Move move{topic->text, *partition, {}};
-  for (const JsonValue& id : replicas->elements) {
-    const auto broker = number(&id);
+  Move move{std::string(*topic), *partition, {}};
+  for (const json::Value& id : replicas->get_array()) {
+    const auto broker = json::as_integer<int32_t>(&id);
     if (!broker) return bad(fmt::format("{}-{}: replicas must be broker ids", move.topic, move.partition));
     move.replicas.push_back(*broker);
   }
-  if (const JsonValue* dirs = json.find("log_dirs"))
-    for (const JsonValue& dir : dirs->elements)
-      if (dir.text != "any")
-        return fail(ErrorCode::kInvalidRequest,
-                    fmt::format("{}-{}: log_dirs names {}: replicas are moved between brokers here; "
-                                "kafka-reassign-partitions moves them between the directories of one",
-                                move.topic, move.partition, dir.text));
+  for (const json::Value& dir : json::elements(json::find(&entry, "log_dirs")))
+    if (json::as_string(&dir) != "any")
+      return fail(ErrorCode::kInvalidRequest,
+                  fmt::format("{}-{}: log_dirs names {}: replicas are moved between brokers here; "
+                              "kafka-reassign-partitions moves them between the directories of one",
+                              move.topic, move.partition,
+                              dir.is_string() ? std::string(dir.get_string()) : json::serialize(dir)));
   return move;
 }
 
@@ -153,15 +140,15 @@ Status check_brokers(const std::vector<Broker>& brokers, const std::set<int32_t>
 }  // namespace
 
 Result<std::vector<Move>> parse_moves(std::string_view json) {
-  TRY_ASSIGN(const JsonValue root, parse_json_input(json));
-  const JsonValue* partitions = root.find("partitions");
-  if (!partitions || partitions->kind != JsonValue::Kind::kArray)
-    return bad("the list of partitions is missing");
-  if (const JsonValue* version = root.find("version"); version && number(version) != 1)
+  TRY_ASSIGN(const json::Value root, parse_json_input(json));
+  const json::Value* partitions = json::find(&root, "partitions");
+  if (!partitions || !partitions->is_array()) return bad("the list of partitions is missing");
+  if (const json::Value* version = json::find(&root, "version");
+      version && json::as_integer<int32_t>(version) != 1)
     return bad("the version must be 1");
   std::vector<Move> moves;
   std::set<std::pair<std::string, int32_t>> seen;
-  for (const JsonValue& partition : partitions->elements) {
+  for (const json::Value& partition : partitions->get_array()) {
     TRY_ASSIGN(Move move, parse_move(partition));
     if (!seen.emplace(move.topic, move.partition).second)
       return bad(fmt::format("{}-{} is listed twice", move.topic, move.partition));
@@ -172,16 +159,13 @@ Result<std::vector<Move>> parse_moves(std::string_view json) {
 }
 
 std::string moves_json(const std::vector<Move>& moves) {
-  std::string out = R"({"version":1,"partitions":[)";
-  for (size_t i = 0; i < moves.size(); ++i) {
-    out += i ? ",{\"topic\":" : "{\"topic\":";
-    protocol::append_json_string(out, moves[i].topic);
-    std::string dirs;
-    for (size_t r = 0; r < moves[i].replicas.size(); ++r) dirs += r ? ",\"any\"" : "\"any\"";
-    out += fmt::format(R"(,"partition":{},"replicas":[{}],"log_dirs":[{}]}})", moves[i].partition,
-                       fmt::join(moves[i].replicas, ","), dirs);
-  }
-  return out + "]}";
+  json::Array partitions;
+  for (const Move& move : moves)
+    partitions.push_back(json::Object{{"topic", move.topic},
+                                      {"partition", move.partition},
+                                      {"replicas", json::array_of(move.replicas)},
+                                      {"log_dirs", json::Array(move.replicas.size(), json::Value("any"))}});
+  return json::serialize(json::Object{{"version", 1}, {"partitions", std::move(partitions)}});
 }
 
 Result<std::vector<Move>> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,

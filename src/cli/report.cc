@@ -1,19 +1,15 @@
 #include "cli/report.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <ostream>
 
 #include "base/escape.h"
-#include "protocol/json_value.h"
+#include "json/json.h"
 
 namespace moldau::cli {
 namespace {
-
-std::string json_string(std::string_view text) {
-  std::string out;
-  protocol::append_json_string(out, text);
-  return out;
-}
 
 // Columns as people read them; whole lines have no blanks at their end.
 std::string title(std::string_view name) {
@@ -60,25 +56,31 @@ void print_text(std::ostream& out, const Table& table) {
   }
 }
 
-std::string json(const Table& table) {
-  std::string out = "[";
-  for (const auto& row : table.rows) {
-    out += out.size() > 1 ? "," : "";
-    for (size_t c = 0; c < row.size(); ++c)
-      out += (c ? "," : "{") + json_string(table.columns[c]) + ":" + row[c].json;
-    out += "}";
-  }
-  return out + "]";
+json::Value json_of(const Cell& cell) {
+  return std::visit(
+      [](const auto& data) -> json::Value {
+        if constexpr (std::is_constructible_v<json::Value, decltype(data)>)
+          return json::Value(data);
+        else
+          return json::array_of(data);
+      },
+      cell.data);
 }
 
-std::string json(const Description& description) {
-  std::string out = "{";
-  const auto member = [&out](const std::string& name, const std::string& value) {
-    out += (out.size() > 1 ? "," : "") + json_string(name) + ":" + value;
-  };
-  for (const auto& field : description.fields) member(field.name, field.value.json);
-  for (const Table& table : description.tables) member(table.name, json(table));
-  return out + "}";
+json::Array json_of(const Table& table) {
+  json::Array out;
+  for (const auto& row : table.rows) {
+    json::Object& object = out.emplace_back(nullptr).emplace_object();
+    for (size_t c = 0; c < row.size(); ++c) object[table.columns[c]] = json_of(row[c]);
+  }
+  return out;
+}
+
+json::Object json_of(const Description& description) {
+  json::Object out;
+  for (const auto& field : description.fields) out[field.name] = json_of(field.value);
+  for (const Table& table : description.tables) out[table.name] = json_of(table);
+  return out;
 }
 
 void print_text(std::ostream& out, const Description& description) {
@@ -96,46 +98,36 @@ void print_text(std::ostream& out, const Description& description) {
   }
 }
 
-template <class T>
-std::string list(const std::vector<T>& values, std::string_view open, std::string_view close, auto&& one) {
-  std::string out(open);
-  for (size_t i = 0; i < values.size(); ++i) out += (i ? "," : "") + one(values[i]);
-  return out + std::string(close);
-}
-
 }  // namespace
 
-Cell::Cell() : text("-"), json("null") {}
-Cell::Cell(std::string_view value) : text(escape_controls(value)), json(json_string(value)) {}
-Cell::Cell(int64_t value) : text(std::to_string(value)), json(text), to_the_right(true) {}
-Cell::Cell(bool value) : text(value ? "yes" : "no"), json(value ? "true" : "false") {}
-Cell::Cell(const std::vector<int32_t>& values) {
-  const auto one = [](int32_t v) { return std::to_string(v); };
-  text = values.empty() ? "-" : list(values, "", "", one);
-  json = list(values, "[", "]", one);
-}
-Cell::Cell(const std::vector<std::string>& values) {
-  text = values.empty() ? "-" : list(values, "", "", [](const std::string& v) { return escape_controls(v); });
-  json = list(values, "[", "]", [](const std::string& v) { return json_string(v); });
-}
+Cell::Cell() : text("-") {}
+Cell::Cell(std::string_view value) : text(escape_controls(value)), data(std::string(value)) {}
+Cell::Cell(int64_t value) : text(std::to_string(value)), data(value), to_the_right(true) {}
+Cell::Cell(bool value) : text(value ? "yes" : "no"), data(value) {}
+Cell::Cell(const std::vector<int32_t>& values)
+    : text(values.empty() ? "-" : fmt::format("{}", fmt::join(values, ","))), data(values) {}
+Cell::Cell(const std::vector<std::string>& values)
+    : text(values.empty() ? "-" : escape_controls(fmt::format("{}", fmt::join(values, ",")))), data(values) {}
 
 void print(std::ostream& out, Format format, const Table& table) {
   if (format == Format::kJson)
-    out << json(table) << '\n';
+    out << json::serialize(json_of(table)) << '\n';
   else
     print_text(out, table);
 }
 
 void print(std::ostream& out, Format format, const Description& description) {
   if (format == Format::kJson)
-    out << json(description) << '\n';
+    out << json::serialize(json_of(description)) << '\n';
   else
     print_text(out, description);
 }
 
 void print(std::ostream& out, Format format, const std::vector<Description>& descriptions) {
   if (format == Format::kJson) {
-    out << list(descriptions, "[", "]\n", [](const Description& d) { return json(d); });
+    json::Array all;
+    for (const Description& description : descriptions) all.push_back(json_of(description));
+    out << json::serialize(std::move(all)) << '\n';
     return;
   }
   for (size_t i = 0; i < descriptions.size(); ++i) {

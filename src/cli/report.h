@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 namespace moldau::cli {
@@ -12,7 +13,9 @@ enum class Format { kTable, kJson };
 
 // One value in both forms. Control characters are escaped in both.
 struct Cell {
-  std::string text, json;
+  std::string text;
+  std::variant<std::nullptr_t, bool, int64_t, std::string, std::vector<int32_t>, std::vector<std::string>>
+      data;
   bool to_the_right = false;  // as numbers stand
 
   Cell();  // null; "-" for a person

@@ -4,7 +4,6 @@
 #include "protocol/any_message.h"
 #include "protocol/codec.h"
 #include "protocol/json.h"
-#include "protocol/json_value.h"
 #include "protocol/testdata/golden_vectors.h"
 
 namespace moldau::protocol {
@@ -45,7 +44,7 @@ TEST(Golden, DecodeToTheirValues) {
       if (json == g.json) continue;
       // To the letter, but for the smallest double: Java writes 4.9E-324 where one digit is enough.
       ASSERT_NE(g.json.find("4.9E-324"), std::string::npos) << title(g) << "\n" << json << "\n" << g.json;
-      ASSERT_TRUE(same_json(*parse_json(json), *parse_json(g.json))) << title(g);
+      ASSERT_TRUE(json::parse(json).value() == json::parse(g.json).value()) << title(g);
     }
   }
 }

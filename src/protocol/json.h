@@ -7,12 +7,14 @@
 
 #include "base/arena.h"
 #include "base/result.h"
+#include "json/json.h"
 #include "protocol/message.h"
 
 namespace moldau::protocol {
 
 // Bytes of strings that aren't UTF-8 are shown as U+FFFD. External records are shown as empty ones.
 std::string to_json(const MessageInfo& info, const void* message, int16_t version);
+json::Value to_json_value(const MessageInfo& info, const void* message, int16_t version);
 
 // Fields that are left out keep their defaults. The strings and bytes of the message are views into the arena.
 // Error: INVALID_REQUEST with the field and the reason; unknown fields and numbers out of range are errors.

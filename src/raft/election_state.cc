@@ -1,36 +1,25 @@
 #include "raft/election_state.h"
 
-#include <charconv>
-
 #include "protocol/data/quorum_state_data.h"
 #include "protocol/json.h"
-#include "protocol/json_value.h"
 
 namespace moldau {
 namespace {
-
-using protocol::JsonValue;
 
 std::unexpected<Error> damaged(std::string why) {
   return fail(ErrorCode::kKafkaStorageError, "quorum-state is damaged: " + std::move(why));
 }
 
-Result<int32_t> number(const JsonValue& object, std::string_view name) {
-  const JsonValue* value = object.find(name);
-  if (!value || value->kind != JsonValue::Kind::kNumber) return damaged("it has no " + std::string(name));
-  int32_t n = 0;
-  const std::string& text = value->text;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  if (error != std::errc() || end != text.data() + text.size())
-    return damaged(std::string(name) + " is " + text);
-  return n;
+Result<int32_t> number(const json::Value& object, std::string_view name) {
+  const json::Value* value = json::find(&object, name);
+  if (!value || !value->is_number()) return damaged("it has no " + std::string(name));
+  if (const auto n = json::as_integer<int32_t>(value)) return *n;
+  return damaged(std::string(name) + " is " + json::serialize(*value));
 }
 
-Result<std::vector<BrokerId>> voters_of(const JsonValue& object) {
+Result<std::vector<BrokerId>> voters_of(const json::Value& object) {
   std::vector<BrokerId> voters;
-  const JsonValue* list = object.find("currentVoters");
-  if (!list || list->kind != JsonValue::Kind::kArray) return voters;
-  for (const JsonValue& voter : list->elements) {
+  for (const json::Value& voter : json::elements(json::find(&object, "currentVoters"))) {
     TRY_ASSIGN(const int32_t id, number(voter, "voterId"));
     voters.push_back(BrokerId(id));
   }
@@ -40,8 +29,8 @@ Result<std::vector<BrokerId>> voters_of(const JsonValue& object) {
 }  // namespace
 
 Result<ElectionState> parse_election_state(std::string_view text) {
-  const auto object = protocol::parse_json(text);
-  if (!object || object->kind != JsonValue::Kind::kObject) return damaged("it isn't a JSON object");
+  const auto object = json::parse(text);
+  if (!object || !object->is_object()) return damaged("it isn't a JSON object");
   TRY_ASSIGN(const int32_t version, number(*object, "data_version"));
   if (version < 0 || version > 1)
     return fail(ErrorCode::kUnsupportedVersion,
@@ -56,9 +45,9 @@ Result<ElectionState> parse_election_state(std::string_view text) {
   state.voted_for = BrokerId(voted);
   if (version == 0) {
     TRY_ASSIGN(state.voters, voters_of(*object));
-  } else if (const JsonValue* directory = object->find("votedDirectoryId")) {
-    const auto id = Uuid::parse(directory->text);
-    if (!id) return damaged("votedDirectoryId is " + directory->text);
+  } else if (const json::Value* directory = json::find(&*object, "votedDirectoryId")) {
+    const auto id = Uuid::parse(json::as_string(directory).value_or(""));
+    if (!id) return damaged("votedDirectoryId is " + json::serialize(*directory));
     state.voted_directory = *id;
   }
   return state;
@@ -72,9 +61,9 @@ std::string format_election_state(const ElectionState& state) {
   data.voted_directory_id = state.voted_directory;
   data.current_voters.emplace();
   for (BrokerId voter : state.voters) data.current_voters->push_back({.voter_id = voter.value});
-  std::string text = protocol::to_json(data, state.version);
-  text.insert(text.size() - 1, ",\"data_version\":" + std::to_string(state.version));
-  return text;
+  json::Value file = protocol::to_json_value(protocol::QuorumStateData::kInfo, &data, state.version);
+  file.get_object()["data_version"] = state.version;
+  return json::serialize(file);
 }
 
 }  // namespace moldau

@@ -6,6 +6,8 @@
 #include <charconv>
 
 #include "admin/metrics_text.h"
+#include "admin/responses.h"
+#include "io/fan_out.h"
 #include "io/stall_watch.h"
 #include "metrics/prometheus_text.h"
 #include "server/process_sample.h"
@@ -15,17 +17,12 @@ namespace {
 
 constexpr Duration kLiveWithin = std::chrono::seconds(5);
 
-admin::HttpAnswer json(int status, std::string body) {
-  return {status, "application/json", std::move(body)};
-}
-
 }  // namespace
 
 // One look at the node. Each lane writes its own part.
 struct AdminSide::Collection {
   admin::NodeSample sample;
   std::vector<std::vector<std::shared_ptr<Partition>>> partitions;  // by lane
-  size_t missing;                                                   // lanes
   Instant at;
   std::string text;
   std::string group_text;
@@ -74,6 +71,7 @@ void AdminSide::close() {
 }
 
 void AdminSide::get(std::string_view path, std::string_view query, Done done) {
+  ASSERT(home_.inside());
   if (path == "/metrics") return scrape(std::move(done));
   if (path == "/ready") return answer_ready(std::move(done));
   if (path == "/live") return answer_live(std::move(done));
@@ -87,68 +85,62 @@ void AdminSide::get(std::string_view path, std::string_view query, Done done) {
 }
 
 void AdminSide::answer_ready(Done done) const {
-  if (shutting_down_) return done(json(503, "{\"ready\":false,\"reason\":\"the node is shutting down\"}\n"));
-  if (!parts_) {
-    const std::string starting = starting_ ? starting_() : "is starting";
-    return done(json(503, "{\"ready\":false,\"reason\":\"the node " + starting + "\"}\n"));
-  }
+  if (shutting_down_) return done(admin::failed_check("ready", "the node is shutting down"));
+  if (!parts_)
+    return done(admin::failed_check("ready", "the node " + (starting_ ? starting_() : "is starting")));
   done({204, {}, {}});
 }
 
 // Every lane has to run a task.
 void AdminSide::answer_live(Done done) {
   struct Round {
-    Done done;
-    size_t missing;
+    Done done;  // null once it has run
     io::Timer timer;
   };
-  auto round = std::make_shared<Round>(std::move(done), runtime_.lanes().size());
+  auto round = std::make_shared<Round>(std::move(done));
   round->timer = home_.after(kLiveWithin, [weak = std::weak_ptr(round)] {
-    const auto alive = weak.lock();
-    if (alive && std::exchange(alive->missing, 0) > 0)
-      alive->done(json(503, "{\"live\":false,\"reason\":\"an event loop is blocked\"}\n"));
+    if (const auto alive = weak.lock())
+      std::exchange(alive->done, nullptr)(admin::failed_check("live", "an event loop is blocked"));
   });
-  for (io::Lane* lane : runtime_.lanes()) {
-    lane->post([round, &home = home_]() mutable {
-      home.post([round = std::move(round)] {
-        if (round->missing == 0 || --round->missing > 0) return;
+  io::fan_out(
+      home_, runtime_.lanes(), [](size_t, io::Task finished) { finished(); },
+      [round] {
         round->timer.cancel();
-        round->done({204, {}, {}});
+        if (round->done) std::exchange(round->done, nullptr)({204, {}, {}});
       });
-    });
-  }
 }
 
 // ---- the controller
 
 void AdminSide::answer_with(std::function<std::string()> text, Done done) {
-  auto made = std::make_shared<std::string>();
-  runtime_.pool().run(
-      home_, [text = std::move(text), made] { *made = text(); },
-      [made, done = std::move(done)]() mutable { done(json(200, std::move(*made))); });
+  runtime_.pool().call(home_, std::move(text), [done = std::move(done)](std::string made) mutable {
+    done(admin::json_response(200, std::move(made)));
+  });
 }
 
 void AdminSide::answer_controller(Done done) {
-  if (!parts_) return done(json(503, "{\"error\":\"the node is starting\"}\n"));
+  if (!parts_) return done(admin::error_response(503, "the node is starting"));
   auto status = parts_->controller ? parts_->controller->status() : std::nullopt;
-  if (!status) return done(json(200, standby_json(options_.node_id, parts_->quorum.leader(home_))));
+  if (!status)
+    return done(admin::json_response(200, standby_json(options_.node_id, parts_->quorum.leader(home_))));
   answer_with([status = std::move(*status),
                image = parts_->images.shared(home_)] { return status_json(status, *image); },
               std::move(done));
 }
 
 void AdminSide::answer_partition(std::string_view query, Done done) {
-  if (!parts_) return done(json(503, "{\"error\":\"the node is starting\"}\n"));
+  if (!parts_) return done(admin::error_response(503, "the node is starting"));
   const std::string_view topic = admin::query_value(query, "topic"),
                          number = admin::query_value(query, "partition");
   PartitionId partition;
   const auto end = std::from_chars(number.data(), number.data() + number.size(), partition.value);
   if (topic.empty() || end.ec != std::errc() || end.ptr != number.data() + number.size())
-    return done(json(400, "{\"error\":\"give a topic and a partition: ?topic=orders&partition=0\"}\n"));
+    return done(admin::error_response(400, "give a topic and a partition: ?topic=orders&partition=0"));
   auto history = parts_->controller ? parts_->controller->history(topic, partition) : std::nullopt;
-  if (!history) return done(json(200, standby_json(options_.node_id, parts_->quorum.leader(home_))));
+  if (!history)
+    return done(admin::json_response(200, standby_json(options_.node_id, parts_->quorum.leader(home_))));
   if (!history->now && history->transitions.empty())
-    return done(json(404, "{\"error\":\"the partition does not exist and was not deleted recently\"}\n"));
+    return done(admin::error_response(404, "the partition does not exist and was not deleted recently"));
   answer_with([history = std::move(*history)] { return history_json(history); }, std::move(done));
 }
 
@@ -204,18 +196,23 @@ void AdminSide::scrape(Done done) {
   if (collecting_->sample.lanes.size() > lanes)
     parts_->clients.sample(lanes, collecting_->sample.lanes.back());
   collecting_->partitions.resize(lanes);
-  collecting_->missing = lanes + (parts_->broker ? 1 : 0);
-  if (parts_->broker) {
-    parts_->broker->group_lag().collect(home_, [this, collection = collecting_](std::string text) {
-      collection->group_text = std::move(text);
-      if (--collection->missing == 0) render(collection);
-    });
-  }
-  for (size_t i = 0; i < lanes; ++i)
-    runtime_.lanes()[i]->post([this, collection = collecting_, i] { sample_lane(collection, i); });
+  io::fan_out(
+      home_, runtime_.lanes(),
+      [this, collection = collecting_](size_t lane, io::Task finished) {
+        sample_lane(collection, lane, std::move(finished));
+      },
+      [this] { sample_groups(); });
 }
 
-void AdminSide::sample_lane(const std::shared_ptr<Collection>& collection, size_t lane) {
+void AdminSide::sample_groups() {
+  if (!parts_->broker) return render(collecting_);
+  parts_->broker->group_lag().collect(home_, [this](std::string text) {
+    collecting_->group_text = std::move(text);
+    render(collecting_);
+  });
+}
+
+void AdminSide::sample_lane(const std::shared_ptr<Collection>& collection, size_t lane, io::Task finished) {
   admin::LaneSample& sample = collection->sample.lanes[lane];
   parts_->clients.sample(lane, sample);
   metrics::FetchCounters& fetched = parts_->fetch_counters[lane];
@@ -230,10 +227,11 @@ void AdminSide::sample_lane(const std::shared_ptr<Collection>& collection, size_
     partitions.for_each([&](const std::shared_ptr<Partition>& partition) { list.push_back(partition); });
   }
   sample.partitions.reserve(list.size());
-  slice(collection, lane, 0);
+  slice(collection, lane, 0, std::move(finished));
 }
 
-void AdminSide::slice(const std::shared_ptr<Collection>& collection, size_t lane, size_t from) {
+void AdminSide::slice(const std::shared_ptr<Collection>& collection, size_t lane, size_t from,
+                      io::Task finished) {
   auto& list = collection->partitions[lane];
   auto& samples = collection->sample.lanes[lane].partitions;
   const size_t to = std::min(list.size(), from + kSlice);
@@ -248,11 +246,12 @@ void AdminSide::slice(const std::shared_ptr<Collection>& collection, size_t lane
       if (follower.verified) samples.back().followers.emplace_back(follower.id, follower.log_end);
   }
   if (to < list.size())
-    return runtime_.lanes()[lane]->post([this, collection, lane, to] { slice(collection, lane, to); });
+    return runtime_.lanes()[lane]->post(
+        [this, collection, lane, to, finished = std::move(finished)]() mutable {
+          slice(collection, lane, to, std::move(finished));
+        });
   list.clear();  // on its lane: one may be the last to hold a partition
-  home_.post([this, collection] {
-    if (--collection->missing == 0) render(collection);
-  });
+  finished();
 }
 
 // The first time since the process began, about.

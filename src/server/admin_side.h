@@ -1,7 +1,7 @@
 // AdminSide: the node's HTTP port for those who watch it: /metrics, /ready, /live, /controller and the probes. Listens from the beginning, so that
 // it can say what the node still waits for. Figures are collected from the lanes in slices, and put into text in the pool;
 // scrapes that come meanwhile share the result.
-// Owner: lane 0. Outlives what it is shown by serve(), as far as tasks are under way.
+// Owner: the control lane. Outlives what it is shown by serve(), as far as tasks are under way.
 #pragma once
 #include <functional>
 #include <memory>
@@ -43,7 +43,7 @@ class AdminSide final : public admin::HttpHandler {
   // An address that was asked for and can't be had is an error; the default one is done without.
   Status listen();
   std::optional<io::Endpoint> bound() const { return bound_; }
-  // Until then: what the start waits for, as a part of a sentence without quotes.
+  // Until then: what the start waits for, as a part of a sentence.
   void say_while_starting(std::function<std::string()> what) { starting_ = std::move(what); }
   void serve(Parts parts);  // the node is running
   void begin_shutdown() { shutting_down_ = true; }
@@ -62,8 +62,9 @@ class AdminSide final : public admin::HttpHandler {
   void answer_with(std::function<std::string()> text, Done done);
   admin::NodeSample sample_control_lane() const;
   void scrape(Done done);
-  void sample_lane(const std::shared_ptr<Collection>& collection, size_t lane);
-  void slice(const std::shared_ptr<Collection>& collection, size_t lane, size_t from);
+  void sample_lane(const std::shared_ptr<Collection>& collection, size_t lane, io::Task finished);
+  void slice(const std::shared_ptr<Collection>& collection, size_t lane, size_t from, io::Task finished);
+  void sample_groups();
   void note_idle(Collection& collection);
   void render(const std::shared_ptr<Collection>& collection);
 

@@ -25,8 +25,8 @@ std::string_view likely_json_mistake(std::string_view text) {
 
 }  // namespace
 
-Result<protocol::JsonValue> parse_json_input(std::string_view text) {
-  auto json = protocol::parse_json(text);
+Result<json::Value> parse_json_input(std::string_view text) {
+  auto json = json::parse(text);
   if (json) return json;
   const std::string_view mistake = likely_json_mistake(config::trim(text));
   if (!mistake.empty()) json.error().message += " (" + std::string(mistake) + ")";

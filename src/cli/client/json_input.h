@@ -2,11 +2,11 @@
 #pragma once
 #include <string_view>
 
-#include "protocol/json_value.h"
+#include "json/json.h"
 
 namespace moldau::cli {
 
-// As protocol::parse_json(), but the error also names a common mistake that the text seems to have.
-Result<protocol::JsonValue> parse_json_input(std::string_view text);
+// As json::parse(), but the error also names a common mistake that the text seems to have.
+Result<json::Value> parse_json_input(std::string_view text);
 
 }  // namespace moldau::cli

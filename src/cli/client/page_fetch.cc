@@ -1,13 +1,11 @@
 #include "cli/client/page_fetch.h"
 
 #include <array>
-#include <charconv>
 
 namespace moldau::cli {
 
 PageFetch::PageFetch(io::Endpoint at, const std::string& target)
-    : at_(std::move(at)),
-      request_("GET " + target + " HTTP/1.1\r\nHost: " + at_.text() + "\r\nConnection: close\r\n\r\n") {}
+    : at_(std::move(at)), request_(http::format_get(at_.text(), target)) {}
 
 void PageFetch::fail(const std::string& why) {
   socket_.reset();
@@ -48,6 +46,7 @@ void PageFetch::read() {
     const auto count = socket_->read_some(MutableBytes(space));
     if (!count) return take();
     answer_ += as_text(Bytes(space).first(*count));
+    if (answer_.size() > http::kMaxResponseBytes) return fail("sends too large a response");
     if (*count > 0) continue;
     return socket_->when_readable([weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->read();
@@ -56,20 +55,12 @@ void PageFetch::read() {
 }
 
 void PageFetch::take() {
-  constexpr std::string_view kBegin = "HTTP/1.1 ", kLength = "Content-Length: ";
-  const size_t end = answer_.find("\r\n\r\n");
-  Page page;
-  const std::string_view head = std::string_view(answer_).substr(0, end);
-  const char* const status = head.data() + kBegin.size();
-  if (end == answer_.npos || !head.starts_with(kBegin) ||
-      std::from_chars(status, head.data() + head.size(), page.status).ec != std::errc())
-    return fail("is not an admin port: its response is not HTTP");
-  page.body = answer_.substr(end + 4);
-  size_t length = 0;
-  const size_t at = head.find(kLength);
-  if (at != head.npos) std::from_chars(head.data() + at + kLength.size(), head.data() + head.size(), length);
-  if (page.body.size() != length) return fail("closed the connection in the middle of its response");
-  result_ = std::move(page);
+  auto response = http::parse_response(answer_);
+  if (!response)
+    return fail(response.error().code == ErrorCode::kNetworkException
+                    ? "closed the connection in the middle of its response"
+                    : "is not an admin port: its response is not HTTP");
+  result_ = *std::move(response);
   socket_.reset();
 }
 

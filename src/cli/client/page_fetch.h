@@ -17,7 +17,9 @@ class PageFetch : public std::enable_shared_from_this<PageFetch> {
   void start(io::Transport& transport, io::Lane& lane);
   void give_up();  // its time is over
   void close() { socket_.reset(); }
-  const std::optional<io::IoResult<Page>>& result() const { return result_; }  // none: it isn't there yet
+  const std::optional<io::IoResult<http::Response>>& result() const {
+    return result_;
+  }  // none: it isn't there yet
 
  private:
   void write();
@@ -29,7 +31,7 @@ class PageFetch : public std::enable_shared_from_this<PageFetch> {
   std::string request_, answer_;
   size_t sent_ = 0;
   std::unique_ptr<io::Socket> socket_;
-  std::optional<io::IoResult<Page>> result_;
+  std::optional<io::IoResult<http::Response>> result_;
 };
 
 }  // namespace moldau::cli

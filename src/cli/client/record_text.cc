@@ -3,89 +3,73 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/utf8.h"
 #include "cli/client/json_input.h"
-#include "protocol/json_value.h"
+#include "protocol/base64.h"
 
 namespace moldau::cli {
 namespace {
 
-using protocol::JsonValue;
-using Kind = JsonValue::Kind;
-
-void append_bytes(std::string& out, std::string_view name, const std::optional<Bytes>& bytes) {
-  if (!bytes) {
-    out += fmt::format("\"{}\":null", name);
-  } else if (is_utf8(as_text(*bytes))) {
-    out += fmt::format("\"{}\":", name);
-    protocol::append_json_string(out, as_text(*bytes));
-  } else {
-    out += fmt::format("\"{}_base64\":\"", name);
-    protocol::append_base64(out, *bytes);
-    out += '"';
-  }
+void add_bytes(json::Object& out, std::string_view name, const std::optional<Bytes>& bytes) {
+  if (!bytes)
+    out[name] = nullptr;
+  else if (is_utf8(as_text(*bytes)))
+    out[name] = as_text(*bytes);
+  else
+    out[std::string(name) + "_base64"] = protocol::to_base64(*bytes);
 }
 
 // Text under `name`, or bytes under name_base64; null or neither: nothing.
-Result<std::optional<std::string>> read_bytes(const JsonValue& object, const std::string& name) {
-  if (const JsonValue* text = object.find(name); text && text->kind != Kind::kNull) {
-    if (text->kind != Kind::kString) return invalid_request(fmt::format("{} must be a string or null", name));
-    return std::optional(text->text);
+Result<std::optional<std::string>> read_bytes(const json::Value& object, const std::string& name) {
+  if (const json::Value* text = json::find(&object, name); text && !text->is_null()) {
+    if (!text->is_string()) return invalid_request(fmt::format("{} must be a string or null", name));
+    return std::optional(std::string(text->get_string()));
   }
-  const JsonValue* coded = object.find(name + "_base64");
-  if (!coded || coded->kind == Kind::kNull) return std::optional<std::string>{};
-  auto bytes = protocol::parse_base64(coded->text);
-  if (coded->kind != Kind::kString || !bytes)
-    return invalid_request(fmt::format("{}_base64 must be base64", name));
-  return std::optional(std::move(*bytes));
+  const json::Value* coded = json::find(&object, name + "_base64");
+  if (!coded || coded->is_null()) return std::optional<std::string>{};
+  auto bytes = coded->is_string() ? protocol::parse_base64(coded->get_string()) : std::nullopt;
+  if (!bytes) return invalid_request(fmt::format("{}_base64 must be base64", name));
+  return bytes;
 }
 
 template <class T>
-Result<std::optional<T>> read_number(const JsonValue& object, std::string_view name) {
-  const JsonValue* json = object.find(name);
-  if (!json || json->kind == Kind::kNull) return std::optional<T>{};
-  T value{};
-  const char* end = json->text.data() + json->text.size();
-  const auto number = std::from_chars(json->text.data(), end, value);
-  if (json->kind != Kind::kNumber || number.ec != std::errc() || number.ptr != end)
+Result<std::optional<T>> read_number(const json::Value& object, std::string_view name) {
+  const json::Value* value = json::find(&object, name);
+  const std::optional<T> number = json::as_integer<T>(value);
+  if (!number && value && !value->is_null())
     return invalid_request(fmt::format("{} must be an integer", name));
-  return std::optional(value);
+  return number;
 }
 
 }  // namespace
 
 std::string record_json(std::string_view topic, int32_t partition, const RecordView& record) {
-  std::string out = "{\"topic\":";
-  protocol::append_json_string(out, topic);
-  out += fmt::format(",\"partition\":{},\"offset\":{},\"timestamp\":{},", partition, record.offset.value,
-                     record.timestamp);
-  append_bytes(out, "key", record.key);
-  out += ',';
-  append_bytes(out, "value", record.value);
-  out += ",\"headers\":[";
-  bool first = true;
+  json::Object out{{{"topic", topic},
+                    {"partition", partition},
+                    {"offset", record.offset.value},
+                    {"timestamp", record.timestamp}},
+                   7};
+  add_bytes(out, "key", record.key);
+  add_bytes(out, "value", record.value);
+  json::Array& headers = out["headers"].emplace_array();
   for (const HeaderView& header : record.headers) {
-    out += first ? "{\"key\":" : ",{\"key\":";
-    first = false;
-    protocol::append_json_string(out, header.key);
-    out += ',';
-    append_bytes(out, "value", header.value);
-    out += '}';
+    json::Object each{{"key", header.key}};
+    add_bytes(each, "value", header.value);
+    headers.push_back(std::move(each));
   }
-  return out += "]}";
+  return json::serialize(std::move(out));
 }
 
 Result<RecordToSend> parse_record(std::string_view json) {
-  TRY_ASSIGN(const JsonValue object, parse_json_input(json));
-  if (object.kind != Kind::kObject)
+  TRY_ASSIGN(const json::Value object, parse_json_input(json));
+  if (!object.is_object())
     return invalid_request("a record must be an object, as in {\"key\":\"k\",\"value\":\"v\"}");
   constexpr std::string_view kKnown[] = {"topic", "partition", "offset",       "timestamp", "key",
                                          "value", "headers",   "value_base64", "key_base64"};
-  for (const auto& member : object.members)
-    if (std::ranges::find(kKnown, member.name) == std::end(kKnown))
-      return invalid_request(fmt::format("unknown record field {}", member.name));
+  for (const auto& member : object.get_object())
+    if (std::ranges::find(kKnown, std::string_view(member.key())) == std::end(kKnown))
+      return invalid_request(fmt::format("unknown record field {}", std::string_view(member.key())));
   RecordToSend out;
   TRY_ASSIGN(out.key, read_bytes(object, "key"));
   TRY_ASSIGN(out.value, read_bytes(object, "value"));
@@ -93,16 +77,14 @@ Result<RecordToSend> parse_record(std::string_view json) {
   if (out.timestamp.value_or(0) < -1)
     return invalid_request("timestamp must be 0 or greater, or -1 for none");
   TRY_ASSIGN(out.partition, read_number<int32_t>(object, "partition"));
-  const JsonValue* headers = object.find("headers");
+  const json::Value* headers = json::find(&object, "headers");
   if (!headers) return out;
-  if (headers->kind != Kind::kArray)
-    return invalid_request("headers must be an array of {\"key\":…,\"value\":…}");
-  for (const JsonValue& header : headers->elements) {
-    const JsonValue* key = header.find("key");
-    if (header.kind != Kind::kObject || !key || key->kind != Kind::kString)
-      return invalid_request("a header must be {\"key\":\"k\",\"value\":\"v\"}");
+  if (!headers->is_array()) return invalid_request("headers must be an array of {\"key\":…,\"value\":…}");
+  for (const json::Value& header : headers->get_array()) {
+    const auto key = json::as_string(json::find(&header, "key"));
+    if (!key) return invalid_request("a header must be {\"key\":\"k\",\"value\":\"v\"}");
     TRY_ASSIGN(auto value, read_bytes(header, "value"));
-    out.headers.emplace_back(key->text, std::move(value));
+    out.headers.emplace_back(*key, std::move(value));
   }
   return out;
 }

@@ -50,7 +50,8 @@ void SocketWire::pause(Duration how_long) {
   pump_([done] { return *done; });
 }
 
-io::IoResult<Page> SocketWire::get(const io::Endpoint& at, const std::string& target, Duration limit) {
+io::IoResult<http::Response> SocketWire::get(const io::Endpoint& at, const std::string& target,
+                                             Duration limit) {
   auto fetch = std::make_shared<PageFetch>(at, target);
   io::Timer timer;
   lane_.post([this, fetch, limit, &timer] {

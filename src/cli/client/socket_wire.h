@@ -21,7 +21,8 @@ class SocketWire final : public Wire {
 
   std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) override;
   void cancel_when(std::function<bool()> cancelled) override { cancelled_ = std::move(cancelled); }
-  io::IoResult<Page> get(const io::Endpoint& at, const std::string& target, Duration limit) override;
+  io::IoResult<http::Response> get(const io::Endpoint& at, const std::string& target,
+                                   Duration limit) override;
   std::vector<std::string> addresses_of(const std::string& host) override {
     return runtime_.transport().addresses_of(host);
   }

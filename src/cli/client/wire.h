@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "http/http.h"
 #include "io/transport.h"
 
 namespace moldau::cli {
@@ -16,11 +17,6 @@ struct Outgoing {
   Buffer frame;  // with its length
   bool answered =
       true;  // false: the broker sends nothing back (a produce with acks=0); the result is empty then
-};
-
-struct Page {
-  int status = 0;
-  std::string body;
 };
 
 class Wire {
@@ -33,7 +29,8 @@ class Wire {
   // While `cancelled` is set, exchange() also ends, as at its limit, soon after it returns true. Null removes it.
   virtual void cancel_when(std::function<bool()> cancelled) = 0;
   // GET over HTTP/1.1, on a connection of its own.
-  virtual io::IoResult<Page> get(const io::Endpoint& at, const std::string& target, Duration limit) = 0;
+  virtual io::IoResult<http::Response> get(const io::Endpoint& at, const std::string& target,
+                                           Duration limit) = 0;
   // Every address of a host name; empty if the name is unknown.
   virtual std::vector<std::string> addresses_of(const std::string& host) = 0;
   virtual void pause(Duration how_long) = 0;

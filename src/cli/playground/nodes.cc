@@ -62,7 +62,7 @@ void Nodes::update() {
     Node& each = node(id);
     if (const auto status = each.process.update()) each.state = state_after(*status);
     if (each.state == NodeState::kStarting && !each.process.is_paused() &&
-        http_get(setup_.ports.admin_of(id), "/ready", kProbeLimit).starts_with("HTTP/1.1 204"))
+        http_get(setup_.ports.admin_of(id), "/ready", kProbeLimit).status == 204)
       each.state = NodeState::kRunning;
   }
 }
@@ -87,7 +87,7 @@ std::optional<int> Nodes::active_controller() const {
   for (int id = 1; id <= kNodeCount; ++id) {
     const NodeState state = now.node(id).state;
     if (has_process(state) && state != NodeState::kPaused &&
-        http_get(setup_.ports.admin_of(id), "/controller", kProbeLimit).contains(R"("active":true)"))
+        http_get(setup_.ports.admin_of(id), "/controller", kProbeLimit).body.contains(R"("active":true)"))
       return id;
   }
   return std::nullopt;

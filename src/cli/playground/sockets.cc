@@ -86,19 +86,17 @@ io::Descriptor connect_to_loopback(int port, Duration limit) {
   return socket;
 }
 
-std::string http_get(int port, std::string_view target, Duration limit) {
+http::Response http_get(int port, std::string_view target, Duration limit) {
   const io::Descriptor socket = connect_to_loopback(port, limit);
-  std::string response;
-  if (!socket ||
-      !send_message(socket,
-                    fmt::format("GET {} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n", target)))
-    return response;
-  while (response.size() < kMaxMessageBytes) {
-    const auto part = receive_message(socket);
-    if (!part) break;
-    response += *part;
+  std::string text;
+  if (socket && send_message(socket, http::format_get(loopback_address(port), target))) {
+    while (text.size() < http::kMaxResponseBytes) {
+      const auto part = receive_message(socket);
+      if (!part) break;
+      text += *part;
+    }
   }
-  return response;
+  return http::parse_response(text).value_or(http::Response{.status = 0});
 }
 
 Result<io::Descriptor> listen_for_control(const std::string& folder) {

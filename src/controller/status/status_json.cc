@@ -4,7 +4,6 @@
 
 #include "controller/state/replica_states.h"
 #include "controller/status/controller_status.h"
-#include "controller/status/json_text.h"
 #include "protocol/json.h"
 #include "protocol/metadata_record.h"
 
@@ -17,6 +16,10 @@ int64_t ms(Duration d) {
 
 std::string text(BrokerId id) {
   return std::to_string(id.value);
+}
+
+json::Array ids(const ReplicaList& list) {
+  return json::array_of(list.raw());
 }
 
 // ---- states by count
@@ -49,11 +52,11 @@ Counts count(const ControllerStatus& status, const ClusterImage& image) {
 
 // NonExistent ones aren't anywhere, so nobody counts them.
 template <class State, size_t kStates>
-void add_counts(JsonText& out, std::string_view key, const std::array<int64_t, kStates>& counts) {
-  out.key(key).open('{');
+json::Object by_state(const std::array<int64_t, kStates>& counts) {
+  json::Object out;
   for (size_t i = 0; i < kStates; ++i)
-    if (static_cast<State>(i) != State::kNonExistent) out.member(name_of(static_cast<State>(i)), counts[i]);
-  out.close('}');
+    if (static_cast<State>(i) != State::kNonExistent) out[name_of(static_cast<State>(i))] = counts[i];
+  return out;
 }
 
 // ---- what an operation waits for
@@ -100,32 +103,29 @@ std::string why_unfilled(const ClusterImage& image, const PartitionRegistration&
 
 class Operations {
  public:
-  Operations(JsonText& out, const ControllerStatus& status, const ClusterImage& image)
-      : out_(out), status_(status), image_(image) {}
+  Operations(const ControllerStatus& status, const ClusterImage& image) : status_(status), image_(image) {}
 
-  void add() {
-    out_.key("operations").open('[');
+  json::Array list() && {
     for (const auto& e : status_.elections) add(e);
     for (const auto& r : status_.reassigned) add(r);
     for (const auto& d : status_.deletions) add(d);
     for (const auto& l : status_.leaving) add(l);
     for (const auto& p : status_.passes) add(p);
     for (const TopicPartition& which : status_.placeholders) add_placeholder(which);
-    out_.close(']');
+    return std::move(all_);
   }
 
  private:
   void begin(std::string_view operation, std::optional<Duration> lasts) {
-    out_.open('{').member("operation", operation);
-    out_.member("running_ms", lasts ? std::optional(ms(*lasts)) : std::nullopt);
+    current_ = {{"operation", operation}, {"running_ms", lasts ? json::Value(ms(*lasts)) : json::Value()}};
   }
   void progress(std::string_view unit, int64_t done, std::optional<int64_t> of) {
-    out_.key("progress").open('{').member("unit", unit).member("done", done).member("of", of).close('}');
+    current_["progress"] = json::Object{{"unit", unit}, {"done", done}, {"of", json::or_null(of)}};
   }
   void end(std::string_view step, std::optional<int64_t> eta_ms, const std::vector<std::string>& waits_for) {
-    out_.member("step", step).member("eta_ms", eta_ms).key("waits_for").open('[');
-    for (const std::string& each : waits_for) out_.value(each);
-    out_.close(']').close('}');
+    current_.insert(
+        {{"step", step}, {"eta_ms", json::or_null(eta_ms)}, {"waits_for", json::array_of(waits_for)}});
+    all_.push_back(std::move(current_));
   }
   // What is left, if it goes on as it went.
   static std::optional<int64_t> eta(Duration lasts, int64_t done, int64_t left) {
@@ -138,7 +138,7 @@ class Operations {
     const TopicImage* topic = image_.topic(e.which.topic_id);
     if (!topic) return;
     begin(name_of(Operation::kLogEndElection), std::nullopt);
-    out_.member("topic", topic->name).member("partition", e.which.partition.value);
+    current_.insert({{"topic", topic->name}, {"partition", e.which.partition.value}});
     progress("log ends", e.reported, e.needed);
     end("the replicas report their log ends", std::nullopt, e.waits_for);
   }
@@ -148,9 +148,9 @@ class Operations {
     const PartitionRegistration* p = topic ? topic->partition(r.which.partition) : nullptr;
     if (!p || !p->is_reassigning()) return;  // done meanwhile
     begin(name_of(Operation::kReassignment), r.lasts);
-    out_.member("topic", topic->name).member("partition", r.which.partition.value);
-    out_.member("replicas", p->replicas).member("isr", p->isr);
-    out_.member("adding", p->adding_replicas).member("removing", p->removing_replicas);
+    current_.insert({{"topic", topic->name}, {"partition", r.which.partition.value}});
+    current_.insert({{"replicas", ids(p->replicas)}, {"isr", ids(p->isr)}});
+    current_.insert({{"adding", ids(p->adding_replicas)}, {"removing", ids(p->removing_replicas)}});
     const auto joined = std::ranges::count_if(p->adding_replicas.raw(),
                                               [&](int32_t id) { return p->isr.contains(BrokerId(id)); });
     progress("new replicas in the ISR", joined, static_cast<int64_t>(p->adding_replicas.size()));
@@ -161,7 +161,7 @@ class Operations {
 
   void add(const ControllerStatus::Deletion& d) {
     begin(name_of(Operation::kTopicDeletion), d.lasts);
-    out_.member("topic", d.topic);
+    current_["topic"] = d.topic;
     std::vector<std::string> why;
     bool ineligible = false;
     for (BrokerId id : d.waits_for) {
@@ -175,7 +175,7 @@ class Operations {
 
   void add(const ControllerStatus::LeavingBroker& l) {
     begin(name_of(Operation::kControlledShutdown), std::nullopt);
-    out_.member("broker", l.id.value).member("leads", l.leads);
+    current_.insert({{"broker", l.id.value}, {"leads", l.leads}});
     std::vector<std::string> why;
     if (l.leads > 0) why.push_back("partitions that no other broker can lead: " + std::to_string(l.leads));
     for (BrokerId id : l.behind)
@@ -187,7 +187,7 @@ class Operations {
 
   void add(const ControllerStatus::Pass& p) {
     begin(name_of(p.cause.operation), p.lasts);
-    if (p.cause.node != kNoBroker) out_.member("broker", p.cause.node.value);
+    if (p.cause.node != kNoBroker) current_["broker"] = p.cause.node.value;
     const bool known = p.at_most >= p.so_far.records && p.at_most > 0;
     progress("records", p.so_far.records, known ? std::optional(p.at_most) : std::nullopt);
     end("pass " + std::to_string(p.so_far.passes + 1),
@@ -200,113 +200,118 @@ class Operations {
     const PartitionRegistration* p = topic ? topic->partition(which.partition) : nullptr;
     if (!p) return;
     begin(name_of(Operation::kPlaceholderFilling), std::nullopt);
-    out_.member("topic", topic->name).member("partition", which.partition.value);
-    out_.member("replicas", p->replicas);
+    current_.insert({{"topic", topic->name}, {"partition", which.partition.value}});
+    current_["replicas"] = ids(p->replicas);
     const auto there = std::ranges::count_if(p->replicas.raw(), [](int32_t id) { return id >= 0; });
     progress("replicas", there, static_cast<int64_t>(p->replicas.size()));
     end("brokers replace the placeholders", std::nullopt, {why_unfilled(image_, *p)});
   }
 
-  JsonText& out_;
   const ControllerStatus& status_;
   const ClusterImage& image_;
+  json::Array all_;
+  json::Object current_;
 };
 
 // ---- a partition's history
 
-void add_shape(JsonText& out, std::string_view key, const PartitionShape& shape) {
-  out.key(key)
-      .open('{')
-      .member("leader", shape.leader.value)
-      .member("leader_epoch", shape.leader_epoch.value);
-  out.member("replicas", shape.replicas).member("isr", shape.isr);
-  if (!shape.adding.empty()) out.member("adding", shape.adding);
-  if (!shape.removing.empty()) out.member("removing", shape.removing);
-  out.close('}');
+json::Object shape_json(const PartitionShape& shape) {
+  json::Object out{{"leader", shape.leader.value},
+                   {"leader_epoch", shape.leader_epoch.value},
+                   {"replicas", ids(shape.replicas)},
+                   {"isr", ids(shape.isr)}};
+  if (!shape.adding.empty()) out["adding"] = ids(shape.adding);
+  if (!shape.removing.empty()) out["removing"] = ids(shape.removing);
+  return out;
 }
 
-void add_record(JsonText& out, const Transition& t) {
+void add_record(json::Object& out, const Transition& t) {
   const auto decoded = protocol::decode_metadata_record(as_bytes(t.record));
   if (!decoded) return;
-  std::visit(
+  const auto [name, data] = std::visit(
       [&]<class R>(const R& record) {
-        out.member("record", R::kName).member("record_version", decoded->version);
-        out.key("data").raw(protocol::to_json(R::kInfo, &record, decoded->version));
+        return std::pair(std::string_view(R::kName),
+                         protocol::to_json_value(R::kInfo, &record, decoded->version));
       },
       decoded->record);
+  out.insert({{"record", name}, {"record_version", decoded->version}, {"data", data}});
 }
 
-void add_transition(JsonText& out, const Transition& t, Offset committed_end) {
-  out.open('{').member("offset", t.offset.value).member("committed", t.offset < committed_end);
-  out.member("at_ms", t.at).member("cause", name_of(t.cause.operation));
-  if (t.cause.node != kNoBroker) out.member("broker", t.cause.node.value);
-  out.member("topic_id", t.which.topic_id.text());
-  out.key("states").open('[');
+json::Object transition_json(const Transition& t, Offset committed_end) {
+  json::Object out{{"offset", t.offset.value},
+                   {"committed", t.offset < committed_end},
+                   {"at_ms", t.at},
+                   {"cause", name_of(t.cause.operation)}};
+  if (t.cause.node != kNoBroker) out["broker"] = t.cause.node.value;
+  out["topic_id"] = t.which.topic_id.text();
+  json::Array& states = out["states"].emplace_array();
   if (t.from != t.to || t.to != PartitionState::kNonExistent)  // else nobody remembers what it was
-    out.value(name_of(t.from));
+    states.emplace_back(name_of(t.from));
   // A creation goes through it inside of its record.
   if (t.from == PartitionState::kNonExistent && t.to != PartitionState::kNonExistent)
-    out.value(name_of(PartitionState::kNew));
-  out.value(name_of(t.to)).close(']');
-  if (t.from != PartitionState::kNonExistent) add_shape(out, "before", t.before);
-  if (t.to != PartitionState::kNonExistent) add_shape(out, "after", t.after);
+    states.emplace_back(name_of(PartitionState::kNew));
+  states.emplace_back(name_of(t.to));
+  if (t.from != PartitionState::kNonExistent) out["before"] = shape_json(t.before);
+  if (t.to != PartitionState::kNonExistent) out["after"] = shape_json(t.after);
   add_record(out, t);
-  out.close('}');
+  return out;
 }
 
 }  // namespace
 
 std::string status_json(const ControllerStatus& status, const ClusterImage& image) {
   const Counts counts = count(status, image);
-  JsonText out;
-  out.open('{').member("active", true).member("node_id", status.node.value);
-  out.member("leader", status.node.value).member("epoch", status.term.epoch.value);
-  out.member("active_ms", ms(status.active_for));
-  out.member("log_end_offset", status.term.applied_end.value);
-  out.member("committed_end_offset", status.term.committed_end.value);
-  out.key("brokers").open('{').member("active", counts.active).member("fenced", counts.fenced);
-  out.member("in_controlled_shutdown", counts.leaving).close('}');
-  add_counts<PartitionState>(out, "partitions", counts.partitions);
-  add_counts<ReplicaState>(out, "replicas", counts.replicas);
-  out.key("running").open('{').member("reassignments", status.reassigning);
-  out.member("reassignments_completed", status.reassigning > 0 ? status.reassignments_completed : 0);
-  out.member("deletions", status.deletions.size()).member("controlled_shutdowns", status.leaving.size());
-  out.member("unfinished_passes", status.passes.size());
-  out.member("partitions_with_placeholders", status.with_placeholders).close('}');
-  out.key("vacancies").open('{').member("partitions", status.term.vacancies.partitions);
-  out.member("vacancies", status.term.vacancies.vacancies);
-  out.member("catching_up", status.term.vacancies.catching_up);
-  out.member("filled", status.term.vacancies.filled).close('}');
-  Operations(out, status, image).add();
-  out.key("refused_transitions").open('{').member("count", status.term.illegal_transitions);
-  out.key("last").open('[');
-  for (const std::string& why : status.term.last_refused) out.value(why);
-  out.close(']').close('}').close('}');
-  return std::move(out).take() + "\n";
+  const Vacancies::Counts& vacancies = status.term.vacancies;
+  json::Object out{{"active", true},
+                   {"node_id", status.node.value},
+                   {"leader", status.node.value},
+                   {"epoch", status.term.epoch.value},
+                   {"active_ms", ms(status.active_for)},
+                   {"log_end_offset", status.term.applied_end.value},
+                   {"committed_end_offset", status.term.committed_end.value}};
+  out["brokers"] = json::Object{
+      {"active", counts.active}, {"fenced", counts.fenced}, {"in_controlled_shutdown", counts.leaving}};
+  out["partitions"] = by_state<PartitionState>(counts.partitions);
+  out["replicas"] = by_state<ReplicaState>(counts.replicas);
+  out["running"] =
+      json::Object{{"reassignments", status.reassigning},
+                   {"reassignments_completed", status.reassigning > 0 ? status.reassignments_completed : 0},
+                   {"deletions", status.deletions.size()},
+                   {"controlled_shutdowns", status.leaving.size()},
+                   {"unfinished_passes", status.passes.size()},
+                   {"partitions_with_placeholders", status.with_placeholders}};
+  out["vacancies"] = json::Object{{"partitions", vacancies.partitions},
+                                  {"vacancies", vacancies.vacancies},
+                                  {"catching_up", vacancies.catching_up},
+                                  {"filled", vacancies.filled}};
+  out["operations"] = Operations(status, image).list();
+  out["refused_transitions"] = json::Object{{"count", status.term.illegal_transitions},
+                                            {"last", json::array_of(status.term.last_refused)}};
+  return json::serialize(std::move(out)) + "\n";
 }
 
 std::string standby_json(BrokerId node, BrokerId leader) {
-  JsonText out;
-  out.open('{').member("active", false).member("node_id", node.value);
-  out.member("leader", leader == kNoBroker ? std::nullopt : std::optional(leader.value)).close('}');
-  return std::move(out).take() + "\n";
+  return json::serialize(
+             json::Object{{"active", false},
+                          {"node_id", node.value},
+                          {"leader", leader == kNoBroker ? json::Value() : json::Value(leader.value)}}) +
+         "\n";
 }
 
 std::string history_json(const PartitionHistory& history) {
-  JsonText out;
-  out.open('{').member("topic", history.topic).member("partition", history.partition.value);
-  out.member("state", name_of(state_of(history.now ? &*history.now : nullptr)));
+  json::Object out{{"topic", history.topic},
+                   {"partition", history.partition.value},
+                   {"state", name_of(state_of(history.now ? &*history.now : nullptr))}};
   if (history.now) {
-    add_shape(out, "now", PartitionShape(*history.now));
-    out.key("replicas").open('[');
+    out["now"] = shape_json(PartitionShape(*history.now));
+    json::Array& replicas = out["replicas"].emplace_array();
     for (const auto& [id, state] : history.replica_states)
-      out.open('{').member("broker", id.value).member("state", state).close('}');
-    out.close(']');
+      replicas.push_back(json::Object{{"broker", id.value}, {"state", state}});
   }
-  out.key("transitions").open('[');
-  for (const Transition& t : history.transitions) add_transition(out, t, history.committed_end);
-  out.close(']').close('}');
-  return std::move(out).take() + "\n";
+  json::Array& transitions = out["transitions"].emplace_array();
+  for (const Transition& t : history.transitions)
+    transitions.push_back(transition_json(t, history.committed_end));
+  return json::serialize(std::move(out)) + "\n";
 }
 
 }  // namespace moldau

@@ -3,18 +3,17 @@
 #include "controller/reassignment_planner.h"
 #include "controller/status/controller_status.h"
 #include "controller/testdata/large_cluster.h"
-#include "protocol/json_value.h"
+#include "json/json.h"
 
 namespace moldau {
 namespace {
 
 using namespace std::chrono_literals;
-using protocol::JsonValue;
 
-std::string text(const JsonValue* value) {
-  if (!value) return "(none)";
-  std::string out = value->kind == JsonValue::Kind::kBool ? (value->boolean ? "true" : "false") : value->text;
-  for (const JsonValue& each : value->elements) out += (out.empty() ? "" : ", ") + text(&each);
+std::string text(const json::Value& value) {
+  if (!value.is_array()) return value.is_string() ? std::string(value.get_string()) : json::serialize(value);
+  std::string out;
+  for (const json::Value& each : value.get_array()) out += (out.empty() ? "" : ", ") + text(each);
   return out;
 }
 
@@ -44,26 +43,26 @@ class StatusTest : public testing::Test {
     for (int32_t id : brokers) cluster_.sessions().heard_offset(BrokerId(id), cluster_.next_offset());
   }
 
-  JsonValue status(Duration now = {}) {
+  json::Value status(Duration now = {}) {
     const ControllerStatus status =
         observe(cluster_.view(), cluster_.observed().operations(), term_, Instant(now));
-    auto json = protocol::parse_json(status_json(status, cluster_.image()));
+    auto json = json::parse(status_json(status, cluster_.image()));
     EXPECT_TRUE(json);
-    return json ? *json : JsonValue();
+    return json ? *json : json::Value();
   }
   // The only operation of the kind.
-  JsonValue operation(const JsonValue& status, std::string_view name) {
-    std::vector<JsonValue> found;
-    for (const JsonValue& o : status.find("operations")->elements)
-      if (text(o.find("operation")) == name) found.push_back(o);
+  json::Value operation(const json::Value& status, std::string_view name) {
+    std::vector<json::Value> found;
+    for (const json::Value& o : status.at("operations").as_array())
+      if (text(o.at("operation")) == name) found.push_back(o);
     EXPECT_EQ(found.size(), 1u) << name;
-    return found.empty() ? JsonValue() : found[0];
+    return found.empty() ? json::Value() : found[0];
   }
-  JsonValue history(std::string_view topic = "topic-0") {
-    auto json = protocol::parse_json(history_json(history_of(
-        cluster_.view(), cluster_.observed().transitions(), cluster_.next_offset(), topic, PartitionId(0))));
+  json::Value history(std::string_view topic = "topic-0") {
+    auto json = json::parse(history_json(history_of(cluster_.view(), cluster_.observed().transitions(),
+                                                    cluster_.next_offset(), topic, PartitionId(0))));
     EXPECT_TRUE(json);
-    return json ? *json : JsonValue();
+    return json ? *json : json::Value();
   }
   int32_t absent() {  // the broker that has no replica
     for (int32_t id = 1; id <= 4; ++id)
@@ -76,21 +75,21 @@ class StatusTest : public testing::Test {
 };
 
 TEST_F(StatusTest, CountsTheStatesOfPartitionsReplicasAndBrokers) {
-  JsonValue all = status();
-  EXPECT_EQ(text(all.find("partitions")->find("OnlinePartition")), "1");
-  EXPECT_EQ(text(all.find("replicas")->find("OnlineReplica")), "3");
-  EXPECT_EQ(text(all.find("brokers")->find("active")), "4");
-  EXPECT_EQ(all.find("partitions")->find("NonExistentPartition"), nullptr);
+  json::Value all = status();
+  EXPECT_EQ(text(all.at("partitions").at("OnlinePartition")), "1");
+  EXPECT_EQ(text(all.at("replicas").at("OnlineReplica")), "3");
+  EXPECT_EQ(text(all.at("brokers").at("active")), "4");
+  EXPECT_FALSE(json::find(&all.at("partitions"), "NonExistentPartition"));
   const std::vector<int32_t> replicas = partition().replicas.to_vector();
   for (int32_t id : replicas) cluster_.die(id);
   all = status();
-  EXPECT_EQ(text(all.find("partitions")->find("OnlinePartition")), "0");
-  EXPECT_EQ(text(all.find("partitions")->find("OfflinePartition")), "1");
-  EXPECT_EQ(text(all.find("replicas")->find("OfflineReplica")), "3");
-  EXPECT_EQ(text(all.find("brokers")->find("fenced")), "3");
+  EXPECT_EQ(text(all.at("partitions").at("OnlinePartition")), "0");
+  EXPECT_EQ(text(all.at("partitions").at("OfflinePartition")), "1");
+  EXPECT_EQ(text(all.at("replicas").at("OfflineReplica")), "3");
+  EXPECT_EQ(text(all.at("brokers").at("fenced")), "3");
   reassign({replicas[0], absent()});
   all = status();
-  EXPECT_EQ(text(all.find("replicas")->find("NewReplica")), "1");
+  EXPECT_EQ(text(all.at("replicas").at("NewReplica")), "1");
 }
 
 TEST_F(StatusTest, AReassignmentSaysItsStepHowFarItIsAndWhatItWaitsFor) {
@@ -98,27 +97,25 @@ TEST_F(StatusTest, AReassignmentSaysItsStepHowFarItIsAndWhatItWaitsFor) {
   const int32_t fresh = absent();
   at(10s);
   reassign({replicas[0], replicas[1], fresh});
-  JsonValue o = operation(status(14s), "onPartitionReassignment");
-  EXPECT_EQ(text(o.find("topic")), "topic-0");
-  EXPECT_EQ(text(o.find("running_ms")), "4000");
-  EXPECT_EQ(text(o.find("step")), "4 of 12: the new replicas join the ISR");
-  EXPECT_EQ(text(o.find("progress")->find("done")) + "/" + text(o.find("progress")->find("of")), "0/1");
-  EXPECT_EQ(o.find("eta_ms")->kind, JsonValue::Kind::kNull)
-      << "none has ended yet: nobody knows how long one takes";
-  EXPECT_EQ(text(o.find("waits_for")),
+  json::Value o = operation(status(14s), "onPartitionReassignment");
+  EXPECT_EQ(text(o.at("topic")), "topic-0");
+  EXPECT_EQ(text(o.at("running_ms")), "4000");
+  EXPECT_EQ(text(o.at("step")), "4 of 12: the new replicas join the ISR");
+  EXPECT_EQ(text(o.at("progress").at("done")) + "/" + text(o.at("progress").at("of")), "0/1");
+  EXPECT_TRUE(o.at("eta_ms").is_null()) << "none has ended yet: nobody knows how long one takes";
+  EXPECT_EQ(text(o.at("waits_for")),
             "the replica on broker " + std::to_string(fresh) + " has to catch up and join the ISR");
   ControllerStatus among_others =
       observe(cluster_.view(), cluster_.observed().operations(), term_, Instant(30s));
   among_others.reassigning = 3;
   among_others.reassignments_completed = 2;
-  o = operation(*protocol::parse_json(status_json(among_others, cluster_.image())),
-                "onPartitionReassignment");
-  EXPECT_EQ(text(o.find("eta_ms")), "30000") << "two have ended in 20 s, three are left";
+  o = operation(*json::parse(status_json(among_others, cluster_.image())), "onPartitionReassignment");
+  EXPECT_EQ(text(o.at("eta_ms")), "30000") << "two have ended in 20 s, three are left";
   cluster_.die(fresh);
-  EXPECT_EQ(text(operation(status(), "onPartitionReassignment").find("waits_for")),
+  EXPECT_EQ(text(operation(status(), "onPartitionReassignment").at("waits_for")),
             "broker " + std::to_string(fresh) + " is fenced");
   reassign(replicas);  // back, in one record
-  EXPECT_TRUE(status().find("operations")->elements.empty());
+  EXPECT_TRUE(status().at("operations").as_array().empty());
 }
 
 TEST_F(StatusTest, TheElectionThatEndsAReassignmentIsClean) {
@@ -159,24 +156,24 @@ TEST_F(StatusTest, ADeletionRunsUntilEveryBrokerHasAppliedIt) {
   cluster_.die(replicas[2]);
   at(0s);
   remove_topic();
-  JsonValue all = status(3s);
-  EXPECT_EQ(text(all.find("replicas")->find("ReplicaDeletionStarted")), "2");
-  EXPECT_EQ(text(all.find("replicas")->find("ReplicaDeletionIneligible")), "1");
-  JsonValue o = operation(all, "topic deletion");
-  EXPECT_EQ(text(o.find("topic")), "topic-0");
-  EXPECT_EQ(text(o.find("running_ms")), "3000");
-  EXPECT_EQ(text(o.find("step")), "ReplicaDeletionIneligible");
-  EXPECT_EQ(o.find("waits_for")->elements.size(), 3u);
+  json::Value all = status(3s);
+  EXPECT_EQ(text(all.at("replicas").at("ReplicaDeletionStarted")), "2");
+  EXPECT_EQ(text(all.at("replicas").at("ReplicaDeletionIneligible")), "1");
+  json::Value o = operation(all, "topic deletion");
+  EXPECT_EQ(text(o.at("topic")), "topic-0");
+  EXPECT_EQ(text(o.at("running_ms")), "3000");
+  EXPECT_EQ(text(o.at("step")), "ReplicaDeletionIneligible");
+  EXPECT_EQ(o.at("waits_for").as_array().size(), 3u);
   all_heard_of_everything({replicas[0], replicas[1]});
   all = status();
-  EXPECT_EQ(text(all.find("replicas")->find("ReplicaDeletionStarted")), "0");
-  EXPECT_EQ(text(operation(all, "topic deletion").find("waits_for")),
+  EXPECT_EQ(text(all.at("replicas").at("ReplicaDeletionStarted")), "0");
+  EXPECT_EQ(text(operation(all, "topic deletion").at("waits_for")),
             "broker " + std::to_string(replicas[2]) + " is fenced");
   cluster_.start(replicas[2]);
   all_heard_of_everything({replicas[2]});
   all = status();
-  EXPECT_EQ(text(all.find("replicas")->find("ReplicaDeletionIneligible")), "0");
-  EXPECT_TRUE(all.find("operations")->elements.empty());
+  EXPECT_EQ(text(all.at("replicas").at("ReplicaDeletionIneligible")), "0");
+  EXPECT_TRUE(all.at("operations").as_array().empty());
 }
 
 TEST_F(StatusTest, AControlledShutdownNamesWhoHasntHeardOfIt) {
@@ -191,26 +188,26 @@ TEST_F(StatusTest, AControlledShutdownNamesWhoHasntHeardOfIt) {
   const int32_t behind = partition().isr[0].value;
   for (int32_t id = 1; id <= 4; ++id)
     cluster_.sessions().heard_offset(BrokerId(id), id == behind ? Offset(1) : cluster_.next_offset());
-  const JsonValue all = status();
-  EXPECT_EQ(text(all.find("brokers")->find("in_controlled_shutdown")), "1");
-  const JsonValue o = operation(all, "controlled shutdown");
-  EXPECT_EQ(text(o.find("leads")), "0");
-  EXPECT_EQ(text(o.find("step")), "the other brokers learn the new leaders");
-  EXPECT_EQ(text(o.find("waits_for")), "broker " + std::to_string(behind) +
-                                           " to have the metadata up to offset " +
-                                           std::to_string(cluster_.next_offset().value));
+  const json::Value all = status();
+  EXPECT_EQ(text(all.at("brokers").at("in_controlled_shutdown")), "1");
+  const json::Value o = operation(all, "controlled shutdown");
+  EXPECT_EQ(text(o.at("leads")), "0");
+  EXPECT_EQ(text(o.at("step")), "the other brokers learn the new leaders");
+  EXPECT_EQ(text(o.at("waits_for")), "broker " + std::to_string(behind) +
+                                         " to have the metadata up to offset " +
+                                         std::to_string(cluster_.next_offset().value));
 }
 
 TEST_F(StatusTest, AnOperationBetweenTwoPassesIsSeen) {
   const Cause cause{Operation::kBrokerFailure, partition().leader};
   RunningOperations& operations = cluster_.observed().operations();
   operations.note_pass(cause, 5000, true, Instant(1s));
-  JsonValue o = operation(status(2s), "onBrokerFailure");
-  EXPECT_EQ(text(o.find("step")), "pass 2");
-  EXPECT_EQ(text(o.find("progress")->find("done")), "5000");
-  EXPECT_EQ(o.find("eta_ms")->kind, JsonValue::Kind::kNull) << "more than it carries: nobody knows";
+  json::Value o = operation(status(2s), "onBrokerFailure");
+  EXPECT_EQ(text(o.at("step")), "pass 2");
+  EXPECT_EQ(text(o.at("progress").at("done")), "5000");
+  EXPECT_TRUE(o.at("eta_ms").is_null()) << "more than it carries: nobody knows";
   operations.note_pass(cause, 10, false, Instant(2s));
-  EXPECT_TRUE(status().find("operations")->elements.empty());
+  EXPECT_TRUE(status().at("operations").as_array().empty());
 }
 
 TEST(StatusOfPlaceholders, EachSaysWhatItWaitsFor) {
@@ -220,11 +217,11 @@ TEST(StatusOfPlaceholders, EachSaysWhatItWaitsFor) {
   const auto waits_for = [&] {
     const std::string json =
         status_json(observe(cluster.view(), cluster.observed().operations(), {}, Instant()), cluster.image());
-    const auto parsed = protocol::parse_json(json);
-    const auto& operations = parsed->find("operations")->elements;
+    const auto parsed = json::parse(json);
+    const auto& operations = parsed->at("operations").as_array();
     return operations.empty()
                ? std::string()
-               : text(operations[0].find("operation")) + ": " + text(operations[0].find("waits_for"));
+               : text(operations[0].at("operation")) + ": " + text(operations[0].at("waits_for"));
   };
   EXPECT_EQ(waits_for(), "filling of placeholders: an active broker that has no replica of it");
   cluster.start(3);
@@ -234,42 +231,41 @@ TEST(StatusOfPlaceholders, EachSaysWhatItWaitsFor) {
 TEST_F(StatusTest, RefusedTransitionsAreCountedAndTheLastOnesShown) {
   term_.illegal_transitions = 7;
   term_.last_refused = {"t-0: OnlinePartition to NewPartition"};
-  const JsonValue all = status();
-  EXPECT_EQ(text(all.find("refused_transitions")->find("count")), "7");
-  EXPECT_EQ(text(all.find("refused_transitions")->find("last")), "t-0: OnlinePartition to NewPartition");
+  const json::Value all = status();
+  EXPECT_EQ(text(all.at("refused_transitions").at("count")), "7");
+  EXPECT_EQ(text(all.at("refused_transitions").at("last")), "t-0: OnlinePartition to NewPartition");
 }
 
 TEST_F(StatusTest, APartitionsTransitionsHaveTheirCausesAndRecords) {
   const BrokerId leader = partition().leader;
   cluster_.die(leader.value);
-  const JsonValue told = history();
-  EXPECT_EQ(text(told.find("state")), "OnlinePartition");
-  EXPECT_EQ(told.find("replicas")->elements.size(), 3u);
-  const auto& transitions = told.find("transitions")->elements;
+  const json::Value told = history();
+  EXPECT_EQ(text(told.at("state")), "OnlinePartition");
+  EXPECT_EQ(told.at("replicas").as_array().size(), 3u);
+  const auto& transitions = told.at("transitions").as_array();
   ASSERT_EQ(transitions.size(), 2u);
-  EXPECT_EQ(text(transitions[0].find("cause")), "onNewTopicCreation");
-  EXPECT_EQ(text(transitions[0].find("states")), "NonExistentPartition, NewPartition, OnlinePartition");
-  EXPECT_EQ(text(transitions[0].find("record")), "PartitionRecord");
-  EXPECT_EQ(transitions[0].find("before"), nullptr);
-  EXPECT_EQ(text(transitions[1].find("cause")), "onBrokerFailure");
-  EXPECT_EQ(text(transitions[1].find("broker")), std::to_string(leader.value));
-  EXPECT_EQ(text(transitions[1].find("states")), "OnlinePartition, OnlinePartition");
-  EXPECT_EQ(text(transitions[1].find("before")->find("leader")), std::to_string(leader.value));
-  EXPECT_EQ(text(transitions[1].find("after")->find("leader")), std::to_string(partition().leader.value));
-  EXPECT_EQ(text(transitions[1].find("record")), "PartitionChangeRecord");
-  EXPECT_EQ(text(transitions[1].find("data")->find("leader")), std::to_string(partition().leader.value));
+  EXPECT_EQ(text(transitions[0].at("cause")), "onNewTopicCreation");
+  EXPECT_EQ(text(transitions[0].at("states")), "NonExistentPartition, NewPartition, OnlinePartition");
+  EXPECT_EQ(text(transitions[0].at("record")), "PartitionRecord");
+  EXPECT_FALSE(json::find(&transitions[0], "before"));
+  EXPECT_EQ(text(transitions[1].at("cause")), "onBrokerFailure");
+  EXPECT_EQ(text(transitions[1].at("broker")), std::to_string(leader.value));
+  EXPECT_EQ(text(transitions[1].at("states")), "OnlinePartition, OnlinePartition");
+  EXPECT_EQ(text(transitions[1].at("before").at("leader")), std::to_string(leader.value));
+  EXPECT_EQ(text(transitions[1].at("after").at("leader")), std::to_string(partition().leader.value));
+  EXPECT_EQ(text(transitions[1].at("record")), "PartitionChangeRecord");
+  EXPECT_EQ(text(transitions[1].at("data").at("leader")), std::to_string(partition().leader.value));
 }
 
 TEST_F(StatusTest, ATopicThatWasDeletedAndCreatedAnewHasBothHistories) {
   remove_topic();
-  JsonValue told = history();
-  EXPECT_EQ(text(told.find("state")), "NonExistentPartition");
-  ASSERT_EQ(told.find("transitions")->elements.size(), 2u);
-  EXPECT_EQ(text(told.find("transitions")->elements[1].find("states")),
-            "OnlinePartition, NonExistentPartition");
-  EXPECT_EQ(text(told.find("transitions")->elements[1].find("record")), "RemoveTopicRecord");
+  json::Value told = history();
+  EXPECT_EQ(text(told.at("state")), "NonExistentPartition");
+  ASSERT_EQ(told.at("transitions").as_array().size(), 2u);
+  EXPECT_EQ(text(told.at("transitions").as_array()[1].at("states")), "OnlinePartition, NonExistentPartition");
+  EXPECT_EQ(text(told.at("transitions").as_array()[1].at("record")), "RemoveTopicRecord");
   cluster_.create_topics(1, 1);  // the same name: it is the first free one
-  EXPECT_EQ(history().find("transitions")->elements.size(), 3u);
+  EXPECT_EQ(history().at("transitions").as_array().size(), 3u);
 }
 
 TEST_F(StatusTest, TheRingForgetsTheOldestFirst) {

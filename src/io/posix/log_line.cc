@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "base/escape.h"
+#include "json/json.h"
 
 namespace moldau::io {
 namespace {
@@ -21,16 +22,6 @@ std::string format_timestamp(WallMs time_ms, char before_time, char before_ms) {
                      offset_minutes % 60);
 }
 
-// `text` is valid UTF-8 without control characters.
-std::string escape_quotes(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    out += c;
-  }
-  return out;
-}
-
 }  // namespace
 
 std::string format_log_line(const LogStyle& style, WallMs time_ms, Level level, std::string_view component,
@@ -39,10 +30,12 @@ std::string format_log_line(const LogStyle& style, WallMs time_ms, Level level, 
   const std::string_view name = kNames[static_cast<size_t>(level)];
   const std::string text = escape_controls(message);
   if (style.json)
-    return fmt::format(R"({{"time":"{}","level":"{}","node":{},"component":"{}","message":"{}"}}{})",
-                       format_timestamp(time_ms, 'T', '.'), name,
-                       style.node_id ? std::to_string(*style.node_id) : "null", component,
-                       escape_quotes(text), '\n');
+    return json::serialize(json::Object{{"time", format_timestamp(time_ms, 'T', '.')},
+                                        {"level", name},
+                                        {"node", json::or_null(style.node_id)},
+                                        {"component", component},
+                                        {"message", text}}) +
+           "\n";
   return fmt::format("[{}] {} {} ({}{})\n", format_timestamp(time_ms, ' ', ','), name, text, component,
                      style.node_id ? fmt::format(", node {}", *style.node_id) : "");
 }
