@@ -35,6 +35,13 @@ groups:
         annotations:
           summary: "A log directory of {{ $labels.instance }} has failed. Its log says why."
 
+      - alert: MoldauLaneStalled
+        expr: max by (job, instance) (moldau_lane_stalled) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A stalled disk blocks partitions of {{ $labels.instance }}. Its log names the disk."
+
       - alert: MoldauReplicasOffline
         expr: kafka_server_replicamanager_offlinereplicacount > 0
         for: 1m

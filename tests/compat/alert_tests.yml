@@ -44,6 +44,7 @@ tests:
   - name: a disk fails
     interval: 1m
     input_series:
+      - {series: 'moldau_lane_stalled{job="c",instance="b",lane="1"}', values: 0 1x5}
       - {series: 'kafka_log_logmanager_offlinelogdirectorycount{job="c",instance="a"}', values: 0 0 1x5}
       - {series: 'kafka_server_replicamanager_offlinereplicacount{job="c",instance="a"}', values: 0 0 7x5}
     promql_expr_test:
@@ -52,6 +53,7 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="MoldauLogDirectoryOffline",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauLaneStalled",job="c",instance="b"}', value: 1}
           - {labels: '{alertname="MoldauReplicasOffline",job="c",instance="a"}', value: 1}
 
   - name: a broker restarts, and later stays down; another job is not ours
