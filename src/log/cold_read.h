@@ -37,6 +37,7 @@ class ColdRead {
     SegmentView view;
     Answer answer;
     std::optional<Miss> miss;
+    bool writable = false;  // of the active segment, whose file the log keeps for appends too
     bool done = false;
     bool index_damaged = false;
   };

@@ -1,7 +1,7 @@
 // Log: one replica's records, in Apache Kafka's files (docs/internals/storage.md).
 //
 // Owner: one lane at a time. Three kinds of calls:
-//   on the lane   everything that isn't marked otherwise. May append to the page cache, create or open a file, read what
+//   on the lane   everything that isn't marked otherwise. May append to the page cache, open a file (OpenFiles), read what
 //                 File::cached says is in memory; never syncs and never waits for a cold page.
 //   works         values that a prepare_… call makes on the lane. Their run() blocks and belongs into the BlockingPool;
 //                 meanwhile the log goes on. The lane hands the work back with the matching complete_… call.
@@ -89,6 +89,12 @@ struct LogOpen {
 
 // ---- appending
 
+// Where a call opens or creates the files of the active segment.
+enum class OpenFiles : uint8_t {
+  kOnLane,
+  kInPool,  // the call changes nothing, and leaves a pending_open() for the owner to run
+};
+
 struct AppendOptions {
   AppendOrigin origin = AppendOrigin::kClient;
   LeaderEpoch leader_epoch =
@@ -98,6 +104,7 @@ struct AppendOptions {
       kNoVerificationGuard;  // of a transactional client's first batch, see producer_state.h
   int16_t transaction_version =
       0;  // of an end-transaction marker (KIP-1228): 2 and above checks epochs strictly
+  OpenFiles open_files = OpenFiles::kOnLane;
 };
 
 struct AppendResult {
@@ -108,6 +115,7 @@ struct AppendResult {
   WallMs duplicate_timestamp = -1;  // a duplicate's original maximal timestamp
   bool duplicate = false;           // nothing was appended
   bool rolled = false;              // a new segment was begun: the owner should prepare_flush(active_base())
+  bool needs_open = false;          // nothing was appended: repeat the append after complete_open()
 };
 
 // ---- reading
@@ -189,6 +197,7 @@ class Log {
   Offset active_base() const;
   int64_t size() const { return size_; }  // bytes of all segments
   int32_t segment_count() const;
+  Status usable() const;  // fails if the log is fenced, closed or half truncated
   bool fenced() const { return fenced_; }
   const std::string& fenced_reason() const { return fenced_reason_; }
   // The cause of the KAFKA_STORAGE_ERROR that a call has just returned.
@@ -216,6 +225,11 @@ class Log {
 
   // ---- works
 
+  // The files that the active segment needs, or its successor; null: none. While there is one, every append returns needs_open, because
+  // a new segment's name is the log end offset. The owner runs it, then calls complete_open(), which rolls if it was for that.
+  const std::shared_ptr<SegmentOpen>& pending_open() const { return pending_open_; }
+  Status complete_open(WallMs now_ms);
+
   // Everything below `up_to` (log end: all) becomes durable: segments, indexes, snapshots, epochs, names. One at a time.
   // nullptr: it already is, or a flush is outstanding, or the log is fenced: ask fenced(). complete_flush fails if the work did; if what
   // failed was a sync, the log is fenced (L3), otherwise (a full disk, say) a later flush may succeed.
@@ -241,7 +255,8 @@ class Log {
   std::unique_ptr<RetentionScan> prepare_retention(WallMs now_ms, Offset high_watermark,
                                                    Unflushed unflushed = Unflushed::kKeep);
   Result<std::unique_ptr<SegmentRemoval>> complete_retention(std::unique_ptr<RetentionScan> scan,
-                                                             WallMs now_ms);
+                                                             WallMs now_ms,
+                                                             OpenFiles open_files = OpenFiles::kOnLane);
   // After SegmentRemoval::rename has run. Its remove() may run any time later, or never: names end in .deleted.
   // Segments that it hasn't come to are part of the next removal.
   Status complete_removal(const SegmentRemoval& removal);
@@ -305,13 +320,15 @@ class Log {
   std::string name() const;  // for log lines: the directory's last part
 
   // append
-  Status usable() const;
   Result<AppendResult> append(Appending& a, const AppendOptions& how);
   bool must_roll(const Appending& a, WallMs now_ms) const;
+  bool defer_open(const Appending& a, bool rolls);
+  void defer_roll();
   Status begin_segment(Offset base, WallMs now_ms);
+  void add_active_segment(Offset base, std::shared_ptr<io::File> file, WallMs now_ms);
   Status write(const Appending& a);
-  void note_appended(Appending& a, WallMs now_ms);
-  void write_index_tails(Segment& segment);
+  void note_appended(Appending& a, const AppendOptions& how);
+  void write_index_tails(Segment& segment, OpenFiles open_files);
   io::IoResult<std::shared_ptr<io::File>> open_slot(FileSlot& slot, const Segment& segment,
                                                     std::string_view suffix, io::OpenMode mode);
   int64_t draw_jitter();
@@ -339,7 +356,7 @@ class Log {
   void add_segment(FlushWork& work, size_t segment) const;
 
   // retention
-  Status roll_expired(const RetentionScan& scan, WallMs now_ms);
+  Status roll_expired(const RetentionScan& scan, WallMs now_ms, OpenFiles open_files);
   void drop_oldest(size_t count, std::vector<std::string>& reasons);
   Status retention_failed(const std::string& doing, const io::IoError& error);
 
@@ -381,6 +398,7 @@ class Log {
   FileCache* cache_ = nullptr;  // null: detached
   int works_outstanding_ = 0;
   bool flushing_ = false;
+  std::shared_ptr<SegmentOpen> pending_open_;
   uint64_t generation_ = 0;  // changes with every truncation: results of earlier works are void
   uint64_t layout_ = 0;      // changes when segments are cut or replaced: positions in them are void
   std::shared_ptr<const void> readers_ =

@@ -1,6 +1,7 @@
 // Log: appending, and beginning new segments.
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "base/assert.h"
 #include "log/log.h"
@@ -114,7 +115,10 @@ Result<AppendResult> Log::append(Appending& a, const AppendOptions& how) {
     return fail(ErrorCode::kRecordListTooLarge,
                 name() + ": " + std::to_string(a.bytes.size()) +
                     " bytes don't fit a segment of segment.bytes=" + std::to_string(options_.segment_bytes));
-  if (must_roll(a, how.now_ms)) {
+  const bool rolls = must_roll(a, how.now_ms);
+  if (pending_open_ || (how.open_files == OpenFiles::kInPool && defer_open(a, rolls)))
+    return AppendResult{.log_start = log_start_, .needs_open = true};
+  if (rolls) {
     TRY(begin_segment(a.first, how.now_ms));
     a.rolled = true;
   }
@@ -122,7 +126,7 @@ Result<AppendResult> Log::append(Appending& a, const AppendOptions& how) {
     return fail(ErrorCode::kInvalidRecord, name() + ": offsets " + std::to_string(a.first.value) + " to " +
                                                std::to_string(a.last.value) + " don't fit one segment");
   TRY(write(a));
-  note_appended(a, how.now_ms);
+  note_appended(a, how);
   return AppendResult{.first_offset = a.first,
                       .last_offset = a.last,
                       .log_start = log_start_,
@@ -169,7 +173,8 @@ void add_time_entry(GrowingIndexes& growing, const Segment& segment) {
 
 }  // namespace
 
-void Log::note_appended(Appending& a, WallMs now_ms) {
+void Log::note_appended(Appending& a, const AppendOptions& how) {
+  const WallMs now_ms = how.now_ms;
   Segment& segment = active();
   GrowingIndexes& growing = *segment.growing;
   for (size_t at = 0; at < a.bytes.size();) {
@@ -197,18 +202,18 @@ void Log::note_appended(Appending& a, WallMs now_ms) {
   log_end_ = a.last + 1;
   for (const AbortedTransaction& txn : a.producers.commit(now_ms)) growing.txns.append({txn});
   if (growing.offsets.worth_writing() || growing.times.worth_writing() || growing.txns.worth_writing())
-    write_index_tails(segment);
+    write_index_tails(segment, how.open_files);
 }
 
 // Best effort: what fails stays in memory and is written with the next flush.
-void Log::write_index_tails(Segment& segment) {
+void Log::write_index_tails(Segment& segment, OpenFiles open_files) {
   if (flushing_) return;  // the flush is writing them
   const auto write = [&](auto& tail, FileSlot& slot, std::string_view suffix) {
     if (!tail.worth_writing()) return;
-    if (tail.written() == 0) slot.close();  // a file that a crash left behind is emptied
-    const auto file = open_slot(slot, segment, suffix,
-                                tail.written() == 0 ? io::OpenMode::kTruncate : io::OpenMode::kCreate);
+    if (!slot.open_file() && open_files == OpenFiles::kInPool) return;  // the next append has it opened
+    const auto file = open_slot(slot, segment, suffix, io::OpenMode::kCreate);
     if (!file) return;
+    if (tail.written() == 0 && !(*file)->truncate(0)) return;  // a crash may have left a file behind
     names_pending_ = true;
     const std::string bytes = tail.unwritten();
     if ((*file)->write_at(tail.write_position(), as_bytes(bytes))) tail.mark_written(tail.count());
@@ -235,9 +240,15 @@ Status Log::roll(WallMs now_ms) {
 Status Log::begin_segment(Offset base, WallMs now_ms) {
   base = std::max(base, log_end_);
   ASSERT(base > active().base, "a segment begins where another one does");
-  auto fresh = std::make_unique<Segment>(base);
-  auto file = files_.open(fresh->path(directory_, kLogSuffix), io::OpenMode::kTruncate);
+  ASSERT(!pending_open_, "the pool may be creating this segment");
+  auto file = files_.open(directory_ + "/" + offset_file_name(base, kLogSuffix), io::OpenMode::kTruncate);
   if (!file) return storage_error("create a segment", file.error(), !may_heal(file.error()));
+  add_active_segment(base, std::move(*file), now_ms);
+  return {};
+}
+
+void Log::add_active_segment(Offset base, std::shared_ptr<io::File> file, WallMs now_ms) {
+  auto fresh = std::make_unique<Segment>(base);
   names_pending_ = true;
 
   add_time_entry(*active().growing,
@@ -246,7 +257,7 @@ Status Log::begin_segment(Offset base, WallMs now_ms) {
   take_snapshot(base);
 
   fresh->files = std::make_unique<SegmentFiles>();
-  fresh->files->log.put(std::move(*file), cache_);
+  fresh->files->log.put(std::move(file), cache_);
   fresh->growing = std::make_unique<GrowingIndexes>();
   fresh->touched_ms = fresh->created_ms = now_ms;
   fresh->max_timestamp_known = fresh->first_timestamp_known = true;
@@ -255,6 +266,73 @@ Status Log::begin_segment(Offset base, WallMs now_ms) {
   fresh->jitter_ms = draw_jitter();
   segments_.push_back(std::move(fresh));
   recent_.clear();
+}
+
+// ---- opening files in the pool
+
+void SegmentOpen::run() {
+  for (Wanted& wanted : wanted_) wanted.file = files_->open(stem_ + std::string(wanted.suffix), wanted.mode);
+}
+
+void Log::defer_roll() {
+  pending_open_ = std::make_shared<SegmentOpen>();
+  pending_open_->files_ = &files_;
+  pending_open_->stem_ = directory_ + "/" + offset_file_name(log_end_, "");
+  pending_open_->rolls_ = true;
+  pending_open_->wanted_.push_back({kLogSuffix, io::OpenMode::kTruncate});
+  ++works_outstanding_;
+}
+
+// True if the append has to wait for a file.
+bool Log::defer_open(const Appending& a, bool rolls) {
+  // After a gap in the offsets the new segment starts beyond the log end. It must not exist without its first batch.
+  if (rolls && a.first != log_end_) return false;
+  if (rolls) return defer_roll(), true;
+  Segment& segment = active();
+  if (segment.swapping) return false;  // the names of its files are changing
+  if (!segment.files) segment.files = std::make_unique<SegmentFiles>();
+  std::vector<SegmentOpen::Wanted> wanted;
+  const auto want_index = [&](const auto& tail, const FileSlot& slot, std::string_view suffix) {
+    if (tail.worth_writing() && !flushing_ && !slot.open_file())
+      wanted.push_back({suffix, io::OpenMode::kCreate});
+  };
+  want_index(segment.growing->offsets, segment.files->offsets, kOffsetIndexSuffix);
+  want_index(segment.growing->times, segment.files->times, kTimeIndexSuffix);
+  want_index(segment.growing->txns, segment.files->txns, kTxnIndexSuffix);
+  if (!segment.files->log.open_file()) wanted.push_back({kLogSuffix, io::OpenMode::kReadWrite});
+  if (wanted.empty()) return false;
+  pending_open_ = std::make_shared<SegmentOpen>();
+  pending_open_->files_ = &files_;
+  pending_open_->stem_ = segment.path(directory_, "");
+  pending_open_->wanted_ = std::move(wanted);
+  ++works_outstanding_;
+  return true;
+}
+
+Status Log::complete_open(WallMs now_ms) {
+  const std::shared_ptr<SegmentOpen> work = std::exchange(pending_open_, nullptr);
+  --works_outstanding_;
+  TRY(usable());
+  for (SegmentOpen::Wanted& wanted : work->wanted_) {
+    auto& file = wanted.file;
+    if (!file && wanted.suffix != kLogSuffix) continue;  // the next flush writes the index
+    if (!file)
+      return storage_error(work->rolls_ ? "create a segment" : "open the segment", file.error(),
+                           !may_heal(file.error()));
+    if (work->rolls_) {
+      add_active_segment(log_end_, std::move(*file), now_ms);
+      continue;
+    }
+    SegmentFiles& files = *active().files;
+    FileSlot& slot = wanted.suffix == kLogSuffix           ? files.log
+                     : wanted.suffix == kOffsetIndexSuffix ? files.offsets
+                     : wanted.suffix == kTimeIndexSuffix   ? files.times
+                                                           : files.txns;
+    if (slot.open_file())
+      file->reset();
+    else
+      slot.put(std::move(*file), cache_);
+  }
   return {};
 }
 

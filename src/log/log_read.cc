@@ -16,6 +16,11 @@ std::unexpected<Error> read_error(const std::string& name, const Miss& miss) {
 }  // namespace
 
 void ColdRead::run(Lookup& lookup) {
+  if (lookup.writable && !lookup.view.log) {
+    auto file = files_->open(lookup.view.stem + std::string(kLogSuffix), io::OpenMode::kReadWrite);
+    lookup.writable = file.has_value();  // otherwise the search reports what is wrong
+    if (file) lookup.view.log = std::move(*file);
+  }
   SegmentSearch search(files_, lookup.view, SegmentSearch::Waiting::kAllowed);
   const ColdQuestion& q = lookup.question;
   const auto keep = [&](auto&& found, auto&& make) {
@@ -89,7 +94,7 @@ void Log::install(ColdRead& answered) {
       if (file && !slot.open_file()) slot.put(std::const_pointer_cast<io::File>(file), cache_);
       file.reset();
     };
-    if (index + 1 < segments_.size()) keep(segment.files->log, lookup.view.log);
+    if (index + 1 < segments_.size() || lookup.writable) keep(segment.files->log, lookup.view.log);
     if (!segment.growing) {  // while it grows its files are opened for writing
       keep(segment.files->offsets, lookup.view.offsets);
       keep(segment.files->times, lookup.view.times);
@@ -123,7 +128,11 @@ Search<T> Log::search(size_t index, ColdRead* answered, const ColdQuestion& ques
   }
   view = view_of(index);
   view.stem = segments_[index]->path(directory_, "");
-  cold->lookups_.push_back({.question = question, .view = std::move(view), .answer = {}, .miss = {}});
+  cold->lookups_.push_back({.question = question,
+                            .view = std::move(view),
+                            .answer = {},
+                            .miss = {},
+                            .writable = index + 1 == segments_.size()});
   return std::unexpected(Miss{});
 }
 
@@ -189,12 +198,10 @@ Result<bool> Log::read_segment(size_t index, const ReadRequest& request, Offset 
   const int64_t length = std::min(limit - batch.position, allowed);
   if (length <= 0) return true;
   if (!segment.files || !segment.files->log.open_file()) {
-    if (index + 1 < segments_.size()) {
-      (void)search<std::monostate>(
-          index, answered, {ColdQuestion::Kind::kOpen, segment.base}, out.cold,
-          [](SegmentSearch&) -> Search<std::monostate> { return std::unexpected(Miss{}); });
-      if (out.cold) return true;
-    }
+    (void)search<std::monostate>(
+        index, answered, {ColdQuestion::Kind::kOpen, segment.base}, out.cold,
+        [](SegmentSearch&) -> Search<std::monostate> { return std::unexpected(Miss{}); });
+    if (out.cold) return true;
     if (!segment.files) segment.files = std::make_unique<SegmentFiles>();
   }
   const auto file = open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kReadWrite);

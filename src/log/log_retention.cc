@@ -131,10 +131,11 @@ Status Log::retention_failed(const std::string& doing, const io::IoError& error)
 }
 
 // An active segment that has expired is closed, unless it has grown since the scan.
-Status Log::roll_expired(const RetentionScan& scan, WallMs now_ms) {
+Status Log::roll_expired(const RetentionScan& scan, WallMs now_ms, OpenFiles open_files) {
   if (!scan.active_expired_ || scan.candidates_.back().view.base != active().base ||
-      scan.candidates_.back().view.end != log_end_ || active().size == 0)
+      scan.candidates_.back().view.end != log_end_ || active().size == 0 || pending_open_)
     return {};
+  if (open_files == OpenFiles::kInPool) return defer_roll(), Status();
   auto rolled = begin_segment(log_end_, now_ms);
   if (rolled || shortage() == Shortage::kNone) return rolled;
   retention_postponed_ = true;
@@ -162,7 +163,7 @@ void Log::drop_oldest(size_t count, std::vector<std::string>& reasons) {
 }
 
 Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<RetentionScan> scan,
-                                                                WallMs now_ms) {
+                                                                WallMs now_ms, OpenFiles open_files) {
   --works_outstanding_, --retaining_;
   if (scan->error_) TRY(retention_failed("look for old segments", *scan->error_));
   if (scan->generation_ != generation_) return nullptr;
@@ -179,7 +180,7 @@ Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<
          segments_[count]->base == scan->candidates_[count].view.base &&
          end_of(count) == scan->candidates_[count].view.end)
     ++count;
-  TRY(roll_expired(*scan, now_ms));
+  TRY(roll_expired(*scan, now_ms, open_files));
   if (count > 0) {
     drop_oldest(count, scan->reasons_);
     TRY(advance_log_start(segments_.front()->base, log_end_));

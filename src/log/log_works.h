@@ -21,6 +21,25 @@ class Log;
 inline constexpr WallMs kMaxTimestamp =
     -3;  // ListOffsets' number for "the record with the largest timestamp"
 
+// Opens files of the active segment, or creates the next segment's file.
+class SegmentOpen {
+ public:
+  void run();
+
+ private:
+  friend class Log;
+  struct Wanted {
+    std::string_view suffix;
+    io::OpenMode mode;
+    io::IoResult<std::shared_ptr<io::File>> file = {};
+  };
+
+  io::FileSystem* files_ = nullptr;
+  std::string stem_;  // path without suffix
+  bool rolls_ = false;
+  std::vector<Wanted> wanted_;
+};
+
 class FlushWork {
  public:
   void run();
