@@ -1,155 +1,167 @@
-// RaftDriver: what listeners hear, from a snapshot, from memory or from the log.
+#include "raft/driver/commit_delivery.h"
+
 #include "base/assert.h"
 #include "raft/driver/batch_contents.h"
 #include "raft/driver/control_batches.h"
-#include "raft/driver/raft_driver.h"
+#include "raft/driver/raft_directory.h"
 
 namespace moldau {
 
+struct CommitDelivery::Loading {
+  OffsetAndEpoch id;
+  std::unique_ptr<SnapshotReader> reader;
+  WallMs last_timestamp = -1;  // from the header
+  bool has_footer = false;
+};
+
 template <class Call>
-bool RaftDriver::tell(Call&& call) {
+bool CommitDelivery::notify(const Call& call) {
   for (RaftListener* listener : listeners_) {
-    if (Status heard = call(*listener); !heard) return fault(std::move(heard).error()), false;
+    if (const Status status = call(*listener); !status) {
+      core_.fault(status.error());
+      return false;
+    }
   }
   return true;
 }
 
+void CommitDelivery::notify_log_changed() {
+  for (RaftListener* listener : listeners_) listener->on_log_changed();
+}
+
 // ---- a snapshot
 
-struct SnapshotLoading {
-  OffsetAndEpoch id;
-  std::optional<WallMs> last_timestamp;  // set: the header was there
-  bool ended = false;                    // the footer was there
-  Result<Buffer> chunk;
-};
-
-void RaftDriver::load_snapshot() {
-  auto loading = std::make_shared<SnapshotLoading>();
-  loading->id = snapshots_.back().id;
-  auto reader = std::make_shared<Result<std::unique_ptr<SnapshotReader>>>();
-  in_pool([&files = runtime_.files(), dir = directory_, id = loading->id,
-           reader] { *reader = SnapshotReader::open(files, dir, id); },
-          [this, reader, loading] {
-            if (!*reader) return retry_or_fault(reader->error(), [this] { load_snapshot(); });
-            if (!tell([&](RaftListener& l) { return l.on_snapshot_begin(loading->id); })) return;
-            load_chunk(std::shared_ptr<SnapshotReader>(std::move(**reader)), loading);
-          });
-}
-
-void RaftDriver::load_chunk(std::shared_ptr<SnapshotReader> reader,
-                            std::shared_ptr<SnapshotLoading> loading) {
-  in_pool([reader, loading] { loading->chunk = reader->next(); },
-          [this, reader, loading] {
-            if (!loading->chunk) return fault(std::move(loading->chunk).error());
-            const std::string name = "snapshot " + snapshot_name(loading->id);
-            if (loading->chunk->empty()) {
-              if (!loading->ended)
-                return fault({ErrorCode::kKafkaStorageError, name + " is truncated: it has no footer"});
-              return snapshot_loaded(loading->last_timestamp.value_or(-1));
-            }
-            BatchVisitor visitor;
-            visitor.data = [&](const BatchHeader&, std::span<const Bytes> records) -> Status {
-              for (RaftListener* listener : listeners_) TRY(listener->on_snapshot_batch(records));
-              return {};
-            };
-            visitor.control = [&](const BatchHeader&, const RecordView& record) -> Status {
-              if (const auto at = snapshot_timestamp(record)) loading->last_timestamp = *at;
-              loading->ended = is_snapshot_footer(record);
-              return {};
-            };
-            auto visited = visit_batches(*loading->chunk, visitor);
-            if (!visited) return fault({visited.error().code, name + ": " + visited.error().message});
-            load_chunk(reader, loading);
-          });
-}
-
-void RaftDriver::snapshot_loaded(WallMs last_timestamp) {
-  if (!tell([&](RaftListener& l) { return l.on_snapshot_end(last_timestamp); })) return;
-  loading_snapshot_ = false;
+void CommitDelivery::load_snapshot() {
+  delivered_ = log_.snapshots().back().id.offset;
+  state_ = State::kSnapshotDue;
   deliver();
+}
+
+// Each step is a task of the log's owner, so that no other snapshot is installed in the middle of a load.
+void CommitDelivery::open_snapshot() {
+  state_ = State::kLoadingSnapshot;
+  const OffsetAndEpoch id = log_.snapshots().back().id;
+  log_.owner().call([&files = core_.runtime.files(), directory = log_.directory(),
+                     id] { return SnapshotReader::open(files, directory, id); },
+                    [this, id](Result<std::unique_ptr<SnapshotReader>> reader) {
+                      if (!reader) return retry(reader.error(), State::kSnapshotDue);
+                      if (!notify([&](RaftListener& l) { return l.on_snapshot_begin(id); })) return;
+                      load_chunk(std::make_shared<Loading>(Loading{id, std::move(*reader)}));
+                    });
+}
+
+void CommitDelivery::load_chunk(const std::shared_ptr<Loading>& loading) {
+  log_.owner().call([loading] { return loading->reader->next(); },
+                    [this, loading](const Result<Buffer>& chunk) { on_chunk(loading, chunk); });
+}
+
+void CommitDelivery::on_chunk(const std::shared_ptr<Loading>& loading, const Result<Buffer>& chunk) {
+  if (!chunk) return core_.fault(chunk.error());
+  const std::string name = "snapshot " + snapshot_name(loading->id);
+  if (chunk->empty()) {
+    if (!loading->has_footer)
+      return core_.fault({ErrorCode::kKafkaStorageError, name + " is truncated: it has no footer"});
+    if (!notify([&](RaftListener& l) { return l.on_snapshot_end(loading->last_timestamp); })) return;
+    state_ = State::kIdle;
+    return deliver();
+  }
+  BatchVisitor visitor;
+  visitor.data = [&](const BatchHeader&, std::span<const Bytes> records) -> Status {
+    for (RaftListener* listener : listeners_) TRY(listener->on_snapshot_batch(records));
+    return {};
+  };
+  visitor.control = [&](const BatchHeader&, const RecordView& record) -> Status {
+    if (const auto at = snapshot_timestamp(record)) loading->last_timestamp = *at;
+    loading->has_footer = is_snapshot_footer(record);
+    return {};
+  };
+  if (const auto visited = visit_batches(*chunk, visitor); !visited)
+    return core_.fault({visited.error().code, name + ": " + visited.error().message});
+  load_chunk(loading);
+}
+
+void CommitDelivery::retry(const Error& error, State from) {
+  state_ = from;
+  if (retry_due_ && lacks_descriptors(error)) return;
+  retry_due_ = true;
+  core_.retry_or_fault(error, [this] {
+    retry_due_ = false;
+    deliver();
+  });
 }
 
 // ---- batches
 
-void RaftDriver::deliver() {
-  if (loading_snapshot_ || reading_ || when_idle_ || ended()) return;
-  if (!quorum_.high_watermark()) return;  // a new leader doesn't know yet; nor does who never heard of one
-  while (delivered_ < committed_) {
-    while (!appended_.empty() && appended_.front().base < delivered_) appended_.pop_front();
-    if (appended_.empty() || appended_.front().base > delivered_) return read_log(nullptr);
-    const Buffer batch = std::move(appended_.front().batch);
-    appended_.pop_front();
-    if (!deliver_bytes(batch)) return;
+void CommitDelivery::deliver() {
+  if (!log_.available() || core_.ended()) return;
+  if (state_ == State::kSnapshotDue) return open_snapshot();
+  if (state_ != State::kIdle || !core_.quorum.high_watermark()) return;  // a new leader doesn't know it yet
+  while (delivered_ < log_.committed()) {
+    const std::optional<Buffer> batch = log_.take_appended(delivered_);
+    if (!batch) return read_log(nullptr);
+    if (!deliver_bytes(*batch)) return;
   }
-  if (!tell([](RaftListener& l) { return l.on_commits_delivered(); })) return;
-  announce_leader();
+  if (notify([](RaftListener& l) { return l.on_commits_delivered(); })) announce_leader();
 }
 
-// What an earlier incarnation has appended comes from the log. `answered`: the search that had to wait for the disk.
-void RaftDriver::read_log(std::shared_ptr<ColdRead> answered) {
-  ReadRequest request;
-  request.offset = delivered_;
-  request.max_bytes = options_.read_chunk_bytes;
-  request.min_one_message = true;
-  request.upper_bound = committed_;
-  auto read = log_->read(request, answered);
-  if (!read && log_->fenced()) return fault(std::move(read).error());
-  reading_ = true;
-  if (!read)
-    return retry_or_fault(read.error(), [this] {
-      reading_ = false;
-      deliver();
-    });
+// `answered`: the search that had to wait for the disk.
+void CommitDelivery::read_log(const std::shared_ptr<ColdRead>& answered) {
+  const auto read = log_.log().read({.offset = delivered_,
+                                     .max_bytes = core_.options.read_chunk_bytes,
+                                     .min_one_message = true,
+                                     .upper_bound = log_.committed()},
+                                    answered);
+  if (!read && log_.log().fenced()) return core_.fault(read.error());
+  if (!read) return retry(read.error(), State::kIdle);
+  state_ = State::kReading;
   if (read->cold) {
-    in_pool([cold = read->cold] { cold->run(); },
-            [this, cold = read->cold] {
-              reading_ = false;
-              if (!faulted_ && !stopping_) read_log(cold);
-            });
-    return;
+    return log_.owner().run([cold = read->cold] { cold->run(); },
+                            [this, cold = read->cold] {
+                              if (!core_.ended()) read_log(cold);
+                            });
   }
   ASSERT(read->range.length > 0, "there is something below the high watermark");
-  auto bytes = std::make_shared<io::IoResult<size_t>>();
-  Buffer into = Buffer::allocate(static_cast<size_t>(read->range.length));
-  in_pool([bytes, into, range = read->range] { *bytes = range.file->read_at(range.position, into.span()); },
-          [this, bytes, into] {
-            reading_ = false;
-            if (!*bytes) return fault(std::move(*bytes).error().to_error());
-            if (deliver_bytes(Bytes(into).first(**bytes))) deliver();
-          });
+  const Buffer into = Buffer::allocate(static_cast<size_t>(read->range.length));
+  log_.owner().call([into, range = read->range] { return range.file->read_at(range.position, into.span()); },
+                    [this, into](io::IoResult<size_t> bytes) {
+                      state_ = State::kIdle;
+                      if (!bytes) return core_.fault(std::move(bytes).error().to_error());
+                      if (deliver_bytes(Bytes(into).first(*bytes))) deliver();
+                    });
 }
 
-bool RaftDriver::deliver_bytes(Bytes batches) {
-  if (faulted_ || stopping_) return false;
+bool CommitDelivery::deliver_bytes(Bytes batches) {
+  if (core_.ended()) return false;
   BatchVisitor visitor;
   visitor.data = [this](const BatchHeader& batch, std::span<const Bytes> records) {
     return deliver_batch(batch, records);
   };
   visitor.control = [this](const BatchHeader& batch, const RecordView&) { return deliver_batch(batch, {}); };
-  if (auto visited = visit_batches(batches, visitor); !visited)
-    return fault(std::move(visited).error()), false;
-  return true;
+  const auto visited = visit_batches(batches, visitor);
+  if (!visited) core_.fault(visited.error());
+  return visited.has_value();
 }
 
-Status RaftDriver::deliver_batch(const BatchHeader& batch, std::span<const Bytes> records) {
-  if (batch.next_offset() <= delivered_ || batch.base_offset() >= committed_) return {};
-  CommittedBatch committed{batch.base_offset(),
-                           batch.last_offset(),
-                           batch.leader_epoch(),
-                           batch.max_timestamp(),
-                           static_cast<int64_t>(batch.size()),
-                           records};
+Status CommitDelivery::deliver_batch(const BatchHeader& batch, std::span<const Bytes> records) {
+  if (batch.next_offset() <= delivered_ || batch.base_offset() >= log_.committed()) return {};
+  const CommittedBatch committed{batch.base_offset(),
+                                 batch.last_offset(),
+                                 batch.leader_epoch(),
+                                 batch.max_timestamp(),
+                                 static_cast<int64_t>(batch.size()),
+                                 records};
   for (RaftListener* listener : listeners_) TRY(listener->on_commit(committed));
   delivered_ = batch.next_offset();
   return {};
 }
 
-// A leader hears that it is one when it has heard everything before its epoch; who follows hears at once of its leader.
-void RaftDriver::announce_leader() {
-  const LeaderAndEpoch now = leader();
-  const bool own = now.leader == options_.node_id;
-  if (own &&
-      (delivered_ <= epoch_start_ || quorum_.role() != Quorum::Role::kLeader || end_.epoch != now.epoch)) {
+// ---- the leader
+
+// Another node's leadership is announced at once; this node's only after all records of earlier epochs are delivered.
+void CommitDelivery::announce_leader() {
+  const LeaderAndEpoch now = core_.leader();
+  const bool own = now.leader == core_.options.node_id;
+  if (own && (delivered_ <= epoch_start_ || !core_.leads_in(now.epoch) || log_.end().epoch != now.epoch)) {
     if (announced_.leader != kNoBroker && announced_ != now) announce({kNoBroker, now.epoch, {}});
     return;
   }
@@ -157,11 +169,11 @@ void RaftDriver::announce_leader() {
   if (now != announced_) announce(now);
 }
 
-void RaftDriver::announce(const LeaderAndEpoch& leader) {
+void CommitDelivery::announce(const LeaderAndEpoch& leader) {
   announced_ = leader;
   for (RaftListener* listener : listeners_) {
     listener->on_leader_change(leader);
-    if (announced_ != leader) return;  // it has resigned: all know already that nobody leads
+    if (announced_ != leader) return;  // a listener has resigned, and all were notified of that
   }
 }
 

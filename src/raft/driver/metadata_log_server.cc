@@ -43,18 +43,14 @@ void MetadataLogServer::count(Request& request, bool valid) {
 }
 
 void MetadataLogServer::fetch(io::Lane& from, ports::MetadataFetch fetch, FetchDone done) {
-  lane_.run([this, life = std::weak_ptr(life_), &from, fetch = std::move(fetch),
-             done = std::move(done)]() mutable {
-    if (life.expired()) return;
+  lane_.run(lifetime_.guard([this, &from, fetch = std::move(fetch), done = std::move(done)]() mutable {
     if (const ErrorCode error =
             raft_.hear({fetch.follower.id, fetch.cluster.cluster_id, fetch.cluster.of_moldau, fetch.from});
         error != ErrorCode::kNone)
       return reply(from, std::move(done), ports::MetadataFetched{.error = error, .leader = {}});
     auto request = std::make_shared<Request>(&from, std::move(fetch), std::move(done));
-    raft_.when_settled([this, life, request] {
-      if (!life.expired()) serve(request);
-    });
-  });
+    raft_.when_settled(lifetime_.guard([this, request] { serve(request); }));
+  }));
 }
 
 void MetadataLogServer::serve(const RequestPtr& request) {
@@ -84,15 +80,13 @@ void MetadataLogServer::read(const RequestPtr& request, ports::MetadataFetched a
   if (found && found->cold) {
     runtime_.metadata_pool().run(
         lane_, [cold = found->cold] { cold->run(); },
-        [this, life = std::weak_ptr(life_), request, answer = std::move(answer),
-         cold = found->cold]() mutable {
-          if (life.expired()) return;
+        lifetime_.guard([this, request, answer = std::move(answer), cold = found->cold]() mutable {
           // Meanwhile the leadership or the log's start may have moved.
           if (raft_.check_leader_request(request->fetch.leader_epoch) != ErrorCode::kNone ||
               raft_.log_start() > request->fetch.from.offset)
             return serve(request);
           read(request, std::move(answer), cold);
-        });
+        }));
     return;
   }
   if (found)
@@ -133,9 +127,9 @@ void MetadataLogServer::on_leader_change(const LeaderAndEpoch&) {
 // ---- snapshots
 
 void MetadataLogServer::fetch_snapshot(io::Lane& from, ports::SnapshotFetch fetch, SnapshotDone done) {
-  lane_.run([this, life = std::weak_ptr(life_), &from, fetch, done = std::move(done)]() mutable {
-    if (!life.expired()) answer_snapshot(from, fetch, std::move(done));
-  });
+  lane_.run(lifetime_.guard([this, &from, fetch, done = std::move(done)]() mutable {
+    answer_snapshot(from, fetch, std::move(done));
+  }));
 }
 
 void MetadataLogServer::answer_snapshot(io::Lane& from, const ports::SnapshotFetch& fetch,
@@ -153,15 +147,15 @@ void MetadataLogServer::answer_snapshot(io::Lane& from, const ports::SnapshotFet
     answer.error = ErrorCode::kPositionOutOfRange;
   if (answer.error != ErrorCode::kNone) return reply(from, std::move(done), std::move(answer));
   answer.size = snapshot->size;
-  auto opened = std::make_shared<io::IoResult<std::shared_ptr<io::File>>>();
-  runtime_.metadata_pool().run(
+  runtime_.metadata_pool().call(
       lane_,
-      [&files = runtime_.files(), path = raft_.directory() + "/" + snapshot_name(fetch.id), opened] {
-        *opened = files.open(path, io::OpenMode::kRead);
+      [&files = runtime_.files(), path = raft_.directory() + "/" + snapshot_name(fetch.id)] {
+        return files.open(path, io::OpenMode::kRead);
       },
-      [&from, fetch, opened, answer = std::move(answer), done = std::move(done)]() mutable {
-        if (*opened)
-          answer.records = {std::move(**opened), fetch.position,
+      [&from, fetch, answer = std::move(answer),
+       done = std::move(done)](io::IoResult<std::shared_ptr<io::File>> opened) mutable {
+        if (opened)
+          answer.records = {std::move(*opened), fetch.position,
                             std::min<int64_t>(answer.size - fetch.position, std::max(fetch.max_bytes, 0))};
         else
           answer.error = ErrorCode::kSnapshotNotFound;  // a newer one has just replaced it

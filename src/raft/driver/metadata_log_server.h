@@ -1,6 +1,6 @@
 // MetadataLogServer: answers those who follow the metadata log on this node, its leader: with batches as soon as there are some,
 // and with snapshots. Records are sent as they are in the files, committed or not: who receives them waits for the high watermark.
-// Owner: lane 0; the port's methods may be called anywhere.
+// Owner: the control lane; the port's methods may be called anywhere.
 //
 //   fetch ──► something to tell? ──► answer
 //                 │ no                  ▲
@@ -50,7 +50,7 @@ class MetadataLogServer final : public RaftListener, public ports::MetadataLogPo
   io::Lane& lane_;
   RaftDriver& raft_;
   std::list<RequestPtr> waiting_;
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

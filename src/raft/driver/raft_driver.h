@@ -1,5 +1,5 @@
 // RaftDriver: performs the quorum's output on this node: votes on disk, the metadata log, snapshots, requests to other nodes,
-// and what is committed to the listeners. Owner: lane 0; whatever waits for the disk runs in the pool.
+// and what is committed to the listeners. Owner: the control lane; whatever waits for the disk runs in the pool.
 //
 // Nobody measures by NoOpRecords how far behind it is, so an idle leader writes none (Kafka writes one each
 // metadata.max.idle.interval.ms).
@@ -22,58 +22,35 @@
 //   D7  what is committed is never cut off: a leader that asks for it is a fault
 //   D9  a lack of file descriptors is no fault: the step is retried, and whatever depends on it waits
 //
-// The files: raft_driver.cc the epoch and the log; raft_following.cc what a follower fetches; raft_requests.cc votes and epochs;
-// raft_delivery.cc what listeners hear; raft_cleaning.cc snapshots; raft_voters.cc who has a vote.
+// RaftDriver performs the output and connects the parts, each of which owns its state: RaftCore (the quorum and its inputs), RaftLog,
+// CommitDelivery, LeaderFetcher, SnapshotTransfer, ElectionSender, ClusterCheck, VoterChanger and VoterReporter.
 #pragma once
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "io/runtime.h"
-#include "log/file_cache.h"
-#include "log/log.h"
-#include "protocol/messages/fetch.h"
-#include "protocol/messages/fetch_snapshot.h"
-#include "raft/cluster_identity.h"
-#include "raft/driver/raft_channel.h"
-#include "raft/driver/raft_listener.h"
-#include "raft/driver/raft_options.h"
-#include "raft/driver/snapshot_store.h"
-#include "raft/fetch_position.h"
-#include "raft/observers.h"
-#include "raft/quorum.h"
-#include "raft/quorum_meter.h"
-#include "raft/voter_changes.h"
+#include "raft/driver/commit_delivery.h"
+#include "raft/driver/election_sender.h"
+#include "raft/driver/leader_fetcher.h"
+#include "raft/driver/voter_changer.h"
 
 namespace moldau {
 
 inline constexpr size_t kMaxRaftBatchBytes = 8 << 20;  // of the records of one append, as in Kafka
 
-// Who sends a request, as far as it says.
-struct RaftSender {
-  BrokerId id = kNoBroker;
-  std::optional<std::string> cluster_id;
-  bool knows_own_levels = false;          // of metadata.version: it is a node of Moldau
-  std::optional<OffsetAndEpoch> log_end;  // where its log ends
-};
-
 class RaftDriver {
  public:
   // Blocking: reads quorum-state, recovers the log, lists the snapshots. The directory may be empty.
   static Result<std::unique_ptr<RaftDriver>> open(io::Runtime& runtime, const RaftOptions& configured);
-  ~RaftDriver();
 
   // Listeners are called in this order. They outlive the driver; add all before start().
-  void add_listener(RaftListener& listener) { listeners_.push_back(&listener); }
-  // Loads the newest snapshot, takes part in the quorum, delivers the log. `on_fault` runs on lane 0: the node must stop.
+  void add_listener(RaftListener& listener) { delivery_.add_listener(listener); }
+  // Loads the newest snapshot, takes part in the quorum, delivers the log. `on_fault` runs on the control lane: the node must stop.
   void start(std::function<void(const Error&)> on_fault);
-  // A leader resigns first. Syncs and closes the log, whether or not it was started; `done` runs on lane 0. Nothing is
+  // A leader resigns first. Syncs and closes the log, whether or not it was started; `done` runs on the control lane. Nothing is
   // delivered afterwards.
   void stop(io::Task done);
 
@@ -83,41 +60,41 @@ class RaftDriver {
   // of it. Errors: NOT_CONTROLLER if this node isn't the leader in that epoch; RECORD_LIST_TOO_LARGE; KAFKA_STORAGE_ERROR:
   // nothing was appended.
   Result<Offset> append(LeaderEpoch epoch, std::span<const Bytes> records);
-  Offset next_offset() const { return end_.offset; }  // of the next record that is appended
+  Offset next_offset() const { return log_.end().offset; }  // of the next record that is appended
   // The leader gives up its epoch. It may stand again after a pause.
-  void resign(LeaderEpoch epoch, const std::string& why);
+  void resign(LeaderEpoch epoch, const std::string& why) { core_.resign(epoch, why); }
 
   // ---- for everyone
 
   // Who leads, as the quorum knows; listeners may hear of it later.
-  LeaderAndEpoch leader() const;
+  LeaderAndEpoch leader() const { return core_.leader(); }
   const std::vector<VoterEndpoint>& leader_endpoints() const;
-  const Quorum& quorum() const { return quorum_; }
-  const RaftOptions& options() const { return options_; }
-  std::optional<Offset> high_watermark() const { return quorum_.high_watermark(); }
-  Offset log_start() const { return log_ ? log_->log_start() : start_before_cut_; }
-  int64_t log_bytes() const { return log_->size(); }
-  const std::vector<SnapshotInfo>& snapshots() const { return snapshots_; }
-  const std::string& directory() const { return directory_; }
+  const Quorum& quorum() const { return core_.quorum; }
+  const RaftOptions& options() const { return core_.options; }
+  std::optional<Offset> high_watermark() const { return core_.quorum.high_watermark(); }
+  Offset log_start() const { return log_.start(); }
+  int64_t log_bytes() const { return log_.log().size(); }
+  const std::vector<SnapshotInfo>& snapshots() const { return log_.snapshots(); }
+  const std::string& directory() const { return log_.directory(); }
   metrics::RaftSample sample() const;
 
-  bool takes_part() const { return attached_ && !ended(); }  // started, and not about to stop
+  bool takes_part() const { return core_.running(); }  // started, and not about to stop
 
   // Whether nothing that the quorum has decided still waits for the disk.
-  bool settled() const { return !performing_ && inputs_.empty(); }
+  bool settled() const { return core_.settled(); }
   // Runs the task when nothing that the quorum has decided still waits for the disk: now, if that is so.
-  void when_settled(io::Task task);
+  void when_settled(io::Task task) { core_.when_settled(std::move(task)); }
 
   // ---- which cluster this is
 
-  const ClusterIdentity& cluster() const { return cluster_; }
-  void set_cluster_id(std::string id) { cluster_.set(std::move(id)); }
+  const ClusterIdentity& cluster() const { return core_.cluster; }
+  void set_cluster_id(std::string id) { core_.cluster.set(std::move(id)); }
   // Another node's request has come; before anything else of it. INCONSISTENT_CLUSTER_ID: it is to be refused, as a whole.
-  ErrorCode hear(const RaftSender& sender);
+  ErrorCode hear(const RaftSender& sender) { return cluster_.check(sender); }
   // "AT belongs to cluster X, this node to cluster Y": of a node that refuses this one, the last that was asked; empty: there is none.
-  const std::string& refused_by() const { return refused_by_; }
+  const std::string& refused_by() const { return cluster_.refused_by(); }
 
-  // ---- other nodes' requests, while it takes part; `done` runs on lane 0, once what the answer says is durable
+  // ---- other nodes' requests, while it takes part; `done` runs on the control lane, once what the answer says is durable
 
   void vote(const VoteRequest& request, std::function<void(VoteResponse)> done);
   void begin_epoch(const EpochLeader& leader, std::vector<VoterEndpoint> endpoints,
@@ -128,33 +105,39 @@ class RaftDriver {
   // ---- for those who follow this node
 
   // None while the node stops; BROKER_NOT_AVAILABLE then.
-  ErrorCode check_leader_request(LeaderEpoch epoch) const;
+  ErrorCode check_leader_request(LeaderEpoch epoch) const { return core_.check_leader_request(epoch); }
   // Whether a follower can go on from there.
-  FetchPosition check_position(const OffsetAndEpoch& from) const;
+  FetchPosition check_position(const OffsetAndEpoch& from) const { return log_.check_position(from); }
   // It asks for what follows `offset`, which check_position() has called valid or not.
   void on_follower_fetch(const ReplicaKey& follower, Offset offset, bool valid);
   // As Log::read, up to the log's end, committed or not. Between start() and stop() only.
   Result<LogRead> read(const ReadRequest& request, const std::shared_ptr<ColdRead>& answered) {
-    return log_->read(request, answered);
+    return log_.log().read(request, answered);
   }
 
   // Those who fetched lately and aren't voters.
   const Observers& observers() {
-    observers_.forget_silent(runtime_.clock().wall_ms());
-    return observers_;
+    core_.observers.forget_silent(core_.wall_ms());
+    return core_.observers;
   }
 
-  // ---- voters that change (raft_voters.cc), while it takes part; `done` runs on lane 0, once
+  // ---- voters that change, while it takes part; `done` runs on the control lane, once
 
-  using VoterChangeDone = std::function<void(Status)>;
-  const VoterHistory& voter_history() const { return history_; }
+  using VoterChangeDone = VoterChanger::Done;
+  const VoterHistory& voter_history() const { return log_.history(); }
   // Of those, this leader's answers: when the change is committed, or with !ack_when_committed as soon as it is in the log.
   // Errors: NOT_LEADER_OR_FOLLOWER, BROKER_NOT_AVAILABLE, those of voter_changes.h.
-  void add_voter(const VoterNode& voter, bool ack_when_committed, VoterChangeDone done);
-  void remove_voter(const ReplicaKey& voter, VoterChangeDone done);
+  void add_voter(const VoterNode& voter, bool ack_when_committed, VoterChangeDone done) {
+    voter_changer_.add_voter(voter, ack_when_committed, std::move(done));
+  }
+  void remove_voter(const ReplicaKey& voter, VoterChangeDone done) {
+    voter_changer_.remove_voter(voter, std::move(done));
+  }
   // A voter says how it is reached and what it can follow, in that epoch. Also FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH.
-  void update_voter(LeaderEpoch epoch, const VoterNode& voter, VoterChangeDone done);
-  // A static quorum becomes a dynamic one: on lane 0, as append(). It is committed when a record is that is appended next.
+  void update_voter(LeaderEpoch epoch, const VoterNode& voter, VoterChangeDone done) {
+    voter_changer_.update_voter(epoch, voter, std::move(done));
+  }
+  // A static quorum becomes a dynamic one: on the control lane, as append(). It is committed when a record is that is appended next.
   // NOT_CONTROLLER; INVALID_UPDATE_VERSION. With !write it is only checked.
   Status raise_kraft_version(LeaderEpoch epoch, int16_t version, bool write);
 
@@ -166,196 +149,29 @@ class RaftDriver {
   void complete_snapshot(const SnapshotInfo& snapshot);
 
  private:
-  static constexpr std::string_view kComponent = "raft";  // of its lines in the log
+  RaftDriver(io::Runtime& runtime, const RaftOptions& options, Quorum quorum, RaftLog::Recovered recovered,
+             bool lost_log);
 
-  struct Appended {  // by this leader, not yet heard by the listeners
-    Offset base;
-    Buffer batch;
-  };
-  struct Following {  // an answer of the leader that is being dealt with
-    LeaderEpoch epoch;
-    Offset high_watermark{-1};
-    Offset end;         // what has to be durable first
-    bool cuts = false;  // the log has to be cut: what is in it says nothing of what the leader has committed
-  };
-  struct SnapshotFetching;
-  struct Truncation;
-  struct Life;  // outlives the driver in tasks that are on their way
-
-  struct VoterChange {  // that a leader makes
-    LeaderEpoch epoch;
-    uint64_t number;
-    std::optional<Offset> at;  // of its record; none: the new voter is asked what it supports
-    Instant deadline;
-    VoterChangeDone done;  // null: answered
-  };
-  enum class Report { kNone, kUpdate, kAdd, kRemoveFormer };  // to the leader, of this node
-
-  RaftDriver(io::Runtime& runtime, const RaftOptions& options, Quorum quorum, VoterHistory history,
-             std::unique_ptr<Log> log, std::vector<SnapshotInfo> snapshots);
-  // Runs work in the pool, then `done` here unless the driver is gone.
-  void in_pool(io::Task work, io::Task done);
-  void fault(Error error);
-  // D9. True: the error is a lack of descriptors, and `again` runs soon. It counts as in flight until then.
-  bool retry_later(const Error& error, io::Task again);
-  // The same, but any other error is a fault, and nothing is retried once the driver has ended.
-  void retry_or_fault(const Error& error, io::Task again);
-  template <class Call>
-  bool tell(Call&& call);  // false: a listener found a fault
-  bool ended() const { return faulted_ || stopping_; }
-
-  // One input to the quorum, and its output performed. What comes while that waits for the disk, or from inside of it, is
-  // queued behind it.
-  void enter(io::Task input);
-  void perform();
-  void persist_and_perform(QuorumOutput out);
-  void perform_rest(QuorumOutput out);
-  void mark_log_restored();
-  void next_input();
-  void run_when_idle();
-  void wake_at(Instant when);
-
-  void begin_epoch_in_log(const LeaderChange& change);
-  Status write_batch(Buffer batch);
-  void on_log_end();
-  void flush_soon();
-  void flush();
-  void flushed(std::unique_ptr<FlushWork> work);
-
-  void send_vote(BrokerId to, const VoteRequest& request);
-  template <class Request>
-  ports::OnReply<Request> on_epoch_reply();
-  void send_begin_epoch(BrokerId to);
-  void send_end_epoch(const ReplicaKey& to, const std::vector<ReplicaKey>& successors);
-  ports::Peer* voter_peer(BrokerId id);
-
-  void ask_which_cluster(ports::Peer& peer);
-
-  void fetch_more();
-  void send_fetch(const FetchTarget& target);
-  void on_fetched(uint64_t number, LeaderEpoch asked_in,
-                  Result<ports::Replied<protocol::FetchRequest::Response>> reply);
-  void log_unreachable_leader(const Error& error);
-  void take_fetched(LeaderEpoch asked_in, const protocol::FetchResponse& response);
-  void truncate(const OffsetAndEpoch& diverging);
-  void cut_log(std::function<Status(Log&, WallMs)> how, io::Task then);
-  void run_truncation(const std::shared_ptr<Truncation>& truncation);
-  bool append_fetched(Bytes records, LeaderEpoch epoch);
-  void not_appended(const Error& error);
-  void followed();
-  void fetch_snapshot(const OffsetAndEpoch& id);
-  void fetch_snapshot_part();
-  void take_snapshot_part(const protocol::FetchSnapshotResponse& response);
-  void snapshot_fetched();
-  void begin_behind(const SnapshotFetching& fetched, const SnapshotInfo& snapshot);
-  void end_snapshot_fetch();
-
-  void note_voters(Bytes batches);
-  void voters_changed();
-  VoterHistory::InForce voters_to_write_down() const;
-  VoterChangeView change_view() const;
-  Status check_leads() const;
   Status check_appends(LeaderEpoch epoch) const;
-  Status check_names(const VoterNode& voter) const;
-  void begin_change(VoterChangeDone done);
-  void end_change(const Status& outcome);
-  void see_to_change();
-  void append_voters(const VoterSet& voters);
-  void ask_new_voter(const VoterNode& voter, bool ack_when_committed);
-  void go_on_adding(const VoterNode& voter, bool ack_when_committed, const Status& answered);
-  void leave_if_removed();
-  VoterNode own_voter() const;
-  Report report() const;
-  void report_if_due();
-  template <class Request>
-  void send_report(ports::Kept<Request> request);
+  void perform();
+  void persist_and_perform(const QuorumOutput& out);
+  void perform_rest(const QuorumOutput& out);
+  void begin_epoch_in_log(const LeaderChange& change);
+  void mark_log_restored();
 
-  void load_snapshot();
-  void load_chunk(std::shared_ptr<SnapshotReader> reader, std::shared_ptr<struct SnapshotLoading> loading);
-  void snapshot_loaded(WallMs last_timestamp);
+  RaftCore core_;
+  RaftLog log_;
+  CommitDelivery delivery_{core_, log_};
+  ClusterCheck cluster_{core_};
+  SnapshotTransfer transfer_{core_, log_, [this] { delivery_.load_snapshot(); }};
+  LeaderFetcher fetcher_{core_, log_, transfer_, cluster_};
+  ElectionSender elections_{core_, cluster_};
+  VoterChanger voter_changer_{core_, log_};
+  VoterReporter voter_reporter_{core_, log_};
 
-  void deliver();
-  void read_log(std::shared_ptr<ColdRead> answered);
-  bool deliver_bytes(Bytes batches);
-  Status deliver_batch(const BatchHeader& batch, std::span<const Bytes> records);
-  void announce_leader();
-  void announce(const LeaderAndEpoch& leader);
-
-  void clean();
-  std::optional<OffsetAndEpoch> first_snapshot_to_keep() const;
-  void clean_log(Offset start);
-  void cleaning_failed(const Error& error);
-  void remove_segments(std::shared_ptr<SegmentRemoval> removal);
-  void remove_old_snapshots(const OffsetAndEpoch& keep);
-  void finish_stop();
-
-  io::Runtime& runtime_;
-  io::Lane& lane_;
-  RaftOptions options_;
-  std::string directory_;
-  Quorum quorum_;
-  VoterHistory history_;
-  FileCache cache_{8};
-  std::unique_ptr<Log> log_;  // null while the pool cuts it, and once it is closed
-  Offset start_before_cut_{0};
-  std::vector<SnapshotInfo> snapshots_;
-  std::vector<RaftListener*> listeners_;
-  std::function<void(const Error&)> on_fault_;
-  std::shared_ptr<Life> life_;
-  RaftChannel channel_{lane_, options_.peers, options_.node_id};
-  QuorumMeter meter_;
-
-  bool attached_ = false;
-  bool lost_log_ = false;    // until it has caught up: is_metadata_log_lost()
-  bool performing_ = false;  // the quorum's output; with it the queue of inputs waits
-  std::deque<io::Task> inputs_;
-  std::vector<io::Task> answers_;  // go out with the output
+  bool lost_log_;                    // until it has caught up: is_metadata_log_lost()
+  std::vector<io::Task> responses_;  // sent with the output of their input
   io::Timer wake_timer_;
-  int in_flight_ = 0;   // works in the pool
-  io::Task when_idle_;  // none of them any more: the log may be cut
-
-  Observers observers_;
-  VoterSet told_voters_;  // what those of a static quorum have told this leader of themselves
-  std::optional<VoterChange> voter_change_;
-  uint64_t change_number_ = 0;
-  std::unique_ptr<ports::Peer> new_voter_peer_;
-  std::unique_ptr<ports::Peer> report_peer_;
-  std::optional<Instant> report_at_;  // none: there is nothing to tell
-  bool reporting_ = false;
-  EpochLeader reported_to_;
-
-  ClusterIdentity cluster_;
-  std::map<BrokerId, ErrorCode> refused_votes_;           // as a whole, and told of in the log; by voter
-  std::set<std::pair<BrokerId, std::string>> strangers_;  // of other clusters, which were told of in the log
-  std::string refused_by_;
-  Instant ask_which_cluster_from_{};
-  std::map<BrokerId, std::unique_ptr<ports::Peer>> voter_peers_;
-  std::unique_ptr<ports::Peer> fetch_peer_;
-  ErrorCode refused_with_ = ErrorCode::kNone;  // the last fetch, as a whole
-  uint64_t fetch_number_ = 0;                  // of the last one: answers to others come too late
-  Instant log_unreachable_at_{};
-  std::optional<Following> following_;
-  std::optional<Instant> without_room_since_;
-  std::shared_ptr<SnapshotFetching> snapshot_fetch_;
-
-  bool flushing_ = false;
-  bool flush_posted_ = false;
-  bool loading_snapshot_ = false;
-  bool reading_ = false;
-  bool cleaning_ = false;
-  bool faulted_ = false;
-  std::deque<Appended> appended_;
-  OffsetAndEpoch end_;  // of the log
-  Offset durable_{0};
-  Offset committed_{0};       // as far as this node has ever known
-  Offset delivered_{0};       // everything before it was heard
-  Offset epoch_start_{0};     // of the epoch that this node leads: where its leader-change record is
-  LeaderAndEpoch announced_;  // what listeners believe
-  io::Timer flush_timer_;
-  std::vector<io::Task> retries_;
-  io::Timer retry_timer_;
-  bool stopping_ = false;
-  io::Task on_stopped_;
 };
 
 }  // namespace moldau

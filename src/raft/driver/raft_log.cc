@@ -1,104 +1,367 @@
-// RaftDriver: making snapshots, and letting go of what they replace.
-//
-// As Kafka does it: the oldest snapshot goes, and the log before the next one, while what it holds is older than
-// metadata.max.retention.ms or all together is larger than metadata.max.retention.bytes. The newest one always stays.
+#include "raft/driver/raft_log.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 #include "raft/driver/raft_directory.h"
-#include "raft/driver/raft_driver.h"
+#include "raft/driver/voter_records.h"
+#include "record/batch_header.h"
 
 namespace moldau {
+namespace {
 
-std::unique_ptr<SnapshotWriter> RaftDriver::begin_snapshot(const OffsetAndEpoch& id, WallMs last_timestamp) {
-  const bool newer = snapshots_.empty() || snapshots_.back().id < id;
-  if (!newer || id.offset > delivered_ || faulted_ || stopping_) return nullptr;
-  return std::make_unique<SnapshotWriter>(runtime_.files(), directory_, id, history_.before(id.offset),
-                                          last_timestamp, runtime_.clock().wall_ms());
+// The last record of an empty log is that of the snapshot before it.
+OffsetAndEpoch end_of(const Log& log, const std::vector<SnapshotInfo>& snapshots) {
+  LeaderEpoch epoch{0};
+  if (!snapshots.empty() && snapshots.back().id.offset == log.log_end()) epoch = snapshots.back().id.epoch;
+  const auto latest = log.leader_epochs().latest();
+  return {log.log_end(), latest ? std::max(latest->epoch, epoch) : epoch};
 }
 
-void RaftDriver::complete_snapshot(const SnapshotInfo& snapshot) {
+Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& options,
+                                      const std::vector<SnapshotInfo>& snapshots) {
+  LogOpen how;
+  how.directory = raft_directory(options.metadata_log_dir);
+  how.options.segment_bytes = options.segment_bytes;
+  how.options.segment_ms = options.segment_ms;
+  how.options.retention_ms = -1;  // snapshots decide what is deleted
+  how.options.retention_bytes = -1;
+  how.now_ms = runtime.clock().wall_ms();
+  // The records of the newest snapshot were committed and therefore synced: recovery starts after them.
+  if (!snapshots.empty()) how.recovery_point = snapshots.back().id.offset;
+  TRY_ASSIGN(std::unique_ptr<Log> log, Log::open(runtime.files(), runtime.logger(), how));
+  const Offset start = log->log_start();
+  if (snapshots.empty()) {
+    if (start == Offset(0)) return log;
+    return fail(ErrorCode::kKafkaStorageError,
+                fmt::format("the metadata log begins at offset {} and no snapshot has the earlier records. "
+                            "Restore {}",
+                            start.value, how.directory));
+  }
+  const OffsetAndEpoch newest = snapshots.back().id;
+  if (start > newest.offset)
+    return fail(
+        ErrorCode::kKafkaStorageError,
+        fmt::format("the metadata log begins at offset {}, the newest snapshot ends at {}. Restore {}",
+                    start.value, newest.offset.value, how.directory));
+  // A follower had fetched a snapshot but not yet truncated its log, which is shorter or has a tail of an earlier epoch.
+  const auto latest = log->leader_epochs().latest();
+  if (log->log_end() < newest.offset || (latest && latest->epoch < newest.epoch))
+    TRY(log->truncate_fully_and_start_at(newest.offset, how.now_ms));
+  return log;
+}
+
+}  // namespace
+
+OffsetAndEpoch RaftLog::Recovered::end() const {
+  return end_of(*log, snapshots);
+}
+
+Offset RaftLog::Recovered::committed() const {
+  return snapshots.empty() ? log->log_start() : snapshots.back().id.offset;
+}
+
+Result<RaftLog::Recovered> RaftLog::recover(io::Runtime& runtime, const RaftOptions& options) {
+  io::FileSystem& files = runtime.files();
+  const std::string directory = raft_directory(options.metadata_log_dir);
+  TRY_ASSIGN(std::vector<SnapshotInfo> snapshots, recover_snapshots(files, directory, Offset(0)));
+  TRY_ASSIGN(std::unique_ptr<Log> log, open_log(runtime, options, snapshots));
+  TRY_ASSIGN(snapshots, recover_snapshots(files, directory, log->log_start()));
+  TRY_ASSIGN(VoterHistory history, load_voter_history(files, directory, options, snapshots, *log));
+  return Recovered{std::move(log), std::move(snapshots), std::move(history)};
+}
+
+RaftLog::RaftLog(RaftCore& core, Recovered recovered, Events events)
+    : core_(core),
+      events_(std::move(events)),
+      directory_(raft_directory(core.options.metadata_log_dir)),
+      end_(recovered.end()),
+      durable_(recovered.log->recovery_point()),
+      committed_(recovered.committed()),
+      start_while_detached_(recovered.log->log_start()),
+      snapshots_(std::move(recovered.snapshots)),
+      history_(std::move(recovered.history)),
+      owner_({core.lane, core.runtime.metadata_pool(), core.runtime.logger(), files_,
+              [this](const Status& status) { on_flushed(status); }},
+             std::move(recovered.log)) {}
+
+FetchPosition RaftLog::check_position(const OffsetAndEpoch& from) const {
+  LeaderLog known{.start = start(), .end_of_epoch = end_};
+  if (const auto end = log().end_offset_for_epoch(from.epoch))
+    known.end_of_epoch = {end->end_offset, end->epoch};
+  if (!snapshots_.empty()) {
+    known.oldest_snapshot = snapshots_.front().id;
+    known.newest_snapshot = snapshots_.back().id;
+  }
+  return check_fetch_position(known, from);
+}
+
+// ---- appending
+
+Status RaftLog::append_as_leader(Buffer batch) {
+  const Offset base = end_.offset;
+  TRY(log().append_as_leader(batch.span(), {.origin = AppendOrigin::kRaftLeader,
+                                            .leader_epoch = core_.quorum.epoch(),
+                                            .now_ms = core_.wall_ms()}));
+  on_log_end();
+  core_.meter.on_append(base, end_.offset, core_.now());
+  if (BatchHeader(batch.data()).is_control()) note_voters(batch);
+  appended_.push_back({base, std::move(batch)});
+  flush_soon();
+  return {};
+}
+
+Status RaftLog::append_as_follower(Bytes batches, LeaderEpoch epoch) {
+  TRY(log().append_as_follower(
+      batches, {.origin = AppendOrigin::kReplication, .leader_epoch = epoch, .now_ms = core_.wall_ms()}));
+  core_.meter.on_fetched(log().log_end() - end_.offset, core_.now());
+  on_log_end();
+  note_voters(batches);
+  flush_soon();
+  return {};
+}
+
+void RaftLog::on_log_end() {
+  end_ = end_of(log(), snapshots_);
+  core_.quorum.on_log_end(end_);
+}
+
+void RaftLog::note_voters(Bytes batches) {
+  if (const Status noted = note_voter_records(batches, history_); !noted) return core_.fault(noted.error());
+  update_voters();
+}
+
+void RaftLog::update_voters() {
+  Quorum& quorum = core_.quorum;
+  const bool leaving = history_.is_leaving({core_.options.node_id, core_.options.directory_id}, committed_);
+  const bool same = quorum.voters() == history_.voters() && quorum.is_dynamic() == history_.is_dynamic();
+  if (same && quorum.is_leaving() == leaving) return;
+  if (!same) {
+    std::vector<int32_t> ids;
+    for (const BrokerId id : history_.voters().ids()) ids.push_back(id.value);
+    core_.log(io::Level::kInfo, fmt::format("the voters are {}", fmt::join(ids, ", ")));
+  }
+  for (const auto& [id, voter] : history_.voters().nodes()) core_.observers.forget(voter.key);
+  quorum.set_voters(history_.voters(), history_.is_dynamic(), leaving, core_.now());
+}
+
+void RaftLog::commit(Offset high_watermark) {
+  committed_ = std::max(committed_, high_watermark);
+  core_.meter.on_commit(committed_, core_.now());
+  update_voters();
+}
+
+std::optional<Buffer> RaftLog::take_appended(Offset base) {
+  while (!appended_.empty() && appended_.front().base < base) appended_.pop_front();
+  if (appended_.empty() || appended_.front().base > base) return std::nullopt;
+  Buffer batch = std::move(appended_.front().batch);
+  appended_.pop_front();
+  return batch;
+}
+
+// In a later task, so that operations which arrive together share a sync and a response to the followers.
+void RaftLog::flush_soon() {
+  if (std::exchange(flush_posted_, true)) return;
+  core_.lane.post(core_.guard([this] {
+    flush_posted_ = false;
+    if (core_.ended()) return;
+    owner_.flush();
+    events_.on_appended();
+  }));
+}
+
+void RaftLog::on_flushed(const Status& status) {
+  if (!status) {
+    if (log().fenced()) return core_.fault(status.error());
+    if (!core_.ended())
+      core_.log_limited(io::Level::kWarn,
+                        "retrying the sync of the metadata log in 1 s: " + status.error().message);
+    return;
+  }
+  durable_ = std::max(durable_, log().recovery_point());
+  core_.enter([this] {
+    core_.quorum.on_durable(durable_);
+    events_.on_durable();
+  });
+}
+
+// ---- truncation
+
+// Runs `input` with exclusive access. If the driver ends first, close() releases the log.
+void RaftLog::acquire(io::Task input) {
+  owner_.acquire(LogOwner::Purpose::kTruncation, [this, input = std::move(input)]() mutable {
+    if (core_.ended()) return owner_.release();
+    core_.enter(std::move(input));
+  });
+}
+
+// Other inputs wait until `then` has brought the derived state in line with the log.
+void RaftLog::run_truncation(LogOwner::Operation operation, io::Task then) {
+  core_.suspend_input();
+  start_while_detached_ = start();
+  owner_.run_detached(std::move(operation), LogOwner::RetryOn::kDescriptors,
+                      [this, then = std::move(then)](const Status& status) mutable {
+                        if (!status && !lacks_descriptors(status.error())) core_.fault(status.error());
+                        owner_.release();
+                        if (core_.ended()) return;
+                        then();
+                        owner_.flush();
+                        events_.on_released();
+                        core_.resume_input();
+                      });
+}
+
+void RaftLog::truncate(LeaderEpoch epoch, const OffsetAndEpoch& diverging) {
+  acquire([this, epoch, diverging] {
+    if (core_.quorum.role() != Quorum::Role::kFollower || core_.quorum.epoch() != epoch)
+      return owner_.release([this] { events_.on_released(); });
+    Offset to = diverging.offset;
+    if (const auto own = log().end_offset_for_epoch(diverging.epoch)) to = std::min(to, own->end_offset);
+    if (to < committed_) {
+      owner_.release();
+      return core_.fault(
+          {ErrorCode::kKafkaStorageError,
+           fmt::format("the leader of epoch {} has different records below offset {}, up to which this "
+                       "node's log is committed. The leader has lost data or belongs to another cluster. "
+                       "Stop it and check which log is correct",
+                       epoch.value, committed_.value)});
+    }
+    core_.log(io::Level::kInfo,
+              fmt::format("truncating the metadata log to offset {}: it diverges from the leader's log "
+                          "(epoch {})",
+                          to.value, epoch.value));
+    run_truncation([to](Log& log, WallMs now) { return log.truncate_to(to, now); },
+                   [this] {
+                     on_log_end();  // below `to`, if that was inside a batch
+                     while (!appended_.empty() && appended_.back().base >= end_.offset) appended_.pop_back();
+                     history_.truncate_to(end_.offset);
+                     update_voters();
+                     durable_ = std::min(durable_, end_.offset);
+                     core_.quorum.on_durable(durable_);
+                   });
+  });
+}
+
+// This node can't have become the leader meanwhile, because its log lacks committed records.
+void RaftLog::restart_after(LeaderEpoch epoch, const SnapshotInfo& snapshot, io::Task done) {
+  const Offset start = snapshot.id.offset;
+  io::Task install = [this, epoch, snapshot, start, done = std::move(done)]() mutable {
+    snapshots_.push_back(snapshot);
+    remove_snapshots_before(snapshot.id);  // the log won't reach back to them
+    appended_.clear();
+    on_log_end();
+    history_.truncate_to(kBootstrapVotersOffset);
+    add_snapshot_voters(snapshot, history_);
+    update_voters();
+    durable_ = end_.offset;
+    committed_ = std::max(committed_, start);
+    done();
+    core_.quorum.on_durable(durable_);
+    core_.quorum.on_committed(epoch, start);
+  };
+  acquire([this, start, install = std::move(install)]() mutable {
+    run_truncation([start](Log& log, WallMs now) { return log.truncate_fully_and_start_at(start, now); },
+                   std::move(install));
+  });
+}
+
+// ---- retention
+
+void RaftLog::add_snapshot(const SnapshotInfo& snapshot, Offset delivered) {
   if (!snapshots_.empty() && snapshot.id <= snapshots_.back().id) return;
   snapshots_.push_back(snapshot);
-  clean();
+  if (core_.ended() || !owner_.attached()) return;  // the next snapshot catches up
+  if (const auto keep = first_snapshot_to_keep()) {
+    history_.forget_before(keep->offset - int64_t{1});
+    delete_segments(keep->offset, delivered);
+    remove_snapshots_before(*keep);
+  }
 }
 
-std::optional<OffsetAndEpoch> RaftDriver::first_snapshot_to_keep() const {
-  int64_t total = log_->size();
-  for (const SnapshotInfo& s : snapshots_) total += s.size;
-  const WallMs now = runtime_.clock().wall_ms();
+std::optional<OffsetAndEpoch> RaftLog::first_snapshot_to_keep() const {
+  const RaftOptions& options = core_.options;
+  int64_t total = log().size();
+  for (const SnapshotInfo& snapshot : snapshots_) total += snapshot.size;
+  const WallMs now = core_.wall_ms();
   size_t keep = 0;
   for (; keep + 1 < snapshots_.size(); ++keep) {
-    const bool too_old = options_.retention_ms >= 0 &&
-                         ms_between(snapshots_[keep].last_timestamp, now) > options_.retention_ms;
-    const bool too_much = options_.retention_bytes >= 0 && total > options_.retention_bytes;
-    if (!too_old && !too_much) break;
+    const bool too_old =
+        options.retention_ms >= 0 && ms_between(snapshots_[keep].last_timestamp, now) > options.retention_ms;
+    const bool too_large = options.retention_bytes >= 0 && total > options.retention_bytes;
+    if (!too_old && !too_large) break;
     total -= snapshots_[keep].size;
   }
   if (keep == 0) return std::nullopt;
   return snapshots_[keep].id;
 }
 
-void RaftDriver::clean() {
-  if (faulted_ || stopping_ || !log_) return;  // the next snapshot goes on
-  if (const auto keep = first_snapshot_to_keep()) {
-    history_.forget_before(keep->offset - int64_t{1});
-    clean_log(keep->offset);
-    remove_old_snapshots(*keep);
-  }
+// After a crash in between, the next start or snapshot continues.
+void RaftLog::delete_segments(Offset start, Offset delivered) {
+  if (deleting_segments_ || !available()) return;
+  if (const auto moved = log().advance_log_start(start, delivered); !moved)
+    return retention_failed(moved.error());
+  auto scan = log().prepare_retention(core_.wall_ms(), delivered);
+  if (!scan) return;
+  deleting_segments_ = true;
+  owner_.run_work(std::move(scan), [this](std::unique_ptr<RetentionScan> found) {
+    auto removal = log().complete_retention(std::move(found), core_.wall_ms());
+    deleting_segments_ = false;
+    if (!removal) return retention_failed(removal.error());
+    if (*removal) remove_segments(std::move(*removal));
+  });
 }
 
-// Segments that end before the snapshot that is kept. Were it to crash in between, the next start or snapshot goes on.
-void RaftDriver::clean_log(Offset start) {
-  if (cleaning_ || when_idle_) return;
-  const Offset committed = delivered_;
-  if (auto moved = log_->advance_log_start(start, committed); !moved) return cleaning_failed(moved.error());
-  auto scan = std::make_shared<std::unique_ptr<RetentionScan>>(
-      log_->prepare_retention(runtime_.clock().wall_ms(), committed));
-  if (!*scan) return;
-  cleaning_ = true;
-  in_pool([scan] { (*scan)->run(); },
-          [this, scan] {
-            auto removal = log_->complete_retention(std::move(*scan), runtime_.clock().wall_ms());
-            cleaning_ = false;
-            if (!removal) return cleaning_failed(removal.error());
-            if (*removal) remove_segments(std::move(*removal));
-          });
+void RaftLog::remove_segments(const std::shared_ptr<SegmentRemoval>& removal) {
+  deleting_segments_ = true;
+  owner_.run([removal] { removal->rename(); },
+             [this, removal] {
+               deleting_segments_ = false;
+               if (const Status done = log().complete_removal(*removal); !done)
+                 return retention_failed(done.error());
+               owner_.run([removal] { removal->remove(); }, [] {});
+             });
 }
 
-void RaftDriver::cleaning_failed(const Error& error) {
-  if (!lacks_descriptors(error) || log_->fenced()) return fault(error);
-  runtime_.logger().limited(io::Level::kWarn, kComponent,
-                            "old metadata segments stay until the next snapshot: " + error.message);
+void RaftLog::retention_failed(const Error& error) {
+  if (!lacks_descriptors(error) || log().fenced()) return core_.fault(error);
+  core_.log_limited(io::Level::kWarn, "old metadata segments stay until the next snapshot: " + error.message);
 }
 
-void RaftDriver::remove_segments(std::shared_ptr<SegmentRemoval> removal) {
-  cleaning_ = true;
-  in_pool([removal] { removal->rename(); },
-          [this, removal] {
-            cleaning_ = false;
-            for (const std::string& reason : removal->reasons()) runtime_.logger().info(kComponent, reason);
-            if (Status done = log_->complete_removal(*removal); !done) return cleaning_failed(done.error());
-            in_pool([removal] { removal->remove(); }, [] {});
-          });
-}
-
-void RaftDriver::remove_old_snapshots(const OffsetAndEpoch& keep) {
-  std::vector<OffsetAndEpoch> gone;
-  std::erase_if(snapshots_,
-                [&](const SnapshotInfo& s) { return s.id < keep && (gone.push_back(s.id), true); });
-  if (gone.empty()) return;
-  runtime_.logger().info(kComponent, "deleting " + std::to_string(gone.size()) +
-                                         " snapshots that end before offset " +
-                                         std::to_string(keep.offset.value));
-  auto outcome = std::make_shared<Status>();
-  in_pool(
-      [&files = runtime_.files(), dir = directory_, gone, outcome] {
-        for (const OffsetAndEpoch& id : gone)
-          if (Status done = remove_snapshot(files, dir, id); !done) *outcome = done;
+void RaftLog::remove_snapshots_before(const OffsetAndEpoch& keep) {
+  std::vector<OffsetAndEpoch> old;
+  for (const SnapshotInfo& snapshot : snapshots_)
+    if (snapshot.id < keep) old.push_back(snapshot.id);
+  if (old.empty()) return;
+  std::erase_if(snapshots_, [&](const SnapshotInfo& snapshot) { return snapshot.id < keep; });
+  core_.log(io::Level::kInfo,
+            fmt::format("deleting {} snapshots that end before offset {}", old.size(), keep.offset.value));
+  core_.in_pool(
+      [&files = core_.runtime.files(), directory = directory_, old = std::move(old)] {
+        Status status;
+        for (const OffsetAndEpoch& id : old)
+          if (Status removed = remove_snapshot(files, directory, id); !removed) status = std::move(removed);
+        return status;
       },
-      [this, outcome] {
-        if (!*outcome) runtime_.logger().warn(kComponent, outcome->error().message);
+      [this](const Status& status) {
+        if (!status) core_.log(io::Level::kWarn, status.error().message);
       });
+}
+
+// ---- the end
+
+void RaftLog::close(io::Task done) {
+  if (owner_.retiring()) return;
+  if (owner_.state() == LogOwner::State::kExclusive) owner_.release();  // its input will never run
+  owner_.retire([this, done = std::move(done)]() mutable {
+    core_.when_pool_idle([this, done = std::move(done)]() mutable {
+      start_while_detached_ = start();
+      core_.runtime.metadata_pool().run(
+          core_.lane, [log = owner_.take(), now = core_.wall_ms()] { (void)log->close(now); },
+          core_.guard(std::move(done)));
+    });
+  });
 }
 
 }  // namespace moldau

@@ -1,6 +1,7 @@
 // What the quorum's messages have in common on the wire.
 #pragma once
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "base/cluster_metadata.h"
@@ -14,6 +15,15 @@ inline constexpr protocol::VersionRange kRaftFetchVersions{17, 18};
 
 inline std::string raft_client_id(BrokerId node) {
   return "raft-client-" + std::to_string(node.value);
+}
+
+// The one partition of a response whose whole is no error; null otherwise.
+template <class Response>
+auto* only_partition(const Response& response) {
+  using Partition = std::remove_reference_t<decltype(response.topics[0].partitions[0])>;
+  const bool whole =
+      response.error_code == 0 && response.topics.size() == 1 && response.topics[0].partitions.size() == 1;
+  return whole ? &response.topics[0].partitions[0] : static_cast<Partition*>(nullptr);
 }
 
 // Where the leader is, as a response's node_endpoints say it; empty: they don't.

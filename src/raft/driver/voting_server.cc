@@ -30,9 +30,8 @@ bool VotingServer::is_meant(const ports::VoterKey& voter) const {
 
 template <class Ask>
 void VotingServer::run(io::Lane& from, const ports::VoterKey& voter, RaftSender sender, Done done, Ask ask) {
-  lane_.run([this, life = std::weak_ptr(life_), &from, voter, sender = std::move(sender),
-             done = std::move(done), ask = std::move(ask)]() mutable {
-    if (life.expired()) return;
+  lane_.run(lifetime_.guard([this, &from, voter, sender = std::move(sender), done = std::move(done),
+                             ask = std::move(ask)]() mutable {
     auto shared = std::make_shared<Done>(std::move(done));
     const auto answer = [&from, shared](ports::VotingAnswer what) {
       from.run([shared, what = std::move(what)]() mutable { (*shared)(std::move(what)); });
@@ -45,7 +44,7 @@ void VotingServer::run(io::Lane& from, const ports::VoterKey& voter, RaftSender 
       error = ErrorCode::kInvalidVoterKey;
     if (error == ErrorCode::kNone) return ask(answer);
     answer({error, to_port(raft_.quorum().leader(), raft_.leader_endpoints())});
-  });
+  }));
 }
 
 void VotingServer::vote(io::Lane& from, ports::VoteQuestion question, Done done) {

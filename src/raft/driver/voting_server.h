@@ -1,4 +1,4 @@
-// VotingServer: answers what other members of the quorum say to this one. Owner: lane 0; the port's methods may be called
+// VotingServer: answers what other members of the quorum say to this one. Owner: the control lane; the port's methods may be called
 // anywhere.
 #pragma once
 #include <memory>
@@ -20,13 +20,13 @@ class VotingServer final : public ports::VotingPort {
 
  private:
   bool is_meant(const ports::VoterKey& voter) const;
-  // Runs `ask` on lane 0 with what takes the answer, unless the request is for another, or from another cluster, or the node stops.
+  // Runs `ask` on the control lane with what takes the answer, unless the request is for another, or from another cluster, or the node stops.
   template <class Ask>
   void run(io::Lane& from, const ports::VoterKey& voter, RaftSender sender, Done done, Ask ask);
 
   io::Lane& lane_;
   RaftDriver& raft_;
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

@@ -40,7 +40,7 @@ inline CountingOptions counting_options() {
 class CountingNode : public sim::Process, public RaftListener {
  public:
   CountingNode(io::Runtime& runtime, Oracle& oracle, CountingOptions options)
-      : runtime_(runtime), oracle_(oracle), options_(std::move(options)), lane_(*runtime.lanes()[0]) {
+      : runtime_(runtime), oracle_(oracle), options_(std::move(options)), lane_(runtime.control_lane()) {
     auto opened = std::make_shared<Result<std::unique_ptr<RaftDriver>>>();
     lane_.post([this, opened] {
       runtime_.pool().run(

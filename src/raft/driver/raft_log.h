@@ -1,0 +1,107 @@
+// RaftLog: the metadata log with its snapshots, and everything that is derived from its records: its end, the voters, the durable and
+// the committed offset. A truncation changes all of them in one step. Owner: the control lane.
+//
+// Retention is Kafka's: the oldest snapshot and the log before the next one are deleted while that snapshot is older than
+// metadata.max.retention.ms, or all together are larger than metadata.max.retention.bytes. The newest snapshot always stays.
+#pragma once
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/owner/log_owner.h"
+#include "raft/driver/raft_core.h"
+#include "raft/driver/snapshot_store.h"
+#include "raft/fetch_position.h"
+
+namespace moldau {
+
+class RaftLog {
+ public:
+  struct Recovered {
+    std::unique_ptr<Log> log;
+    std::vector<SnapshotInfo> snapshots;
+    VoterHistory history;
+
+    OffsetAndEpoch end() const;
+    Offset committed() const;  // as far as the files tell
+  };
+  // Blocking.
+  static Result<Recovered> recover(io::Runtime& runtime, const RaftOptions& options);
+
+  struct Events {
+    std::function<void()> on_appended;  // once for all appends of a task of the lane
+    std::function<void()> on_durable;   // inside an input, after a flush
+    std::function<void()>
+        on_released;  // inside an input: reading may continue after a truncation, made or not
+  };
+  RaftLog(RaftCore& core, Recovered recovered, Events events);
+
+  LogOwner& owner() { return owner_; }
+  Log& log() const { return owner_.log(); }
+  // False from the request for a truncation until it has ended.
+  bool available() const { return owner_.available(); }
+  const std::string& directory() const { return directory_; }
+  Offset start() const { return owner_.attached() ? log().log_start() : start_while_detached_; }
+  const OffsetAndEpoch& end() const { return end_; }
+  Offset durable() const { return durable_; }
+  Offset committed() const { return committed_; }  // as far as this node has ever known
+  const std::vector<SnapshotInfo>& snapshots() const { return snapshots_; }
+  const VoterHistory& history() const { return history_; }
+  FetchPosition check_position(const OffsetAndEpoch& from) const;
+
+  Status append_as_leader(Buffer batch);
+  Status append_as_follower(Bytes batches, LeaderEpoch epoch);
+  void commit(Offset high_watermark);
+  // The batch at this offset, if this process has appended it as the leader. Forgets it and all earlier ones.
+  std::optional<Buffer> take_appended(Offset base);
+
+  // Removes what diverges from the log of the leader of `epoch`, unless this node follows another epoch by then.
+  void truncate(LeaderEpoch epoch, const OffsetAndEpoch& diverging);
+  // Replaces the log by a snapshot from the leader of `epoch`. `done` runs inside an input.
+  void restart_after(LeaderEpoch epoch, const SnapshotInfo& snapshot, io::Task done);
+  // A snapshot that this node has written. Retention keeps the records from `delivered` on.
+  void add_snapshot(const SnapshotInfo& snapshot, Offset delivered);
+
+  // After RaftCore::stop(): waits for all disk work, then syncs and closes the log.
+  void close(io::Task done);
+
+ private:
+  struct Appended {
+    Offset base;
+    Buffer batch;
+  };
+
+  void on_log_end();
+  void note_voters(Bytes batches);
+  void update_voters();
+  void flush_soon();
+  void on_flushed(const Status& status);
+  void acquire(io::Task input);
+  void run_truncation(LogOwner::Operation operation, io::Task then);
+
+  std::optional<OffsetAndEpoch> first_snapshot_to_keep() const;
+  void delete_segments(Offset start, Offset delivered);
+  void remove_segments(const std::shared_ptr<SegmentRemoval>& removal);
+  void retention_failed(const Error& error);
+  void remove_snapshots_before(const OffsetAndEpoch& keep);
+
+  RaftCore& core_;
+  Events events_;
+  std::string directory_;
+  OffsetAndEpoch end_;
+  Offset durable_;
+  Offset committed_;
+  Offset start_while_detached_;
+  std::vector<SnapshotInfo> snapshots_;
+  VoterHistory history_;
+  std::deque<Appended> appended_;
+  bool flush_posted_ = false;
+  bool deleting_segments_ = false;
+  FileCache files_{8};
+  LogOwner owner_;
+};
+
+}  // namespace moldau
