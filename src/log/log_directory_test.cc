@@ -175,7 +175,7 @@ TEST_F(DirectoryTest, OddEntriesAreLeftAlone) {
   ASSERT_TRUE(disk->replace("/data/t-0/partition.metadata", as_bytes("version: 0\ntopic_id: nonsense")));
   ASSERT_TRUE(open());
   ASSERT_EQ(directory->rejected().size(), 1u);
-  EXPECT_NE(directory->rejected()[0].find("/data/lost+found is left alone"), std::string::npos);
+  EXPECT_NE(directory->rejected()[0].find("/data/lost+found is ignored"), std::string::npos);
   ASSERT_EQ(directory->found().size(), 1u);
   EXPECT_FALSE(directory->found()[0].topic_id);
   EXPECT_NE(directory->found()[0].topic_id_problem.find("nonsense"), std::string::npos);

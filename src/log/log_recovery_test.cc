@@ -137,7 +137,7 @@ TEST_F(Recovery, LeftoversOfEarlierProcesses) {
     EXPECT_EQ(tree.find(gone), tree.npos) << gone << "\n" << tree;
   for (const char* kept : {".checkpoint.deleted", "/12345.log", "notes.txt"})
     EXPECT_NE(tree.find(kept), tree.npos) << kept;
-  EXPECT_TRUE(lines.contains("12345.log is left alone"));
+  EXPECT_TRUE(lines.contains("12345.log is ignored"));
 }
 
 TEST_F(Recovery, CompletesACompactionThatWasSwappingIn) {

@@ -163,7 +163,8 @@ TEST_F(FormerStorageTest, a_damaged_one_is_refused_by_its_name) {
   formatted("static");
   const std::string whole = *disk().read_whole("/a/bootstrap.checkpoint");
   ASSERT_TRUE(disk().replace("/a/bootstrap.checkpoint", as_bytes(whole).first(100)));
-  EXPECT_NE(refusal().find("/a/bootstrap.checkpoint is cut off or damaged"), std::string::npos) << refusal();
+  EXPECT_NE(refusal().find("/a/bootstrap.checkpoint is truncated or damaged"), std::string::npos)
+      << refusal();
 }
 
 }  // namespace
