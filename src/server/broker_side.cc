@@ -121,6 +121,9 @@ void BrokerSide::build_partitions() {
   assignment_->moves().set_options(move_options({options_.given}, options_.log_dirs.size()));
   for (size_t i = 0; i < partitions_->lanes(); ++i) {
     PartitionHost& host = *partitions_->lane(i).host();
+    host.directory_pool = [&runtime = runtime_](std::string_view directory) -> io::BlockingPool& {
+      return runtime.directory_pool(directory);
+    };
     host.on_broken = [this](const TopicPartition& id, const Error& error) {
       home_.post([this, id, error] { assignment_->on_broken(id, error); });
     };

@@ -153,9 +153,9 @@ void MetadataLogServer::answer_snapshot(io::Lane& from, const ports::SnapshotFet
         return files.open(path, io::OpenMode::kRead);
       },
       [&from, fetch, answer = std::move(answer),
-       done = std::move(done)](io::IoResult<std::shared_ptr<io::File>> opened) mutable {
+       done = std::move(done)](const io::IoResult<std::shared_ptr<io::File>>& opened) mutable {
         if (opened)
-          answer.records = {std::move(*opened), fetch.position,
+          answer.records = {*opened, fetch.position,
                             std::min<int64_t>(answer.size - fetch.position, std::max(fetch.max_bytes, 0))};
         else
           answer.error = ErrorCode::kSnapshotNotFound;  // a newer one has just replaced it

@@ -76,12 +76,17 @@ TEST(RaftDriverTest, only_the_leader_of_the_epoch_appends) {
   RaftWorld w(4);
   ASSERT_TRUE(w.run_until_done(40));
   RaftDriver& raft = *w.process().raft();
-  const Bytes record = as_bytes("x");
-  EXPECT_EQ(raft.append(LeaderEpoch(0), {&record, 1}).error().code, ErrorCode::kNotController);
-  EXPECT_EQ(raft.append(LeaderEpoch(2), {&record, 1}).error().code, ErrorCode::kNotController);
-  const std::string big(kMaxRaftBatchBytes + 1, 'x');
-  const Bytes too_big = as_bytes(big);
-  EXPECT_EQ(raft.append(LeaderEpoch(1), {&too_big, 1}).error().code, ErrorCode::kRecordListTooLarge);
+  bool checked = false;
+  w.node().post([&] {
+    const Bytes record = as_bytes("x");
+    EXPECT_EQ(raft.append(LeaderEpoch(0), {&record, 1}).error().code, ErrorCode::kNotController);
+    EXPECT_EQ(raft.append(LeaderEpoch(2), {&record, 1}).error().code, ErrorCode::kNotController);
+    const std::string big(kMaxRaftBatchBytes + 1, 'x');
+    const Bytes too_big = as_bytes(big);
+    EXPECT_EQ(raft.append(LeaderEpoch(1), {&too_big, 1}).error().code, ErrorCode::kRecordListTooLarge);
+    checked = true;
+  });
+  ASSERT_TRUE(w.world().run_until([&] { return checked; }, 1s));
 }
 
 TEST(RaftDriverTest, who_resigns_stands_again_in_a_later_epoch) {

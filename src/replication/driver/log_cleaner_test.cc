@@ -64,23 +64,24 @@ class Broker {
     on_lane(lane, [&] { what(*partitions->lane(lane).find(id)); });
   }
   void fill(const TopicPartition& id, int records, int keys) {
-    for (int i = 0; i < records; ++i)
+    int appended = 0;
+    const auto count = [&appended](const ports::AppendOutcome& outcome) {
+      EXPECT_EQ(outcome.error, ErrorCode::kNone) << outcome.message;
+      ++appended;
+    };
+    for (int i = 0; i < records; ++i) {
       with(id, [&](Partition& partition) {
         BatchBuilder builder({});
         const std::string key = "k" + std::to_string(i % keys), value(100, static_cast<char>('a' + i % 26));
         builder.add(node.runtime().clock().wall_ms(), as_bytes(key), as_bytes(value));
         std::string batch = builder.build();
-        struct : Later<ports::AppendOutcome> {
-          std::move_only_function<void(ports::AppendOutcome)> take() override {
-            ADD_FAILURE() << "nothing here is flushed first";
-            return nullptr;
-          }
-        } later;
-        const auto outcome =
-            partition.append({{reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, 1, 13}, later);
-        ASSERT_TRUE(outcome);
-        ASSERT_EQ(outcome->error, ErrorCode::kNone) << outcome->message;
+        LaterCallback<ports::AppendOutcome> later(count);
+        if (const auto outcome =
+                partition.append({{reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, 1, 13}, later))
+          count(*outcome);
       });
+      ASSERT_TRUE(world.run_until([&] { return appended > i; }, 10s));
+    }
   }
   void start_cleaner(LogCleanerOptions options) {
     cleaner = std::make_unique<LogCleaner>(

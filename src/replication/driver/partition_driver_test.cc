@@ -156,22 +156,23 @@ TEST(PartitionDriver, what_waits_for_its_flush_does_not_count_in_later_epochs_ei
     b.options.log.flush_messages = 1;
     b.add_topic("t");
     b.apply();
+    ASSERT_EQ(b.produce("t"), ErrorCode::kNone);  // opens the segment
     b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
     const auto partition = b.partition("t");
     b.begin_produce("t");
-    b.wait([&] { return partition->log().log_end() == Offset(1); });
-    Offset told(0);
+    b.wait([&] { return partition->log().log_end() == Offset(2); });
+    Offset told(1);
     b.node().post([&] {
-      partition->follow(LeaderEpoch(1), BrokerId(2), Offset(0));
+      partition->follow(LeaderEpoch(1), BrokerId(2), Offset(1));
       EXPECT_FALSE(Follower(LeaderEpoch(1), partition->position()).ready(b.world().now()));
       partition->durable_position(LeaderEpoch(1), [&](Partition::Followed f) { told = f.position.end; });
       if (leads)
-        partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(0));
+        partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(1));
     });
     b.world().run_for(4s);
-    EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(0));
-    b.world().run_for(2s);
     EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(1));
+    b.world().run_for(2s);
+    EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(2));
   }
 }
 

@@ -32,7 +32,7 @@ void CleaningRun::stop() {
 }
 
 void CleaningRun::wait(Duration delay) {
-  timer_ = lane_.after(delay, [self = shared_from_this()] { self->turn(); });
+  timer_ = lane_.after(delay, [this] { turn(); });
 }
 
 void CleaningRun::turn() {
@@ -45,8 +45,8 @@ void CleaningRun::turn() {
     case Turn::kWait: return wait(kLookAgain);
     case Turn::kOver: break;
   }
-  auto self = shared_from_this();  // whoever keeps the run may let go of it in `done`
-  std::exchange(done_, {})(*cleaning_);
+  const auto cleaning = cleaning_;  // `done` may destroy this run
+  std::exchange(done_, {})(*cleaning);
 }
 
 void CleaningRun::pool_turn() {
@@ -58,10 +58,9 @@ void CleaningRun::pool_turn() {
   const double share = std::min(rate / kTurnsPerSecond, static_cast<double>(kTurnBytes));
   const int64_t bytes = std::max(static_cast<int64_t>(share), kLeastBytes);
   in_pool_ = true;
-  auto moved = std::make_shared<int64_t>(0);
-  pool_.run(
-      lane_, [cleaning = cleaning_.get(), bytes, moved] { *moved = cleaning->run(bytes); },
-      [self = shared_from_this(), moved] { self->after_pool(*moved); });
+  pool_.call(
+      lane_, [cleaning = cleaning_.get(), bytes] { return cleaning->run(bytes); },
+      lifetime_.guard([this, keep = cleaning_](int64_t moved) { after_pool(moved); }));
 }
 
 void CleaningRun::after_pool(int64_t moved) {

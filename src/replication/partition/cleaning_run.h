@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "io/blocking_pool.h"
+#include "io/lifetime.h"
 #include "log/log_cleaning.h"
 
 namespace moldau {
@@ -14,7 +15,7 @@ class Log;
 // Bytes a second, read and written together, of one compaction. The cleaner may change it while the compaction runs.
 using CleaningRate = std::shared_ptr<const std::atomic<double>>;
 
-class CleaningRun : public std::enable_shared_from_this<CleaningRun> {
+class CleaningRun {
  public:
   using Done = std::move_only_function<void(LogCleaning&)>;
   // The log outlives the run.
@@ -41,7 +42,7 @@ class CleaningRun : public std::enable_shared_from_this<CleaningRun> {
   io::Lane& lane_;
   io::BlockingPool& pool_;
   Log& log_;
-  std::unique_ptr<LogCleaning> cleaning_;
+  std::shared_ptr<LogCleaning> cleaning_;  // shared with its turn in the pool
   CleaningRate rate_;
   Done done_;
   Instant last_turn_{};     // when the last turn in the pool ended
@@ -49,6 +50,7 @@ class CleaningRun : public std::enable_shared_from_this<CleaningRun> {
   bool in_pool_ = false;
   bool stopping_ = false;
   io::Timer timer_;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

@@ -58,7 +58,7 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
       *request_, part, {.max_bytes = std::max<int64_t>(left, 0), .min_one_message = !found_, .first = first_},
       answered);
   if (read.cold) {
-    lane_.host()->pool.run(
+    partition->pool().run(
         lane_.lane(), [cold = read.cold] { cold->run(); },
         [self = shared_from_this(), id = part.partition, cold = read.cold] {
           if (self->read_next(self->lane_.find(id), cold)) self->run();
@@ -75,6 +75,11 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
   return true;
 }
 
+io::BlockingPool& LaneFetch::pool_of(size_t outcome) const {
+  const auto partition = lane_.find(request_->parts[parts_[outcome]].partition);
+  return partition ? partition->pool() : lane_.host()->pool;
+}
+
 bool LaneFetch::copy_last() {
   ports::FetchOutcome& outcome = outcomes_.back();
   left_to_copy_ -= outcome.records.length;
@@ -83,8 +88,9 @@ bool LaneFetch::copy_last() {
     return true;
   }
   // The lane doesn't touch outcomes_ until the pool is done.
-  lane_.host()->pool.run(
-      lane_.lane(), [&outcome] { copy_records(outcome); }, [self = shared_from_this()] { self->run(); });
+  pool_of(outcomes_.size() - 1)
+      .run(
+          lane_.lane(), [&outcome] { copy_records(outcome); }, [self = shared_from_this()] { self->run(); });
   return false;
 }
 
@@ -94,7 +100,7 @@ void LaneFetch::warm(size_t from) {
   for (size_t i = from; i < outcomes_.size(); ++i) {
     const io::FileRange& range = outcomes_[i].records;
     if (!range.file || range.file->cached(range.position, range.length)) continue;
-    lane_.host()->pool.run(
+    pool_of(i).run(
         lane_.lane(), [range] { io::read_into_cache(range); },
         [self = shared_from_this(), i] { self->warm(i + 1); });
     return;

@@ -25,6 +25,7 @@ class LaneFetch : public std::enable_shared_from_this<LaneFetch> {
   bool read_next(const std::shared_ptr<Partition>& partition,
                  const std::shared_ptr<ColdRead>& answered);  // false: continues later
   bool copy_last();                                           // false: continues later
+  io::BlockingPool& pool_of(size_t outcome) const;
   void warm(size_t from);
 
   PartitionLane& lane_;

@@ -23,51 +23,52 @@ Partition::Partition(std::shared_ptr<PartitionHost> host, Identity identity, Top
     : host_(std::move(host)),
       identity_(std::move(identity)),
       options_(std::move(options)),
-      log_(std::move(log)),
-      checkpointed_log_start_(log_->log_start()) {
-  log_->attach(host_->files);
-  if (log_->unflushed() > 0) flush_within(options_.log.flush_ms);
+      owner_({host_->lane, host_->pool, host_->logger, host_->files,
+              [this](const Status& status) { on_flushed(status); }},
+             std::move(log)) {
+  owner_.set_pool(host_->pool_of(owner_.log()));
+  checkpoint_.log_start = owner_.log().log_start();
+  if (owner_.log().unflushed() > 0) owner_.flush_within(options_.log.flush_ms);
 }
 
 // ---- its part
 
 void Partition::lead(Leader::Term term, Offset known_high_watermark) {
-  ASSERT(has_log(), "P4");
+  ASSERT(host_->lane.inside() && has_log(), "P4");
   const Instant now = host_->lane.clock().now();
   const bool new_epoch = term.epoch != epoch_ || !leader_;
   leader_id_ = host_->self;
   epoch_ = std::max(epoch_, term.epoch);
-  if (new_epoch) log_->assign_epoch(term.epoch, log_->log_end());
-  if (!leader_) uncommitted_.restart(log_->log_end());
+  if (new_epoch) log().assign_epoch(term.epoch, log().log_end());
+  if (!leader_) uncommitted_.restart(log().log_end());
   const Offset before = leader_ ? leader_->high_watermark() : Offset(-1);
   if (leader_) {
     if (new_epoch && !must_flush_first())
-      leader_->on_append(log_->log_end(), now);  // else the flush will show it
+      leader_->on_append(log().log_end(), now);  // else the flush will show it
     leader_->change(std::move(term), now);
   } else {
     leader_.emplace(host_->self, *host_->brokers, leader_rules(), std::move(term), known_high_watermark,
-                    log_->log_end(), now, !must_flush_first());
+                    log().log_end(), now, !must_flush_first());
   }
   ++host_->news;
   if (leader_->high_watermark() != before) grown();
   if (new_epoch) tell_change();
   review_members();
-  if (new_epoch && !leader_->is_durable()) flush({});
+  if (new_epoch && !leader_->is_durable()) owner_.flush();
 }
 
 bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark) {
-  ASSERT(has_log(), "P4");
+  ASSERT(host_->lane.inside() && has_log(), "P4");
   const bool new_epoch = epoch > epoch_;
   if (epoch < epoch_) return false;
   if (leader_)
     stop_leading();
   else
-    high_watermark_ = follower_high_watermark(known_high_watermark, log_->log_start(), log_->log_end());
-  if (new_epoch) uncommitted_.restart(log_->log_end());
+    high_watermark_ = follower_high_watermark(known_high_watermark, log().log_start(), log().log_end());
+  if (new_epoch) uncommitted_.restart(log().log_end());
   epoch_ = epoch;
   leader_id_ = leader;
-  ack_waits_.abandon(known_leader());
-  release_deletions(ErrorCode::kNotLeaderOrFollower);
+  abandon_waits();
   if (new_epoch) tell_change();
   return new_epoch;
 }
@@ -79,24 +80,29 @@ void Partition::stop_leading() {
   review_timer_.cancel();
 }
 
+void Partition::abandon_waits() {
+  appends_.abandon(known_leader());
+  ack_waits_.abandon(known_leader());
+  follower_deletions_.abandon();
+}
+
 void Partition::tell_change() {
   ++host_->news;
-  for (auto* listeners : {&listeners_, &log_end_listeners_})
-    for (auto& listener : std::exchange(*listeners, {}))
-      if (auto alive = listener.lock()) alive->on_change();
+  listeners_.notify_change();
+  log_end_listeners_.notify_change();
 }
 
 LogPosition Partition::position() const {
-  const auto latest = log_->leader_epochs().latest();
-  return {log_->log_end(), latest ? latest->epoch : kNoLeaderEpoch,
-          std::min(log_->log_start(), checkpointed_log_start_), !must_flush_first()};
+  const auto latest = log().leader_epochs().latest();
+  return {log().log_end(), latest ? latest->epoch : kNoLeaderEpoch,
+          std::min(log().log_start(), checkpoint_.log_start), !must_flush_first()};
 }
 
 void Partition::set_options(TopicOptions options) {
   options_ = std::move(options);
-  log_->update_options(options_.log);
+  log().update_options(options_.log);
   update_rules();
-  if (log_->unflushed() > 0) flush_within(options_.log.flush_ms);
+  if (log().unflushed() > 0) owner_.flush_within(options_.log.flush_ms);
 }
 
 ErrorCode Partition::check_epoch(LeaderEpoch current_leader_epoch) const {
@@ -108,166 +114,6 @@ ErrorCode Partition::check_leader(LeaderEpoch current_leader_epoch) const {
   if (unavailable()) return ErrorCode::kNotLeaderOrFollower;
   if (const ErrorCode error = check_epoch(current_leader_epoch); error != ErrorCode::kNone) return error;
   return leader_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
-}
-
-// ---- appending
-
-void Partition::count(const metrics::ProduceTraffic& more) {
-  traffic_.merge(more);
-  host_->traffic.merge(more);
-}
-
-std::optional<ports::AppendOutcome> Partition::append(const AppendCall& call, AppendLater& later) {
-  auto outcome = validate_and_append(call, later);
-  count({.requests = 1, .failed = outcome && outcome->error != ErrorCode::kNone});
-  return outcome;
-}
-
-std::optional<ports::AppendOutcome> Partition::validate_and_append(const AppendCall& call,
-                                                                   AppendLater& later) {
-  ports::AppendOutcome outcome;
-  if (const ErrorCode error = check_leader(kNoLeaderEpoch); error != ErrorCode::kNone) {
-    outcome.error = error;
-    outcome.leader = known_leader();
-    return outcome;
-  }
-  if (call.acks == -1 && !call.policy.admits(*leader_)) {
-    const int32_t quorum = std::max<int32_t>(options_.quorum_required_acks, call.policy.copies);
-    const bool by_quorum = quorum > options_.min_insync_replicas;
-    outcome.error = ErrorCode::kNotEnoughReplicas;
-    outcome.message =
-        fmt::format("{} has {} in-sync replicas, fewer than {}={}", identity_.text(), leader_->isr().size(),
-                    by_quorum ? "quorum.required.acks" : "min.insync.replicas",
-                    by_quorum ? quorum : options_.min_insync_replicas);
-    return outcome;
-  }
-  if (holds_appends()) {
-    Error error = appends_held();
-    outcome.error = error.code;
-    outcome.message = std::move(error.message);
-    return outcome;
-  }
-  ProduceRules rules = options_.rules;
-  rules.request_version = call.produce_version;
-  rules.now_ms = host_->lane.clock().wall_ms();
-  auto verdict = host_->validator.validate(call.batches, rules);
-  if (!verdict) {
-    outcome.error = verdict.error().error.code;
-    outcome.message = std::move(verdict.error().error.message);
-    for (auto& record : verdict.error().record_errors)
-      outcome.problems.push_back({record.batch_index, std::move(record.message)});
-    if (!verdict.error().before_log) tell_log_start(outcome);
-    return outcome;
-  }
-  Offset end{0};
-  outcome = append_valid(call.batches, *verdict, end);
-  if (outcome.error != ErrorCode::kNone) return outcome;
-  std::optional<Ack> ack;
-  if (call.acks == -1) ack = Ack{end, call.policy, std::max(call.timeout_ms, 0)};
-  if (!must_flush_first()) {
-    show(log_->log_end());
-    return acknowledge(ack, std::move(outcome), later);
-  }
-  // Neither acknowledged nor shown to anybody before it is durable; that holds for a duplicate of it too.
-  flush([this, ack, outcome = std::move(outcome), later = later.take()](Status flushed) mutable {
-    if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
-    if (!flushed || !ack || is_decided(*ack, outcome)) return later(std::move(outcome));
-    ack_waits_.add(*ack, std::move(outcome), std::move(later));
-  });
-  return std::nullopt;
-}
-
-ports::AppendOutcome Partition::append_valid(MutableBytes batches, ValidBatch& valid, Offset& end) {
-  ports::AppendOutcome outcome;
-  AppendOptions how;
-  how.leader_epoch = leader_->epoch();
-  how.now_ms = host_->lane.clock().wall_ms();
-  // Only a batch that had to be compressed anew is elsewhere; all others go to the disk from where they arrived.
-  if (valid.rebuilt)
-    batches = {reinterpret_cast<uint8_t*>(valid.rebuilt->data()), valid.rebuilt->size()};
-  else
-    batches = batches.first(valid.size);
-  stamp_timestamps(batches, valid.timestamp_type, valid.max_timestamp);
-  auto appended = log_->append_as_leader(batches, how);
-  if (!appended) {
-    append_failed(appended.error());
-    outcome.error = appended.error().code;
-    outcome.message = std::move(appended.error().message);
-    tell_log_start(outcome);
-    return outcome;
-  }
-  append_succeeded();
-  end = appended->last_offset + int64_t{1};
-  outcome.base_offset = appended->first_offset;
-  outcome.log_start = appended->log_start;
-  outcome.log_append_time = appended->duplicate ? appended->duplicate_timestamp : valid.append_time;
-  if (appended->rolled) flush({});
-  if (!appended->duplicate) {
-    uncommitted_.add(appended->bytes);
-    const int64_t records = appended->last_offset - appended->first_offset + 1;
-    count({.records = static_cast<uint64_t>(records), .bytes = static_cast<uint64_t>(appended->bytes)});
-  }
-  flush_within(options_.log.flush_ms);
-  return outcome;
-}
-
-Result<Offset> Partition::append_own(MutableBytes batch) {
-  if (!leader_ || resting()) return fail(ErrorCode::kNotLeaderOrFollower);
-  if (!leader_->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
-  if (holds_appends()) return std::unexpected(appends_held());
-  if (batch.size() > static_cast<size_t>(options_.rules.max_message_bytes))
-    return fail(ErrorCode::kMessageTooLarge);
-  AppendOptions how;
-  how.origin = AppendOrigin::kCoordinator;
-  how.leader_epoch = leader_->epoch();
-  how.now_ms = host_->lane.clock().wall_ms();
-  const auto appended = log_->append_as_leader(batch, how);
-  if (!appended) {
-    append_failed(appended.error());
-    return std::unexpected(appended.error());
-  }
-  append_succeeded();
-  if (appended->rolled) flush({});
-  flush_within(options_.log.flush_ms);
-  uncommitted_.add(appended->bytes);
-  const Offset end = appended->last_offset + int64_t{1};
-  if (must_flush_first())
-    flush({});
-  else
-    show(end);
-  return end;
-}
-
-// A refusal names the log's start, but for these, as in Kafka.
-void Partition::tell_log_start(ports::AppendOutcome& outcome) const {
-  switch (outcome.error) {
-    case ErrorCode::kMessageTooLarge:
-    case ErrorCode::kRecordListTooLarge:
-    case ErrorCode::kCorruptMessage:
-    case ErrorCode::kKafkaStorageError: return;
-    default: outcome.log_start = log_->log_start();
-  }
-}
-
-// ---- acknowledging
-
-std::optional<ports::AppendOutcome> Partition::acknowledge(const std::optional<Ack>& ack,
-                                                           ports::AppendOutcome outcome, AppendLater& later) {
-  if (!ack || is_decided(*ack, outcome)) return outcome;
-  ack_waits_.add(*ack, std::move(outcome), later.take());
-  return std::nullopt;
-}
-
-// The in-sync replicas have it, or nobody here will ever know; the outcome says which.
-bool Partition::is_decided(const Ack& ack, ports::AppendOutcome& outcome) const {
-  if (!leader_ || retired_) {
-    outcome.error = ErrorCode::kNotLeaderOrFollower;
-    outcome.leader = known_leader();
-    return true;
-  }
-  const std::optional<ErrorCode> result = ack.policy.decide(*leader_, ack.end);
-  outcome.error = result.value_or(ErrorCode::kNone);
-  return result.has_value();
 }
 
 // ---- growing
@@ -282,35 +128,31 @@ void Partition::show(Offset end) {
         leader_->on_rest(follower.id, at->second);
   const int64_t bytes = uncommitted_.at_most();
   if (leader_->on_append(end, now)) grown();
-  tell_growth(log_end_listeners_, bytes);
-}
-
-void Partition::tell_growth(Listeners& listeners, int64_t bytes) {
-  if (listeners.empty()) return;
-  std::erase_if(listeners, [bytes](const std::weak_ptr<GrowthListener>& listener) {
-    const auto alive = listener.lock();
-    if (alive) alive->on_growth(bytes);
-    return !alive;
-  });
+  log_end_listeners_.notify_growth(bytes);
 }
 
 // The high watermark has risen.
 void Partition::grown() {
-  const int64_t bytes = uncommitted_.commit(high_watermark(), log_->log_end());
+  const int64_t bytes = uncommitted_.commit(high_watermark(), log().log_end());
   ++host_->news;
-  log_->on_high_watermark(high_watermark());
+  log().on_high_watermark(high_watermark());
   if (leader_) ack_waits_.release(*leader_);
-  tell_growth(listeners_, bytes);
+  listeners_.notify_growth(bytes);
 }
 
-void Partition::add_listener(std::weak_ptr<GrowthListener> listener, bool log_end) {
-  Listeners& listeners = log_end ? log_end_listeners_ : listeners_;
-  // Those who gave up waiting are swept out now and then, not each time.
-  if (listeners.size() >= listeners_before_sweep_) {
-    std::erase_if(listeners, [](const auto& l) { return l.expired(); });
-    listeners_before_sweep_ = std::max<size_t>(16, 2 * listeners.size());
+// The flush that was meant for some records may have failed, so every flush counts for all of them.
+void Partition::on_flushed(const Status& status) {
+  if (!status) {
+    host_->logger.limited(io::Level::kError, "log",
+                          fmt::format("{}: {}", identity_.text(), status.error().message));
+    if (log().fenced()) return report_broken(status.error());
   }
-  listeners.push_back(std::move(listener));
+  // What a new leader has found in its log counts once it is synced, even if a full disk has refused the epoch file.
+  if (leader_ && leader_->on_durable(log().synced_end(), host_->lane.clock().now())) grown();
+  review_members();
+  if (!status) return;
+  show(log().recovery_point());
+  if (when_flushed_) std::exchange(when_flushed_, {})();
 }
 
 // ---- followers
@@ -324,7 +166,7 @@ void Partition::propose(const std::optional<IsrChange>& change) const {
 }
 
 void Partition::update_rules() {
-  if (!leader_ || retired_) return;
+  if (!leader_ || owner_.retiring()) return;
   const bool used_quorum = leader_->uses_quorum();
   leader_->set_rules(leader_rules());
   if (!used_quorum && !leader_->uses_quorum()) return;
@@ -335,7 +177,7 @@ void Partition::update_rules() {
 
 // After a follower's progress or the ISR has changed.
 void Partition::review_members() {
-  if (!leader_ || retired_) return;
+  if (!leader_ || owner_.retiring()) return;
   ack_waits_.release(*leader_);
   if (!leader_->uses_quorum()) return;
   const Instant now = host_->lane.clock().now();
@@ -350,7 +192,7 @@ void Partition::review_members() {
 }
 
 void Partition::shrink_isr() {
-  if (!leader_ || retired_) return;
+  if (!leader_ || owner_.retiring()) return;
   const Instant now = host_->lane.clock().now();
   propose(leader_->shrink(now));
   // Whom the high watermark waited for may have ceased to count, with nobody else to fetch.
@@ -359,12 +201,60 @@ void Partition::shrink_isr() {
 }
 
 void Partition::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
-  if (!leader_ || retired_) return;
+  if (!leader_ || owner_.retiring()) return;
   const auto effect = leader_->on_answer(number, answer, host_->lane.clock().now());
   ++host_->news;
   if (effect.again && host_->propose) host_->propose(identity_.id, *effect.again);
   if (effect.high_watermark_rose) grown();
   review_members();
+}
+
+// ---- its log
+
+void Partition::expire_producers() {
+  if (has_log())
+    log().producers().remove_expired(host_->lane.clock().wall_ms(), options_.log.producer_id_expiration_ms);
+}
+
+void Partition::report_broken(const Error& error) const {
+  if (host_->on_broken) host_->on_broken(identity_.id, error);
+}
+
+void Partition::when_back(io::Task task) {
+  paused() ? task() : owner_.when_open(std::move(task));
+}
+
+void Partition::when_resumed(io::Task task) {
+  paused() ? owner_.when_open(std::move(task)) : task();
+}
+
+void Partition::pause(io::Task idle) {
+  if (owner_.retiring()) return;  // the caller's time limit ends the move
+  owner_.acquire(LogOwner::Purpose::kMove, std::move(idle));
+  maintenance_.stop_cleaning();
+}
+
+void Partition::resume() {
+  if (!paused()) return;
+  owner_.set_pool(host_->pool_of(log()));
+  owner_.release();
+  ++host_->news;
+  listeners_.notify_growth(INT32_MAX);
+  log_end_listeners_.notify_growth(INT32_MAX);
+}
+
+void Partition::retire(io::Task ready) {
+  host_->retiring.emplace(this, shared_from_this());
+  owner_.retire([this, ready = std::move(ready)]() mutable {
+    const auto last_reference = host_->retiring.extract(this);
+    ready();
+  });
+  stop_leading();
+  abandon_waits();
+  checkpoint_deletions_.abandon();
+  when_flushed_ = nullptr;
+  tell_change();
+  maintenance_.stop_cleaning();
 }
 
 }  // namespace moldau

@@ -1,12 +1,11 @@
 // Partition: one replica that this broker hosts: its log, and its part in the partition: leader, follower, or none.
-// Owner: the partition's lane. Requests are in partition.cc and partition_read.cc, what a follower does in
-// partition_follow.cc, flush, retention and compaction in partition_upkeep.cc, waiting for checkpoints in
-// partition_checkpoint.cc.
+// Owner: the partition's lane. The partition has the role and the high watermark. Its parts own the rest: LogOwner (flushes, background
+// tasks, truncation), AppendQueue, AckWaits, DeleteWaits, GrowthListeners and PartitionMaintenance.
 //
 // Invariants
 //   P1  only a leader appends what clients send; a follower appends only what was fetched in its leader epoch
 //   P2  no client reads beyond the high watermark; a follower reads to the end of what the leader shows
-//   P3  it lives until its last work in the pool has come back (works hold it)
+//   P3  none of its own callbacks holds it; after retire(), its host holds it until its last task has ended
 //   P4  while the log is being cut it is away: nothing is read or appended, nothing else begins, and a change of the part
 //       waits (when_back)
 //   P5  no wait for an offset outlasts a cut: other records may stand there afterwards
@@ -17,25 +16,24 @@
 //   P9  while it is paused, the log's files neither change nor are read
 #pragma once
 #include <algorithm>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "io/blocking_pool.h"
-#include "log/cleaner/clean_choice.h"
-#include "log/log.h"
+#include "log/owner/log_owner.h"
 #include "metrics/traffic.h"
 #include "ports/partitions.h"
 #include "record/produce_validator.h"
 #include "replication/follower.h"
 #include "replication/leader.h"
-#include "replication/partition/ack_waits.h"
-#include "replication/partition/cleaning_run.h"
-#include "replication/partition/delayed_removals.h"
 #include "replication/partition/partition_host.h"
+#include "replication/partition/partition_maintenance.h"
 #include "replication/uncommitted_bytes.h"
+#include "replication/waits/ack_waits.h"
+#include "replication/waits/append_queue.h"
+#include "replication/waits/delete_waits.h"
+#include "replication/waits/growth_listeners.h"
 
 namespace moldau {
 
@@ -47,14 +45,6 @@ struct TopicOptions {
   int32_t quorum_required_acks = 0;  // 0: off
 };
 
-// Somebody who waits for a partition to grow. Called on the partition's lane.
-class GrowthListener {
- public:
-  virtual ~GrowthListener() = default;
-  virtual void on_growth(int64_t bytes) = 0;  // more can be read
-  virtual void on_change() = 0;               // of leadership: read again, there may be an error to tell
-};
-
 // Who gets an outcome that isn't there yet. Asked only then, so that the common case costs nothing.
 template <class Outcome>
 class Later {
@@ -63,6 +53,16 @@ class Later {
 
  protected:
   ~Later() = default;
+};
+
+template <class Outcome>
+class LaterCallback final : public Later<Outcome> {
+ public:
+  explicit LaterCallback(std::move_only_function<void(Outcome)> done) : done_(std::move(done)) {}
+  std::move_only_function<void(Outcome)> take() override { return std::move(done_); }
+
+ private:
+  std::move_only_function<void(Outcome)> done_;
 };
 
 class Partition : public std::enable_shared_from_this<Partition> {
@@ -77,9 +77,10 @@ class Partition : public std::enable_shared_from_this<Partition> {
             std::unique_ptr<Log> log);
 
   const Identity& identity() const { return identity_; }
-  Log& log() { return *log_; }
+  Log& log() const { return owner_.log(); }
+  io::BlockingPool& pool() const { return owner_.pool(); }  // of its log directory
   const TopicOptions& options() const { return options_; }
-  bool has_log() const { return log_ != nullptr && !cutting_; }  // until take_log
+  bool has_log() const { return owner_.attached() && !truncating(); }  // until take_log
   bool leads() const { return leader_.has_value(); }
   const metrics::ProduceTraffic& traffic() const { return traffic_; }
   Offset high_watermark() const { return leader_ ? leader_->high_watermark() : high_watermark_; }
@@ -98,15 +99,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   LogPosition position() const;
 
   // ---- requests
-  struct AppendCall {
-    MutableBytes batches;
-    int16_t acks;
-    int16_t produce_version;
-    int32_t timeout_ms = 0;
-    AckPolicy policy{};  // with acks=-1
-  };
   // The outcome, or nothing if `later` will get it: flush.messages demands that it is durable first, or acks=-1 that the
-  // in-sync replicas have it. REQUEST_TIMED_OUT: it is in the log, and whether it will be committed isn't known.
+  // in-sync replicas have it, or it is queued (append_queue.h). REQUEST_TIMED_OUT: whether it will be committed isn't known.
   using AppendLater = Later<ports::AppendOutcome>;
   std::optional<ports::AppendOutcome> append(const AppendCall& call, AppendLater& later);
 
@@ -129,7 +123,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // The offset up to which it may be read; and whether it may be read here at all.
   Offset readable_end(const ports::FetchRequest& request) const;
   bool serves(const ports::FetchRequest& request) const {
-    return has_log() && !retired_ && (leader_ || request.any_replica);
+    return has_log() && !owner_.retiring() && (leader_ || request.any_replica);
   }
 
   // The answer, or nothing if the search runs in the pool and `later` will get it.
@@ -146,7 +140,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   ports::ProducersAnswer describe_producers() const;
 
   // Told when the high watermark has moved; `log_end`: when records were appended, whoever has them yet.
-  void add_listener(std::weak_ptr<GrowthListener> listener, bool log_end = false);
+  void add_listener(std::weak_ptr<GrowthListener> listener, bool log_end = false) {
+    (log_end ? log_end_listeners_ : listeners_).add(std::move(listener));
+  }
 
   // ---- as a leader of followers
   // Proposes to let go of followers that lag; now and then.
@@ -185,16 +181,19 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // ---- upkeep
   // Makes everything appended so far durable; `done` (may be empty) with the outcome. One at a time: calls
   // that come while one runs share the next, or get NOT_LEADER_OR_FOLLOWER if a cut comes first.
-  using FlushDone = std::move_only_function<void(Status)>;
-  void flush(FlushDone done);
+  void flush(LogOwner::Done done) { owner_.flush(std::move(done)); }
   // Lets go of segments that retention.ms, retention.bytes and log start no longer keep.
-  void retain(io::Task done);
+  void retain(io::Task done) { maintenance_.retain(std::move(done)); }
   // What compaction finds here; nullopt: nothing, or it is under way, or the log can't be compacted.
-  void find_dirty(std::move_only_function<void(std::optional<CleaningCandidate>)> done);
+  void find_dirty(PartitionMaintenance::CandidateDone done) { maintenance_.find_dirty(std::move(done)); }
   // Compacts what find_dirty has told; `done` with true if something was.
   void clean(const DirtySection& section, const CleaningOptions& how, CleaningRate rate,
-             std::move_only_function<void(bool)> done);
+             PartitionMaintenance::CleanDone done) {
+    maintenance_.clean(section, how, std::move(rate), std::move(done));
+  }
   const LogOptions& log_options() const { return options_.log; }
+  bool lacks_disk_space() const { return lacks_disk_space_; }  // at its last append
+  void report_broken(const Error& error) const;
   struct Checkpointed {
     Offset recovery_point, high_watermark, log_start;
     std::optional<Offset> cleaned;
@@ -209,63 +208,52 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // Forgets producers that have been idle for producer.id.expiration.ms.
   void expire_producers();
   // P9, for a move to another log directory; needs has_log(). `idle` runs once no work is under way. The log stays on the lane
-  // and the partition keeps its role. Fetches get no records, append_own is refused, and retirement waits. Callers hold back
-  // append, find_offset and a follower's calls with when_resumed.
+  // and the partition keeps its role. Fetches get no records, append_own is refused, and retirement waits. Appends are queued.
+  // Callers hold back find_offset and a follower's calls with when_resumed.
   void pause(io::Task idle);
   void resume();
-  bool paused() const { return paused_; }
+  bool paused() const { return owner_.held_for(LogOwner::Purpose::kMove); }
   void when_resumed(io::Task task);  // at once if it isn't paused
-  // Calls `ready` once no work is under way; then the log may be taken. No new works begin.
+  // Calls `ready`, in a task of its own, once no work is under way; then the log may be taken. No new works begin.
   void retire(io::Task ready);
-  std::unique_ptr<Log> take_log();
+  std::unique_ptr<Log> take_log() { return owner_.take(); }
+  // For a lane that is torn down: its callers' callbacks may hold the partition.
+  void drop_callbacks() { owner_.drop_callbacks(); }
 
  private:
   using Ack = AckWaits::Request;
 
-  struct DeleteWait {
-    Offset to;
-    std::move_only_function<void(ports::DeleteAnswer)> done;
-    io::Timer timer;
+  struct CheckpointProgress {  // P7, P8
+    uint64_t requested = 0;    // counts requests
+    uint64_t written = 0;      // the latest of them that the files hold
+    uint64_t appends_wait_for = 0;
+    Offset log_start{0};               // in the file
+    Checkpointed during_truncation{};  // reported while the log can't be asked
+
+    bool holds_appends() const { return written < appends_wait_for; }
+    void hold_appends() { appends_wait_for = ++requested; }
+  };
+  struct Written {
+    ports::AppendOutcome outcome;
+    Offset end{0};
   };
 
-  struct LogStartWait {  // P8
-    ports::DeleteAnswer answer;
-    std::move_only_function<void(ports::DeleteAnswer)> done;
-    io::Timer timer;
-  };
+  bool truncating() const { return owner_.held_for(LogOwner::Purpose::kTruncation); }  // P4
+  bool unavailable() const { return owner_.retiring() || truncating(); }               // requests are refused
+  bool must_flush_first() const {
+    return log().unflushed() >= std::max<int64_t>(options_.log.flush_messages, 1);
+  }
 
-  void request_checkpoint(io::Task done);
-  void checkpoint_log_start(io::Task done);
-  bool holds_appends() const { return checkpoint_written_ < appends_wait_for_; }
-  Error appends_held() const;
-  void wait_for_log_start(ports::DeleteAnswer answer, Instant deadline,
-                          std::move_only_function<void(ports::DeleteAnswer)> done);
-  void release_log_start_waits();
-  Followed followed() const;
-
+  // partition.cc
   ErrorCode check_epoch(LeaderEpoch current_leader_epoch) const;
   ErrorCode check_leader(LeaderEpoch current_leader_epoch) const;
-  ErrorCode check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const;
   ports::KnownLeader known_leader() const { return {leader_id_, epoch_}; }
   void stop_leading();
+  void abandon_waits();
   void tell_change();
-
-  std::optional<ports::AppendOutcome> validate_and_append(const AppendCall& call, AppendLater& later);
-  ports::AppendOutcome append_valid(MutableBytes batches, ValidBatch& valid, Offset& end);
-  std::optional<ports::AppendOutcome> acknowledge(const std::optional<Ack>& ack, ports::AppendOutcome outcome,
-                                                  AppendLater& later);
-  bool is_decided(const Ack& ack, ports::AppendOutcome& outcome) const;
-  void release_deletions(ErrorCode all);
-  Offset low_watermark() const;
-  bool must_flush_first() const {
-    return log_->unflushed() >= std::max<int64_t>(options_.log.flush_messages, 1);
-  }
-  void count(const metrics::ProduceTraffic& more);
-  void tell_log_start(ports::AppendOutcome& outcome) const;
   void show(Offset end);  // what is below counts towards the high watermark
-  using Listeners = std::vector<std::weak_ptr<GrowthListener>>;
-  static void tell_growth(Listeners& listeners, int64_t bytes);
   void grown();
+  void on_flushed(const Status& status);
   void propose(const std::optional<IsrChange>& change) const;
   Leader::Rules leader_rules() const {
     return {options_.min_insync_replicas, host_->max_lag, options_.quorum_required_acks,
@@ -273,7 +261,24 @@ class Partition : public std::enable_shared_from_this<Partition> {
   }
   void review_members();
 
-  // What the end of a log is taken from.
+  // partition_append.cc
+  std::optional<ports::AppendOutcome> append_or_queue(const AppendCall& call, AppendLater& later);
+  std::optional<ports::AppendOutcome> refuse_append(const AppendCall& call) const;
+  ProduceRules rules_for(const AppendCall& call) const;
+  ports::AppendOutcome failed_append(Error error) const;
+  std::optional<ports::AppendOutcome> queue_append(QueuedAppend append, AppendLater& later);
+  void drain_appends();
+  void finish_queued(Written written);
+  std::optional<Written> write(MutableBytes batches, ProduceVerdict& verdict, OpenFiles open_files);
+  void note_append(const Result<AppendResult>& appended);
+  void append_failed(const Error& error);
+  std::optional<ports::AppendOutcome> acknowledge(const AppendCall& call, Written written,
+                                                  AppendLater& later);
+  bool is_decided(const Ack& ack, ports::AppendOutcome& outcome) const;
+  void count(const metrics::ProduceTraffic& more);
+
+  // partition_read.cc
+  ErrorCode check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const;
   bool diverges(const ports::FetchPart& part, ports::FetchOutcome& outcome) const;
   bool is_held_back(const ports::FetchRequest& request) const;
   bool is_settled(const ports::FetchRequest& request, const ports::FetchPart& part,
@@ -282,92 +287,47 @@ class Partition : public std::enable_shared_from_this<Partition> {
                 const std::shared_ptr<ColdRead>& answered, Read& read);
   void on_follower_fetch(const ports::FetchRequest& request, const ports::FetchPart& part,
                          ports::FetchOutcome& outcome);
+  Offset low_watermark() const;
 
-  bool follows(LeaderEpoch epoch) const { return !leader_ && !retired_ && !cutting_ && epoch == epoch_; }
-  void append_batches(Fetched fetched, FollowDone done);
-  using Cut = std::move_only_function<Status(Log&, WallMs)>;
-  void cut(Cut how, FollowDone done);
-  void run_cut(Cut how, FollowDone done);
-  void cut_done(Status status, FollowDone done);
-  void end_cut(const Followed& outcome, FollowDone done);
+  // partition_follow.cc
+  bool follows(LeaderEpoch epoch) const { return !leader_ && !unavailable() && epoch == epoch_; }
+  void append_batches(Fetched fetched, OpenFiles open_files, FollowDone done);
+  void append_after_open(Fetched fetched, FollowDone done);
   void follow_high_watermark(Offset leaders);
+  void cut(LogOwner::Operation how, FollowDone done);
+  void cut_done(Status status, FollowDone done);
 
-  void start_flush();
-  void on_flushed();
-  void on_records_synced();
-  void flush_within(int64_t ms);  // flush.ms, or after a failure; the earliest call counts
-  // Runs a work of the log in the pool, then complete(*this, work).
-  template <class Work, class Complete>
-  void run_work(Work work, Complete complete) {
-    ++works_;
-    auto* raw = work.get();
-    host_->pool.run(
-        host_->lane, [raw] { raw->run(); },
-        [self = shared_from_this(), work = std::move(work), complete = std::move(complete)]() mutable {
-          complete(*self, std::move(work));
-          self->work_done();
-        });
-  }
-  void work_done();
-  bool unavailable() const { return retired_ || cutting_; }  // requests are refused
-  bool resting() const { return unavailable() || paused_; }  // no new works begin
-  void broke(const Error& error) const;
-  void append_failed(const Error& error);
-  void append_succeeded();
-  struct Retention {  // one check on its way
-    bool has_rolled = false;
-    bool looked_again = false;
-    Log::Unflushed unflushed = Log::Unflushed::kKeep;
-    io::Task done;
-  };
-  void flush_and_retain(Retention check);
-  void retain_once(Retention check);
-  void remove_segments(std::unique_ptr<SegmentRemoval> removal, bool rolled, Retention check);
-  void continue_retention(bool rolled, Retention check);
-  void retain_later();
-  bool cleaned(LogCleaning& cleaning);
+  // partition_checkpoint.cc
+  void request_checkpoint(io::Task done);
+  void checkpoint_log_start(io::Task done);
+  Error appends_held() const;
+  void wait_for_log_start(ports::DeleteAnswer answer, Instant deadline, DeleteWaits::Done done);
+  Followed followed() const;
 
   std::shared_ptr<PartitionHost> host_;
   Identity identity_;
   TopicOptions options_;
-  std::unique_ptr<Log> log_;
+  LogOwner owner_;
+  PartitionMaintenance maintenance_{*this, *host_, owner_};
+  CheckpointProgress checkpoint_;
+  bool lacks_disk_space_ = false;
+
   LeaderEpoch epoch_ = kNoLeaderEpoch;
   BrokerId leader_id_ = kNoBroker;
   std::optional<Leader> leader_;
-  Offset high_watermark_{0};     // while not leading
-  Listeners listeners_;          // of the high watermark
-  Listeners log_end_listeners_;  // followers that wait
-  size_t listeners_before_sweep_ = 16;
+  Offset high_watermark_{0};  // while not leading
   UncommittedBytes uncommitted_;
-  AckWaits ack_waits_{host_->lane};
   io::Timer review_timer_;
-  std::vector<std::shared_ptr<DeleteWait>> deletions_;  // that wait for other replicas
   metrics::ProduceTraffic traffic_;
-  std::vector<FlushDone> flush_waiters_;
-  bool flushing_ = false;
-  io::Timer flush_timer_;
-  int64_t flush_timer_ms_ = 0;  // the delay that it was set with
-  bool retaining_ = false;
-  io::Timer retention_timer_;          // after a shortage
-  uint64_t checkpoint_requested_ = 0;  // counts requests
-  uint64_t checkpoint_written_ = 0;    // the latest of them that the files hold
-  uint64_t appends_wait_for_ = 0;      // P7
-  Offset checkpointed_log_start_{0};
-  std::vector<std::shared_ptr<LogStartWait>> log_start_waits_;
-  io::Timer cut_timer_;    // of a truncation that a shortage has interrupted
-  io::Task when_flushed_;  // of durable_position: outlasts flushes that fail
-  int works_ = 0;
-  bool cutting_ = false;  // P4
-  Checkpointed before_cut_{};
-  io::Task when_idle_;  // of the cut that waits for works
-  std::vector<io::Task> when_back_;
-  bool paused_ = false;  // P9
-  std::vector<io::Task> when_resumed_;
-  std::shared_ptr<CleaningRun> cleaning_;
-  bool uncleanable_ = false;  // damage was met; until the log is opened anew
-  bool retired_ = false;
-  bool had_no_room_ = false;  // at its last append
-  io::Task when_retired_;
+
+  AppendQueue appends_{host_->lane, host_->queued_append_bytes};
+  AckWaits ack_waits_{host_->lane};
+  DeleteWaits follower_deletions_{host_->lane, [this] { return low_watermark(); }};
+  DeleteWaits checkpoint_deletions_{host_->lane, [this] { return checkpoint_.log_start; }};  // P8
+  GrowthListeners listeners_;          // of the high watermark
+  GrowthListeners log_end_listeners_;  // followers that wait
+  io::Task when_flushed_;              // of durable_position: outlasts flushes that fail
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

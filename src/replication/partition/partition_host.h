@@ -4,29 +4,40 @@
 #include <absl/container/btree_map.h>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "io/blocking_pool.h"
 #include "log/log.h"
 #include "metrics/traffic.h"
-#include "record/produce_validator.h"
 #include "replication/broker_view.h"
 #include "replication/leader.h"
 #include "replication/partition/delayed_removals.h"
 #include "replication/partition/replication_quota.h"
+#include "replication/waits/append_queue.h"
 
 namespace moldau {
 
+class Partition;
+
 struct PartitionHost {
   io::Lane& lane;
-  io::BlockingPool& pool;
+  io::BlockingPool& pool;  // for work that waits for no disk
   io::Logger& logger;
   BrokerId self;
   FileCache files;
-  ProduceValidator validator{};
+  BatchValidator validator{lane, pool};
+  size_t queued_append_bytes = 0;  // of all AppendQueues
   DelayedRemovals removals{lane};
-  void remove_later(std::unique_ptr<SegmentRemoval> files, int64_t delay_ms);
+  // The pool for the disk work of a log directory; unset: `pool`.
+  std::function<io::BlockingPool&(std::string_view log_directory)> directory_pool{};
+  io::BlockingPool& pool_of(const Log& log) const {
+    const std::string_view path = log.directory();
+    return directory_pool ? directory_pool(path.substr(0, path.rfind('/'))) : pool;
+  }
+  std::map<Partition*, std::shared_ptr<Partition>> retiring{};  // until their last tasks have ended
   // A partition's log can't be written any more; called on the lane, perhaps more than once.
   std::function<void(const TopicPartition&, const Error&)> on_broken{};
   // There was no room for what it should have appended; called on the lane, each time.

@@ -11,6 +11,11 @@ PartitionLane::PartitionLane(io::Lane& lane, io::BlockingPool& pool, io::Logger&
                              size_t open_files)
     : host_(new PartitionHost{lane, pool, logger, self, FileCache(open_files)}) {}
 
+PartitionLane::~PartitionLane() {
+  for (const auto& [id, partition] : partitions_) partition->drop_callbacks();
+  for (const auto& [key, partition] : std::exchange(host_->retiring, {})) partition->drop_callbacks();
+}
+
 void PartitionLane::add(std::shared_ptr<Partition> partition) {
   ++host_->news;
   const TopicPartition id = partition->identity().id;
@@ -102,14 +107,9 @@ void collect(size_t count, std::move_only_function<void(std::vector<Outcome>)> d
 // Runs `call(later)` once the partition is resumed, in the order of arrival.
 template <class Outcome, class Call>
 std::nullopt_t after_pause(Partition& partition, Later<Outcome>& later, Call call) {
-  struct Taken final : Later<Outcome> {
-    std::move_only_function<void(Outcome)> done;
-    std::move_only_function<void(Outcome)> take() override { return std::move(done); }
-  };
   partition.when_resumed([&partition, call = std::move(call), done = later.take()]() mutable {
-    Taken taken;
-    taken.done = std::move(done);
-    if (auto outcome = call(partition, taken)) taken.done(std::move(*outcome));
+    LaterCallback<Outcome> taken(std::move(done));
+    if (auto outcome = call(partition, taken)) taken.take()(std::move(*outcome));
   });
   return std::nullopt;
 }
@@ -118,30 +118,30 @@ std::nullopt_t after_pause(Partition& partition, Later<Outcome>& later, Call cal
 
 void PartitionLane::append(const ports::AppendRequest& request, const Indexes& parts,
                            ports::AppendDone done) {
+  ASSERT(lane().inside());
   collect<ports::AppendOutcome>(
       parts.size(), std::move(done), [&](size_t i, auto& later) -> std::optional<ports::AppendOutcome> {
         const ports::AppendPart& part = request.parts[parts[i]];
         const auto partition = find(part.partition);
         if (!partition) return ports::AppendOutcome{.error = error_of_missing(part.partition)};
-        const Partition::AppendCall call{request.frame.span().subspan(part.position, part.size),
-                                         request.acks,
-                                         request.produce_version,
-                                         request.timeout_ms,
-                                         {request.copies}};
-        if (!partition->paused()) return partition->append(call, later);
-        return after_pause(*partition, later, [call, frame = request.frame](Partition& resumed, auto& then) {
-          return resumed.append(call, then);
-        });
+        const AppendCall call{request.frame.span().subspan(part.position, part.size),
+                              request.acks,
+                              request.produce_version,
+                              request.timeout_ms,
+                              {request.copies}};
+        return partition->append(call, later);
       });
 }
 
 void PartitionLane::fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
                           ports::FetchDone done) {
+  ASSERT(lane().inside());
   LaneFetch::start(*this, std::move(request), std::move(parts), first, std::move(done));
 }
 
 void PartitionLane::list_offsets(const std::vector<ports::OffsetQuery>& queries, const Indexes& parts,
                                  ports::OffsetsDone done) {
+  ASSERT(lane().inside());
   collect<ports::OffsetAnswer>(
       parts.size(), std::move(done), [&](size_t i, auto& later) -> std::optional<ports::OffsetAnswer> {
         const ports::OffsetQuery& query = queries[parts[i]];
@@ -168,6 +168,7 @@ std::vector<ports::EpochAnswer> PartitionLane::end_offsets_for_epochs(
 
 void PartitionLane::delete_records(const std::vector<ports::DeleteQuery>& queries, const Indexes& parts,
                                    ports::DeleteDone done) {
+  ASSERT(lane().inside());
   collect<ports::DeleteAnswer>(parts.size(), std::move(done),
                                [&](size_t i, auto& later) -> std::optional<ports::DeleteAnswer> {
                                  const ports::DeleteQuery& query = queries[parts[i]];

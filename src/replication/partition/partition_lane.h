@@ -17,6 +17,7 @@ class PartitionLane {
 
  public:
   PartitionLane(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger, BrokerId self, size_t open_files);
+  ~PartitionLane();
 
   io::Lane& lane() { return host_->lane; }
   const std::shared_ptr<PartitionHost>& host() { return host_; }

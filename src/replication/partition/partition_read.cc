@@ -10,9 +10,9 @@ namespace moldau {
 // ---- records
 
 Offset Partition::readable_end(const ports::FetchRequest& request) const {
-  if (request.replica) return leader_ ? leader_->log_end() : log_->log_end();
+  if (request.replica) return leader_ ? leader_->log_end() : log().log_end();
   const Offset committed = high_watermark();
-  return request.read_committed ? log_->last_stable_offset(committed) : committed;
+  return request.read_committed ? log().last_stable_offset(committed) : committed;
 }
 
 ErrorCode Partition::check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const {
@@ -36,15 +36,15 @@ Partition::Read Partition::read(const ports::FetchRequest& request, const ports:
   }
   if (part.max_bytes < 0) return Read{.outcome = {.error = ErrorCode::kUnknownServerError}, .cold = nullptr};
   outcome.high_watermark = high_watermark();
-  outcome.last_stable_offset = log_->last_stable_offset(outcome.high_watermark);
-  outcome.log_start = log_->log_start();
+  outcome.last_stable_offset = log().last_stable_offset(outcome.high_watermark);
+  outcome.log_start = log().log_start();
   outcome.readable_end = readable_end(request);
   if (leader_ && !request.rack.empty()) {
     outcome.preferred_replica = leader_->preferred_replica(request.rack, part.offset);
     if (outcome.preferred_replica) return read;
   }
   if (diverges(part, outcome)) return read;
-  if (!paused_ && !is_held_back(request)) read_log(request, part, limits, answered, read);
+  if (!paused() && !is_held_back(request)) read_log(request, part, limits, answered, read);
   if (request.replica && limits.first && !read.cold && outcome.error == ErrorCode::kNone)
     on_follower_fetch(request, part, outcome);
   outcome.settled = is_settled(request, part, outcome);
@@ -58,7 +58,7 @@ bool Partition::is_settled(const ports::FetchRequest& request, const ports::Fetc
   if (outcome.error != ErrorCode::kNone || part.offset != outcome.readable_end || !request.rack.empty())
     return false;
   return !request.replica ||
-         (leader_ && deletions_.empty() && leader_->high_watermark() == leader_->log_end() &&
+         (leader_ && follower_deletions_.empty() && leader_->high_watermark() == leader_->log_end() &&
           std::ranges::find(leader_->isr(), request.replica->id) != leader_->isr().end() &&
           !(leader_->uses_quorum() && leader_->is_reconfiguring(host_->lane.clock().now())));
 }
@@ -68,8 +68,8 @@ bool Partition::diverges(const ports::FetchPart& part, ports::FetchOutcome& outc
   if (part.last_fetched_epoch == kNoLeaderEpoch) return false;
   if (is_planted(PlantedBug::kDivergenceSkipsEpoch) && part.last_fetched_epoch.value < epoch_.value - 1)
     return false;
-  const auto end = log_->end_offset_for_epoch(part.last_fetched_epoch);
-  if (!end || part.offset < log_->log_start()) {
+  const auto end = log().end_offset_for_epoch(part.last_fetched_epoch);
+  if (!end || part.offset < log().log_start()) {
     outcome = {.error = ErrorCode::kOffsetOutOfRange};
     return true;
   }
@@ -94,7 +94,7 @@ void Partition::read_log(const ports::FetchRequest& request, const ports::FetchP
                            .min_one_message = limits.min_one_message,
                            .upper_bound = outcome.readable_end,
                            .aborted_transactions = request.read_committed};
-  auto found = log_->read(wanted, answered);
+  auto found = log().read(wanted, answered);
   if (!found) {
     outcome = {.error = found.error().code};
     return;
@@ -103,7 +103,7 @@ void Partition::read_log(const ports::FetchRequest& request, const ports::FetchP
     read.cold = std::move(found->cold);
     return;
   }
-  outcome.more = log_->bytes_after(found->segment_base, found->position) > found->range.length;
+  outcome.more = log().bytes_after(found->segment_base, found->position) > found->range.length;
   // An incomplete batch alone is of no use to any client that is left (KIP-74): it gets nothing instead.
   if (!found->first_entry_incomplete) {
     outcome.records = std::move(found->range);
@@ -120,7 +120,7 @@ void Partition::on_follower_fetch(const ports::FetchRequest& request, const port
                                   outcome.readable_end, host_->lane.clock().now());
   if (effect.error != ErrorCode::kNone) outcome = {.error = effect.error, .leader = known_leader()};
   propose(effect.change);
-  if (!deletions_.empty()) release_deletions(ErrorCode::kNone);
+  follower_deletions_.release();
   if (effect.high_watermark_rose) grown();
   review_members();
 }
@@ -130,19 +130,19 @@ void Partition::on_follower_fetch(const ports::FetchRequest& request, const port
 std::optional<ports::OffsetAnswer> Partition::find_offset(const ports::OffsetQuery& query,
                                                           Later<ports::OffsetAnswer>& later) {
   ports::OffsetAnswer answer;
-  answer.error = query.any_replica && !resting() ? check_epoch(query.current_leader_epoch)
-                                                 : check_leader(query.current_leader_epoch);
+  answer.error = query.any_replica && !unavailable() ? check_epoch(query.current_leader_epoch)
+                                                     : check_leader(query.current_leader_epoch);
   if (answer.error != ErrorCode::kNone) return answer;
   // Kafka's followers ask for the end of the log, clients for what they may read.
   const Offset committed = high_watermark();
-  const Offset end = query.from_replica     ? (leader_ ? leader_->log_end() : log_->log_end())
-                     : query.read_committed ? log_->last_stable_offset(committed)
+  const Offset end = query.from_replica     ? (leader_ ? leader_->log_end() : log().log_end())
+                     : query.read_committed ? log().last_stable_offset(committed)
                                             : committed;
   // A new leader may not know yet how much was committed: what it would tell could be less than was told before (KIP-207).
   const bool unsure = !query.from_replica && leader_->epoch_start() > committed;
   const auto at = [&](Offset offset) {
     answer.offset = offset;
-    answer.epoch = log_->leader_epochs().epoch_for_offset(offset).value_or(kNoLeaderEpoch);
+    answer.epoch = log().leader_epochs().epoch_for_offset(offset).value_or(kNoLeaderEpoch);
     return answer;
   };
   switch (query.timestamp) {
@@ -155,28 +155,28 @@ std::optional<ports::OffsetAnswer> Partition::find_offset(const ports::OffsetQue
       answer.epoch = epoch_;
       return answer;
     case ports::kEarliest:
-    case ports::kEarliestLocal: return at(log_->log_start());
+    case ports::kEarliestLocal: return at(log().log_start());
     case ports::kLatestTiered:
     case ports::kEarliestPendingUpload:
       return answer;  // nothing is tiered: -1, as Kafka without remote storage
     default: break;
   }
-  auto work = log_->prepare_timestamp_search(query.timestamp == ports::kMaxTimestampOffset ? kMaxTimestamp
+  auto work = log().prepare_timestamp_search(query.timestamp == ports::kMaxTimestampOffset ? kMaxTimestamp
                                                                                            : query.timestamp);
-  run_work(std::move(work),
-           [end, unsure, later = later.take()](Partition&, std::unique_ptr<TimestampSearch> search) mutable {
-             ports::OffsetAnswer found;
-             if (!search->found())
-               found.error = ErrorCode::kKafkaStorageError;
-             else if (const auto& record = *search->found(); record && record->offset < end) {
-               found.timestamp = record->timestamp;
-               found.offset = record->offset;
-               found.epoch = record->epoch;
-             } else if (unsure) {
-               found.error = ErrorCode::kOffsetNotAvailable;
-             }
-             later(found);
-           });
+  owner_.run_work(std::move(work),
+                  [end, unsure, later = later.take()](std::unique_ptr<TimestampSearch> search) mutable {
+                    ports::OffsetAnswer found;
+                    if (!search->found())
+                      found.error = ErrorCode::kKafkaStorageError;
+                    else if (const auto& record = *search->found(); record && record->offset < end) {
+                      found.timestamp = record->timestamp;
+                      found.offset = record->offset;
+                      found.epoch = record->epoch;
+                    } else if (unsure) {
+                      found.error = ErrorCode::kOffsetNotAvailable;
+                    }
+                    later(found);
+                  });
   return std::nullopt;
 }
 
@@ -184,7 +184,7 @@ ports::EpochAnswer Partition::end_offset_for_epoch(const ports::EpochQuery& quer
   ports::EpochAnswer answer;
   answer.error = check_leader(query.current_leader_epoch);
   if (answer.error != ErrorCode::kNone) return answer;
-  if (const auto end = log_->end_offset_for_epoch(query.epoch)) {
+  if (const auto end = log().end_offset_for_epoch(query.epoch)) {
     answer.epoch = end->epoch;
     answer.end_offset = end->end_offset;
   }
@@ -208,49 +208,27 @@ std::optional<ports::DeleteAnswer> Partition::delete_records(const ports::Delete
     answer.error = ErrorCode::kOffsetOutOfRange;
     return answer;
   }
-  if (const auto moved = log_->advance_log_start(to, end); !moved) {
+  if (const auto moved = log().advance_log_start(to, end); !moved) {
     answer.error = moved.error().code;
     return answer;
   }
   ++host_->news;
-  answer.low_watermark = leader_->low_watermark(log_->log_start());
+  answer.low_watermark = leader_->low_watermark(log().log_start());
   if (answer.low_watermark >= to) return answer;
-  auto wait = std::make_shared<DeleteWait>(DeleteWait{to, later.take(), {}});
-  wait->timer = host_->lane.after(from_ms(std::max(query.timeout_ms, 0)),
-                                  [self = shared_from_this(), weak = std::weak_ptr(wait)] {
-                                    const auto late = weak.lock();
-                                    if (!late || std::erase(self->deletions_, late) == 0) return;
-                                    late->done({ErrorCode::kRequestTimedOut, self->low_watermark()});
-                                  });
-  deletions_.push_back(std::move(wait));
+  follower_deletions_.add(to, host_->lane.clock().now() + from_ms(std::max(query.timeout_ms, 0)),
+                          later.take());
   return std::nullopt;
 }
 
 Offset Partition::low_watermark() const {
-  return leader_ && has_log() ? leader_->low_watermark(log_->log_start()) : Offset(-1);
-}
-
-// Answers those that are done on all replicas; with an error, all.
-void Partition::release_deletions(ErrorCode all) {
-  const Offset low = low_watermark();
-  std::vector<std::shared_ptr<DeleteWait>> done;
-  std::erase_if(deletions_, [&](const std::shared_ptr<DeleteWait>& wait) {
-    if (all == ErrorCode::kNone && low < wait->to) return false;
-    done.push_back(wait);
-    return true;
-  });
-  if (done.empty()) return;
-  host_->lane.post([done = std::move(done), all, low] {
-    for (const auto& wait : done)
-      wait->timer.cancel(), wait->done({all, all == ErrorCode::kNone ? low : Offset(-1)});
-  });
+  return leader_ && has_log() ? leader_->low_watermark(log().log_start()) : Offset(-1);
 }
 
 ports::ProducersAnswer Partition::describe_producers() const {
   ports::ProducersAnswer answer;
   answer.error = check_leader(kNoLeaderEpoch);
   if (answer.error != ErrorCode::kNone) return answer;
-  for (const auto& [id, entry] : log_->producers().entries()) {
+  for (const auto& [id, entry] : log().producers().entries()) {
     const ProducerBatch* last = entry.last_batch();
     answer.producers.push_back({id, entry.epoch, entry.last_sequence(),
                                 last ? last->timestamp : entry.last_seen_ms, entry.coordinator_epoch,

@@ -1,4 +1,4 @@
-#include "replication/partition/ack_waits.h"
+#include "replication/waits/ack_waits.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,0 +1,242 @@
+// Partition: the leader's appends and their acknowledgements.
+//
+//   admit ──► validate ──► write ──► flush, if flush.messages demands it ──► make visible ──► wait for replicas, with acks=-1
+//                │           │
+//                └───────────┴──► AppendQueue, if the step needs the pool
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "replication/partition/partition.h"
+
+namespace moldau {
+
+void Partition::count(const metrics::ProduceTraffic& more) {
+  traffic_.merge(more);
+  host_->traffic.merge(more);
+}
+
+std::optional<ports::AppendOutcome> Partition::append(const AppendCall& call, AppendLater& later) {
+  auto outcome = append_or_queue(call, later);
+  count({.requests = 1, .failed = outcome && outcome->error != ErrorCode::kNone});
+  return outcome;
+}
+
+std::optional<ports::AppendOutcome> Partition::append_or_queue(const AppendCall& call, AppendLater& later) {
+  if (auto refusal = refuse_append(call)) return refusal;
+  if (!appends_.empty() || paused()) return queue_append({.call = call}, later);
+  auto verdict = host_->validator.validate_if_cheap(call.batches, rules_for(call));
+  if (!verdict) return queue_append({.call = call, .costly = true}, later);
+  auto written = write(call.batches, *verdict, OpenFiles::kInPool);
+  if (!written) return queue_append({.call = call, .verdict = std::move(verdict)}, later);
+  return acknowledge(call, std::move(*written), later);
+}
+
+std::optional<ports::AppendOutcome> Partition::refuse_append(const AppendCall& call) const {
+  if (const ErrorCode error = check_leader(kNoLeaderEpoch); error != ErrorCode::kNone)
+    return ports::AppendOutcome{.error = error, .leader = known_leader()};
+  if (call.acks == -1 && !call.policy.admits(*leader_)) {
+    const int32_t quorum = std::max<int32_t>(options_.quorum_required_acks, call.policy.copies);
+    const bool by_quorum = quorum > options_.min_insync_replicas;
+    return ports::AppendOutcome{
+        .error = ErrorCode::kNotEnoughReplicas,
+        .message =
+            fmt::format("{} has {} in-sync replicas, fewer than {}={}", identity_.text(),
+                        leader_->isr().size(), by_quorum ? "quorum.required.acks" : "min.insync.replicas",
+                        by_quorum ? quorum : options_.min_insync_replicas)};
+  }
+  if (checkpoint_.holds_appends()) return failed_append(appends_held());
+  return std::nullopt;
+}
+
+ProduceRules Partition::rules_for(const AppendCall& call) const {
+  ProduceRules rules = options_.rules;
+  rules.request_version = call.produce_version;
+  rules.now_ms = host_->lane.clock().wall_ms();
+  return rules;
+}
+
+// As in Kafka, a refusal has the log start offset, except for these errors.
+ports::AppendOutcome Partition::failed_append(Error error) const {
+  const bool has_log_start =
+      error.code != ErrorCode::kMessageTooLarge && error.code != ErrorCode::kRecordListTooLarge &&
+      error.code != ErrorCode::kCorruptMessage && error.code != ErrorCode::kKafkaStorageError;
+  return {.error = error.code,
+          .message = std::move(error.message),
+          .log_start = has_log_start ? log().log_start() : Offset(-1)};
+}
+
+// ---- the queue
+
+std::optional<ports::AppendOutcome> Partition::queue_append(QueuedAppend append, AppendLater& later) {
+  if (!appends_.has_room_for(append.call)) {
+    const std::string why =
+        identity_.text() + ": too many records are waiting for compression or for the disk";
+    host_->logger.limited(io::Level::kWarn, "replication", why);
+    return ports::AppendOutcome{.error = ErrorCode::kRequestTimedOut, .message = why};
+  }
+  const bool first = appends_.empty();
+  append.done = later.take();
+  appends_.push(std::move(append));
+  if (first) drain_appends();
+  return std::nullopt;
+}
+
+void Partition::drain_appends() {
+  while (QueuedAppend* next = appends_.ready()) {
+    if (paused()) return owner_.when_open(appends_.wait([this](QueuedAppend&) { drain_appends(); }));
+    if (auto refusal = refuse_append(next->call)) {
+      finish_queued({.outcome = std::move(*refusal)});
+      continue;
+    }
+    if (!next->verdict && !next->costly)
+      next->verdict = host_->validator.validate_if_cheap(next->batch, rules_for(next->call));
+    if (!next->verdict) {
+      return host_->validator.validate_in_pool(
+          next->batch, rules_for(next->call),
+          appends_.wait([this](QueuedAppend& append, ProduceVerdict verdict) {
+            append.verdict = std::move(verdict);
+            drain_appends();
+          }));
+    }
+    // If the file cache has closed the files again, a second attempt in the pool could end the same way.
+    auto written =
+        write(next->call.batches, *next->verdict, next->opened ? OpenFiles::kOnLane : OpenFiles::kInPool);
+    if (written) {
+      finish_queued(std::move(*written));
+      continue;
+    }
+    return owner_.open_files(appends_.wait([this](QueuedAppend& append, const Status& opened) {
+      append.opened = true;
+      if (!opened) {
+        append_failed(opened.error());
+        finish_queued({.outcome = failed_append(opened.error())});
+      }
+      drain_appends();
+    }));
+  }
+}
+
+void Partition::finish_queued(Written written) {
+  const std::shared_ptr<QueuedAppend> append = appends_.pop();
+  LaterCallback<ports::AppendOutcome> later(std::move(append->done));
+  auto outcome = acknowledge(append->call, std::move(written), later);
+  if (!outcome) return;
+  count({.failed = outcome->error != ErrorCode::kNone});
+  later.take()(std::move(*outcome));
+}
+
+// ---- writing
+
+// Empty: the pool is opening files, and nothing was written.
+std::optional<Partition::Written> Partition::write(MutableBytes batches, ProduceVerdict& verdict,
+                                                   OpenFiles open_files) {
+  if (!verdict) {
+    ProduceRefusal& refusal = verdict.error();
+    ports::AppendOutcome outcome = failed_append(std::move(refusal.error));
+    if (refusal.before_log) outcome.log_start = Offset(-1);
+    for (auto& record : refusal.record_errors)
+      outcome.problems.push_back({record.batch_index, std::move(record.message)});
+    return Written{.outcome = std::move(outcome)};
+  }
+  ValidBatch& valid = *verdict;
+  // Only a recompressed batch is elsewhere; all others are written from where they are.
+  if (valid.rebuilt)
+    batches = {reinterpret_cast<uint8_t*>(valid.rebuilt->data()), valid.rebuilt->size()};
+  else
+    batches = batches.first(valid.size);
+  stamp_timestamps(batches, valid.timestamp_type, valid.max_timestamp);
+  auto appended = log().append_as_leader(
+      batches,
+      {.leader_epoch = leader_->epoch(), .now_ms = host_->lane.clock().wall_ms(), .open_files = open_files});
+  note_append(appended);
+  if (!appended) return Written{.outcome = failed_append(std::move(appended).error())};
+  if (appended->needs_open) return std::nullopt;
+  if (!appended->duplicate) {
+    const int64_t records = appended->last_offset - appended->first_offset + 1;
+    count({.records = static_cast<uint64_t>(records), .bytes = static_cast<uint64_t>(appended->bytes)});
+  }
+  return Written{
+      .outcome = {.base_offset = appended->first_offset,
+                  .log_append_time = appended->duplicate ? appended->duplicate_timestamp : valid.append_time,
+                  .log_start = appended->log_start},
+      .end = appended->last_offset + int64_t{1}};
+}
+
+// What follows every append to the log, as the leader or as a follower.
+void Partition::note_append(const Result<AppendResult>& appended) {
+  if (!appended) return append_failed(appended.error());
+  if (appended->needs_open) return owner_.open_files({});
+  if (std::exchange(lacks_disk_space_, false) && host_->on_room) host_->on_room(identity_.id);
+  if (appended->rolled) owner_.flush();
+  if (appended->duplicate) return;
+  uncommitted_.add(appended->bytes);
+  if (appended->bytes > 0) owner_.flush_within(options_.log.flush_ms);
+}
+
+void Partition::append_failed(const Error& error) {
+  if (log().fenced()) return report_broken(error);
+  if (error.code != ErrorCode::kKafkaStorageError || log().shortage() != Shortage::kDiskSpace) return;
+  lacks_disk_space_ = true;
+  if (host_->on_no_room) host_->on_no_room(identity_.id, error);
+}
+
+Result<Offset> Partition::append_own(MutableBytes batch) {
+  ASSERT(host_->lane.inside());
+  if (!leader_ || !owner_.available()) return fail(ErrorCode::kNotLeaderOrFollower);
+  if (!leader_->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
+  if (checkpoint_.holds_appends()) return std::unexpected(appends_held());
+  if (batch.size() > static_cast<size_t>(options_.rules.max_message_bytes))
+    return fail(ErrorCode::kMessageTooLarge);
+  // Retention, or a fetch from before this broker became the leader, has started it.
+  if (log().pending_open()) return fail(ErrorCode::kNotEnoughReplicas, "a segment is being opened");
+  const auto appended = log().append_as_leader(batch, {.origin = AppendOrigin::kCoordinator,
+                                                       .leader_epoch = leader_->epoch(),
+                                                       .now_ms = host_->lane.clock().wall_ms()});
+  note_append(appended);
+  if (!appended) return std::unexpected(appended.error());
+  const Offset end = appended->last_offset + int64_t{1};
+  if (must_flush_first())
+    owner_.flush();
+  else
+    show(end);
+  return end;
+}
+
+// ---- acknowledging
+
+std::optional<ports::AppendOutcome> Partition::acknowledge(const AppendCall& call, Written written,
+                                                           AppendLater& later) {
+  ports::AppendOutcome& outcome = written.outcome;
+  if (outcome.error != ErrorCode::kNone) return std::move(outcome);
+  std::optional<Ack> ack;
+  if (call.acks == -1) ack = Ack{written.end, call.policy, std::max(call.timeout_ms, 0)};
+  if (!must_flush_first()) {
+    show(log().log_end());
+    if (!ack || is_decided(*ack, outcome)) return std::move(outcome);
+    ack_waits_.add(*ack, std::move(outcome), later.take());
+    return std::nullopt;
+  }
+  // The batch is neither acknowledged nor visible before it is durable. That holds for a duplicate of it too.
+  owner_.flush([this, ack, outcome = std::move(outcome), done = later.take()](const Status& flushed) mutable {
+    if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
+    if (!flushed || !ack || is_decided(*ack, outcome)) return done(std::move(outcome));
+    ack_waits_.add(*ack, std::move(outcome), std::move(done));
+  });
+  return std::nullopt;
+}
+
+// True if the in-sync replicas have the batch, or this broker can no longer find out; the outcome says which.
+bool Partition::is_decided(const Ack& ack, ports::AppendOutcome& outcome) const {
+  if (!leader_ || owner_.retiring()) {
+    outcome.error = ErrorCode::kNotLeaderOrFollower;
+    outcome.leader = known_leader();
+    return true;
+  }
+  const std::optional<ErrorCode> result = ack.policy.decide(*leader_, ack.end);
+  outcome.error = result.value_or(ErrorCode::kNone);
+  return result.has_value();
+}
+
+}  // namespace moldau

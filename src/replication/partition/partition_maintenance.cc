@@ -1,0 +1,199 @@
+#include "replication/partition/partition_maintenance.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "replication/partition/partition.h"
+
+namespace moldau {
+namespace {
+
+constexpr Duration kRetentionRetry = std::chrono::seconds(1);
+
+}  // namespace
+
+// ---- retention
+
+void PartitionMaintenance::retain(io::Task done) {
+  if (!owner_.available() || !log().retention_due(now_ms(), partition_.high_watermark())) return done();
+  flush_and_retain({.done = std::move(done)});
+}
+
+void PartitionMaintenance::retain_unflushed() {
+  flush_and_retain({.unflushed = Log::Unflushed::kDelete, .done = [] {}});
+}
+
+// A closed segment is deleted only after its successor's producer snapshot is durable, unless the disk is too full for that.
+void PartitionMaintenance::flush_and_retain(Retention check) {
+  if (!owner_.available() || log().cleaning()) return check.done();
+  if (!log().flush_due() && !log().flushing()) return retain_once(std::move(check));
+  owner_.flush([this, check = std::move(check)](const Status& flushed) mutable {
+    if (!owner_.available()) return check.done();
+    if (!flushed && log().shortage() != Shortage::kDiskSpace) {
+      if (!log().fenced()) retain_later();
+      return check.done();
+    }
+    if (!flushed) check.unflushed = Log::Unflushed::kDelete;
+    retain_once(std::move(check));
+  });
+}
+
+// One at a time, because segments must be renamed from the oldest on.
+void PartitionMaintenance::retain_once(Retention check) {
+  if (!owner_.available() || retaining_) return check.done();
+  auto scan = log().prepare_retention(now_ms(), partition_.high_watermark(), check.unflushed);
+  if (!scan) return check.done();
+  retaining_ = true;
+  owner_.run_work(std::move(scan),
+                  [this, check = std::move(check)](std::unique_ptr<RetentionScan> scanned) mutable {
+                    on_scanned(std::move(scanned), std::move(check));
+                  });
+}
+
+void PartitionMaintenance::on_scanned(std::unique_ptr<RetentionScan> scan, Retention check) {
+  const bool was_opening = log().pending_open() != nullptr;
+  auto removal = log().complete_retention(std::move(scan), now_ms(), OpenFiles::kInPool);
+  const bool rolls = !was_opening && log().pending_open();  // the active segment has expired
+  if (rolls) owner_.open_files({});
+  if (!removal) return fail_retention(removal.error(), std::move(check));
+  if (*removal) ++host_.news;  // the log start offset has moved
+  if (!rolls) return remove_segments(std::move(*removal), std::move(check));
+  owner_.open_files([this, removal = std::move(*removal),
+                     check = std::move(check)](const Status& rolled) mutable {
+    if (rolled) {
+      check.has_rolled = true;
+    } else if (log().fenced()) {
+      partition_.report_broken(rolled.error());
+    } else {
+      host_.logger.limited(io::Level::kWarn, "log", rolled.error().message + "; retention will try again");
+      retain_later();
+    }
+    remove_segments(std::move(removal), std::move(check));
+  });
+}
+
+void PartitionMaintenance::remove_segments(std::shared_ptr<SegmentRemoval> removal, Retention check) {
+  if (!removal) return continue_retention(std::move(check));
+  SegmentRemoval* raw = removal.get();
+  owner_.run(
+      [raw] { raw->rename(); },
+      [this, removal = std::move(removal), check = std::move(check)]() mutable {
+        if (const Status renamed = log().complete_removal(*removal); !renamed)
+          return fail_retention(renamed.error(), std::move(check));
+        const bool disk_full = check.unflushed == Log::Unflushed::kDelete || partition_.lacks_disk_space();
+        remove_later(std::move(removal), disk_full ? 0 : partition_.log_options().file_delete_delay_ms);
+        continue_retention(std::move(check));
+      });
+}
+
+// A segment that this check has rolled is deleted by a second scan.
+void PartitionMaintenance::continue_retention(Retention check) {
+  retaining_ = false;
+  if (log().retention_postponed()) {
+    retain_later();
+    return check.done();
+  }
+  if (log().has_dropped_segments()) return retain_once(std::move(check));
+  if (!check.has_rolled || std::exchange(check.looked_again, true)) return check.done();
+  flush_and_retain(std::move(check));
+}
+
+void PartitionMaintenance::fail_retention(const Error& error, Retention check) {
+  retaining_ = false;
+  partition_.report_broken(error);
+  check.done();
+}
+
+void PartitionMaintenance::retain_later() {
+  retention_timer_ = host_.lane.after(kRetentionRetry, [this] { retain([] {}); });
+}
+
+// The removal may outlive the partition. If it fails, the next start removes the files.
+void PartitionMaintenance::remove_later(std::shared_ptr<SegmentRemoval> removal, int64_t delay_ms) {
+  host_.removals.add(
+      [&lane = host_.lane, &pool = owner_.pool(), removal = std::move(removal)] {
+        pool.run(
+            lane, [removal] { removal->remove(); }, [] {});
+      },
+      delay_ms);
+}
+
+// ---- compaction
+
+void PartitionMaintenance::find_dirty(CandidateDone done) {
+  if (!owner_.available() || uncleanable_ || log().cleaning()) return done(std::nullopt);
+  const WallMs now = now_ms();
+  auto scan = log().prepare_dirty_scan(now);
+  if (!scan) return done(std::nullopt);
+  if (!scan->needs_disk()) return done(candidate_from(std::move(scan), now));
+  owner_.run_work(std::move(scan),
+                  [this, now, done = std::move(done)](std::unique_ptr<DirtyScan> scanned) mutable {
+                    done(candidate_from(std::move(scanned), now));
+                  });
+}
+
+std::optional<CleaningCandidate> PartitionMaintenance::candidate_from(std::unique_ptr<DirtyScan> scan,
+                                                                      WallMs now) {
+  const auto section = log().complete_dirty_scan(std::move(scan), now, partition_.high_watermark());
+  if (!section) {
+    // After a shortage the next scan may succeed.
+    if (log().shortage() == Shortage::kNone) partition_.report_broken(section.error());
+    return std::nullopt;
+  }
+  const LogOptions& options = partition_.log_options();
+  return CleaningCandidate{
+      *section,
+      {options.min_cleanable_dirty_ratio, options.min_compaction_lag_ms, options.max_compaction_lag_ms}};
+}
+
+void PartitionMaintenance::clean(const DirtySection& section, const CleaningOptions& how, CleaningRate rate,
+                                 CleanDone done) {
+  if (!owner_.available()) return done(false);
+  if (log().flush_due()) {  // only durable segments are compacted
+    return owner_.flush(
+        [this, section, how, rate = std::move(rate), done = std::move(done)](const Status& flushed) mutable {
+          // Another flush is due if the log grows faster than the disk syncs.
+          if (!flushed || !owner_.available() || log().flush_due()) return done(false);
+          clean(section, how, std::move(rate), std::move(done));
+        });
+  }
+  auto work = uncleanable_ ? nullptr : log().prepare_cleaning(section, how, now_ms());
+  if (!work) return done(false);
+  owner_.begin_task();
+  cleaning_ =
+      std::make_unique<CleaningRun>(host_.lane, owner_.pool(), log(), std::move(work), std::move(rate),
+                                    [this, done = std::move(done)](LogCleaning& ended) mutable {
+                                      const bool compacted = complete_cleaning(ended);
+                                      cleaning_.reset();
+                                      done(compacted);
+                                      owner_.end_task();
+                                    });
+  cleaning_->start();
+}
+
+void PartitionMaintenance::stop_cleaning() {
+  if (cleaning_) cleaning_->stop();
+}
+
+bool PartitionMaintenance::complete_cleaning(LogCleaning& cleaning) {
+  const Status status = log().complete_cleaning(cleaning);
+  if (auto removal = cleaning.take_removal())
+    remove_later(std::move(removal), partition_.log_options().file_delete_delay_ms);
+  const auto& s = cleaning.summary();
+  if (s.segments_before > 0)
+    host_.logger.info(
+        "log", fmt::format("{}: compacted offsets {} to {}: {} segments of {} bytes became {} of {}, {} keys",
+                           partition_.identity().text(), s.from.value, s.to.value, s.segments_before,
+                           s.bytes_before, s.segments_after, s.bytes_after, s.keys));
+  if (status) return !cleaning.stopped();
+  uncleanable_ = status.error().code != ErrorCode::kKafkaStorageError;
+  host_.logger.limited(
+      io::Level::kError, "log",
+      status.error().message +
+          (uncleanable_ ? "; compaction of this partition stops until the next restart" : ""));
+  if (log().fenced()) partition_.report_broken(status.error());
+  return false;
+}
+
+}  // namespace moldau
