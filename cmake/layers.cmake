@@ -37,6 +37,10 @@ function(moldau_layer folder uses)
   list(FILTER fuzzers INCLUDE REGEX "_fuzz\\.cc$")
   list(FILTER benches INCLUDE REGEX "_bench\\.cc$")
   list(FILTER sources EXCLUDE REGEX "(_test|_fuzz|_bench|/main)\\.cc$")
+  foreach(source ${TEST_SOURCES_${name}})
+    list(REMOVE_ITEM sources ${CMAKE_SOURCE_DIR}/src/${folder}/${source})
+    list(APPEND tests ${CMAKE_SOURCE_DIR}/src/${folder}/${source})
+  endforeach()
   if(DEFINED GENERATED_${name})
     list(APPEND sources ${GENERATED_${name}})
   endif()
@@ -96,6 +100,9 @@ function(moldau_layer folder uses)
     endforeach()
   endif()
 endfunction()
+
+# Files that only a folder's tests need. They go into its test binary, not into its library.
+set(TEST_SOURCES_raft quorum_world.cc)
 
 # Tests and fuzzers may use more than their folder may: the simulator's file system, for example.
 set(TEST_USES_protocol zstd)
