@@ -12,6 +12,7 @@
 #include "config/providers.h"
 #include "config/resolution.h"
 #include "config/value.h"
+#include "server/checked_options.h"
 
 namespace moldau::server {
 namespace {
@@ -75,27 +76,23 @@ Status check_selector(std::string_view name, const std::string& value) {
                                     name, value, kByRack));
 }
 
-Status check_values(NodeOptions& options) {
-  if (options.is_set("quorum.required.acks") && options.text("quorum.required.acks") != "-1")
+Status check_value(NodeOptions& options, const std::string& name, const std::string& value) {
+  if (name == "quorum.required.acks" && value != "-1")
     return invalid_config(
         "quorum.required.acks can't be set for one node, because all nodes must agree on it. Set it on a "
-        "topic, or as the "
-        "cluster's dynamic default: kafka-configs --alter --entity-type brokers --entity-default "
+        "topic, or as the cluster's dynamic default: kafka-configs --alter --entity-type brokers "
+        "--entity-default "
         "--add-config quorum.required.acks=2");
-  for (const auto& [name, value] : options.given) {
-    const config::Key* key = config::find(config::broker_keys(), name);
-    if (key) {
-      if (auto valid = config::validate(*key, value); !valid) return valid;
-      TRY(check_effect(options, *key, value));
-      TRY(check_selector(name, value));
-    } else if (without_listener_prefix(name) != name) {
-      if (!config::find_broker_key(name)) warn_unknown(options, name);
-    } else if (name != kAdminListenerKey && !config::is_provider_key(name, options.given)) {
-      warn_unknown(options, name);
-    }
+  if (const config::Key* key = config::find(config::broker_keys(), name)) {
+    TRY(config::validate(*key, value));
+    TRY(check_effect(options, *key, value));
+    return check_selector(name, value);
   }
-  for (const std::string& rule : config::broken_broker_rules(options.given))
-    options.warnings.push_back("Apache Kafka would refuse this configuration: " + rule);
+  if (without_listener_prefix(name) != name) {
+    if (!config::find_broker_key(name)) warn_unknown(options, name);
+  } else if (name != kAdminListenerKey && !config::is_provider_key(name, options.given)) {
+    warn_unknown(options, name);
+  }
   return {};
 }
 
@@ -373,6 +370,61 @@ Status check_offsets_codec(const NodeOptions& options) {
                   codec));
 }
 
+// Runs each check whose inputs are valid, so that one mistake causes one error and hides few others.
+class OptionsChecker {
+ public:
+  explicit OptionsChecker(config::Properties given) {
+    out_.options.given = std::move(given);
+    for (auto& [key, value] : out_.options.given) value = std::string(config::trim(value));
+  }
+
+  CheckedOptions check() && {
+    const bool is_kraft = run(refuse_zookeeper_mode);
+    check_values();
+    if (is_kraft && run(read_identity, {"process.roles", "node.id", "broker.id"})) {
+      run(read_voters, {"controller.quorum.voters", "controller.quorum.bootstrap.servers"});
+      if (run(read_listeners, {"listeners", "advertised.listeners", "listener.security.protocol.map",
+                               "controller.listener.names"})) {
+        run(read_inter_broker_listener, {"security.inter.broker.protocol"});
+        run(check_listener_keys);
+      }
+    }
+    run(read_admin_listener);
+    run(read_directories, {"log.dirs", "log.dir"});
+    warn_of_rare_heartbeats(out_.options);
+    run(check_offsets_codec);
+    run(refuse_what_is_missing);
+    return std::move(out_);
+  }
+
+ private:
+  void check_values() {
+    NodeOptions& options = out_.options;
+    for (const auto& [name, value] : options.given)
+      if (!passed(check_value(options, name, value))) invalid_keys_.push_back(name);
+    // NodeOptions::integer() and the like require valid values.
+    for (const std::string& name : invalid_keys_) options.given.erase(name);
+    for (const std::string& rule : config::broken_broker_rules(options.given))
+      options.warnings.push_back("Apache Kafka would refuse this configuration: " + rule);
+  }
+
+  // False if the step fails, or is skipped because one of the keys that it needs is invalid.
+  template <class Step>
+  bool run(Step step, std::initializer_list<std::string_view> needs = {}) {
+    if (std::ranges::any_of(needs, [&](std::string_view key) { return contains(invalid_keys_, key); }))
+      return false;
+    return passed(step(out_.options));
+  }
+
+  bool passed(const Status& status) {
+    if (!status) out_.errors.push_back(status.error().message);
+    return status.has_value();
+  }
+
+  CheckedOptions out_;
+  std::vector<std::string> invalid_keys_;
+};
+
 }  // namespace
 
 std::string NodeOptions::text(std::string_view key) const {
@@ -425,23 +477,14 @@ config::Properties default_properties(config::Properties given) {
   return given;
 }
 
+CheckedOptions check_node_options(config::Properties given) {
+  return OptionsChecker(std::move(given)).check();
+}
+
 Result<NodeOptions> parse_node_options(config::Properties given) {
-  NodeOptions options;
-  options.given = std::move(given);
-  for (auto& [key, value] : options.given) value = std::string(config::trim(value));
-  TRY(refuse_zookeeper_mode(options));
-  TRY(check_values(options));
-  TRY(read_identity(options));
-  TRY(read_voters(options));
-  TRY(read_listeners(options));
-  TRY(read_inter_broker_listener(options));
-  TRY(read_admin_listener(options));
-  TRY(check_listener_keys(options));
-  TRY(read_directories(options));
-  warn_of_rare_heartbeats(options);
-  TRY(check_offsets_codec(options));
-  TRY(refuse_what_is_missing(options));
-  return options;
+  CheckedOptions checked = check_node_options(std::move(given));
+  if (!checked.errors.empty()) return invalid_config(std::move(checked.errors.front()));
+  return std::move(checked.options);
 }
 
 }  // namespace moldau::server

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "config/keys.h"
+#include "config/value.h"
+#include "server/checked_options.h"
+
 namespace moldau::server {
 namespace {
 
@@ -205,6 +209,31 @@ TEST(NodeOptions, AValueThatOnlyKafkaRefusesIsAWarning) {
   ASSERT_TRUE(options);
   ASSERT_EQ(options->warnings.size(), 1u);
   EXPECT_TRUE(options->warnings[0].contains("log.retention.hours=0 must be at least 1"));
+}
+
+TEST(NodeOptions, IndependentErrorsAreAllReported) {
+  const CheckedOptions checked = check_node_options(with({{"broker.session.timeout.ms", "soon"},
+                                                          {"num.partitions", "0"},
+                                                          {"controller.quorum.voters", "2@localhost:9093"},
+                                                          {"moldau.admin.listener", "no port"},
+                                                          {"log.retention.hour", "1"}}));
+  ASSERT_EQ(checked.errors.size(), 4U);
+  EXPECT_TRUE(checked.errors[0].contains("broker.session.timeout.ms"));
+  EXPECT_TRUE(checked.errors[1].contains("num.partitions"));
+  EXPECT_TRUE(checked.errors[2].contains("is not in controller.quorum.voters"));
+  EXPECT_TRUE(checked.errors[3].contains("moldau.admin.listener"));
+  ASSERT_EQ(checked.options.warnings.size(), 1U);
+  EXPECT_TRUE(checked.options.warnings[0].contains("did you mean log.retention.hours?"));
+}
+
+TEST(NodeOptions, OneInvalidValueCausesOneError) {
+  for (const config::Key& key : config::broker_keys()) {
+    for (const char* value : {"", "?"}) {
+      if (config::validate(key, value)) continue;
+      EXPECT_EQ(check_node_options(with({{std::string(key.name), value}})).errors.size(), 1U)
+          << key.name << "=" << value;
+    }
+  }
 }
 
 }  // namespace
