@@ -16,7 +16,7 @@ namespace {
 
 constexpr ClientCommand kCommands[] = {
     {"topic", "create, list, describe, alter and delete topics", add_topic_actions},
-    {"config", "show and change the configuration of topics, brokers and groups", add_config_actions},
+    {"config", "show and change configurations, and check a node's file", add_config_actions},
     {"group", "list, describe and delete consumer groups, and change their offsets", add_group_actions},
     {"produce", "send lines of standard input to a topic", add_produce_action},
     {"consume", "print the records of topics", add_consume_action},
@@ -97,6 +97,8 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
   int code = kDone;
   const CommandLine::Chosen* chosen = line.parse(args, with.out, with.err, code);
   if (!chosen) return code;
+  const Format format = chosen->format == "json" ? Format::kJson : Format::kTable;
+  if (chosen->run_local) return chosen->run_local(format, with.out, with.err);
   auto addresses = choose_addresses(*chosen, with);
   if (!addresses) {
     with.err << chosen->command << ": " << escape_controls(addresses.error().message) << '\n';
@@ -107,7 +109,7 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
   Cluster cluster(*wire, {std::move(addresses->brokers), timeout, with.version});
   Session session{.cluster = cluster,
                   .admin = std::move(addresses->admin),
-                  .format = chosen->format == "json" ? Format::kJson : Format::kTable,
+                  .format = format,
                   .command = chosen->command,
                   .in = with.in,
                   .out = with.out,

@@ -82,10 +82,14 @@ void CommandLine::add_brokers(CLI::App& app) {
       ->check([](const std::string& name) { return std::string(name.empty() ? "must not be empty" : ""); });
 }
 
-void CommandLine::add_common(CLI::App& app, Action run) {
+void CommandLine::add_format(CLI::App& app) {
   app.add_option("--format", chosen_.format, "table or json")
       ->check(CLI::IsMember({"table", "json"}))
       ->capture_default_str();
+}
+
+void CommandLine::add_common(CLI::App& app, Action run) {
+  add_format(app);
   add_seconds_option(app, "--timeout", chosen_.timeout_s, 0.001, "seconds to wait for a response");
   app.callback([this, &app, run = std::move(run)] {
     chosen_.run = run;
@@ -108,6 +112,14 @@ CLI::App& CommandLine::add_admin(const std::string& action, const std::string& d
                  "--bootstrap-server or a context, the command looks the port up")
       ->capture_default_str()
       ->each([this](const std::string&) { chosen_.has_admin = true; });
+  return app;
+}
+
+CLI::App& CommandLine::add_local(const std::string& action, const std::string& description, LocalAction run) {
+  app_->require_subcommand(1);
+  CLI::App& app = *app_->add_subcommand(action, description);
+  add_format(app);
+  app.callback([this, run = std::move(run)] { chosen_.run_local = run; });
   return app;
 }
 

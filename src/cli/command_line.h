@@ -38,6 +38,9 @@ std::optional<int> parse_arguments(CLI::App& app, std::span<const std::string> a
 void add_seconds_option(CLI::App& app, const std::string& name, double& seconds, double min,
                         const std::string& description);
 
+// An action that needs no cluster. Returns the exit code.
+using LocalAction = std::function<int(Format format, std::ostream& out, std::ostream& err)>;
+
 class CommandLine {
  public:
   CommandLine(std::string name, std::string description);
@@ -47,11 +50,14 @@ class CommandLine {
   CLI::App& add(const std::string& action, const std::string& description, Action run);
   // One that asks the admin ports of nodes.
   CLI::App& add_admin(const std::string& action, const std::string& description, Action run);
+  // One that connects to nothing. Of the common options, it has only --format.
+  CLI::App& add_local(const std::string& action, const std::string& description, LocalAction run);
   // The command has no actions, but does something itself.
   CLI::App& only(Action run);
 
   struct Chosen {
     Action run;
+    LocalAction run_local;  // if set, instead of `run`
     std::string command, bootstrap_server = "localhost:9092", admin = "localhost:9404", format = "table";
     double timeout_s = 15;
     std::string context;
@@ -63,6 +69,7 @@ class CommandLine {
 
  private:
   void add_brokers(CLI::App& app);
+  void add_format(CLI::App& app);
   void add_common(CLI::App& app, Action run);
 
   std::unique_ptr<CLI::App> app_;

@@ -13,17 +13,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-void fill_advertised_hosts(server::NodeOptions& options) {
-  std::string name;
-  for (auto* listeners : {&options.advertised, &options.advertised_controllers}) {
-    for (server::Listener& listener : *listeners) {
-      if (!listener.address.host.empty()) continue;
-      if (name.empty()) name = io::canonical_host_name();
-      listener.address.host = name;
-    }
-  }
-}
-
 // Java binds 0.0.0.0 for IPv6 too. It stays IPv4 only where another listener has the same port.
 void widen_wildcards(std::vector<server::Listener>& listeners) {
   for (server::Listener& listener : listeners) {
@@ -72,8 +61,18 @@ Status unify_directories(server::NodeOptions& options) {
 
 }  // namespace
 
+void fill_advertised_hosts(server::NodeOptions& options) {
+  std::string name;
+  for (auto* listeners : {&options.advertised, &options.advertised_controllers}) {
+    for (server::Listener& listener : *listeners) {
+      if (!listener.address.host.empty()) continue;
+      if (name.empty()) name = io::canonical_host_name();
+      listener.address.host = name;
+    }
+  }
+}
+
 Status adapt_to_machine(server::NodeOptions& options) {
-  fill_advertised_hosts(options);
   widen_wildcards(options.listeners);
   return unify_directories(options);
 }

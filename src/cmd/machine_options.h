@@ -4,7 +4,10 @@
 
 namespace moldau::cmd {
 
-// Gives every advertised listener a host, and every directory one spelling. Refuses directories that overlap.
+// Gives every advertised listener a host. This may query a name server.
+void fill_advertised_hosts(server::NodeOptions& options);
+
+// Gives every directory one spelling. Refuses directories that overlap.
 Status adapt_to_machine(server::NodeOptions& options);
 
 }  // namespace moldau::cmd

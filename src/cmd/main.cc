@@ -11,6 +11,7 @@
 #include "cli/protocol_command.h"
 #include "cli/shell/shell_commands.h"
 #include "cmd/client.h"
+#include "cmd/config_check.h"
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
@@ -32,8 +33,8 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   std::vector<Subcommand> all;
   for (const cli::ClientCommand& command : cli::all_commands())
     all.push_back({command.name, command.description,
-                   [&command](Args args) { return cmd::run_client(command, args); },
-                   [&command] { return cli::syntax_of(command); }});
+                   [&command](Args args) { return cmd::run_client(cmd::with_config_check(command), args); },
+                   [&command] { return cli::syntax_of(cmd::with_config_check(command)); }});
   all.push_back({"context", cli::kContextDescription,
                  [](Args args) { return cli::run_context_command(args, std::cout, std::cerr); },
                  cli::context_syntax});

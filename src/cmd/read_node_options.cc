@@ -1,6 +1,7 @@
 #include "cmd/read_node_options.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <filesystem>
 
@@ -59,18 +60,28 @@ class NodeOptionsReader {
   explicit NodeOptionsReader(const NodeConfiguration& command) : command_(command) {}
 
   Result<server::NodeOptions> read() {
-    auto options = parse();
-    if (!options) {
-      // The node logs no warnings if it does not start, and they often name the cause.
-      std::string message = printable(options.error().message);
+    server::CheckedOptions checked = check();
+    if (!checked.errors.empty()) {
+      std::string message = fmt::format("{}", fmt::join(checked.errors, "\n  also: "));
+      // The node logs no warnings if it does not start, and those from reading often name the cause.
       for (const std::string& warning : warnings_) message += "\n  note: " + escape_controls(warning);
       return invalid_config(std::move(message));
     }
-    for (std::string& warning : warnings_) warning = escape_controls(warning);
-    for (const std::string& warning : options->warnings) warnings_.push_back(printable(warning));
-    options->warnings = std::move(warnings_);
-    options->config_arguments = config_arguments(command_);
-    return options;
+    fill_advertised_hosts(checked.options);
+    checked.options.config_arguments = config_arguments(command_);
+    return std::move(checked.options);
+  }
+
+  server::CheckedOptions check() {
+    server::CheckedOptions checked;
+    if (const Status parsed = parse(checked); !parsed) checked.errors.push_back(parsed.error().message);
+    for (std::string& error : checked.errors) error = printable(error);
+    std::vector<std::string> warnings;
+    warnings.reserve(warnings_.size() + checked.options.warnings.size());
+    for (const std::string& warning : warnings_) warnings.push_back(escape_controls(warning));
+    for (const std::string& warning : checked.options.warnings) warnings.push_back(printable(warning));
+    checked.options.warnings = std::move(warnings);
+    return checked;
   }
 
   bool wants_json_log() {
@@ -85,7 +96,8 @@ class NodeOptionsReader {
   }
 
  private:
-  Result<server::NodeOptions> parse() {
+  // Returns an error after which nothing more can be checked, and adds the others to `checked`.
+  Status parse(server::CheckedOptions& checked) {
     TRY_ASSIGN(const config::Environment environment, config::read_environment(command_.environment));
     add_warnings(environment.warnings);
     TRY_ASSIGN(const config::Properties given, merge(environment));
@@ -96,7 +108,9 @@ class NodeOptionsReader {
     // An environment that says what the node's roles are stands for a whole file, as in Kafka's container.
     if (command_.file.empty() && !environment.properties.contains("process.roles"))
       resolved.properties = server::default_properties(std::move(resolved.properties));
-    TRY_ASSIGN(server::NodeOptions options, server::parse_node_options(std::move(resolved.properties)));
+    checked = server::check_node_options(std::move(resolved.properties));
+    server::NodeOptions& options = checked.options;
+    if (options.metadata_log_dir.empty()) return {};  // an error names the directories already
     for (const std::string& directory : options.log_dirs) TRY(check_latin1_directory(directory));
     TRY(check_latin1_directory(options.metadata_log_dir));
     if (command_.file.empty() && !options.is_set("log.dirs") && real_path("data/meta.properties") &&
@@ -106,7 +120,7 @@ class NodeOptionsReader {
     TRY(adapt_to_machine(options));
     options.cluster_id = environment.cluster_id;
     options.log_levels = environment.log_levels;
-    return options;
+    return {};
   }
 
   // The file, then the environment, then the command line.
@@ -157,6 +171,10 @@ class NodeOptionsReader {
 
 Result<server::NodeOptions> read_node_options(const NodeConfiguration& configuration) {
   return NodeOptionsReader(configuration).read();
+}
+
+server::CheckedOptions check_node_configuration(const NodeConfiguration& configuration) {
+  return NodeOptionsReader(configuration).check();
 }
 
 bool wants_json_log(const NodeConfiguration& configuration) {

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/checked_options.h"
 #include "server/node_options.h"
 
 namespace moldau::cmd {
@@ -15,6 +16,8 @@ struct NodeConfiguration {
 };
 
 Result<server::NodeOptions> read_node_options(const NodeConfiguration& configuration);
+// All checks of read_node_options(), without its name lookup. Errors and warnings are safe to print.
+server::CheckedOptions check_node_configuration(const NodeConfiguration& configuration);
 // Whether the configuration asks for a JSON log, as far as it can be read: errors are reported in that format too.
 bool wants_json_log(const NodeConfiguration& configuration);
 

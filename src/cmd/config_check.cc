@@ -1,0 +1,71 @@
+#include "cmd/config_check.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <ostream>
+
+#include "base/escape.h"
+#include "cli/command_line.h"
+#include "cli/commands.h"
+#include "cmd/read_node_options.h"
+
+namespace moldau::cmd {
+namespace {
+
+std::string count_of(size_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+int check_config(NodeConfiguration configuration, cli::Format format, std::ostream& out, std::ostream& err) {
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    configuration.environment.emplace_back(*variable);
+  const server::CheckedOptions checked = check_node_configuration(configuration);
+  const std::vector<std::string>& errors = checked.errors;
+  const std::vector<std::string>& warnings = checked.options.warnings;
+  const std::string file = escape_controls(configuration.file);
+  if (format == cli::Format::kJson) {
+    const cli::Description result{
+        {{"file", configuration.file}, {"valid", errors.empty()}, {"errors", errors}, {"warnings", warnings}},
+        {}};
+    cli::print(out, format, result);
+  } else {
+    for (const std::string& error : errors) out << "error: " << error << '\n';
+    for (const std::string& warning : warnings) out << "warning: " << warning << '\n';
+    if (errors.empty())
+      out << file << " is valid" << (warnings.empty() ? "" : ", with " + count_of(warnings.size(), "warning"))
+          << '\n';
+  }
+  if (errors.empty()) return cli::kDone;
+  out.flush();
+  err << "moldau config check: a node would not start with " << file << ": "
+      << count_of(errors.size(), "error") << '\n';
+  return cli::kRefused;
+}
+
+void add_config_actions_with_check(cli::CommandLine& line) {
+  cli::add_config_actions(line);
+  auto configuration = std::make_shared<NodeConfiguration>();
+  CLI::App& app = line.add_local(
+      "check", "check a node's configuration file without starting the node; exit code 1 if invalid",
+      [configuration](cli::Format format, std::ostream& out, std::ostream& err) {
+        return check_config(*configuration, format, out, err);
+      });
+  // An empty name, as from an unset shell variable, would check the defaults of a single node.
+  app.add_option("FILE", configuration->file, "a Kafka server.properties file")
+      ->required()
+      ->check([](const std::string& name) { return std::string(name.empty() ? "must not be empty" : ""); });
+  app.add_option("--override", configuration->overrides, "key=value that overrides the file; may be repeated")
+      ->allow_extra_args(false);
+}
+
+}  // namespace
+
+cli::ClientCommand with_config_check(cli::ClientCommand command) {
+  if (command.add_actions == cli::add_config_actions) command.add_actions = add_config_actions_with_check;
+  return command;
+}
+
+}  // namespace moldau::cmd
