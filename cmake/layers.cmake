@@ -5,6 +5,7 @@
 set(EXTERNAL_base isal absl::hash absl::flat_hash_map fmt::fmt)
 set(EXTERNAL_json -l:libboost_json.a)
 set(EXTERNAL_io_posix Threads::Threads Boost::headers)
+set(EXTERNAL_io_process Threads::Threads)
 set(EXTERNAL_record isal z zstd lz4 snappy)
 
 function(moldau_target_name folder out)
@@ -107,6 +108,7 @@ set(TEST_SOURCES_raft quorum_world.cc)
 # Tests and fuzzers may use more than their folder may: the simulator's file system, for example.
 set(TEST_USES_protocol zstd)
 set(TEST_USES_record moldau_json crypto)
+set(TEST_USES_io_process moldau_io_posix)
 set(TEST_USES_log moldau_sim)
 set(TEST_USES_log_owner moldau_sim)
 set(TEST_USES_replication moldau_log_state)

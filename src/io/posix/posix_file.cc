@@ -10,7 +10,7 @@
 #include <cerrno>
 
 #include "io/posix/system_error.h"
-#include "io/posix/watched_call.h"
+#include "io/watched_call.h"
 
 namespace moldau::io {
 namespace {

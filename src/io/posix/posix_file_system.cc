@@ -12,7 +12,7 @@
 
 #include "io/posix/posix_file.h"
 #include "io/posix/system_error.h"
-#include "io/posix/watched_call.h"
+#include "io/watched_call.h"
 
 namespace moldau::io {
 namespace {

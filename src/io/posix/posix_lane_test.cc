@@ -7,9 +7,9 @@
 #include <random>
 #include <regex>
 
-#include "io/posix/cpu.h"
 #include "io/posix/posix_logger.h"
 #include "io/posix/testdata/posix_world.h"
+#include "io/process/cpu.h"
 
 namespace moldau::io {
 namespace {

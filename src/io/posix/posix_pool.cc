@@ -3,7 +3,7 @@
 #include <system_error>
 
 #include "base/assert.h"
-#include "io/posix/cpu.h"
+#include "io/process/cpu.h"
 
 namespace moldau::io {
 

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "io/posix/cpu.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/posix_lane.h"
 #include "io/posix/posix_logger.h"
@@ -17,7 +16,8 @@
 #include "io/posix/posix_sources.h"
 #include "io/posix/posix_transport.h"
 #include "io/posix/signal_watch.h"
-#include "io/posix/watched_call.h"
+#include "io/process/cpu.h"
+#include "io/watched_call.h"
 
 namespace moldau::io {
 namespace {

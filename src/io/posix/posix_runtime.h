@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "io/posix/log_line.h"
-#include "io/posix/output_queue.h"
+#include "io/process/output_queue.h"
 #include "io/runtime.h"
 
 namespace moldau::io {

@@ -9,7 +9,7 @@
 
 #include "base/assert.h"
 #include "io/posix/system_error.h"
-#include "io/posix/watched_call.h"
+#include "io/watched_call.h"
 
 namespace moldau::io {
 namespace {

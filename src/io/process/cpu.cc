@@ -1,11 +1,11 @@
-#include "io/posix/cpu.h"
+#include "io/process/cpu.h"
 
 #include <pthread.h>
 #include <sched.h>
 
 #include <algorithm>
 
-#include "io/posix/cpu_quota.h"
+#include "io/process/cpu_quota.h"
 
 namespace moldau::io {
 

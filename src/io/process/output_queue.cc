@@ -1,4 +1,4 @@
-#include "io/posix/output_queue.h"
+#include "io/process/output_queue.h"
 
 #include <poll.h>
 #include <sys/stat.h>
@@ -12,7 +12,7 @@
 #include <thread>
 #include <utility>
 
-#include "io/posix/cpu.h"
+#include "io/process/cpu.h"
 
 namespace moldau::io {
 namespace {

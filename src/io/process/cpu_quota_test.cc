@@ -1,4 +1,4 @@
-#include "io/posix/cpu_quota.h"
+#include "io/process/cpu_quota.h"
 
 #include <gtest/gtest.h>
 
