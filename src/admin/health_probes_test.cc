@@ -107,6 +107,16 @@ TEST_F(HealthProbesTest, ARequestDoesNotJoinARunningSurvey) {
   EXPECT_TRUE(text_of(second).starts_with("503"));
 }
 
+TEST_F(HealthProbesTest, TheMinIsrMayHaveBlanksAndASign) {
+  api::testing::TestImage image;
+  image.broker(1).broker(2).broker(3).topic(
+      "t", 1, std::vector(1, api::testing::TestPartition{{1, 2, 3}, {1, 2, 3}, 1}));
+  image_ = image.config(ConfigType::kTopic, "t", "min.insync.replicas", " +3").take();
+  committed_ = image_->end().offset;
+  start();
+  expect("broker=3", "503", R"("min_isr":3)");
+}
+
 TEST_F(HealthProbesTest, BadQueriesAreRefused) {
   start();
   for (const char* query : {"broker=", "broker=1x", "broker=-1", "broker=99999999999", "id=2"})

@@ -1,5 +1,6 @@
 #include "admin/image_state.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "metadata/quorum_acks.h"
@@ -27,7 +28,10 @@ int32_t min_insync_replicas(const ClusterImage& image, std::string_view topic, B
   const std::string* text = image.config(ConfigType::kTopic, topic, kKey);
   if (!text) text = image.config(ConfigType::kBroker, std::to_string(node.value), kKey);
   if (!text) text = image.config(ConfigType::kBroker, "", kKey);
-  if (text) std::from_chars(text->data(), text->data() + text->size(), configured);
+  if (!text) return configured;
+  // The value is stored as it was given: it may have blanks and a plus sign in front.
+  const size_t first = std::min(text->find_first_of("0123456789"), text->size());
+  std::from_chars(text->data() + first, text->data() + text->size(), configured);
   return configured;
 }
 
