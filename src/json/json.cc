@@ -46,6 +46,22 @@ struct ValueBuilder {
   boost::json::value_stack stack;
 };
 
+// Replaces the leading zeros of numbers with blanks, so that positions stay the same.
+std::string without_leading_zeros(std::string_view text) {
+  std::string out(text);
+  bool in_string = false;
+  for (size_t at = 0; at + 1 < out.size(); ++at) {
+    if (out[at] == '"') in_string = !in_string;
+    if (in_string && out[at] == '\\') ++at;
+    if (in_string || out[at] != '0' || out[at + 1] < '0' || out[at + 1] > '9') continue;
+    const size_t start = at > 0 && out[at - 1] == '-' ? at - 1 : at;
+    if (start > 0 && !std::string_view(" \t\r\n[,:").contains(out[start - 1])) continue;
+    out[at] = out[start];  // the sign
+    out[start] = ' ';
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<Value> parse(std::string_view text) {
@@ -56,6 +72,7 @@ Result<Value> parse(std::string_view text) {
   Code error;
   const size_t used = parser.write_some(false, text.data(), text.size(), error);
   if (!error && used == text.size()) return parser.handler().stack.release();
+  if (const std::string plain = without_leading_zeros(text); plain != text) return json::parse(plain);
   return invalid_request(fmt::format("not JSON at character {}: {}", used + 1,
                                      error ? error.message() : "text follows the value"));
 }

@@ -32,6 +32,13 @@ TEST(Json, DoublesAreRoundedCorrectly) {
   EXPECT_FALSE(parse("1e999"));
 }
 
+TEST(Json, NumbersMayHaveLeadingZeros) {
+  EXPECT_EQ(serialize(parse(R"({"a\" 01":007,"b":[00,-001,100]})").value()),
+            R"({"a\" 01":7,"b":[0,-1,100]})");
+  EXPECT_EQ(parse("01.005e-01").value(), Value(0.1005));
+  EXPECT_EQ(parse("[01,]").error().message, "not JSON at character 5: syntax error");
+}
+
 TEST(Json, DepthIsBounded) {
   const auto nested = [](size_t depth) { return std::string(depth, '[') + std::string(depth, ']'); };
   EXPECT_TRUE(parse(nested(kMaxDepth)));
