@@ -44,7 +44,10 @@ Partition::Read Partition::read(const ports::FetchRequest& request, const ports:
     if (outcome.preferred_replica) return read;
   }
   if (diverges(part, outcome)) return read;
-  if (!paused() && !is_held_back(request)) read_log(request, part, limits, answered, read);
+  if (!paused() && !is_held_back(request))
+    read_log(request, part, limits, answered, read);
+  else if (part.offset < log().log_start() || part.offset > log().log_end())
+    outcome = {.error = ErrorCode::kOffsetOutOfRange};  // must not count as a follower's progress
   if (request.replica && limits.first && !read.cold && outcome.error == ErrorCode::kNone)
     on_follower_fetch(request, part, outcome);
   outcome.settled = is_settled(request, part, outcome);

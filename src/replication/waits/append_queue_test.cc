@@ -103,6 +103,40 @@ TEST(AppendQueue, LossOfLeadershipFailsQueuedAppendsAtOnce) {
   EXPECT_EQ(b.process().partitions().lane(0).host()->queued_append_bytes, 0u);
 }
 
+TEST(AppendQueue, AppendsWaitWhileThePartitionIsPaused) {
+  BrokerBench b(1, 1);
+  b.add_topic("t");
+  b.apply();
+  b.on_partition("t", [](Partition& partition, io::Task done) { partition.pause(std::move(done)); });
+  const std::vector outcomes{send_record(b, "t", 0, 10), send_record(b, "t", 1, 10)};
+  b.world().run_for(1s);
+  EXPECT_EQ(b.partition("t")->log().log_end(), Offset(0));
+  b.on_partition("t", [](Partition& partition, io::Task done) {
+    partition.resume();
+    done();
+  });
+  expect_offsets(b, outcomes, {0, 1});
+}
+
+TEST(PausedPartition, FetchBeyondTheLogEndCommitsNothing) {
+  BrokerBench b(1, 1);
+  b.add_broker(BrokerId(2));
+  b.apply();
+  b.add_topic("t", 1, test::kSelf, BrokerId(2));
+  b.apply();
+  ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
+  b.on_partition("t", [](Partition& partition, io::Task done) { partition.pause(std::move(done)); });
+  b.on_partition("t", [&](Partition& partition, io::Task done) {
+    ports::FetchRequest request;
+    request.replica = ports::FetchingReplica{BrokerId(2)};
+    const auto read = partition.read(request, {b.id("t"), Offset(5), 1000},
+                                     {.max_bytes = 1000, .min_one_message = true, .first = true});
+    EXPECT_EQ(read.outcome.error, ErrorCode::kOffsetOutOfRange);
+    EXPECT_EQ(partition.high_watermark(), Offset(0));
+    done();
+  });
+}
+
 TEST(AppendQueue, FullQueuesRefuseAppendsThatWouldWait) {
   BrokerBench b(1, 1);
   b.options.log.segment_bytes = 1000;
