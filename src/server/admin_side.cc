@@ -196,12 +196,25 @@ void AdminSide::scrape(Done done) {
   if (collecting_->sample.lanes.size() > lanes)
     parts_->clients.sample(lanes, collecting_->sample.lanes.back());
   collecting_->partitions.resize(lanes);
+  // A lane may be blocked but not reported yet. Once it is, the scrapes that wait for it are answered without the lanes.
+  std::vector<io::Task> end_watches;
+  io::StallWatch* watch = runtime_.stall_watch();
+  for (size_t lane = 0; watch && lane < lanes; ++lane) {
+    end_watches.push_back(watch->or_when_stalled(lane, [this, watch, lane] {
+      if (!watch->is_stalled(lane)) return;
+      for (Done& waiting : std::exchange(waiting_, {})) scrape(std::move(waiting));
+    }));
+  }
   io::fan_out(
       home_, runtime_.lanes(),
       [this, collection = collecting_](size_t lane, io::Task finished) {
         sample_lane(collection, lane, std::move(finished));
       },
-      [this] { sample_groups(); });
+      [this, end_watches = std::move(end_watches)]() mutable {
+        for (io::Task& end : end_watches) end();
+        if (waiting_.empty()) return collecting_.reset();  // a stall has outdated it
+        sample_groups();
+      });
 }
 
 void AdminSide::sample_groups() {

@@ -1,4 +1,5 @@
 """A stalled disk holds up as little as possible."""
+import re
 import urllib.request
 
 import bodies
@@ -44,6 +45,8 @@ def a_stalled_append_holds_up_only_its_lane_and_is_reported(context):
     with Connection(broker.port) as held:
         with disk.stalled():
             held.send("Produce", 9, produce_request(0))
+            # One of these scrapes begins when the lane is blocked but not reported yet.
+            wait_until(lambda: re.search(r"^moldau_lane_stalled\{.*\} 1$", metrics_text(broker), re.M), 30, "the stall in /metrics")
             broker.process.wait_for_line(f"is stalled by the disk of {broker.data}: ", 30)
             lane = broker.process.output().split(" is stalled")[0].split()[-1]
             for _ in range(4):  # new connections, whichever lane's turn it is
