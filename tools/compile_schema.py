@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from schema_compiler import direct, registry, structs, tables  # noqa: E402
+from schema_compiler import direct, error_responses, registry, structs, tables  # noqa: E402
 from schema_compiler.model import SchemaError  # noqa: E402
 from schema_compiler.parser import parse_all  # noqa: E402
 
@@ -32,6 +32,7 @@ def outputs(units):
     """Path -> a function that makes the text."""
     out = {"protocol/api_keys.h": lambda: registry.api_keys(units), "protocol/record_types.h": lambda: registry.record_types(units),
            "protocol/metadata_records.h": lambda: registry.metadata_records(units),
+           "protocol/error_responses.cc": lambda: error_responses.source(units),
            "protocol/registry.cc": lambda: registry.registry(units)}
     for unit in units:
         if unit.messages:

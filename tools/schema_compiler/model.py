@@ -41,6 +41,9 @@ class Field:
     key: bool = False
     inflexible: bool = False
     structure: "Struct | None" = None
+    echo: tuple[str, ...] = ()          # of a response's field: its sources in the request, for an error response
+    echo_versions: Range | None = None  # None: all
+    error: str | None = None            # its value in an error response, as written
 
     @property
     def optional(self):

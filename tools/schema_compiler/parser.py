@@ -169,6 +169,12 @@ class UnitParser:
                 f.nullable = self.range(words.pop(0), self.message.versions.last)
             elif word == "=":
                 f.default = words.pop(0)
+            elif word == "echo":
+                f.echo = tuple(words.pop(0).split(","))
+                if words and words[0][0].isdigit():
+                    f.echo_versions = self.range(words.pop(0), self.message.versions.last)
+            elif word == "error":
+                f.error = words.pop(0)
             elif word == "json":
                 f.json = words.pop(0)
             else:
@@ -186,6 +192,10 @@ class UnitParser:
             self.fail(f"no message has an array of {f.type} yet: teach field_access.h first")
         if f.tag is not None and (f.tag > 63 or f.versions.first not in m.flexible):
             self.fail(f"{f.name}: tags are at most 63, and only in flexible versions")
+        if (f.echo or f.error) and m.kind != "Response":
+            self.fail(f"{f.name}: only a response's field can have echo or error")
+        if f.error in ("null", "empty") and not f.optional:
+            self.fail(f"{f.name}: error {f.error} needs a nullable field")
         if f.default == "null" and not f.optional:
             self.fail(f"{f.name} defaults to null, but can't be null")
 
