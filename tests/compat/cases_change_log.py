@@ -32,7 +32,8 @@ def the_controller_logs_changes_with_client_and_cause(context):
     with Connection(first.port) as connection:
         topic = {"name": "orders", "num_partitions": 2, "replication_factor": 2, "configs": [{"name": "retention.ms", "value": "5000"}]}
         connection.call("CreateTopics", 7, {"topics": [topic], "timeout_ms": 30000}, client_id="ops")
-        expect_line(controller, r'created topic orders \(id \S+\) with 2 partitions, replication factor 2, retention.ms="5000"; cause: CreateTopics' + client)
+        expect_line(controller, r'created topic orders \(id \S+\) with 2 partitions, replication factor 2, '
+                                'retention.ms="5000"; cause: CreateTopics' + client)
         grown = {"name": "orders", "count": 3, "assignments": None}
         connection.call("CreatePartitions", 3, {"topics": [grown], "timeout_ms": 30000}, client_id="ops")
         expect_line(controller, "added 1 partition to topic orders; cause: CreatePartitions" + client)
