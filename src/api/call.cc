@@ -2,20 +2,45 @@
 
 #include <fmt/format.h>
 
+#include "protocol/error_response.h"
+#include "protocol/field_access.h"
+#include "protocol/frame.h"
+#include "protocol/messages/produce.h"
+
 namespace moldau::api {
 
-void Call::begin(protocol::Encoder& out, int16_t version) const {
+bool Call::decode_into(const protocol::MessageInfo& info, void* message) {
+  protocol::Decoder in(Bytes(request_.frame).subspan(body_position_));
+  const Status decoded = protocol::decode(info, in, version_, message);
+  if (!decoded)
+    close(
+        fmt::format("a malformed {} request, version {}: {}", api_->name, version_, decoded.error().message));
+  return decoded.has_value();
+}
+
+std::optional<protocol::AnyMessage> Call::decode_any() {
+  protocol::AnyMessage message(*api_->request);
+  if (!decode_into(message.info(), message.get())) return std::nullopt;
+  return message;
+}
+
+void Call::respond(const protocol::MessageInfo& info, void* message, int16_t version,
+                   std::vector<io::FileRange> ranges) {
+  if (throttle_time_ms_ > 0) {
+    if (auto* time_ms = protocol::top_level_field<int32_t>(info, message, "throttleTimeMs"))
+      *time_ms = std::max(*time_ms, throttle_time_ms_);
+  }
+  protocol::Encoder out(256);
   out.i32(0);  // the length, which net fills in
   out.i32(correlation_id_);
   if (protocol::response_header_version(*api_, version) >= 1) out.uvarint(0);  // no tagged fields
-}
-
-void Call::finish(protocol::Encoder& out, std::vector<io::FileRange> ranges, bool not_controller) {
+  protocol::encode(info, message, version, out);
   // A sentence about a long name may be longer than a string can be; it leaves cut, and the client is none
   // the wiser. So out.ok() isn't asked.
   protocol::Encoded encoded = out.take();
   Response response;
-  response.not_controller = not_controller;
+  response.not_controller =
+      request_.from_envelope && protocol::has_error(*info.root, message, ErrorCode::kNotController);
   response.bytes = std::move(encoded.bytes);
   response.splices.reserve(encoded.splices.size());
   for (const protocol::Splice& splice : encoded.splices) {
@@ -24,15 +49,37 @@ void Call::finish(protocol::Encoder& out, std::vector<io::FileRange> ranges, boo
   responder_.send(std::move(response));
 }
 
-void Call::reply_as_is(Bytes answer) {
-  protocol::Encoder out(4 + answer.size());
+void Call::reply_encoded(Bytes response) {
+  if (throttle_time_ms_ > 0) {
+    protocol::Decoder in(response);
+    protocol::AnyMessage message(*api_->response);
+    if (protocol::decode_response_header(in, *api_, version_) &&
+        protocol::decode(message.info(), in, version_, message.get()))
+      return reply(message);
+  }
+  protocol::Encoder out(4 + response.size());
   out.i32(0);  // the length, which net fills in
-  out.raw(answer);
-  finish(out, {});
+  out.raw(response);
+  responder_.send({.bytes = out.take().bytes});
 }
 
-void Call::refuse_malformed(const std::string& why) {
-  responder_.close(fmt::format("a malformed {} request, version {}: {}", api_->name, version_, why));
+void Call::refuse(const Error& error) {
+  if (const auto request = decode_any()) respond_with_error(request->get(), error);
+}
+
+void Call::refuse_whole(const Error& error) {
+  const protocol::AnyMessage names_nothing(*api_->request);
+  respond_with_error(names_nothing.get(), error);
+}
+
+void Call::respond_with_error(const void* request, const Error& error) {
+  // Such a producer reads no response. As in Kafka, the closed connection makes it refresh its metadata.
+  if (api_->key == protocol::ApiKey::kProduce &&
+      static_cast<const protocol::ProduceRequest*>(request)->acks == 0)
+    return close(fmt::format("a produce with acks=0 failed: {}", error_name(error.code)));
+  protocol::AnyMessage response(*api_->response);
+  protocol::fill_error_response(api_->key, request, version_, error, response.get());
+  reply(response);
 }
 
 }  // namespace moldau::api

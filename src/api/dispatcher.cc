@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "api/cluster/api_versions.h"
-#include "api/pass_on.h"
+#include "api/forward.h"
 #include "api/services.h"
 #include "base/endian.h"
 
@@ -42,8 +42,8 @@ void Dispatcher::handle(Request request, Responder responder) {
   request.kind = kind_;
   Call call(*api, version, correlation_id, client_id.value_or(std::string_view{}), body, std::move(request),
             std::move(responder));
-  if (served && is_passed_on(services_, call)) return pass_on(services_, std::move(call));
-  if (served) return route->handler(services_, std::move(call));
+  if (served && must_forward(services_, call)) return forward(services_, std::move(call));
+  if (served) return route->handler_(services_, std::move(call));
   if (api->key == protocol::ApiKey::kApiVersions) return refuse_api_versions(std::move(call));
   call.close(fmt::format("a {} request of unsupported version {}; versions {} to {} are supported", api->name,
                          version, api->versions.first, api->versions.last));

@@ -3,6 +3,7 @@
 #pragma once
 #include <span>
 
+#include "api/access_rule.h"
 #include "api/call.h"
 
 namespace moldau::api {
@@ -10,10 +11,18 @@ namespace moldau::api {
 struct Services;
 using HandlerFunction = void (*)(Services&, Call);
 
-struct Route {
+class Route {
+ public:
+  constexpr Route(protocol::ApiKey api, HandlerFunction handler, AccessRule rule, bool overlaps = false)
+      : key(api), access(rule), may_overlap(overlaps), handler_(handler) {}
+
   protocol::ApiKey key;
-  HandlerFunction handler;
-  bool may_overlap = false;  // several of these may be under way on one connection at once
+  AccessRule access;
+  bool may_overlap;  // several of these may be under way on one connection at once
+
+ private:
+  friend class Dispatcher;  // no other way leads to a handler
+  HandlerFunction handler_;
 };
 
 // What a broker's, or a controller's, listener serves; by key.

@@ -75,14 +75,14 @@ void answer_all(TestBench& bench, uint8_t manner) {
     for (size_t i = 0; i < asked.request->parts.size(); ++i) outcomes.push_back(fetched(manner));
     bench.runtime.run_on(asked.lane->index(), [&] { asked.done(std::move(outcomes)); });
   }
-  TestController& c = bench.controller;
-  answer_each(c.creations, manner), answer_each(c.deletions, manner), answer_each(c.quota_changes, manner);
-  answer_each(c.growths, manner), answer_each(c.changes, manner), answer_each(c.replacements, manner);
-  answer_each(c.elections, manner), answer_each(c.reassignments, manner), answer_each(c.allocations, manner);
-  answer_each(c.registrations, manner), answer_each(c.unregistrations, manner);
-  answer_each(c.heartbeats, manner), answer_each(c.isr_changes, manner);
-  answer_each(c.directory_changes, manner), answer_each(c.controller_registrations, manner);
-  answer_each(c.controller_unregistrations, manner);
+  bench.controller.for_each_list([&](auto& list) { answer_each(list, manner); });
+  for (ports::ControllerCommand& command : std::exchange(bench.controller.others, {})) {
+    if (error_of(manner) != ErrorCode::kNone)
+      command.complete(fail(error_of(manner), "refused"));
+    else
+      command.complete(
+          ports::KeptAny{protocol::AnyMessage(*protocol::api_info(command.key()).response), {}, {}});
+  }
   TestGroups& g = bench.groups;
   // Its answer names the groups that were asked for: an empty one is never given.
   for (auto& asked : std::exchange(g.fetches, {})) asked.refuse(ErrorCode::kNotCoordinator);

@@ -11,14 +11,13 @@
 #include "io/file_system.h"
 #include "io/lane.h"
 #include "io/transport.h"
+#include "ports/request_context.h"
 #include "protocol/api_info.h"
 
 namespace moldau::api {
 
 // What is known of the client at the other end; lives as long as its connection.
-struct Peer {
-  io::Endpoint address;
-  std::string listener;         // the listener's name, e.g. PLAINTEXT
+struct ConnectedClient : ports::Client {
   std::string client_software;  // from ApiVersions v3+, "unknown" before
   std::string client_version;
   // The connection has ended: what is under way is answered to nobody. Any lane may look.
@@ -77,7 +76,7 @@ class Responder {
 
 struct Request {
   Buffer frame;  // without the length; a handler lets go of it before it waits for anything but an append
-  std::shared_ptr<Peer> peer;
+  std::shared_ptr<ConnectedClient> client;
   io::Lane* lane = nullptr;  // the connection's; the responder is called there
   Instant received;
   protocol::ListenerKind kind = protocol::ListenerKind::kBroker;  // of the listener; the dispatcher says it

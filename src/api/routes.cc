@@ -4,19 +4,13 @@
 #include "api/admin/acls.h"
 #include "api/admin/alter_configs.h"
 #include "api/admin/client_quotas.h"
-#include "api/admin/create_partitions.h"
-#include "api/admin/create_topics.h"
 #include "api/admin/delete_records.h"
-#include "api/admin/delete_topics.h"
 #include "api/admin/describe_configs.h"
 #include "api/admin/describe_log_dirs.h"
 #include "api/admin/describe_producers.h"
 #include "api/admin/describe_scram.h"
-#include "api/admin/elect_leaders.h"
 #include "api/admin/list_config_resources.h"
 #include "api/admin/reassignments.h"
-#include "api/admin/unregistration.h"
-#include "api/admin/update_features.h"
 #include "api/cluster/api_versions.h"
 #include "api/cluster/describe_cluster.h"
 #include "api/cluster/describe_quorum.h"
@@ -24,14 +18,13 @@
 #include "api/cluster/envelope.h"
 #include "api/cluster/metadata.h"
 #include "api/cluster/metadata_fetch.h"
-#include "api/cluster/node_requests.h"
-#include "api/cluster/raft_voters.h"
 #include "api/cluster/voting.h"
 #include "api/data/fetch.h"
 #include "api/data/init_producer_id.h"
 #include "api/data/offsets.h"
 #include "api/data/produce.h"
 #include "api/dispatcher.h"
+#include "api/forward.h"
 #include "api/groups/consumer_groups.h"
 #include "api/groups/find_coordinator.h"
 #include "api/groups/group_admin.h"
@@ -45,94 +38,134 @@ namespace {
 
 using protocol::ApiKey;
 
-constexpr auto kBroker = std::to_array<Route>({
-    {ApiKey::kProduce, handle_produce, true},
-    {ApiKey::kFetch, handle_fetch},
-    {ApiKey::kListOffsets, handle_list_offsets},
-    {ApiKey::kMetadata, handle_metadata},
-    {ApiKey::kOffsetCommit, handle_offset_commit},
-    {ApiKey::kOffsetFetch, handle_offset_fetch},
-    {ApiKey::kFindCoordinator, handle_find_coordinator},
-    {ApiKey::kJoinGroup, handle_join_group},
-    {ApiKey::kHeartbeat, handle_heartbeat},
-    {ApiKey::kLeaveGroup, handle_leave_group},
-    {ApiKey::kSyncGroup, handle_sync_group},
-    {ApiKey::kDescribeGroups, handle_describe_groups},
-    {ApiKey::kListGroups, handle_list_groups},
-    {ApiKey::kApiVersions, handle_broker_api_versions},
-    {ApiKey::kCreateTopics, handle_create_topics},
-    {ApiKey::kDeleteTopics, handle_delete_topics},
-    {ApiKey::kDeleteRecords, handle_delete_records},
-    {ApiKey::kInitProducerId, handle_init_producer_id},
-    {ApiKey::kOffsetForLeaderEpoch, handle_offset_for_leader_epoch},
-    {ApiKey::kDescribeAcls, handle_describe_acls},
-    {ApiKey::kCreateAcls, handle_create_acls},
-    {ApiKey::kDeleteAcls, handle_delete_acls},
-    {ApiKey::kDescribeConfigs, handle_describe_configs},
-    {ApiKey::kAlterConfigs, handle_alter_configs},
-    {ApiKey::kAlterReplicaLogDirs, handle_alter_replica_log_dirs},
-    {ApiKey::kDescribeLogDirs, handle_describe_log_dirs},
-    {ApiKey::kCreatePartitions, handle_create_partitions},
-    {ApiKey::kDeleteGroups, handle_delete_groups},
-    {ApiKey::kElectLeaders, handle_elect_leaders},
-    {ApiKey::kIncrementalAlterConfigs, handle_incremental_alter_configs},
-    {ApiKey::kAlterPartitionReassignments, handle_alter_partition_reassignments},
-    {ApiKey::kListPartitionReassignments, handle_list_partition_reassignments},
-    {ApiKey::kOffsetDelete, handle_offset_delete},
-    {ApiKey::kDescribeClientQuotas, handle_describe_client_quotas},
-    {ApiKey::kAlterClientQuotas, handle_alter_client_quotas},
-    {ApiKey::kDescribeUserScramCredentials, handle_describe_user_scram_credentials},
-    {ApiKey::kDescribeQuorum, handle_describe_quorum},
-    {ApiKey::kUpdateFeatures, handle_update_features},
-    {ApiKey::kDescribeCluster, handle_broker_describe_cluster},
-    {ApiKey::kDescribeProducers, handle_describe_producers},
-    {ApiKey::kUnregisterBroker, handle_unregister_broker},
-    {ApiKey::kConsumerGroupHeartbeat, handle_consumer_group_heartbeat},
-    {ApiKey::kConsumerGroupDescribe, handle_consumer_group_describe},
-    {ApiKey::kListConfigResources, handle_list_config_resources},
-    {ApiKey::kDescribeTopicPartitions, handle_describe_topic_partitions},
-    {ApiKey::kAddRaftVoter, handle_add_raft_voter},
-    {ApiKey::kRemoveRaftVoter, handle_remove_raft_voter},
-    {ApiKey::kUnregisterController, handle_unregister_controller},
-});
+constexpr AccessRule on_config_resources(AclOperation operation) {
+  return AccessRule::each({{operation, ResourceType::kTopic},
+                           {operation, ResourceType::kGroup},
+                           {operation, ResourceType::kCluster}});
+}
+constexpr AccessRule on_topics_or_cluster(AclOperation operation) {
+  return AccessRule::each({{operation, ResourceType::kTopic}}).or_cluster(operation);
+}
 
-constexpr auto kController = std::to_array<Route>({
-    {ApiKey::kFetch, handle_metadata_fetch},
-    {ApiKey::kApiVersions, handle_controller_api_versions},
-    {ApiKey::kCreateTopics, handle_create_topics},
-    {ApiKey::kDeleteTopics, handle_delete_topics},
-    {ApiKey::kDescribeAcls, handle_describe_acls},
-    {ApiKey::kCreateAcls, handle_create_acls},
-    {ApiKey::kDeleteAcls, handle_delete_acls},
-    {ApiKey::kDescribeConfigs, handle_describe_configs},
-    {ApiKey::kAlterConfigs, handle_alter_configs},
-    {ApiKey::kCreatePartitions, handle_create_partitions},
-    {ApiKey::kElectLeaders, handle_elect_leaders},
-    {ApiKey::kIncrementalAlterConfigs, handle_incremental_alter_configs},
-    {ApiKey::kAlterPartitionReassignments, handle_alter_partition_reassignments},
-    {ApiKey::kListPartitionReassignments, handle_list_partition_reassignments},
-    {ApiKey::kAlterClientQuotas, handle_alter_client_quotas},
-    {ApiKey::kVote, handle_vote},
-    {ApiKey::kBeginQuorumEpoch, handle_begin_quorum_epoch},
-    {ApiKey::kEndQuorumEpoch, handle_end_quorum_epoch},
-    {ApiKey::kDescribeQuorum, handle_describe_quorum},
-    {ApiKey::kAlterPartition, handle_alter_partition},
-    {ApiKey::kUpdateFeatures, handle_update_features},
-    {ApiKey::kEnvelope, handle_envelope},
-    {ApiKey::kFetchSnapshot, handle_fetch_snapshot},
-    {ApiKey::kDescribeCluster, handle_controller_describe_cluster},
-    {ApiKey::kBrokerRegistration, handle_broker_registration},
-    {ApiKey::kBrokerHeartbeat, handle_broker_heartbeat},
-    {ApiKey::kUnregisterBroker, handle_unregister_broker},
-    {ApiKey::kAllocateProducerIds, handle_allocate_producer_ids},
-    {ApiKey::kControllerRegistration, handle_controller_registration},
-    {ApiKey::kAssignReplicasToDirs, handle_assign_replicas_to_dirs},
-    {ApiKey::kAddRaftVoter, handle_add_raft_voter},
-    {ApiKey::kRemoveRaftVoter, handle_remove_raft_voter},
-    {ApiKey::kUpdateRaftVoter, handle_update_raft_voter},
-    {ApiKey::kUnregisterController, handle_unregister_controller},
-});
+constexpr AccessRule kBetweenNodes = AccessRule::cluster(AclOperation::kClusterAction);
+constexpr AccessRule kDescribesCluster = AccessRule::cluster(AclOperation::kDescribe);
+constexpr AccessRule kAltersCluster = AccessRule::cluster(AclOperation::kAlter);
+constexpr AccessRule kCreatesTopics = on_topics_or_cluster(AclOperation::kCreate);
+constexpr AccessRule kDeletesTopics = on_topics_or_cluster(AclOperation::kDelete);
+constexpr AccessRule kDescribesConfigs = on_config_resources(AclOperation::kDescribeConfigs);
+constexpr AccessRule kAltersConfigs = on_config_resources(AclOperation::kAlterConfigs);
 
+constexpr auto broker_routes() {
+  using enum AclOperation;
+  using enum ResourceType;
+  return std::to_array<Route>({
+      {ApiKey::kProduce, handle_produce, AccessRule::each({{kWrite, kTransactionalId}, {kWrite, kTopic}}),
+       true},
+      // A follower needs ClusterAction, whatever it may read.
+      {ApiKey::kFetch, handle_fetch, AccessRule::each({{kRead, kTopic}}).or_cluster(kClusterAction)},
+      {ApiKey::kListOffsets, handle_list_offsets, AccessRule::each({{kDescribe, kTopic}})},
+      // Automatic creation also needs the rule of CreateTopics.
+      {ApiKey::kMetadata, handle_metadata, AccessRule::each({{kDescribe, kTopic}})},
+      {ApiKey::kOffsetCommit, handle_offset_commit, AccessRule::each({{kRead, kGroup}, {kRead, kTopic}})},
+      {ApiKey::kOffsetFetch, handle_offset_fetch,
+       AccessRule::each({{kDescribe, kGroup}, {kDescribe, kTopic}})},
+      // ClusterAction is for the keys of share groups.
+      {ApiKey::kFindCoordinator, handle_find_coordinator,
+       AccessRule::each({{kDescribe, kGroup}, {kDescribe, kTransactionalId}, {kClusterAction, kCluster}})},
+      {ApiKey::kJoinGroup, handle_join_group, AccessRule::each({{kRead, kGroup}})},
+      {ApiKey::kHeartbeat, handle_heartbeat, AccessRule::each({{kRead, kGroup}})},
+      {ApiKey::kLeaveGroup, handle_leave_group, AccessRule::each({{kRead, kGroup}})},
+      {ApiKey::kSyncGroup, handle_sync_group, AccessRule::each({{kRead, kGroup}})},
+      {ApiKey::kDescribeGroups, handle_describe_groups, AccessRule::each({{kDescribe, kGroup}})},
+      {ApiKey::kListGroups, handle_list_groups,
+       AccessRule::each({{kDescribe, kGroup}}).or_cluster(kDescribe)},
+      {ApiKey::kApiVersions, handle_broker_api_versions, AccessRule::anyone()},
+      {ApiKey::kCreateTopics, handle_timed_controller_command, kCreatesTopics},
+      {ApiKey::kDeleteTopics, handle_timed_controller_command, kDeletesTopics},
+      {ApiKey::kDeleteRecords, handle_delete_records, AccessRule::each({{kDelete, kTopic}})},
+      // IdempotentWrite is for a producer without a transactional id; Write on any topic replaces it.
+      {ApiKey::kInitProducerId, handle_init_producer_id,
+       AccessRule::each({{kWrite, kTransactionalId}, {kIdempotentWrite, kCluster}})},
+      {ApiKey::kOffsetForLeaderEpoch, handle_offset_for_leader_epoch,
+       AccessRule::each({{kDescribe, kTopic}}).or_cluster(kClusterAction)},
+      {ApiKey::kDescribeAcls, handle_describe_acls, kDescribesCluster},
+      {ApiKey::kCreateAcls, handle_create_acls, kAltersCluster},
+      {ApiKey::kDeleteAcls, handle_delete_acls, kAltersCluster},
+      {ApiKey::kDescribeConfigs, handle_describe_configs, kDescribesConfigs},
+      {ApiKey::kAlterConfigs, handle_alter_configs, kAltersConfigs},
+      {ApiKey::kAlterReplicaLogDirs, handle_alter_replica_log_dirs, kAltersCluster},
+      {ApiKey::kDescribeLogDirs, handle_describe_log_dirs, kDescribesCluster},
+      {ApiKey::kCreatePartitions, handle_timed_controller_command, AccessRule::each({{kAlter, kTopic}})},
+      {ApiKey::kDeleteGroups, handle_delete_groups, AccessRule::each({{kDelete, kGroup}})},
+      {ApiKey::kElectLeaders, handle_timed_controller_command, kAltersCluster},
+      {ApiKey::kIncrementalAlterConfigs, handle_incremental_alter_configs, kAltersConfigs},
+      {ApiKey::kAlterPartitionReassignments, handle_timed_controller_command, kAltersCluster},
+      {ApiKey::kListPartitionReassignments, handle_list_partition_reassignments, kDescribesCluster},
+      {ApiKey::kOffsetDelete, handle_offset_delete, AccessRule::each({{kDelete, kGroup}, {kRead, kTopic}})},
+      {ApiKey::kDescribeClientQuotas, handle_describe_client_quotas, AccessRule::cluster(kDescribeConfigs)},
+      {ApiKey::kAlterClientQuotas, handle_controller_command, AccessRule::cluster(kAlterConfigs)},
+      {ApiKey::kDescribeUserScramCredentials, handle_describe_user_scram_credentials, kDescribesCluster},
+      {ApiKey::kDescribeQuorum, handle_describe_quorum, kDescribesCluster},
+      {ApiKey::kUpdateFeatures, handle_controller_command, kAltersCluster},
+      {ApiKey::kDescribeCluster, handle_broker_describe_cluster, AccessRule::anyone()},
+      {ApiKey::kDescribeProducers, handle_describe_producers, AccessRule::each({{kRead, kTopic}})},
+      {ApiKey::kUnregisterBroker, handle_controller_command, kAltersCluster},
+      {ApiKey::kConsumerGroupHeartbeat, handle_consumer_group_heartbeat,
+       AccessRule::each({{kRead, kGroup}, {kDescribe, kTopic}})},
+      {ApiKey::kConsumerGroupDescribe, handle_consumer_group_describe,
+       AccessRule::each({{kDescribe, kGroup}, {kDescribe, kTopic}})},
+      {ApiKey::kListConfigResources, handle_list_config_resources, AccessRule::cluster(kDescribeConfigs)},
+      {ApiKey::kDescribeTopicPartitions, handle_describe_topic_partitions,
+       AccessRule::each({{kDescribe, kTopic}})},
+      {ApiKey::kAddRaftVoter, handle_controller_command, kAltersCluster},
+      {ApiKey::kRemoveRaftVoter, handle_controller_command, kAltersCluster},
+      {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
+  });
+}
+
+constexpr auto controller_routes() {
+  using enum AclOperation;
+  using enum ResourceType;
+  return std::to_array<Route>({
+      {ApiKey::kFetch, handle_metadata_fetch, kBetweenNodes},
+      {ApiKey::kApiVersions, handle_controller_api_versions, AccessRule::anyone()},
+      {ApiKey::kCreateTopics, handle_timed_controller_command, kCreatesTopics},
+      {ApiKey::kDeleteTopics, handle_timed_controller_command, kDeletesTopics},
+      {ApiKey::kDescribeAcls, handle_describe_acls, kDescribesCluster},
+      {ApiKey::kCreateAcls, handle_create_acls, kAltersCluster},
+      {ApiKey::kDeleteAcls, handle_delete_acls, kAltersCluster},
+      {ApiKey::kDescribeConfigs, handle_describe_configs, kDescribesConfigs},
+      {ApiKey::kAlterConfigs, handle_alter_configs, kAltersConfigs},
+      {ApiKey::kCreatePartitions, handle_timed_controller_command, AccessRule::each({{kAlter, kTopic}})},
+      {ApiKey::kElectLeaders, handle_timed_controller_command, kAltersCluster},
+      {ApiKey::kIncrementalAlterConfigs, handle_incremental_alter_configs, kAltersConfigs},
+      {ApiKey::kAlterPartitionReassignments, handle_timed_controller_command, kAltersCluster},
+      {ApiKey::kListPartitionReassignments, handle_list_partition_reassignments, kDescribesCluster},
+      {ApiKey::kAlterClientQuotas, handle_controller_command, AccessRule::cluster(kAlterConfigs)},
+      {ApiKey::kVote, handle_vote, kBetweenNodes},
+      {ApiKey::kBeginQuorumEpoch, handle_begin_quorum_epoch, kBetweenNodes},
+      {ApiKey::kEndQuorumEpoch, handle_end_quorum_epoch, kBetweenNodes},
+      {ApiKey::kDescribeQuorum, handle_describe_quorum, kDescribesCluster},
+      {ApiKey::kAlterPartition, handle_controller_command, kBetweenNodes},
+      {ApiKey::kUpdateFeatures, handle_controller_command, kAltersCluster},
+      {ApiKey::kEnvelope, handle_envelope, kBetweenNodes},
+      {ApiKey::kFetchSnapshot, handle_fetch_snapshot, kBetweenNodes},
+      {ApiKey::kDescribeCluster, handle_controller_describe_cluster, kAltersCluster},
+      {ApiKey::kBrokerRegistration, handle_controller_command, kBetweenNodes},
+      {ApiKey::kBrokerHeartbeat, handle_controller_command, kBetweenNodes},
+      {ApiKey::kUnregisterBroker, handle_controller_command, kAltersCluster},
+      {ApiKey::kAllocateProducerIds, handle_controller_command, kBetweenNodes},
+      {ApiKey::kControllerRegistration, handle_controller_command, kBetweenNodes},
+      {ApiKey::kAssignReplicasToDirs, handle_controller_command, kBetweenNodes},
+      {ApiKey::kAddRaftVoter, handle_controller_command, kAltersCluster},
+      {ApiKey::kRemoveRaftVoter, handle_controller_command, kAltersCluster},
+      {ApiKey::kUpdateRaftVoter, handle_update_raft_voter, kBetweenNodes},
+      {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
+  });
+}
+
+constexpr auto kBroker = broker_routes();
+constexpr auto kController = controller_routes();
 static_assert(std::ranges::is_sorted(kBroker, {}, &Route::key));
 static_assert(std::ranges::is_sorted(kController, {}, &Route::key));
 

@@ -80,7 +80,7 @@ class TestBench {
     services.being_created.resize(static_cast<size_t>(lanes));
     services.early_calls.resize(static_cast<size_t>(lanes));
     for (int lane = 0; lane < lanes; ++lane) services.fetch_sessions.emplace_back(10, lane, lanes);
-    peer->listener = "PLAINTEXT";
+    client->listener = "PLAINTEXT";
   }
 
   // Sends a frame from a connection on the lane; its ticket.
@@ -89,7 +89,7 @@ class TestBench {
     sink->outcomes[ticket];
     io::Lane& on = *runtime.lanes()[static_cast<size_t>(lane)];
     runtime.run_on(lane, [this, ticket, &on, copy = Buffer::copy_of(frame)] {
-      dispatcher.handle({copy, peer, &on, on.clock().now()}, Responder(sink, ticket, on));
+      dispatcher.handle({copy, client, &on, on.clock().now()}, Responder(sink, ticket, on));
     });
     return ticket;
   }
@@ -148,7 +148,7 @@ class TestBench {
   Services services;
   Dispatcher dispatcher;
   std::string client_id = "client";
-  std::shared_ptr<Peer> peer = std::make_shared<Peer>();
+  std::shared_ptr<ConnectedClient> client = std::make_shared<ConnectedClient>();
   std::shared_ptr<OutcomeSink> sink = std::make_shared<OutcomeSink>();
 
  private:

@@ -10,19 +10,16 @@ namespace moldau::api::testing {
 
 class TestGroups final : public ports::GroupsPort {
  public:
-  template <class Request, class Response>
-  using Asked = testing::Asked<ports::GroupCaller, Request, Response>;
-
   PartitionId partition_for(const io::Lane&, const TopicImage& offsets_topic,
                             std::string_view group) const override {
     return PartitionId(coordinator_partition(group, static_cast<int32_t>(offsets_topic.partitions.size())));
   }
 
-#define MOLDAU_TEST_GROUP_CALL(method, name, list)                                     \
-  void method(ports::GroupCaller caller, ports::Kept<protocol::name##Request> request, \
-              ports::Answer<protocol::name##Response> answer) override {               \
-    list.push_back({std::move(caller), std::move(request), std::move(answer)});        \
-  }                                                                                    \
+#define MOLDAU_TEST_GROUP_CALL(method, name, list)                                         \
+  void method(ports::RequestContext context, ports::Kept<protocol::name##Request> request, \
+              ports::Answer<protocol::name##Response> answer) override {                   \
+    list.push_back({std::move(context), std::move(request), std::move(answer)});           \
+  }                                                                                        \
   std::vector<Asked<protocol::name##Request, protocol::name##Response>> list;
 
   MOLDAU_TEST_GROUP_CALL(join, JoinGroup, joins)

@@ -128,117 +128,47 @@ class TestPartitions final : public ports::PartitionsPort {
 
 class TestController final : public ports::ControllerPort {
  public:
+  using Creation = Asked<protocol::CreateTopicsRequest>;
+  using Deletion = Asked<protocol::DeleteTopicsRequest>;
+  using Allocation = Asked<protocol::AllocateProducerIdsRequest>;
+
+  void execute(ports::ControllerCommand command) override {
+    bool noted = false;
+    for_each_list([&](auto& list) { noted = noted || note(command, list); });
+    if (!noted) others.push_back(std::move(command));
+  }
+  template <class Each>
+  void for_each_list(const Each& each) {
+    each(creations), each(deletions), each(growths), each(changes), each(replacements), each(elections);
+    each(allocations), each(registrations), each(unregistrations), each(heartbeats), each(isr_changes),
+        each(controller_registrations);
+  }
+
+  std::vector<Asked<protocol::CreateTopicsRequest>> creations;
+  std::vector<Asked<protocol::DeleteTopicsRequest>> deletions;
+  std::vector<Asked<protocol::CreatePartitionsRequest>> growths;
+  std::vector<Asked<protocol::IncrementalAlterConfigsRequest>> changes;
+  std::vector<Asked<protocol::AlterConfigsRequest>> replacements;
+  std::vector<Asked<protocol::ElectLeadersRequest>> elections;
+  std::vector<Asked<protocol::AllocateProducerIdsRequest>> allocations;
+  std::vector<Asked<protocol::BrokerRegistrationRequest>> registrations;
+  std::vector<Asked<protocol::UnregisterBrokerRequest>> unregistrations;
+  std::vector<Asked<protocol::BrokerHeartbeatRequest>> heartbeats;
+  std::vector<Asked<protocol::AlterPartitionRequest>> isr_changes;
+  std::vector<Asked<protocol::ControllerRegistrationRequest>> controller_registrations;
+  std::vector<ports::ControllerCommand> others;
+
+ private:
   template <class Request, class Response>
-  using Asked = testing::Asked<ports::Caller, Request, Response>;
-  using Creation = Asked<protocol::CreateTopicsRequest, protocol::CreateTopicsResponse>;
-  using Deletion = Asked<protocol::DeleteTopicsRequest, protocol::DeleteTopicsResponse>;
-  using Allocation = Asked<protocol::AllocateProducerIdsRequest, protocol::AllocateProducerIdsResponse>;
-
-  void create_topics(ports::Caller caller, ports::Kept<protocol::CreateTopicsRequest> request,
-                     ports::Answer<protocol::CreateTopicsResponse> answer) override {
-    creations.push_back({std::move(caller), std::move(request), std::move(answer)});
+  static bool note(ports::ControllerCommand& command, std::vector<Asked<Request, Response>>& list) {
+    if (command.key() != Request::kApiKey) return false;
+    list.push_back({std::move(command.context), ports::from_any<Request>(std::move(command.request)),
+                    [answer = std::move(command.answer)](Result<ports::Kept<Response>> response) mutable {
+                      if (!response) return answer(std::unexpected(response.error()));
+                      answer(ports::to_any(std::move(*response)));
+                    }});
+    return true;
   }
-  void delete_topics(ports::Caller caller, ports::Kept<protocol::DeleteTopicsRequest> request,
-                     ports::Answer<protocol::DeleteTopicsResponse> answer) override {
-    deletions.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void create_partitions(ports::Caller caller, ports::Kept<protocol::CreatePartitionsRequest> request,
-                         ports::Answer<protocol::CreatePartitionsResponse> answer) override {
-    growths.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void incremental_alter_configs(ports::Caller caller,
-                                 ports::Kept<protocol::IncrementalAlterConfigsRequest> request,
-                                 ports::Answer<protocol::IncrementalAlterConfigsResponse> answer) override {
-    changes.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void alter_configs(ports::Caller caller, ports::Kept<protocol::AlterConfigsRequest> request,
-                     ports::Answer<protocol::AlterConfigsResponse> answer) override {
-    replacements.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void elect_leaders(ports::Caller caller, ports::Kept<protocol::ElectLeadersRequest> request,
-                     ports::Answer<protocol::ElectLeadersResponse> answer) override {
-    elections.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void alter_partition_reassignments(
-      ports::Caller caller, ports::Kept<protocol::AlterPartitionReassignmentsRequest> request,
-      ports::Answer<protocol::AlterPartitionReassignmentsResponse> answer) override {
-    reassignments.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void alter_client_quotas(ports::Caller caller, ports::Kept<protocol::AlterClientQuotasRequest> request,
-                           ports::Answer<protocol::AlterClientQuotasResponse> answer) override {
-    quota_changes.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void allocate_producer_ids(ports::Caller caller, ports::Kept<protocol::AllocateProducerIdsRequest> request,
-                             ports::Answer<protocol::AllocateProducerIdsResponse> answer) override {
-    allocations.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void register_broker(ports::Caller caller, ports::Kept<protocol::BrokerRegistrationRequest> request,
-                       ports::Answer<protocol::BrokerRegistrationResponse> answer) override {
-    registrations.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void unregister_broker(ports::Caller caller, ports::Kept<protocol::UnregisterBrokerRequest> request,
-                         ports::Answer<protocol::UnregisterBrokerResponse> answer) override {
-    unregistrations.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void heartbeat(ports::Caller caller, ports::Kept<protocol::BrokerHeartbeatRequest> request,
-                 ports::Answer<protocol::BrokerHeartbeatResponse> answer) override {
-    heartbeats.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void alter_partition(ports::Caller caller, ports::Kept<protocol::AlterPartitionRequest> request,
-                       ports::Answer<protocol::AlterPartitionResponse> answer) override {
-    isr_changes.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void assign_replicas_to_dirs(ports::Caller caller,
-                               ports::Kept<protocol::AssignReplicasToDirsRequest> request,
-                               ports::Answer<protocol::AssignReplicasToDirsResponse> answer) override {
-    directory_changes.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void register_controller(ports::Caller caller, ports::Kept<protocol::ControllerRegistrationRequest> request,
-                           ports::Answer<protocol::ControllerRegistrationResponse> answer) override {
-    controller_registrations.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void unregister_controller(ports::Caller caller, ports::Kept<protocol::UnregisterControllerRequest> request,
-                             ports::Answer<protocol::UnregisterControllerResponse> answer) override {
-    controller_unregistrations.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void update_features(ports::Caller caller, ports::Kept<protocol::UpdateFeaturesRequest> request,
-                       ports::Answer<protocol::UpdateFeaturesResponse> answer) override {
-    feature_updates.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void add_raft_voter(ports::Caller caller, ports::Kept<protocol::AddRaftVoterRequest> request,
-                      ports::Answer<protocol::AddRaftVoterResponse> answer) override {
-    voters_to_add.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-  void remove_raft_voter(ports::Caller caller, ports::Kept<protocol::RemoveRaftVoterRequest> request,
-                         ports::Answer<protocol::RemoveRaftVoterResponse> answer) override {
-    voters_to_remove.push_back({std::move(caller), std::move(request), std::move(answer)});
-  }
-
-  std::vector<Creation> creations;
-  std::vector<Deletion> deletions;
-  std::vector<Allocation> allocations;
-  std::vector<Asked<protocol::BrokerRegistrationRequest, protocol::BrokerRegistrationResponse>> registrations;
-  std::vector<Asked<protocol::UnregisterBrokerRequest, protocol::UnregisterBrokerResponse>> unregistrations;
-  std::vector<Asked<protocol::BrokerHeartbeatRequest, protocol::BrokerHeartbeatResponse>> heartbeats;
-  std::vector<Asked<protocol::AlterPartitionRequest, protocol::AlterPartitionResponse>> isr_changes;
-  std::vector<Asked<protocol::AssignReplicasToDirsRequest, protocol::AssignReplicasToDirsResponse>>
-      directory_changes;
-  std::vector<Asked<protocol::ControllerRegistrationRequest, protocol::ControllerRegistrationResponse>>
-      controller_registrations;
-  std::vector<Asked<protocol::UnregisterControllerRequest, protocol::UnregisterControllerResponse>>
-      controller_unregistrations;
-  std::vector<Asked<protocol::UpdateFeaturesRequest, protocol::UpdateFeaturesResponse>> feature_updates;
-  std::vector<Asked<protocol::AddRaftVoterRequest, protocol::AddRaftVoterResponse>> voters_to_add;
-  std::vector<Asked<protocol::RemoveRaftVoterRequest, protocol::RemoveRaftVoterResponse>> voters_to_remove;
-  std::vector<Asked<protocol::AlterClientQuotasRequest, protocol::AlterClientQuotasResponse>> quota_changes;
-  std::vector<Asked<protocol::CreatePartitionsRequest, protocol::CreatePartitionsResponse>> growths;
-  std::vector<Asked<protocol::IncrementalAlterConfigsRequest, protocol::IncrementalAlterConfigsResponse>>
-      changes;
-  std::vector<Asked<protocol::AlterConfigsRequest, protocol::AlterConfigsResponse>> replacements;
-  std::vector<Asked<protocol::ElectLeadersRequest, protocol::ElectLeadersResponse>> elections;
-  std::vector<
-      Asked<protocol::AlterPartitionReassignmentsRequest, protocol::AlterPartitionReassignmentsResponse>>
-      reassignments;
 };
 
 class TestProducerIds final : public ports::ProducerIdsPort {

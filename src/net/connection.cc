@@ -24,10 +24,10 @@ size_t size_of(const api::Response& response) {
 }  // namespace
 
 Connection::Connection(ConnectionHost& host, std::unique_ptr<io::Socket> socket,
-                       std::shared_ptr<api::Peer> peer)
+                       std::shared_ptr<api::ConnectedClient> client)
     : host_(host),
       socket_(std::move(socket)),
-      peer_(std::move(peer)),
+      client_(std::move(client)),
       reader_(host.chunks(), host.max_frame_size()),
       last_activity_(host.lane().clock().now()) {}
 
@@ -39,7 +39,7 @@ void Connection::end(std::string_view reason) {
   if (!socket_) return;
   const auto self = shared_from_this();
   socket_.reset();
-  peer_->gone->store(true, std::memory_order_relaxed);
+  client_->gone->store(true, std::memory_order_relaxed);
   for (const Slot& slot : slots_) host_.responses().remove(slot.api_key, slot.response.bytes.size());
   slots_.clear();
   unanswered_ = unsent_bytes_ = 0;
@@ -104,7 +104,7 @@ bool Connection::read_once() {
     host_.first_request(*this, slots_.front().frame);
   if (!socket_) return false;
   if (!count) {
-    peer_->gone->store(true, std::memory_order_relaxed);
+    client_->gone->store(true, std::memory_order_relaxed);
     end_input(count.error().kind == io::IoError::Kind::kClosed ? std::string() : count.error().message);
   } else if (const auto& length = reader_.bad_length()) {
     refuse_length(*length);
@@ -134,7 +134,7 @@ void Connection::take_frames() {
     if (frame->size() >= 2) slot.api_key = load_be<int16_t>(frame->data());
     slot.may_overlap = host_.handler().may_overlap(*frame);
     if (host_.logger().enabled(io::Level::kDebug, kRequestLogger))
-      slot.text = std::make_unique<std::string>(api::request_text(*frame, peer_->address));
+      slot.text = std::make_unique<std::string>(api::request_text(*frame, client_));
     slot.frame = std::move(*frame);
     frames_bytes_ += slot.frame_size;
   }
@@ -207,7 +207,7 @@ void Connection::handle_ready() {
     // The handler may keep the frame for minutes. Only a produce is known to release it before it waits.
     if (!slot.may_overlap) ++exclusive_, detach(slot);
     slot.handler_called = host_.lane().clock().now();
-    host_.handler().handle(api::Request{std::move(slot.frame), peer_, &host_.lane(), last_activity_},
+    host_.handler().handle(api::Request{std::move(slot.frame), client_, &host_.lane(), last_activity_},
                            api::Responder(shared_from_this(), ticket, host_.lane()));
     if (!socket_ || ticket < first_ticket_) continue;  // the slot is gone
     if (!slot.answered) slot.began_waiting = host_.lane().clock().now();
@@ -308,7 +308,7 @@ void Connection::record(const Slot& slot, Instant finished) {
       fmt::format(
           "completed {} on listener {} in {} us (queue {}, local {}, remote {}, response queue {}, send {}); "
           "{} bytes in, {} bytes out",
-          *slot.text, peer_->listener, times.total_us, times.queue_us, times.local_us, times.remote_us,
+          *slot.text, client_->listener, times.total_us, times.queue_us, times.local_us, times.remote_us,
           times.response_queue_us, times.send_us, slot.frame_size + 4, sent_of_front_));
 }
 
@@ -380,7 +380,7 @@ bool Connection::send_front() {
   }
   if (!sent && sent.error().kind == io::IoError::Kind::kClosed) {
     output_failed_ = true;  // requests may still wait here or in the socket (N5)
-    peer_->gone->store(true, std::memory_order_relaxed);
+    client_->gone->store(true, std::memory_order_relaxed);
     return true;
   }
   if (!sent) {

@@ -63,13 +63,14 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   // How long what was in the page cache is taken to be there still.
   static constexpr Duration kPagesStay = std::chrono::seconds(1);
 
-  Connection(ConnectionHost& host, std::unique_ptr<io::Socket> socket, std::shared_ptr<api::Peer> peer);
+  Connection(ConnectionHost& host, std::unique_ptr<io::Socket> socket,
+             std::shared_ptr<api::ConnectedClient> client);
   ~Connection() override;
 
   void start() { wait_readable(); }
   void end(std::string_view reason);  // at once: drops waiting requests and unsent responses
 
-  const api::Peer& peer() const { return *peer_; }
+  const api::ConnectedClient& client() const { return *client_; }
   // A request is being handled, or waits for memory. A client that has closed is waited for only until all its requests have
   // reached the handler.
   bool busy() const {
@@ -137,7 +138,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
 
   ConnectionHost& host_;
   std::unique_ptr<io::Socket> socket_;
-  std::shared_ptr<api::Peer> peer_;
+  std::shared_ptr<api::ConnectedClient> client_;
   FrameReader reader_;
   std::deque<Slot> slots_;
   uint64_t first_ticket_ = 0;  // of slots_.front()

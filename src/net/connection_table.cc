@@ -27,10 +27,10 @@ ConnectionTable::~ConnectionTable() {
 }
 
 void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string& listener) {
-  auto peer = std::make_shared<api::Peer>();
-  peer->address = socket->peer();
-  peer->listener = listener;
-  ConnectionLimits::Entry entry{peer->address.host, listener};
+  auto client = std::make_shared<api::ConnectedClient>();
+  client->address = socket->peer();
+  client->listener = listener;
+  ConnectionLimits::Entry entry{client->address.host, listener};
   auto refusal = limits_->admit(entry);
   if (refusal && refusal->crowded && !provisional_.empty()) {
     // A node sends its first request at once, so the oldest of these is the least likely to be one.
@@ -40,10 +40,10 @@ void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string&
   if (refusal) {
     logger_.limited(
         io::Level::kWarn, "net",
-        fmt::format("closed a new connection from {}: {}", peer->address.text(), refusal->reason));
+        fmt::format("closed a new connection from {}: {}", client->address.text(), refusal->reason));
     return;
   }
-  auto connection = std::make_shared<Connection>(*this, std::move(socket), std::move(peer));
+  auto connection = std::make_shared<Connection>(*this, std::move(socket), std::move(client));
   connection->entry = std::move(entry);
   if (connection->entry.kind == ConnectionLimits::Kind::kProvisional) {
     provisional_.push_back(
@@ -112,11 +112,11 @@ void ConnectionTable::ended(Connection& connection, std::string_view reason) {
   if (!reason.empty()) {
     logger_.limited(io::Level::kWarn, "net",
                     fmt::format("closed the connection of {} on listener {}: {}",
-                                connection.peer().address.text(), connection.peer().listener, reason));
+                                connection.client().address.text(), connection.client().listener, reason));
   }
   forget_provisional(connection);
   limits_->leave(connection.entry);
-  --by_listener_[connection.peer().listener];
+  --by_listener_[connection.client().listener];
   connections_.erase(connection.place);
 }
 

@@ -1,19 +1,10 @@
 // ForwardingPort: the way of a client's request to the active controller on another node, as it came (KIP-590).
 #pragma once
 #include <functional>
-#include <string>
 
-#include "base/bytes.h"
-#include "base/result.h"
-#include "io/lane.h"
-#include "io/transport.h"
+#include "ports/request_context.h"
 
 namespace moldau::ports {
-
-struct ForwardedRequest {
-  Buffer frame;         // header and body, without the length
-  io::Endpoint client;  // who sent it
-};
 
 // The answer's header and body, without the length. Errors: REQUEST_TIMED_OUT: no controller was found in time;
 // UNSUPPORTED_VERSION: the controller can't read the request, so the client has to learn anew what is served and is
@@ -26,8 +17,8 @@ class ForwardingPort {
   // Whether this node's own controller is the active one, as the lane knows; it may have changed meanwhile, then the
   // controller answers NOT_CONTROLLER.
   virtual bool is_here(const io::Lane& lane) const = 0;
-  // From any lane; `answer` runs on `back`, once.
-  virtual void forward(io::Lane& back, ForwardedRequest request, ForwardedAnswer answer) = 0;
+  // From any lane; `answer` runs on the context's lane, once. `frame` has the header and the body, without the length.
+  virtual void forward(const RequestContext& context, Buffer frame, ForwardedAnswer answer) = 0;
 };
 
 }  // namespace moldau::ports

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "metadata/cluster_image.h"
-#include "ports/controller.h"
+#include "ports/request_context.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/heartbeat.h"
@@ -21,13 +21,6 @@
 
 namespace moldau::ports {
 
-struct GroupCaller {
-  io::Lane* lane = nullptr;  // where the answer runs
-  int16_t version = 0;       // of the request
-  std::string client_id;
-  std::string client_host;  // as Java writes an address: /127.0.0.1
-};
-
 class GroupsPort {
  public:
   virtual ~GroupsPort() = default;
@@ -37,29 +30,32 @@ class GroupsPort {
   virtual PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
                                     std::string_view group) const = 0;
 
-  virtual void join(GroupCaller, Kept<protocol::JoinGroupRequest>, Answer<protocol::JoinGroupResponse>) = 0;
-  virtual void sync(GroupCaller, Kept<protocol::SyncGroupRequest>, Answer<protocol::SyncGroupResponse>) = 0;
-  virtual void heartbeat(GroupCaller, Kept<protocol::HeartbeatRequest>,
+  virtual void join(RequestContext, Kept<protocol::JoinGroupRequest>,
+                    Answer<protocol::JoinGroupResponse>) = 0;
+  virtual void sync(RequestContext, Kept<protocol::SyncGroupRequest>,
+                    Answer<protocol::SyncGroupResponse>) = 0;
+  virtual void heartbeat(RequestContext, Kept<protocol::HeartbeatRequest>,
                          Answer<protocol::HeartbeatResponse>) = 0;
   // `members` is filled in, whatever the version.
-  virtual void leave(GroupCaller, Kept<protocol::LeaveGroupRequest>,
+  virtual void leave(RequestContext, Kept<protocol::LeaveGroupRequest>,
                      Answer<protocol::LeaveGroupResponse>) = 0;
   // Topics are known to exist, and have names and ids.
-  virtual void commit(GroupCaller, Kept<protocol::OffsetCommitRequest>,
+  virtual void commit(RequestContext, Kept<protocol::OffsetCommitRequest>,
                       Answer<protocol::OffsetCommitResponse>) = 0;
-  virtual void delete_offsets(GroupCaller, Kept<protocol::OffsetDeleteRequest>,
+  virtual void delete_offsets(RequestContext, Kept<protocol::OffsetDeleteRequest>,
                               Answer<protocol::OffsetDeleteResponse>) = 0;
 
   // For several groups, which may be on several lanes: each has its own error in the response.
   // `groups` is filled in, whatever the version; topics have names.
-  virtual void fetch(GroupCaller, Kept<protocol::OffsetFetchRequest>,
+  virtual void fetch(RequestContext, Kept<protocol::OffsetFetchRequest>,
                      Answer<protocol::OffsetFetchResponse>) = 0;
-  virtual void describe(GroupCaller, Kept<protocol::DescribeGroupsRequest>,
+  virtual void describe(RequestContext, Kept<protocol::DescribeGroupsRequest>,
                         Answer<protocol::DescribeGroupsResponse>) = 0;
-  virtual void remove(GroupCaller, Kept<protocol::DeleteGroupsRequest>,
+  virtual void remove(RequestContext, Kept<protocol::DeleteGroupsRequest>,
                       Answer<protocol::DeleteGroupsResponse>) = 0;
   // All groups of this broker; states_filter counts, types_filter is the caller's to deal with.
-  virtual void list(GroupCaller, Kept<protocol::ListGroupsRequest>, Answer<protocol::ListGroupsResponse>) = 0;
+  virtual void list(RequestContext, Kept<protocol::ListGroupsRequest>,
+                    Answer<protocol::ListGroupsResponse>) = 0;
 };
 
 }  // namespace moldau::ports

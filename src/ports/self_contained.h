@@ -2,7 +2,7 @@
 #pragma once
 #include <utility>
 
-#include "ports/controller.h"
+#include "ports/kept.h"
 #include "protocol/copy_views.h"
 
 namespace moldau::ports {

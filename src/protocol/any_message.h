@@ -1,7 +1,8 @@
-// AnyMessage: a struct of a type that is known only as a MessageInfo. For tools and tests.
+// AnyMessage: a struct of a type that is known only as a MessageInfo.
 #pragma once
 #include <utility>
 
+#include "base/assert.h"
 #include "protocol/message.h"
 
 namespace moldau::protocol {
@@ -18,6 +19,11 @@ class AnyMessage {
   const MessageInfo& info() const { return *info_; }
   void* get() { return p_; }
   const void* get() const { return p_; }
+  template <Message T>
+  T& as() {
+    ASSERT(info_ == &T::kInfo);
+    return *static_cast<T*>(p_);
+  }
 
  private:
   const MessageInfo* info_;

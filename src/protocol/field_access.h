@@ -23,6 +23,14 @@ const T& as(const void* p) {
   return *static_cast<const T*>(p);
 }
 
+// The top-level field with that JSON name, which is an integer of type T; null if the message has none.
+template <class T>
+T* top_level_field(const MessageInfo& info, void* message, std::string_view name) {
+  for (const FieldInfo& field : info.root->all())
+    if (field.name == name) return &as<T>(member(message, field));
+  return nullptr;
+}
+
 // Calls f with a null pointer of the type that a scalar of `type` has in memory.
 template <class F>
 decltype(auto) with_scalar(FieldType type, F&& f) {

@@ -9,8 +9,9 @@
 namespace moldau::api {
 namespace {
 
-constexpr auto kDisabled = static_cast<int16_t>(ErrorCode::kSecurityDisabled);
-constexpr std::string_view kNoAuthorizer = "No Authorizer is configured.";
+Error no_authorizer() {
+  return {ErrorCode::kSecurityDisabled, "No Authorizer is configured."};
+}
 
 template <class Filter>
 bool has_unknown(const Filter& f) {
@@ -24,10 +25,7 @@ void handle_describe_acls(Services&, Call call) {
   const auto request = call.decode<protocol::DescribeAclsRequest>();
   if (!request) return;
   if (has_unknown(*request)) return call.close("a DescribeAcls request with an unknown element");
-  protocol::DescribeAclsResponse response;
-  response.error_code = kDisabled;
-  response.error_message = kNoAuthorizer;
-  call.reply(response);
+  call.refuse(*request, no_authorizer());
 }
 
 void handle_create_acls(Services&, Call call) {
@@ -38,13 +36,7 @@ void handle_create_acls(Services&, Call call) {
                c.permission_type == 0;
       }))
     return call.close("a CreateAcls request with an unknown element");
-  protocol::CreateAclsResponse response;
-  for (size_t i = 0; i < request->creations.size(); ++i) {
-    auto& result = response.results.emplace_back();
-    result.error_code = kDisabled;
-    result.error_message = kNoAuthorizer;
-  }
-  call.reply(response);
+  call.refuse(*request, no_authorizer());
 }
 
 void handle_delete_acls(Services&, Call call) {
@@ -52,13 +44,7 @@ void handle_delete_acls(Services&, Call call) {
   if (!request) return;
   if (std::ranges::any_of(request->filters, [](const auto& f) { return has_unknown(f); }))
     return call.close("a DeleteAcls request with an unknown element");
-  protocol::DeleteAclsResponse response;
-  for (size_t i = 0; i < request->filters.size(); ++i) {
-    auto& result = response.filter_results.emplace_back();
-    result.error_code = kDisabled;
-    result.error_message = kNoAuthorizer;
-  }
-  call.reply(response);
+  call.refuse(*request, no_authorizer());
 }
 
 }  // namespace moldau::api

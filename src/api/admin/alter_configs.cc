@@ -11,6 +11,7 @@
 #include "config/dynamic_broker.h"
 #include "config/value.h"
 #include "protocol/messages/alter_configs.h"
+#include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::api {
 namespace {
@@ -25,7 +26,6 @@ struct Kind;
 template <>
 struct Kind<protocol::IncrementalAlterConfigsRequest> {
   using Response = protocol::IncrementalAlterConfigsResponse;
-  static constexpr auto kOperation = &ports::ControllerPort::incremental_alter_configs;
 
   template <class Entry>
   static bool may_be_null(const Entry& entry) {
@@ -58,7 +58,6 @@ struct Kind<protocol::IncrementalAlterConfigsRequest> {
 template <>
 struct Kind<protocol::AlterConfigsRequest> {
   using Response = protocol::AlterConfigsResponse;
-  static constexpr auto kOperation = &ports::ControllerPort::alter_configs;
 
   template <class Entry>
   static bool may_be_null(const Entry&) {
@@ -187,6 +186,7 @@ void handle(Services& services, Call call) {
   if (rest.resources.empty()) return reply<Response>(call, *outcomes);
 
   const auto succeed = [outcomes](Call& open, const Response& response) {
+    open.throttle(response.throttle_time_ms);
     // Kafka's controller responds in any order.
     std::map<std::pair<int8_t, std::string_view>, size_t> rows;
     for (size_t i = 0; i < response.responses.size(); ++i)
@@ -213,8 +213,12 @@ void handle(Services& services, Call call) {
       if (!outcome.done) outcome.done = std::unexpected(error);
     reply<Response>(open, *outcomes);
   };
-  forward(services, std::move(call), std::move(rest), kForwardTimeoutMs, Kind<Request>::kOperation, succeed,
-          refuse);
+  ports::KeptAny command = ports::to_any(ports::Kept<Request>{std::move(rest), call.frame(), {}});
+  submit_to_controller(services, std::move(call), std::move(command), kForwardTimeoutMs,
+                       [succeed, refuse](Call& open, Result<ports::KeptAny> response) {
+                         if (!response) return refuse(open, response.error());
+                         succeed(open, response->message.as<Response>());
+                       });
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 
 #include "config/alteration.h"
 #include "config/value.h"
-#include "ports/client_text.h"
 
 namespace moldau::api {
 namespace {
@@ -56,7 +55,7 @@ Status alter_loggers(Services& services, const Call& call, std::string_view brok
         io::Level::kInfo, "api",
         fmt::format("set the level of logger {} to {}; cause: {} request from {}", operation.name,
                     set ? operation.value.value_or("") : "that of root", call.api().name,
-                    ports::client_text(call.client_id(), call.peer().address)));
+                    call.context().sender_text()));
     services.configs.set_logger(operation.name, set ? operation.value : std::nullopt);
   }
   return {};

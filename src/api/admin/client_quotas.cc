@@ -2,15 +2,12 @@
 
 #include <set>
 
-#include "api/forward.h"
-#include "protocol/messages/alter_client_quotas.h"
+#include "api/services.h"
 #include "protocol/messages/describe_client_quotas.h"
 
 namespace moldau::api {
 namespace {
 
-using protocol::AlterClientQuotasRequest;
-using protocol::AlterClientQuotasResponse;
 using protocol::DescribeClientQuotasRequest;
 using protocol::DescribeClientQuotasResponse;
 
@@ -74,14 +71,9 @@ Result<Filter> read_filter(const DescribeClientQuotasRequest& request) {
 void handle_describe_client_quotas(Services& services, Call call) {
   const auto request = call.decode<DescribeClientQuotasRequest>();
   if (!request) return;
-  DescribeClientQuotasResponse response;
   const Result<Filter> filter = read_filter(*request);
-  if (!filter) {
-    response.error_code = static_cast<int16_t>(filter.error().code);
-    response.error_message = filter.error().message;
-    response.entries = std::nullopt;
-    return call.reply(response);
-  }
+  if (!filter) return call.refuse_whole(filter.error());
+  DescribeClientQuotasResponse response;
   response.entries.emplace();
   const ClusterImage& image = services.image(call.lane());
   image.client_quotas().for_each([&](const QuotaEntity& entity, const QuotaValues& values) {
@@ -96,35 +88,6 @@ void handle_describe_client_quotas(Services& services, Call call) {
     values.for_each([&](const std::string& key, double value) { entry.values.push_back({key, value}); });
   });
   call.reply(response);
-}
-
-void handle_alter_client_quotas(Services& services, Call call) {
-  auto request = call.decode<AlterClientQuotasRequest>();
-  if (!request) return;
-  auto named = std::make_shared<std::vector<QuotaEntity>>();
-  for (const auto& entry : request->entries) {
-    QuotaEntity& entity = named->emplace_back();
-    for (const auto& e : entry.entity)
-      entity[std::string(e.entity_type)] =
-          e.entity_name ? std::optional<std::string>(*e.entity_name) : std::nullopt;
-  }
-  forward(services, std::move(call), std::move(*request), kForwardTimeoutMs,
-          &ports::ControllerPort::alter_client_quotas, [named](Call& open, const Error& error) {
-            AlterClientQuotasResponse response;
-            for (const QuotaEntity& entity : *named) {
-              auto& entry = response.entries.emplace_back();
-              entry.error_code = static_cast<int16_t>(error.code);
-              entry.error_message = std::nullopt;
-              if (!error.message.empty()) entry.error_message = error.message;
-              for (const auto& [type, name] : entity) {
-                auto& e = entry.entity.emplace_back();
-                e.entity_type = type;
-                e.entity_name = std::nullopt;
-                if (name) e.entity_name = *name;
-              }
-            }
-            open.reply(response);
-          });
 }
 
 }  // namespace moldau::api

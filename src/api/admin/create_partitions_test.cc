@@ -1,5 +1,3 @@
-#include "api/admin/create_partitions.h"
-
 #include <gtest/gtest.h>
 
 #include "api/test_bench.h"

@@ -1,5 +1,3 @@
-#include "api/admin/create_topics.h"
-
 #include <gtest/gtest.h>
 
 #include "api/test_bench.h"
@@ -28,8 +26,8 @@ TEST(CreateTopicsTest, GoesToTheControllerAndComesBackInEveryVersion) {
       const uint64_t ticket = bench.send(request, version);
       auto& asked = bench.controller.creations.at(0);
       EXPECT_TRUE(asked.request.message == request);
-      EXPECT_EQ(asked.caller.version, version);
-      EXPECT_EQ(asked.caller.lane, bench.runtime.lanes()[0]);
+      EXPECT_EQ(asked.context.version, version);
+      EXPECT_EQ(asked.context.lane, bench.runtime.lanes()[0]);
 
       CreateTopicsResponse response;
       auto& topic = response.topics.emplace_back();

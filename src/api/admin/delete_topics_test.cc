@@ -1,5 +1,3 @@
-#include "api/admin/delete_topics.h"
-
 #include <gtest/gtest.h>
 
 #include "api/test_bench.h"
@@ -32,7 +30,7 @@ TEST(DeleteTopicsTest, GoesToTheControllerAndComesBackInEveryVersion) {
       const uint64_t ticket = bench.send(request, version);
       auto& asked = bench.controller.deletions.at(0);
       EXPECT_TRUE(asked.request.message == request);
-      EXPECT_EQ(asked.caller.version, version);
+      EXPECT_EQ(asked.context.version, version);
 
       DeleteTopicsResponse response;
       response.responses.push_back({"a", topic_id(1), 0, std::nullopt});

@@ -31,10 +31,7 @@ void handle_list_config_resources(Services& services, Call call) {
   const auto is_known = [](int8_t type) {
     return std::ranges::find(kTypes, static_cast<ConfigType>(type)) != std::end(kTypes);
   };
-  if (!std::ranges::all_of(types, is_known)) {
-    response.error_code = static_cast<int16_t>(ErrorCode::kUnsupportedVersion);
-    return call.reply(response);
-  }
+  if (!std::ranges::all_of(types, is_known)) return call.refuse_whole({ErrorCode::kUnsupportedVersion});
   const ClusterImage& image = services.image(call.lane());
   std::vector<std::string> nodes;
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {

@@ -1,45 +1,13 @@
 #include "api/admin/reassignments.h"
 
-#include "api/forward.h"
 #include "api/repeats.h"
-#include "protocol/messages/alter_partition_reassignments.h"
+#include "api/services.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::api {
 
-using protocol::AlterPartitionReassignmentsRequest;
-using protocol::AlterPartitionReassignmentsResponse;
 using protocol::ListPartitionReassignmentsRequest;
 using protocol::ListPartitionReassignmentsResponse;
-
-void handle_alter_partition_reassignments(Services& services, Call call) {
-  auto request = call.decode<AlterPartitionReassignmentsRequest>();
-  if (!request) return;
-  auto named = std::make_shared<std::vector<std::pair<std::string, std::vector<int32_t>>>>();
-  for (const auto& topic : request->topics) {
-    auto& indexes = named->emplace_back(std::string(topic.name), std::vector<int32_t>()).second;
-    for (const auto& partition : topic.partitions) indexes.push_back(partition.partition_index);
-  }
-  const int32_t timeout_ms = request->timeout_ms;
-  forward(services, std::move(call), std::move(*request), timeout_ms,
-          &ports::ControllerPort::alter_partition_reassignments, [named](Call& open, const Error& error) {
-            AlterPartitionReassignmentsResponse response;
-            response.error_code = static_cast<int16_t>(error.code);
-            response.error_message = std::nullopt;
-            if (!error.message.empty()) response.error_message = error.message;
-            for (const auto& [topic, indexes] : *named) {
-              auto& answers = response.responses.emplace_back();
-              answers.name = topic;
-              for (int32_t index : indexes) {
-                auto& answer = answers.partitions.emplace_back();
-                answer.partition_index = index;
-                answer.error_code = response.error_code;
-                answer.error_message = response.error_message;
-              }
-            }
-            open.reply(response);
-          });
-}
 
 namespace {
 
@@ -62,10 +30,6 @@ void handle_list_partition_reassignments(Services& services, Call call) {
   if (!request) return;
   ListPartitionReassignmentsResponse response;
   response.error_message = std::nullopt;
-  if (call.refusal()) {
-    response.error_code = static_cast<int16_t>(call.refusal()->code);
-    return call.reply(response);
-  }
   const ClusterImage& image = services.image(call.lane());
   if (request->topics) {
     drop_excess_repeats<std::pair<int32_t, std::string_view>>([&](const auto& drop) {

@@ -69,13 +69,11 @@ void answer(Services& services, Call call, protocol::ListenerKind kind) {
   if (!request) return;
   ApiVersionsResponse response;
   if (const ErrorCode error = check(services, call.lane(), *request, call.version(), kind);
-      error != ErrorCode::kNone) {
-    response.error_code = static_cast<int16_t>(error);
-    return call.reply(response);
-  }
+      error != ErrorCode::kNone)
+    return call.refuse_whole({error});
   if (call.version() >= 3) {
-    call.peer().client_software = request->client_software_name;
-    call.peer().client_version = request->client_software_version;
+    call.client().client_software = request->client_software_name;
+    call.client().client_version = request->client_software_version;
   }
   add_apis(response, kind, services.unstable_api_versions);
   add_features(response, services.image(call.lane()), services.quorum.kraft_version(call.lane()),

@@ -75,8 +75,8 @@ TEST_F(ApiVersionsTest, FeaturesFromVersion3) {
 
 TEST_F(ApiVersionsTest, RemembersTheClientsSoftware) {
   bench.ask(from("librdkafka", "2.3.0"), 3);
-  EXPECT_EQ(bench.peer->client_software, "librdkafka");
-  EXPECT_EQ(bench.peer->client_version, "2.3.0");
+  EXPECT_EQ(bench.client->client_software, "librdkafka");
+  EXPECT_EQ(bench.client->client_version, "2.3.0");
 }
 
 TEST_F(ApiVersionsTest, NamesOfSoftwareHaveLettersAndDigitsAndDotsAndDashesBetween) {

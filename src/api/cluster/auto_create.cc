@@ -63,13 +63,14 @@ void log_outcome(io::Logger& logger, const Result<ports::Kept<CreateTopicsRespon
 
 }  // namespace
 
-void create_missing_topics(Services& services, io::Lane& lane, const std::vector<std::string_view>& names,
-                           std::optional<ports::Client> client, io::Task done) {
+void create_missing_topics(Services& services, ports::RequestContext context,
+                           const std::vector<std::string_view>& names, io::Task done) {
   ports::Kept<CreateTopicsRequest> request;
   request.message.timeout_ms = services.auto_create.request_timeout_ms;
   for (std::string_view name : names) add_topic(request, services.auto_create, name);
-  services.controller.create_topics(
-      {&lane, kRequestVersion, {}, std::move(client)}, std::move(request),
+  context.version = kRequestVersion;
+  services.controller.submit(
+      std::move(context), std::move(request),
       [&services, done = std::move(done)](Result<ports::Kept<CreateTopicsResponse>> answer) mutable {
         log_outcome(services.runtime.logger(), answer);
         done();

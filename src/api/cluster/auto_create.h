@@ -26,10 +26,10 @@ struct AutoCreateOptions {
 };
 
 // Asks the controller for the topics, of legal names, one at least, for a client or for this broker itself. `done` runs on
-// `lane`, once, when the controller has answered: what exists by then is in the lane's image, or will be shortly if the
+// the context's lane, once, when the controller has answered: what exists by then is in the lane's image, or will be shortly if the
 // controller is on another node. That another request created one meanwhile is no error; what can't be created goes to the
 // log, as in Kafka.
-void create_missing_topics(Services& services, io::Lane& lane, const std::vector<std::string_view>& names,
-                           std::optional<ports::Client> client, io::Task done);
+void create_missing_topics(Services& services, ports::RequestContext context,
+                           const std::vector<std::string_view>& names, io::Task done);
 
 }  // namespace moldau::api

@@ -13,7 +13,7 @@ template <class Request>
 ports::ClusterClaim cluster_claim(Call& call, const Request& request) {
   ports::ClusterClaim claim;
   if (request.cluster_id) claim.cluster_id = std::string(*request.cluster_id);
-  claim.of_moldau = call.peer().client_software == kPeerSoftware;
+  claim.of_moldau = call.client().client_software == kPeerSoftware;
   return claim;
 }
 

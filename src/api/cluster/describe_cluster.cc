@@ -36,13 +36,6 @@ Status check(const DescribeClusterRequest& request, int16_t version, EndpointTyp
                           name_of(asked)));
 }
 
-void refuse(Call& call, const Error& error) {
-  DescribeClusterResponse response;
-  response.error_code = static_cast<int16_t>(error.code);
-  response.error_message = error.message;
-  call.reply(response);
-}
-
 void add_node(DescribeClusterResponse& response, BrokerId id, const RegisteredListener& at,
               const std::optional<std::string>& rack, bool fenced) {
   auto& node = response.brokers.emplace_back();
@@ -89,12 +82,12 @@ void handle_broker_describe_cluster(Services& services, Call call) {
   const auto request = call.decode<DescribeClusterRequest>();
   if (!request) return;
   if (const Status fits = check(*request, call.version(), EndpointType::kBroker); !fits)
-    return refuse(call, fits.error());
+    return call.refuse_whole(fits.error());
   DescribeClusterResponse response;
   std::vector<BrokerId> unfenced;
   services.image(call.lane()).brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     if (!broker.fenced) unfenced.push_back(id);
-    const RegisteredListener* at = broker.listener(call.peer().listener);
+    const RegisteredListener* at = broker.listener(call.client().listener);
     if (at && (!broker.fenced || request->include_fenced_brokers))
       add_node(response, id, *at, broker.rack, broker.fenced);
   });
@@ -110,21 +103,23 @@ void handle_controller_describe_cluster(Services& services, Call call) {
   if (!knows_cluster(services, call.lane())) {
     if (call.lane().clock().now() - call.received() < kWaitAtMost)
       return wait_for_cluster(services, std::move(call));
-    return refuse(call, {ErrorCode::kRequestTimedOut,
-                         "This controller does not know its cluster id yet. It is waiting for the "
-                         "metadata log"});
+    return call.refuse_whole({ErrorCode::kRequestTimedOut,
+                              "This controller does not know its cluster id yet. It is waiting for the "
+                              "metadata log"});
   }
   const ClusterImage& image = services.image(call.lane());
   if (!image.metadata_version().controller_registration) {
-    return refuse(call, {ErrorCode::kUnsupportedVersion,
-                         "Controllers can't be described at the cluster's metadata.version; send the request "
-                         "to a broker, or raise it with kafka-features upgrade"});
+    return call.refuse_whole(
+        {ErrorCode::kUnsupportedVersion,
+         "Controllers can't be described at the cluster's metadata.version; send the request "
+         "to a broker, or raise it with kafka-features upgrade"});
   }
   if (const Status fits = check(*request, call.version(), EndpointType::kController); !fits)
-    return refuse(call, fits.error());
+    return call.refuse_whole(fits.error());
   DescribeClusterResponse response;
   image.controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
-    const auto at = std::ranges::find(controller.listeners, call.peer().listener, &RegisteredListener::name);
+    const auto at =
+        std::ranges::find(controller.listeners, call.client().listener, &RegisteredListener::name);
     if (at != controller.listeners.end()) add_node(response, id, *at, std::nullopt, false);
   });
   answer(services, call, *request, EndpointType::kController, services.quorum.leader(call.lane()),

@@ -65,7 +65,7 @@ TEST(DescribeClusterTest, TheControllerIsAnUnfencedBrokerThatIsListed) {
 
 TEST(DescribeClusterTest, AControllerTellsOfControllers) {
   TestBench bench(protocol::ListenerKind::kController);
-  bench.peer->listener = "CONTROLLER";
+  bench.client->listener = "CONTROLLER";
   bench.images.image = nodes().take();
   bench.quorum.id = BrokerId(7);
   DescribeClusterRequest request;
@@ -121,7 +121,7 @@ TEST(DescribeClusterTest, ControllersAreUnknownAtOldMetadataVersions) {
 TEST(DescribeClusterTest, AControllerWaitsForTheClustersId) {
   TestBench bench(protocol::ListenerKind::kController);
   bench.services.node.cluster_id = "";
-  bench.peer->listener = "CONTROLLER";
+  bench.client->listener = "CONTROLLER";
   bench.images.image = std::make_shared<ClusterImage>();
   DescribeClusterRequest request;
   request.endpoint_type = 2;

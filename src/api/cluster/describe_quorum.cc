@@ -46,11 +46,9 @@ void put(Replicas& out, const std::vector<ports::QuorumReplica>& replicas) {
 }
 
 void answer(Call& call, const Services& services, const ports::QuorumState& state) {
+  if (state.leader != services.node.id)  // only the leader knows how far the others are
+    return call.refuse_whole({ErrorCode::kNotLeaderOrFollower});
   DescribeQuorumResponse response;
-  if (state.leader != services.node.id) {  // only the leader knows how far the others are
-    response.error_code = static_cast<int16_t>(ErrorCode::kNotLeaderOrFollower);
-    return call.reply(response);
-  }
   const ClusterImage& image = services.image(call.lane());
   auto& topic = response.topics.emplace_back();
   topic.topic_name = kClusterMetadataTopic;
@@ -76,11 +74,6 @@ void answer(Call& call, const Services& services, const ports::QuorumState& stat
 void handle_describe_quorum(Services& services, Call call) {
   const auto request = call.decode<DescribeQuorumRequest>();
   if (!request) return;
-  if (call.refusal()) {
-    DescribeQuorumResponse response;
-    response.error_code = static_cast<int16_t>(call.refusal()->code);
-    return call.reply(response);
-  }
   if (!asks_for_the_quorum(*request)) return call.reply(refusal(*request));
   io::Lane& lane = call.lane();
   auto open = std::make_shared<Call>(std::move(call));

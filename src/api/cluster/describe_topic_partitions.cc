@@ -82,7 +82,7 @@ class Page {
     return rest ? end_at(name, *rest) : true;
   }
 
-  const DescribeTopicPartitionsResponse& response() const { return response_; }
+  DescribeTopicPartitionsResponse& response() { return response_; }
 
  private:
   bool end_at(std::string_view topic, int32_t partition) {
@@ -98,27 +98,17 @@ class Page {
   DescribeTopicPartitionsResponse response_;
 };
 
-void refuse(Call& call, const DescribeTopicPartitionsRequest& request) {
-  DescribeTopicPartitionsResponse response;
-  for (const auto& asked : request.topics) {
-    DescribedTopic& topic = response.topics.emplace_back();
-    topic.name = asked.name;
-    topic.error_code = static_cast<int16_t>(ErrorCode::kInvalidRequest);
-  }
-  call.reply(response);
-}
-
 }  // namespace
 
 void handle_describe_topic_partitions(Services& services, Call call) {
   const auto request = call.decode<DescribeTopicPartitionsRequest>();
   if (!request) return;
-  if (!is_valid(*request)) return refuse(call, *request);
+  if (!is_valid(*request)) return call.refuse(*request, {ErrorCode::kInvalidRequest});
   const ClusterImage& image = services.image(call.lane());
   const Start start = start_of(*request);
   const int32_t limit =
       std::max(1, std::min(request->response_partition_limit, services.max_described_partitions));
-  Page page(image, call.peer().listener, static_cast<size_t>(limit));
+  Page page(image, call.client().listener, static_cast<size_t>(limit));
   const auto take = [&](std::string_view name) {
     return page.take(name, name == start.topic ? start.partition : 0);
   };

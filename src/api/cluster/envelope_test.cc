@@ -76,9 +76,9 @@ TEST_F(EnvelopeTest, TheRequestInsideIsHandledAndItsAnswerTravelsBackInside) {
   ASSERT_EQ(bench.controller.creations.size(), 1u);
   const auto& asked = bench.controller.creations[0];
   EXPECT_EQ(asked.request.message.topics.at(0).name, "orders");
-  EXPECT_EQ(asked.caller.version, 6);
-  EXPECT_EQ(asked.caller.client->address.host, "10.1.2.3");
-  EXPECT_EQ(asked.caller.client->id, "shop");
+  EXPECT_EQ(asked.context.version, 6);
+  EXPECT_EQ(asked.context.client->address.host, "10.1.2.3");
+  EXPECT_EQ(asked.context.client_id, "shop");
   CreateTopicsResponse created;
   created.topics.emplace_back().name = "orders";
   bench.controller.creations[0].succeed(created);
@@ -117,7 +117,15 @@ TEST_F(EnvelopeTest, WhatIsWrongWithTheEnvelope) {
 
 TEST_F(EnvelopeTest, IPv6ClientsAreKnownByTheirAddress) {
   send(inner(creation(), 6), principal(), std::string(15, '\0') + "\x01");
-  EXPECT_EQ(bench.controller.creations.at(0).caller.client->address.host, "::1");
+  EXPECT_EQ(bench.controller.creations.at(0).context.client->address.host, "::1");
+}
+
+TEST_F(EnvelopeTest, ThePrincipalReachesTheController) {
+  const ports::Principal alice{"User", "alice", true};
+  ASSERT_EQ(alice.serialize(), std::string("\0\0\5User\6alice\1\0", 15));
+  send(inner(creation(), 6), alice.serialize(), "\x0a\x01\x02\x03");
+  EXPECT_EQ(bench.controller.creations.at(0).context.client->principal, alice);
+  EXPECT_EQ(bench.client->principal, ports::Principal()) << "the connection keeps its own";
 }
 
 TEST_F(EnvelopeTest, ABrokersListenerDoesNotServeIt) {
@@ -130,19 +138,21 @@ TEST_F(EnvelopeTest, ABrokersListenerDoesNotServeIt) {
 class TestForwarding final : public ports::ForwardingPort {
  public:
   bool is_here(const io::Lane&) const override { return here; }
-  void forward(io::Lane&, ports::ForwardedRequest request, ports::ForwardedAnswer answer) override {
-    requests.push_back(std::move(request));
+  void forward(const ports::RequestContext& context, Buffer frame, ports::ForwardedAnswer answer) override {
+    contexts.push_back(context);
+    requests.push_back(std::move(frame));
     answers.push_back(std::move(answer));
   }
   bool here = false;
-  std::vector<ports::ForwardedRequest> requests;
+  std::vector<ports::RequestContext> contexts;
+  std::vector<Buffer> requests;
   std::vector<ports::ForwardedAnswer> answers;
 };
 
 struct PassOnTest : ::testing::Test {
   PassOnTest() {
     bench.services.forwarding = &forwarding;
-    bench.peer->address = {"10.1.2.3", 4};
+    bench.client->address = {"10.1.2.3", 4};
   }
   static CreateTopicsRequest creation() { return EnvelopeTest::creation(); }
   void answer(Result<Buffer> with) {
@@ -156,8 +166,8 @@ TEST_F(PassOnTest, ARequestGoesAsItCameAndItsAnswerComesBack) {
   const uint64_t ticket = bench.send(creation(), 6);
   ASSERT_EQ(forwarding.requests.size(), 1u);
   EXPECT_TRUE(bench.controller.creations.empty());
-  EXPECT_EQ(forwarding.requests[0].client, (io::Endpoint{"10.1.2.3", 4}));
-  protocol::Decoder in(forwarding.requests[0].frame);
+  EXPECT_EQ(forwarding.contexts[0].client->address, (io::Endpoint{"10.1.2.3", 4}));
+  protocol::Decoder in(forwarding.requests[0]);
   const auto head = protocol::decode_request_header(in);
   EXPECT_EQ(head->header.correlation_id, TestBench::kCorrelationId);
   EXPECT_EQ(head->header.client_id, "client");
@@ -221,7 +231,16 @@ TEST_F(PassOnTest, BrokersDoTheirPartOfConfigurationsFirst) {
   bench.send(request, 1);
   EXPECT_TRUE(forwarding.requests.empty());
   ASSERT_EQ(bench.controller.changes.size(), 1u);
-  EXPECT_EQ(bench.controller.changes[0].caller.client->id, "client");
+  EXPECT_EQ(bench.controller.changes[0].context.client_id, "client");
+}
+
+TEST_F(PassOnTest, TheControllersThrottleTimeReachesTheClient) {
+  protocol::IncrementalAlterConfigsRequest request;
+  request.resources.push_back(
+      {.resource_type = static_cast<int8_t>(ConfigType::kTopic), .resource_name = "orders"});
+  const uint64_t ticket = bench.send(request, 1);
+  bench.controller.changes.at(0).succeed({.throttle_time_ms = 250});
+  EXPECT_EQ(bench.answer<protocol::IncrementalAlterConfigsResponse>(ticket, 1).throttle_time_ms, 250);
 }
 
 }  // namespace

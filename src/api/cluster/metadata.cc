@@ -5,7 +5,6 @@
 
 #include "api/cluster/authorized_operations.h"
 #include "api/cluster/partition_view.h"
-#include "api/pass_on.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/metadata.h"
@@ -29,7 +28,7 @@ struct Wanted {
 struct Manner {
   Manner(const Call& call, const MetadataRequest& request)
       : version(call.version()),
-        listener(call.peer().listener),
+        listener(call.client().listener),
         topic_operations(version >= 8 && request.include_topic_authorized_operations),
         cluster_operations(version >= 8 && version <= 10 && request.include_cluster_authorized_operations) {}
 
@@ -193,16 +192,7 @@ void answer(Services& services, Call& call, const Wanted& wanted, const Manner& 
 
 // From version 12 on, where a null name as such is legal, Kafka trips over one without an id.
 void refuse(Call& call, const MetadataRequest& request) {
-  MetadataResponse response;
-  response.error_code =
-      static_cast<int16_t>(call.version() < 12 ? ErrorCode::kInvalidRequest : ErrorCode::kUnknownServerError);
-  for (const auto& asked : *request.topics) {
-    MetadataTopic& topic = response.topics.emplace_back();
-    topic.error_code = response.error_code;
-    topic.name = asked.name.value_or(std::string_view{});
-    topic.topic_id = asked.topic_id;
-  }
-  call.reply(response);
+  call.refuse(request, {call.version() < 12 ? ErrorCode::kInvalidRequest : ErrorCode::kUnknownServerError});
 }
 
 // Each topic once, however many clients ask for it meanwhile.
@@ -215,7 +205,7 @@ void create_behind(Services& services, const Call& call, const std::vector<std::
   }
   if (names.empty()) return;
   const std::vector<std::string_view> views(names.begin(), names.end());
-  create_missing_topics(services, lane, views, client_of(call), [&underway, names = std::move(names)] {
+  create_missing_topics(services, call.context(), views, [&underway, names = std::move(names)] {
     for (const std::string& name : names) underway.erase(name);
   });
 }

@@ -61,14 +61,8 @@ ports::MetadataFetch to_port(const FetchRequest& request, const FetchRequest::Fe
   return fetch;
 }
 
-void refuse_fetch(Call& call, ErrorCode error) {
-  FetchResponse response;
-  response.error_code = code(error);
-  call.reply(response);
-}
-
 void answer_fetch(Call& call, ports::MetadataFetched fetched) {
-  if (fetched.error == ErrorCode::kInconsistentClusterId) return refuse_fetch(call, fetched.error);
+  if (fetched.error == ErrorCode::kInconsistentClusterId) return call.refuse_whole({fetched.error});
   FetchResponse response;
   auto& topic = response.responses.emplace_back();
   topic.topic = kClusterMetadataTopic;
@@ -90,7 +84,7 @@ void answer_fetch(Call& call, ports::MetadataFetched fetched) {
     ranges.push_back(std::move(fetched.records));
   }
   if (call.version() >= kFetchHasEndpoints)
-    add_leader_endpoint(call.peer().listener, fetched.leader, response);
+    add_leader_endpoint(call.client().listener, fetched.leader, response);
   call.reply(response, std::move(ranges));
 }
 
@@ -98,12 +92,6 @@ void answer_fetch(Call& call, ports::MetadataFetched fetched) {
 
 bool is_metadata(const FetchSnapshotRequest::TopicSnapshot& topic) {
   return topic.name == kClusterMetadataTopic && topic.partitions[0].partition == 0;
-}
-
-void refuse_snapshot(Call& call, ErrorCode error) {
-  FetchSnapshotResponse response;
-  response.error_code = code(error);
-  call.reply(response);
 }
 
 FetchSnapshotResponse::PartitionSnapshot& add_partition(FetchSnapshotResponse& response,
@@ -123,7 +111,7 @@ void refuse_unknown(Call& call, const FetchSnapshotRequest::TopicSnapshot& topic
 }
 
 void answer_snapshot(Call& call, const ports::SnapshotFetch& asked, ports::SnapshotFetched fetched) {
-  if (fetched.error == ErrorCode::kInconsistentClusterId) return refuse_snapshot(call, fetched.error);
+  if (fetched.error == ErrorCode::kInconsistentClusterId) return call.refuse_whole({fetched.error});
   FetchSnapshotResponse response;
   auto& partition = add_partition(response, kClusterMetadataTopic);
   partition.error_code = code(fetched.error);
@@ -140,7 +128,7 @@ void answer_snapshot(Call& call, const ports::SnapshotFetch& asked, ports::Snaps
     ranges.push_back(std::move(fetched.records));
   }
   if (call.version() >= kSnapshotHasEndpoints)
-    add_leader_endpoint(call.peer().listener, fetched.leader, response);
+    add_leader_endpoint(call.client().listener, fetched.leader, response);
   call.reply(response, std::move(ranges));
 }
 
@@ -158,7 +146,7 @@ void handle_metadata_fetch(Services& services, Call call) {
   const auto request = call.decode<FetchRequest>();
   if (!request) return;
   const auto* partition = metadata_partition(*request);
-  if (!partition) return refuse_fetch(call, error_of_malformed(services, call, request->cluster_id));
+  if (!partition) return call.refuse_whole({error_of_malformed(services, call, request->cluster_id)});
   ports::MetadataFetch fetch = to_port(*request, *partition, services.fetch_limits.max_bytes);
   fetch.cluster = cluster_claim(call, *request);
   call.take_frame();  // nothing points into it any more; the wait may be long
@@ -174,7 +162,7 @@ void handle_fetch_snapshot(Services& services, Call call) {
   const ErrorCode malformed = error_of_malformed(services, call, request->cluster_id);
   const bool whole = request->topics.size() == 1 && request->topics[0].partitions.size() == 1;
   if (!whole || (malformed == ErrorCode::kInconsistentClusterId && !is_metadata(request->topics[0])))
-    return refuse_snapshot(call, malformed);
+    return call.refuse_whole({malformed});
   if (!is_metadata(request->topics[0])) return refuse_unknown(call, request->topics[0]);
   const auto* partition = &request->topics[0].partitions[0];
   const ports::SnapshotFetch fetch{

@@ -16,7 +16,7 @@ using protocol::FetchSnapshotRequest;
 
 struct MetadataFetchTest : ::testing::Test {
   MetadataFetchTest() {
-    bench.peer->listener = "CONTROLLER";
+    bench.client->listener = "CONTROLLER";
     bench.images.image = TestImage().controller(7).take();
     bench.metadata_log.fetched.leader = {
         BrokerId(7), LeaderEpoch(3), {{"OTHER", {"h", 1}}, {"", {"leader", 9093}}}};

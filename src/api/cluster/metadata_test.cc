@@ -120,7 +120,7 @@ TEST_F(MetadataTest, BrokersAreThoseThatTheListenerLeadsTo) {
   EXPECT_EQ(response.brokers[0].rack, "r1");
   EXPECT_EQ(response.brokers[1].node_id, 4);
   EXPECT_FALSE(response.brokers[1].rack);
-  bench.peer->listener = "OTHER";
+  bench.client->listener = "OTHER";
   EXPECT_EQ(bench.ask(all_topics(), 9).brokers[0].node_id, 3);
 }
 

@@ -1,5 +1,3 @@
-#include "api/cluster/node_requests.h"
-
 #include <gtest/gtest.h>
 
 #include "api/test_bench.h"
@@ -36,7 +34,7 @@ TEST_F(NodeRequestsTest, ARefusalIsACode) {
 TEST_F(NodeRequestsTest, TheVersionReachesTheController) {
   bench.send(protocol::AlterPartitionRequest{}, 2);
   bench.runtime.settle();
-  EXPECT_EQ(bench.controller.isr_changes.at(0).caller.version, 2);
+  EXPECT_EQ(bench.controller.isr_changes.at(0).context.version, 2);
 }
 
 TEST_F(NodeRequestsTest, BrokersListenersDontServeThem) {

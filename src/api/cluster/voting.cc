@@ -37,15 +37,8 @@ const io::Endpoint* endpoint_for(const ports::QuorumLeader& leader, std::string_
 }
 
 template <class Response>
-void refuse(Call& call, ErrorCode error) {
-  Response response;
-  response.error_code = static_cast<int16_t>(error);
-  call.reply(response);
-}
-
-template <class Response>
 void answer(Call& call, const ports::VotingAnswer& what) {
-  if (what.error == ErrorCode::kInconsistentClusterId) return refuse<Response>(call, what.error);
+  if (what.error == ErrorCode::kInconsistentClusterId) return call.refuse_whole({what.error});
   Response response;
   auto& topic = response.topics.emplace_back();
   topic.topic_name = kClusterMetadataTopic;
@@ -54,7 +47,7 @@ void answer(Call& call, const ports::VotingAnswer& what) {
   partition.leader_id = what.leader.id.value;
   partition.leader_epoch = what.leader.epoch.value;
   if constexpr (requires { partition.vote_granted; }) partition.vote_granted = what.granted;
-  const io::Endpoint* at = endpoint_for(what.leader, call.peer().listener);
+  const io::Endpoint* at = endpoint_for(what.leader, call.client().listener);
   if (at && call.version() >= kHasEndpoints)
     response.node_endpoints.push_back({what.leader.id.value, at->host, at->port});
   call.reply(response);
@@ -83,7 +76,7 @@ void handle_vote(Services& services, Call call) {
   if (!request) return;
   ErrorCode error;
   const auto* partition = checked(*request, error);
-  if (error != ErrorCode::kNone) return refuse<protocol::VoteResponse>(call, error);
+  if (error != ErrorCode::kNone) return call.refuse_whole({error});
   ports::VoteQuestion question;
   question.voter = {BrokerId(request->voter_id), partition->voter_directory_id};
   question.candidate = {BrokerId(partition->replica_id), partition->replica_directory_id};
@@ -100,7 +93,7 @@ void handle_begin_quorum_epoch(Services& services, Call call) {
   if (!request) return;
   ErrorCode error;
   const auto* partition = checked(*request, error);
-  if (error != ErrorCode::kNone) return refuse<protocol::BeginQuorumEpochResponse>(call, error);
+  if (error != ErrorCode::kNone) return call.refuse_whole({error});
   ports::EpochBegin begin{{BrokerId(request->voter_id), partition->voter_directory_id},
                           leader_of(*request, *partition),
                           cluster_claim(call, *request)};
@@ -114,7 +107,7 @@ void handle_end_quorum_epoch(Services& services, Call call) {
   if (!request) return;
   ErrorCode error;
   const auto* partition = checked(*request, error);
-  if (error != ErrorCode::kNone) return refuse<protocol::EndQuorumEpochResponse>(call, error);
+  if (error != ErrorCode::kNone) return call.refuse_whole({error});
   ports::EpochEnd end{leader_of(*request, *partition), {}, cluster_claim(call, *request)};
   if (call.version() >= kHasCandidates)
     for (const auto& key : partition->preferred_candidates)
@@ -131,12 +124,12 @@ void handle_update_raft_voter(Services& services, Call call) {
   if (!request) return;
   const auto& feature = request->kraft_version_feature;
   const bool named = std::ranges::any_of(
-      request->listeners, [&](const auto& listener) { return listener.name == call.peer().listener; });
+      request->listeners, [&](const auto& listener) { return listener.name == call.client().listener; });
   ErrorCode error = ErrorCode::kNone;
   if (request->voter_id < 0 || request->voter_directory_id == Uuid() || !named ||
       feature.min_supported_version < 0 || feature.max_supported_version < feature.min_supported_version)
     error = ErrorCode::kInvalidRequest;
-  if (error != ErrorCode::kNone) return refuse<protocol::UpdateRaftVoterResponse>(call, error);
+  if (error != ErrorCode::kNone) return call.refuse_whole({error});
   ports::VoterUpdate update{LeaderEpoch(request->current_leader_epoch),
                             {BrokerId(request->voter_id), request->voter_directory_id},
                             {},
@@ -153,7 +146,7 @@ void handle_update_raft_voter(Services& services, Call call) {
         response.error_code = static_cast<int16_t>(what.error);
         response.current_leader.leader_id = what.leader.id.value;
         response.current_leader.leader_epoch = what.leader.epoch.value;
-        if (const auto* at = endpoint_for(what.leader, open->peer().listener)) {
+        if (const auto* at = endpoint_for(what.leader, open->client().listener)) {
           response.current_leader.host = at->host;
           response.current_leader.port = at->port;
         }

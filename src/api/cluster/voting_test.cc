@@ -96,7 +96,7 @@ TEST_F(VotingTest, a_voter_says_how_it_is_reached) {
   request.current_leader_epoch = 3;
   request.voter_id = 2;
   request.voter_directory_id = {5, 5};
-  request.listeners.push_back({bench.peer->listener, "host", 9});
+  request.listeners.push_back({bench.client->listener, "host", 9});
   EXPECT_EQ(bench.ask(request, 0).current_leader.host, "leader");
   EXPECT_EQ(bench.voting.updates.at(0).voter.id, BrokerId(2));
   EXPECT_EQ(bench.voting.updates.at(0).leader_epoch, LeaderEpoch(3));
@@ -113,12 +113,12 @@ TEST_F(VotingTest, a_voter_says_how_it_is_reached) {
 TEST_F(VotingTest, S43_the_quorum_hears_which_cluster_the_sender_is_in) {
   auto request = about_the_log<VoteRequest>();
   request.cluster_id = std::nullopt;
-  bench.peer->client_software = "apache-kafka-java";
+  bench.client->client_software = "apache-kafka-java";
   EXPECT_TRUE(bench.ask(request, 2).topics.at(0).partitions.at(0).vote_granted);
   EXPECT_FALSE(bench.voting.questions.back().cluster.cluster_id);
   EXPECT_FALSE(bench.voting.questions.back().cluster.of_moldau);
   request.cluster_id = "cluster";
-  bench.peer->client_software = "moldau";
+  bench.client->client_software = "moldau";
   bench.ask(request, 2);
   EXPECT_EQ(bench.voting.questions.back().cluster.cluster_id, "cluster");
   EXPECT_TRUE(bench.voting.questions.back().cluster.of_moldau);

@@ -46,13 +46,6 @@ bool by_id(const Call& call) {
   return call.version() >= 13;
 }
 
-// An error of the session. The client is told of none.
-void answer_session_error(Call& call, ErrorCode error) {
-  FetchResponse response;
-  response.error_code = static_cast<int16_t>(error);
-  call.reply(response);
-}
-
 FetchResponse::PartitionData refused_data(int32_t partition, ErrorCode error) {
   FetchResponse::PartitionData data;  // with an empty list of aborted transactions, as Kafka has it
   data.partition_index = partition;
@@ -60,20 +53,6 @@ FetchResponse::PartitionData refused_data(int32_t partition, ErrorCode error) {
   data.high_watermark = -1;
   data.records.emplace();
   return data;
-}
-
-// An error of the whole request. Versions that know no error of the whole have it at each partition.
-void refuse(Call& call, const FetchRequest& request, ErrorCode error) {
-  FetchResponse response;
-  response.error_code = static_cast<int16_t>(error);
-  response.session_id = request.session_id;
-  for (const auto& topic : request.topics) {
-    if (by_id(call)) break;
-    auto& answered = response.responses.emplace_back();
-    answered.topic = topic.topic;
-    for (const auto& p : topic.partitions) answered.partitions.push_back(refused_data(p.partition, error));
-  }
-  call.reply(response);
 }
 
 // Equal names of one request share their text, so that comparing them costs nothing.
@@ -188,7 +167,7 @@ std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
   plan->min_bytes = std::min(request.min_bytes, plan->max_bytes);
   plan->max_wait = from_ms(std::max(request.max_wait_ms, 0));
   plan->files = fetch.services.fetch_limits.files;
-  plan->client_gone = fetch.call.peer().gone;
+  plan->client_gone = fetch.call.client().gone;
   if (is_from_replica(request)) {
     plan->replica = fetching_replica(request);
   } else {
@@ -294,7 +273,7 @@ void keep_session(Fetch& fetch, FetchResponse& response) {
     if (fetch.incremental) sessions.remove(session.id);  // session id 0 tells the client
   } else if (fetch.incremental) {
     response.session_id = session.id;
-  } else if (fetch.request.session_epoch == 0 && fetch.call.version() >= 7 && !*fetch.call.peer().gone) {
+  } else if (fetch.request.session_epoch == 0 && fetch.call.version() >= 7 && !*fetch.call.client().gone) {
     session.of_follower = is_from_replica(fetch.request);
     if (sessions.add(fetch.session, fetch.lane.clock().now(), fetch.services.runtime.random().next()))
       response.session_id = session.id;
@@ -311,7 +290,7 @@ void add_leaders(const Fetch& fetch, const ClusterImage& image, FetchResponse& r
     }
   }
   if (is_from_replica(fetch.request)) return;  // Kafka's replicas know each other's addresses
-  add_node_endpoints(image, fetch.call.peer().listener, leaders, response);
+  add_node_endpoints(image, fetch.call.client().listener, leaders, response);
 }
 
 void add_partition(FetchResponse& response, const FetchKey& key, FetchResponse::PartitionData data) {
@@ -383,17 +362,17 @@ void wait_idle(std::unique_ptr<Fetch> fetch, FetchSession::Rest rest) {
   const Instant began = fetch->lane.clock().now();
   const auto max_wait = from_ms(std::max(fetch->request.max_wait_ms, 0));
   const Duration step =
-      *fetch->call.peer().gone ? Duration::zero() : std::min(max_wait, ports::kClientCheckInterval);
+      *fetch->call.client().gone ? Duration::zero() : std::min(max_wait, ports::kClientCheckInterval);
   port->wait(step, [fetch = std::move(fetch), rest = std::move(rest), began, max_wait,
                     step](auto still) mutable {
     if (!still) {
-      if (*fetch->call.peer().gone) return answer(*fetch);  // its offsets may be out of date
+      if (*fetch->call.client().gone) return answer(*fetch);  // its offsets may be out of date
       const Duration waited = fetch->lane.clock().now() - began;
       fetch->request.max_wait_ms = static_cast<int32_t>((max_wait - waited) / std::chrono::milliseconds(1));
       return fetch_all(std::move(fetch));
     }
     rest.port = std::move(still);
-    if (step < max_wait && !*fetch->call.peer().gone) {
+    if (step < max_wait && !*fetch->call.client().gone) {
       fetch->request.max_wait_ms = static_cast<int32_t>(to_ms(max_wait - step));
       return wait_idle(std::move(fetch), std::move(rest));
     }
@@ -407,7 +386,7 @@ void wait_idle(std::unique_ptr<Fetch> fetch, FetchSession::Rest rest) {
 void run(Services& services, io::Lane& lane, Call call, FetchRequest request) {
   auto fetch = std::make_unique<Fetch>(services, lane, std::move(call), std::move(request));
   if (const ErrorCode error = open_session(*fetch); error != ErrorCode::kNone) {
-    return answer_session_error(fetch->call, error);
+    return fetch->call.refuse_whole({error});
   }
   auto known = std::exchange(fetch->session->rest, std::nullopt);
   fetch->call.take_frame();  // the wait may be long
@@ -425,7 +404,7 @@ void handle_fetch(Services& services, Call call) {
   auto request = call.decode<FetchRequest>();
   if (!request) return;
   if (request->isolation_level != kReadUncommitted && request->isolation_level != kReadCommitted)
-    return refuse(call, *request, ErrorCode::kInvalidRequest);
+    return call.refuse(*request, {ErrorCode::kInvalidRequest});
   const auto lanes = services.runtime.lanes();
   const bool in_session = request->session_id > 0;
   io::Lane& lane = in_session ? *lanes[static_cast<size_t>(FetchSessions::lane_of(

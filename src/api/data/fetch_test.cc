@@ -334,7 +334,7 @@ TEST_F(FetchTest, WhoIsGoneWhenTheAnswerComesLeavesNoSession) {
   bench.send(r, 12);
   bench.runtime.settle();
   auto& asked = bench.partitions.fetches.back();
-  *bench.peer->gone = true;
+  *bench.client->gone = true;
   asked.lane->post([&] { asked.done({outcome(5)}); });
   bench.runtime.settle();
   for (const FetchSessions& sessions : bench.services.fetch_sessions) EXPECT_EQ(sessions.size(), 0u);

@@ -17,14 +17,10 @@ ErrorCode check(const InitProducerIdRequest& request) {
 }
 
 void answer(Call& call, const Result<ProducerId>& id) {
+  if (!id) return call.refuse_whole(id.error());
   InitProducerIdResponse response;
-  if (id) {
-    response.producer_id = id->value;
-    response.producer_epoch = 0;
-  } else {
-    response.error_code = static_cast<int16_t>(id.error().code);
-    response.producer_id = response.producer_epoch = -1;
-  }
+  response.producer_id = id->value;
+  response.producer_epoch = 0;
   call.reply(response);
 }
 

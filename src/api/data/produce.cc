@@ -177,7 +177,8 @@ void answer_nothing(Call& call, const PendingProduce& pending) {
 void finish(Services& services, Call& call, PendingProduce& pending, int16_t acks) {
   if (acks == 0) return answer_nothing(call, pending);
   ProduceResponse response = put_together(pending);
-  if (call.version() >= 10) add_current_leaders(services.image(call.lane()), call.peer().listener, response);
+  if (call.version() >= 10)
+    add_current_leaders(services.image(call.lane()), call.client().listener, response);
   call.reply(response);
 }
 

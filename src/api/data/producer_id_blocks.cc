@@ -42,8 +42,8 @@ void ProducerIdBlocks::request_block() {
   request.message.broker_id = broker_.value;
   const BrokerRegistration* registered = images_.current(home_).broker(broker_);
   request.message.broker_epoch = registered ? registered->epoch.value : -1;
-  controller_.allocate_producer_ids({.lane = &home_}, std::move(request),
-                                    [this](auto answer) { take_answer(std::move(answer)); });
+  controller_.submit({.lane = &home_}, std::move(request),
+                     [this](auto answer) { take_answer(std::move(answer)); });
 }
 
 Status ProducerIdBlocks::check(

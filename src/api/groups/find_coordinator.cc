@@ -31,7 +31,7 @@ Found find_group(const Services& services, const Call& call, std::string_view gr
   const PartitionRegistration* partition = topic->partition(index);
   const BrokerRegistration* broker = partition ? image.broker(partition->leader) : nullptr;
   if (!broker || broker->fenced) return unavailable;
-  const RegisteredListener* at = broker->listener(call.peer().listener);
+  const RegisteredListener* at = broker->listener(call.client().listener);
   return at ? Found{ErrorCode::kNone, partition->leader, at} : unavailable;
 }
 
@@ -89,7 +89,7 @@ void handle_find_coordinator(Services& services, Call call) {
     answer(services, open, type, keys);
   };
   auto waiting = WaitingCall::start(std::move(call), kCreationWait, respond);
-  create_missing_topics(services, lane, {kOffsetsTopic}, {}, [waiting, respond = std::move(respond)] {
+  create_missing_topics(services, {.lane = &lane}, {kOffsetsTopic}, [waiting, respond = std::move(respond)] {
     if (Call* open = waiting->settle()) respond(*open);
   });
 }

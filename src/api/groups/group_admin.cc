@@ -11,7 +11,6 @@ namespace moldau::api {
 namespace {
 
 using protocol::DeleteGroupsRequest;
-using protocol::DeleteGroupsResponse;
 using protocol::DescribeGroupsRequest;
 using protocol::DescribeGroupsResponse;
 using protocol::ListGroupsRequest;
@@ -31,11 +30,7 @@ void handle_list_groups(Services& services, Call call) {
   if (!types.empty() &&
       std::ranges::none_of(types, [](std::string_view t) { return same_ignoring_case(t, "classic"); }))
     return call.reply(ListGroupsResponse{});
-  pass_on(services, &ports::GroupsPort::list, std::move(call), std::move(*request), [](ErrorCode error) {
-    ListGroupsResponse response;
-    response.error_code = static_cast<int16_t>(error);
-    return response;
-  });
+  submit_to_coordinator(services, &ports::GroupsPort::list, std::move(call), std::move(*request));
 }
 
 void handle_describe_groups(Services& services, Call call) {
@@ -43,10 +38,10 @@ void handle_describe_groups(Services& services, Call call) {
   if (!request) return;
   drop_excess_repeats<std::string_view>([&](const auto& drop) { std::erase_if(request->groups, drop); });
   const bool operations = request->include_authorized_operations;
-  ports::GroupCaller caller = group_caller(call);
+  ports::RequestContext context = call.context();
   ports::Kept<DescribeGroupsRequest> kept{std::move(*request), call.take_frame(), {}};
   services.broker->groups.describe(
-      std::move(caller), std::move(kept),
+      std::move(context), std::move(kept),
       [call = std::move(call), operations](Result<ports::Kept<DescribeGroupsResponse>> answer) mutable {
         if (!answer) return call.reply(DescribeGroupsResponse{});
         for (auto& group : answer->message.groups)
@@ -60,8 +55,7 @@ void handle_delete_groups(Services& services, Call call) {
   if (!request) return;
   std::set<std::string_view> seen;
   std::erase_if(request->groups_names, [&](std::string_view group) { return !seen.insert(group).second; });
-  pass_on(services, &ports::GroupsPort::remove, std::move(call), std::move(*request),
-          [](ErrorCode) { return DeleteGroupsResponse{}; });
+  submit_to_coordinator(services, &ports::GroupsPort::remove, std::move(call), std::move(*request));
 }
 
 }  // namespace moldau::api

@@ -5,21 +5,19 @@
 
 namespace moldau::api {
 
-inline ports::GroupCaller group_caller(const Call& call) {
-  return {&call.lane(), call.version(), call.client_id(), "/" + call.peer().address.host};
-}
-
-// Passes a request on as it is; `refused(error)` makes the response to it if the coordinator takes none.
-template <protocol::Message Request, class Method, class Refused>
-void pass_on(Services& services, Method method, Call call, Request request, Refused refused) {
-  using Response = typename Request::Response;
-  ports::GroupCaller caller = group_caller(call);
+// Submits the request unchanged, and replies with the coordinator's response or the API's top-level error.
+template <protocol::Message Request, class Method>
+void submit_to_coordinator(Services& services, Method method, Call call, Request request) {
+  ports::RequestContext context = call.context();
   ports::Kept<Request> kept{std::move(request), call.take_frame(), {}};
   (services.broker->groups.*method)(
-      std::move(caller), std::move(kept),
-      [call = std::move(call), refused](Result<ports::Kept<Response>> answer) mutable {
+      std::move(context), std::move(kept),
+      [call = std::move(call)](Result<ports::Kept<typename Request::Response>> answer) mutable {
         if (answer) return call.reply(answer->message);
-        call.reply(refused(answer.error().code));
+        // A member goes on while its coordinator loads, as in Kafka.
+        const bool goes_on = std::is_same_v<Request, protocol::HeartbeatRequest> &&
+                             answer.error().code == ErrorCode::kCoordinatorLoadInProgress;
+        call.refuse_whole({goes_on ? ErrorCode::kNone : answer.error().code});
       });
 }
 

@@ -71,15 +71,15 @@ TEST(FindCoordinator, MakesTheTopicAndAnswersWhenItIsThere) {
 TEST(JoinGroup, GoesToTheCoordinatorInEveryVersion) {
   for (int16_t version = 0; version <= 9; ++version) {
     TestBench bench;
-    bench.peer->address = {"127.0.0.1", 5};
+    bench.client->address = {"127.0.0.1", 5};
     JoinGroupRequest request;
     request.group_id = "g";
     request.session_timeout_ms = 7000;
     if (version > 0) request.rebalance_timeout_ms = 9000;
     const uint64_t ticket = bench.send(request, version);
     auto& asked = bench.groups.joins.at(0);
-    EXPECT_EQ(asked.caller.client_host, "/127.0.0.1");
-    EXPECT_EQ(asked.caller.client_id, "client");
+    EXPECT_EQ(asked.context.client_host(), "/127.0.0.1");
+    EXPECT_EQ(asked.context.client_id, "client");
     EXPECT_EQ(asked.request.message.rebalance_timeout_ms, version == 0 ? 7000 : 9000);
     JoinGroupResponse response;
     response.generation_id = 3;

@@ -6,21 +6,10 @@ namespace moldau::api {
 namespace {
 
 using protocol::HeartbeatRequest;
-using protocol::HeartbeatResponse;
 using protocol::JoinGroupRequest;
-using protocol::JoinGroupResponse;
 using protocol::LeaveGroupRequest;
 using protocol::LeaveGroupResponse;
 using protocol::SyncGroupRequest;
-using protocol::SyncGroupResponse;
-
-template <class Response>
-Response refusal(ErrorCode error) {
-  Response response;
-  if constexpr (std::is_same_v<Response, JoinGroupResponse>) response.protocol_name.reset();
-  response.error_code = static_cast<int16_t>(error);
-  return response;
-}
 
 void answer_leave(Call& call, LeaveGroupResponse response) {
   constexpr int16_t kFirstWithMembers = 3;
@@ -35,8 +24,7 @@ void handle_join_group(Services& services, Call call) {
   auto request = call.decode<JoinGroupRequest>();
   if (!request) return;
   if (call.version() == 0) request->rebalance_timeout_ms = request->session_timeout_ms;
-  pass_on(services, &ports::GroupsPort::join, std::move(call), std::move(*request),
-          refusal<JoinGroupResponse>);
+  submit_to_coordinator(services, &ports::GroupsPort::join, std::move(call), std::move(*request));
 }
 
 void handle_sync_group(Services& services, Call call) {
@@ -44,18 +32,14 @@ void handle_sync_group(Services& services, Call call) {
   auto request = call.decode<SyncGroupRequest>();
   if (!request) return;
   if (call.version() >= kFirstWithProtocol && (!request->protocol_type || !request->protocol_name))
-    return call.reply(refusal<SyncGroupResponse>(ErrorCode::kInconsistentGroupProtocol));
-  pass_on(services, &ports::GroupsPort::sync, std::move(call), std::move(*request),
-          refusal<SyncGroupResponse>);
+    return call.refuse_whole({ErrorCode::kInconsistentGroupProtocol});
+  submit_to_coordinator(services, &ports::GroupsPort::sync, std::move(call), std::move(*request));
 }
 
 void handle_heartbeat(Services& services, Call call) {
   auto request = call.decode<HeartbeatRequest>();
   if (!request) return;
-  pass_on(services, &ports::GroupsPort::heartbeat, std::move(call), std::move(*request), [](ErrorCode error) {
-    return refusal<HeartbeatResponse>(error == ErrorCode::kCoordinatorLoadInProgress ? ErrorCode::kNone
-                                                                                     : error);
-  });
+  submit_to_coordinator(services, &ports::GroupsPort::heartbeat, std::move(call), std::move(*request));
 }
 
 void handle_leave_group(Services& services, Call call) {
@@ -63,12 +47,12 @@ void handle_leave_group(Services& services, Call call) {
   auto request = call.decode<LeaveGroupRequest>();
   if (!request) return;
   if (call.version() < kFirstWithMembers) request->members.push_back({.member_id = request->member_id});
-  ports::GroupCaller caller = group_caller(call);
+  ports::RequestContext context = call.context();
   ports::Kept<LeaveGroupRequest> kept{std::move(*request), call.take_frame(), {}};
   services.broker->groups.leave(
-      std::move(caller), std::move(kept),
+      std::move(context), std::move(kept),
       [call = std::move(call)](Result<ports::Kept<LeaveGroupResponse>> answer) mutable {
-        if (!answer) return answer_leave(call, refusal<LeaveGroupResponse>(answer.error().code));
+        if (!answer) return call.refuse_whole(answer.error());
         answer_leave(call, std::move(answer->message));
       });
 }

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "api/groups/group_call.h"
+#include "protocol/error_response.h"
 
 namespace moldau::api {
 namespace {
@@ -21,11 +22,14 @@ class CommitResults {
   explicit CommitResults(int16_t version) : by_id_(version >= kFirstCommitWithTopicIds) {}
 
   bool by_id() const { return by_id_; }
-  const OffsetCommitResponse& response() const { return response_; }
+  OffsetCommitResponse& response() { return response_; }
 
   // The topic's row, which is added if it is missing.
-  Topic& row(std::string_view name, const Uuid& id) {
-    if (by_id_) name = {};
+  Topic& row(std::string_view name, Uuid id) {
+    if (by_id_)
+      name = {};
+    else
+      id = {};
     const auto [at, added] = rows_.try_emplace({name, id}, response_.topics.size());
     if (added) response_.topics.push_back({.name = name, .topic_id = id});
     return response_.topics[at->second];
@@ -79,16 +83,14 @@ CommitResults split(const ClusterImage& image, int16_t version, ports::Kept<Offs
   return results;
 }
 
-// A row for each topic of the request, without error codes: a refusal has to name every partition.
-OffsetCommitResponse rows_of(const OffsetCommitRequest& request, bool by_id) {
-  OffsetCommitResponse response;
-  for (const OffsetCommitTopic& topic : request.topics) {
-    auto& row = response.topics.emplace_back();
-    if (!by_id) row.name = topic.name;
-    row.topic_id = topic.topic_id;
-    for (const auto& p : topic.partitions) row.partitions.push_back({p.partition_index, 0});
-  }
-  return response;
+// The coordinator's error goes to the partitions that exist. The request was moved there, so it is decoded again.
+void refuse_commit(const Services& services, Call& call, const Error& error) {
+  auto request = call.decode<OffsetCommitRequest>();
+  if (!request) return;
+  ports::Kept<OffsetCommitRequest> kept{std::move(*request), {}, {}};
+  CommitResults results = split(services.image(call.lane()), call.version(), kept);
+  results.merge(protocol::error_response(kept.message, call.version(), error));
+  call.reply(results.response());
 }
 
 }  // namespace
@@ -96,24 +98,18 @@ OffsetCommitResponse rows_of(const OffsetCommitRequest& request, bool by_id) {
 void handle_offset_commit(Services& services, Call call) {
   auto request = call.decode<OffsetCommitRequest>();
   if (!request) return;
-  ports::Kept<OffsetCommitRequest> kept{std::move(*request), call.take_frame(), {}};
+  ports::Kept<OffsetCommitRequest> kept{std::move(*request), call.frame(), {}};
   CommitResults results = split(services.image(call.lane()), call.version(), kept);
   if (kept.message.topics.empty()) return call.reply(results.response());
 
-  OffsetCommitResponse refused = rows_of(kept.message, results.by_id());
-  ports::GroupCaller caller = group_caller(call);
-  const Buffer frame = kept.frame;
-  services.broker->groups.commit(
-      std::move(caller), std::move(kept),
-      [call = std::move(call), frame, results = std::move(results),
-       refused = std::move(refused)](Result<ports::Kept<OffsetCommitResponse>> answer) mutable {
-        if (!answer) {
-          for (auto& topic : refused.topics)
-            for (auto& p : topic.partitions) p.error_code = static_cast<int16_t>(answer.error().code);
-        }
-        results.merge(std::move(answer ? answer->message : refused));
-        call.reply(results.response());
-      });
+  ports::RequestContext context = call.context();
+  services.broker->groups.commit(std::move(context), std::move(kept),
+                                 [&services, call = std::move(call), results = std::move(results)](
+                                     Result<ports::Kept<OffsetCommitResponse>> answer) mutable {
+                                   if (!answer) return refuse_commit(services, call, answer.error());
+                                   results.merge(std::move(answer->message));
+                                   call.reply(results.response());
+                                 });
 }
 
 }  // namespace moldau::api

@@ -63,17 +63,13 @@ void handle_offset_delete(Services& services, Call call) {
   OffsetDeleteResponse response = split(services.image(call.lane()), *request);
   ports::Kept<OffsetDeleteRequest> kept{std::move(*request), call.take_frame(), {}};
   const Buffer frame = kept.frame;
-  ports::GroupCaller caller = group_caller(call);
+  ports::RequestContext context = call.context();
   services.broker->groups.delete_offsets(
-      std::move(caller), std::move(kept),
+      std::move(context), std::move(kept),
       [call = std::move(call), frame,
        response = std::move(response)](Result<ports::Kept<OffsetDeleteResponse>> answer) mutable {
         const int16_t error = answer ? answer->message.error_code : static_cast<int16_t>(answer.error().code);
-        if (error != 0) {  // of the group: it says nothing of topics
-          OffsetDeleteResponse refused;
-          refused.error_code = error;
-          return call.reply(refused);
-        }
+        if (error != 0) return call.refuse_whole({static_cast<ErrorCode>(error)});  // of the group
         merge(response, answer->message);
         call.reply(response);
       });

@@ -141,9 +141,9 @@ void handle_offset_fetch(Services& services, Call call) {
   if (call.version() >= kFirstWithTopicIds) unknown = resolve_ids(services.image(call.lane()), kept);
   const Group asked = one ? kept.message.groups.front() : Group{};
   const Buffer frame = kept.frame;
-  ports::GroupCaller caller = group_caller(call);
+  ports::RequestContext context = call.context();
   services.broker->groups.fetch(
-      std::move(caller), std::move(kept),
+      std::move(context), std::move(kept),
       [&services, call = std::move(call), one, asked, frame,
        unknown = std::move(unknown)](Result<ports::Kept<OffsetFetchResponse>> answer) mutable {
         OffsetFetchResponse response;

@@ -1,5 +1,7 @@
 #include "controller/client/controller_channel.h"
 
+#include "base/assert.h"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -12,6 +14,7 @@ ControllerChannel::ControllerChannel(ports::PeersPort& peers, io::Lane& lane, Ch
 ControllerChannel::~ControllerChannel() = default;
 
 void ControllerChannel::set_controller(const std::optional<io::Endpoint>& at) {
+  ASSERT(lane_.inside());
   if (at == controller_) return;
   controller_ = at;
   farewell_.cancel();
@@ -26,18 +29,19 @@ void ControllerChannel::set_controller(const std::optional<io::Endpoint>& at) {
     farewell_ = lane_.after(options_.farewell, [this] { peer_->move_to(*controller_); });
     return;
   }
-  lane_.post([this, life = std::weak_ptr(life_)] {
-    if (!life.expired()) turn();
+  lane_.post([this, life = lifetime_.watch()] {
+    if (life.alive()) turn();
   });
 }
 
 void ControllerChannel::send(ChannelRequest request) {
+  ASSERT(lane_.inside());
   const bool endless = options_.retry_timeout == Duration::max();
   waiting_.push_back({std::move(request), endless ? Instant::max() : now() + options_.retry_timeout});
   arm();
   if (busy_ || !controller_) return;
-  lane_.post([this, life = std::weak_ptr(life_)] {
-    if (!life.expired()) turn();
+  lane_.post([this, life = lifetime_.watch()] {
+    if (life.alive()) turn();
   });
 }
 
@@ -59,8 +63,8 @@ void ControllerChannel::ask(Waiting first) {
        .write = [asked](int16_t version, protocol::Encoder& out) { asked->request.write(version, out); },
        .timeout = std::min(options_.request_timeout, left),
        .done =
-           [this, asked, life = std::weak_ptr(life_)](Result<ports::PeerReply> reply) {
-             if (!life.expired()) answered(std::move(*asked), std::move(reply));
+           [this, asked, life = lifetime_.watch()](Result<ports::PeerReply> reply) {
+             if (life.alive()) answered(std::move(*asked), std::move(reply));
            }});
 }
 
@@ -94,9 +98,9 @@ void ControllerChannel::expire() {
     late.push_back(std::move(waiting_.front().request));
   arm();
   turn();
-  const auto life = std::weak_ptr(life_);
+  const auto life = lifetime_.watch();
   for (ChannelRequest& request : late) {
-    if (life.expired()) return;
+    if (!life.alive()) return;
     request.done(fail(ErrorCode::kRequestTimedOut, "no active controller responded in time"));
   }
 }

@@ -12,6 +12,7 @@
 #include <string>
 
 #include "io/lane.h"
+#include "io/lifetime.h"
 #include "ports/peer.h"
 
 namespace moldau {
@@ -70,7 +71,7 @@ class ControllerChannel {
   io::Timer farewell_;
   io::Timer expiry_;
   Instant expiry_at_{};
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

@@ -1,47 +1,33 @@
 #include "controller/client/envelope.h"
 
 #include "io/ip_address.h"
-#include "protocol/data/default_principal_data.h"
 #include "protocol/frame.h"
 #include "protocol/messages/envelope.h"
 
 namespace moldau {
-namespace {
 
-const std::string& anonymous() {
-  static const std::string bytes = [] {
-    protocol::DefaultPrincipalData principal;
-    principal.type = "User";
-    principal.name = "ANONYMOUS";
-    protocol::Encoder out;
-    protocol::encode_framed(principal, protocol::DefaultPrincipalData::kVersions.last, out);
-    return std::string(as_text(out.view()));
-  }();
-  return bytes;
-}
-
-}  // namespace
-
-void write_envelope(Bytes request, const io::Endpoint& client, int16_t version, protocol::Encoder& out) {
-  const std::string address = io::address_bytes(client.host).value_or(std::string(4, '\0'));
+void write_envelope(Bytes request, const ports::Client& client, int16_t version, protocol::Encoder& out) {
+  const std::string address = io::address_bytes(client.address.host).value_or(std::string(4, '\0'));
+  const std::string principal = client.principal.serialize();
   protocol::EnvelopeRequest envelope;
   envelope.request_data = request;
-  envelope.request_principal = as_bytes(anonymous());
+  envelope.request_principal = as_bytes(principal);
   envelope.client_host_address = as_bytes(address);
   protocol::encode(envelope, version, out);
 }
 
-protocol::Encoded encode_as_client(const protocol::MessageInfo& info, const void* request, int16_t version,
-                                   const ports::Client& client) {
+Buffer encode_as_client(const protocol::AnyMessage& request, const ports::RequestContext& context) {
+  const protocol::MessageInfo& info = request.info();
+  const int16_t version = context.version;
   const protocol::ApiInfo& api = protocol::api_info(static_cast<protocol::ApiKey>(info.key));
   protocol::Encoder out;
   out.i16(info.key);
   out.i16(version);
-  out.i32(client.correlation_id);
-  out.string(false, client.id);  // not compact in any header version
+  out.i32(context.correlation_id);
+  out.string(false, context.client_id);  // not compact in any header version
   if (protocol::request_header_version(api, version) >= 2) out.uvarint(0);
-  protocol::encode(info, request, version, out);
-  return out.take();
+  protocol::encode(info, request.get(), version, out);
+  return out.take().bytes;
 }
 
 Result<Buffer> open_envelope_answer(const Buffer& frame, size_t body, int16_t version) {

@@ -7,13 +7,11 @@
 
 namespace moldau {
 
-// Appends the body of an Envelope request around `request` (header and body, without the length). Clients are nobody in
-// particular so far: User:ANONYMOUS.
-void write_envelope(Bytes request, const io::Endpoint& client, int16_t version, protocol::Encoder& out);
+// Appends the body of an Envelope request around `request` (header and body, without the length).
+void write_envelope(Bytes request, const ports::Client& client, int16_t version, protocol::Encoder& out);
 
 // A request with its header, as a client would have sent it, without the length.
-protocol::Encoded encode_as_client(const protocol::MessageInfo& info, const void* request, int16_t version,
-                                   const ports::Client& client);
+Buffer encode_as_client(const protocol::AnyMessage& request, const ports::RequestContext& context);
 
 // What is in the answer's envelope: header and body, without the length; it shares the frame. Errors: the envelope's own;
 // CORRUPT_MESSAGE if it can't be read.

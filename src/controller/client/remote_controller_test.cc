@@ -99,8 +99,11 @@ class RemoteControllerTest : public ::testing::Test {
                                     : std::nullopt);
     });
   }
-  ports::Caller caller(int16_t version, std::optional<ports::Client> client = {}) {
-    return {broker_->runtime().lanes()[1], version, {}, std::move(client)};
+  ports::RequestContext caller(int16_t version, std::shared_ptr<const ports::Client> client = {}) {
+    return {broker_->runtime().lanes()[1], version, std::move(client), "shop", 42};
+  }
+  static std::shared_ptr<const ports::Client> alice() {
+    return std::make_shared<ports::Client>(ports::Client{{"User", "alice"}, "PLAINTEXT", {"10.1.2.3", 5}});
   }
 
   struct Outcome {
@@ -119,28 +122,29 @@ class RemoteControllerTest : public ::testing::Test {
     };
   }
   std::shared_ptr<Outcome> create_topic(const char* name = "orders",
-                                        std::optional<ports::Client> client = ports::Client{
-                                            "shop", 42, {"10.1.2.3", 5}}) {
+                                        std::shared_ptr<const ports::Client> client = alice()) {
     auto outcome = std::make_shared<Outcome>();
     ports::Kept<CreateTopicsRequest> request;
     request.message.topics.emplace_back().name = name;
-    remote_->create_topics(caller(7, std::move(client)), std::move(request),
-                           into<CreateTopicsResponse>(outcome, [](const CreateTopicsResponse& response) {
-                             return response.topics.at(0).topic_id.low;
-                           }));
+    remote_->submit<protocol::CreateTopicsRequest>(
+        caller(7, std::move(client)), std::move(request),
+        into<CreateTopicsResponse>(outcome, [](const CreateTopicsResponse& response) {
+          return response.topics.at(0).topic_id.low;
+        }));
     return outcome;
   }
   std::shared_ptr<Outcome> heartbeat() {
     auto outcome = std::make_shared<Outcome>();
-    remote_->heartbeat(caller(2), {},
-                       into<protocol::BrokerHeartbeatResponse>(
-                           outcome, [](const auto& response) { return uint64_t{response.is_caught_up}; }));
+    remote_->submit<protocol::BrokerHeartbeatRequest>(
+        caller(2), {}, into<protocol::BrokerHeartbeatResponse>(outcome, [](const auto& response) {
+          return uint64_t{response.is_caught_up};
+        }));
     return outcome;
   }
   std::shared_ptr<Outcome> alter_partition() {
     auto outcome = std::make_shared<Outcome>();
-    remote_->alter_partition(caller(3), {},
-                             into<protocol::AlterPartitionResponse>(outcome, [](const auto&) { return 1u; }));
+    remote_->submit<protocol::AlterPartitionRequest>(
+        caller(3), {}, into<protocol::AlterPartitionResponse>(outcome, [](const auto&) { return 1u; }));
     return outcome;
   }
   Outcome wait(const std::shared_ptr<Outcome>& outcome, Duration limit = 10s) {
@@ -174,7 +178,7 @@ TEST_F(RemoteControllerTest, WhatAClientAskedTravelsInAnEnvelope) {
   const Outcome outcome = wait(create_topic());
   EXPECT_EQ(outcome.error, ErrorCode::kNone);
   EXPECT_EQ(outcome.number, 17u);
-  EXPECT_EQ(principal, "User:ANONYMOUS");
+  EXPECT_EQ(principal, "User:alice");
   EXPECT_EQ(client_id, "shop");
   EXPECT_EQ(address, "\x0a\x01\x02\x03");
   EXPECT_EQ(seen->head.api->key, ApiKey::kCreateTopics);
@@ -208,7 +212,7 @@ TEST_F(RemoteControllerTest, ARequestThatCameIsForwardedByteForByte) {
   controller_is(0);
   std::string answer;
   on_broker([&] {
-    remote_->forward(*broker_->runtime().lanes()[1], {Buffer::copy_of(as_bytes(frame)), {"::1", 4}},
+    remote_->forward(caller(6, alice()), Buffer::copy_of(as_bytes(frame)),
                      [&](Result<Buffer> got) { answer = as_text(got.value()); });
   });
   ASSERT_TRUE(world_.run_until([&] { return !answer.empty(); }, 10s));
@@ -355,7 +359,7 @@ TEST_F(RemoteControllerTest, TheActiveControllerIsTheOwnWhileThisNodeLeads) {
   api::testing::TestController own;
   std::unique_ptr<ActiveController> active;
   const auto ask = [&] {
-    broker_->post([&] { active->heartbeat(caller(2), {}, [](auto) {}); }, 1);
+    broker_->post([&] { active->submit<protocol::BrokerHeartbeatRequest>(caller(2), {}, [](auto) {}); }, 1);
     world_.run_for(1s);
   };
   on_broker([&] {

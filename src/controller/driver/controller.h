@@ -1,5 +1,5 @@
 // Controller: the active controller: operations come in, plans go to the log, answers leave when they are committed and shown.
-// Owner: lane 0; the port's methods may be called anywhere.
+// Owner: the control lane; the port may be called anywhere.
 //
 //   call ──► plan(image, request) ──► raft append ──► replay into the controller's image ──► committed ──► shown ──► answer
 //
@@ -27,6 +27,7 @@
 
 #include "controller/state/controller_options.h"
 #include "controller/status/controller_status.h"
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/driver/metadata_follower.h"
 #include "metadata/record_buffer.h"
@@ -57,60 +58,17 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   std::optional<PartitionHistory> history(std::string_view topic, PartitionId partition) const;
 
   // ports::ControllerPort
-  void create_topics(ports::Caller, ports::Kept<protocol::CreateTopicsRequest>,
-                     ports::Answer<protocol::CreateTopicsResponse>) override;
-  void delete_topics(ports::Caller, ports::Kept<protocol::DeleteTopicsRequest>,
-                     ports::Answer<protocol::DeleteTopicsResponse>) override;
-  void create_partitions(ports::Caller, ports::Kept<protocol::CreatePartitionsRequest>,
-                         ports::Answer<protocol::CreatePartitionsResponse>) override;
-  void incremental_alter_configs(ports::Caller, ports::Kept<protocol::IncrementalAlterConfigsRequest>,
-                                 ports::Answer<protocol::IncrementalAlterConfigsResponse>) override;
-  void alter_configs(ports::Caller, ports::Kept<protocol::AlterConfigsRequest>,
-                     ports::Answer<protocol::AlterConfigsResponse>) override;
-  void elect_leaders(ports::Caller, ports::Kept<protocol::ElectLeadersRequest>,
-                     ports::Answer<protocol::ElectLeadersResponse>) override;
-  void alter_partition_reassignments(ports::Caller, ports::Kept<protocol::AlterPartitionReassignmentsRequest>,
-                                     ports::Answer<protocol::AlterPartitionReassignmentsResponse>) override;
-  void alter_client_quotas(ports::Caller, ports::Kept<protocol::AlterClientQuotasRequest>,
-                           ports::Answer<protocol::AlterClientQuotasResponse>) override;
-  void allocate_producer_ids(ports::Caller, ports::Kept<protocol::AllocateProducerIdsRequest>,
-                             ports::Answer<protocol::AllocateProducerIdsResponse>) override;
-  void register_broker(ports::Caller, ports::Kept<protocol::BrokerRegistrationRequest>,
-                       ports::Answer<protocol::BrokerRegistrationResponse>) override;
-  void unregister_broker(ports::Caller, ports::Kept<protocol::UnregisterBrokerRequest>,
-                         ports::Answer<protocol::UnregisterBrokerResponse>) override;
-  void heartbeat(ports::Caller, ports::Kept<protocol::BrokerHeartbeatRequest>,
-                 ports::Answer<protocol::BrokerHeartbeatResponse>) override;
-  void alter_partition(ports::Caller, ports::Kept<protocol::AlterPartitionRequest>,
-                       ports::Answer<protocol::AlterPartitionResponse>) override;
-  void assign_replicas_to_dirs(ports::Caller, ports::Kept<protocol::AssignReplicasToDirsRequest>,
-                               ports::Answer<protocol::AssignReplicasToDirsResponse>) override;
-  void register_controller(ports::Caller, ports::Kept<protocol::ControllerRegistrationRequest>,
-                           ports::Answer<protocol::ControllerRegistrationResponse>) override;
-  void unregister_controller(ports::Caller, ports::Kept<protocol::UnregisterControllerRequest>,
-                             ports::Answer<protocol::UnregisterControllerResponse>) override;
-  void update_features(ports::Caller, ports::Kept<protocol::UpdateFeaturesRequest>,
-                       ports::Answer<protocol::UpdateFeaturesResponse>) override;
-  void add_raft_voter(ports::Caller, ports::Kept<protocol::AddRaftVoterRequest>,
-                      ports::Answer<protocol::AddRaftVoterResponse>) override;
-  void remove_raft_voter(ports::Caller, ports::Kept<protocol::RemoveRaftVoterRequest>,
-                         ports::Answer<protocol::RemoveRaftVoterResponse>) override;
+  void execute(ports::ControllerCommand command) override;
 
   // RaftListener
   Status on_commit(const CommittedBatch& batch) override;
   void on_leader_change(const LeaderAndEpoch& leader) override;
 
  private:
-  // Runs plan(term) on lane 0 if there is a term, again as long as there is more, and answers.
-  template <class Request, class Response, class PlanIt>
-  void run(ports::Caller caller, ports::Kept<Request> request, ports::Answer<Response> answer, PlanIt plan);
-  template <class Request, class Response, class PlanIt>
-  void operate(ports::Caller caller, ports::Kept<Request> request, ports::Answer<Response> answer,
-               PlanIt plan);
-
-  template <class Request, class Begin>
-  void change_voters(ports::Caller caller, ports::Kept<Request> request,
-                     ports::Answer<typename Request::Response> answer, Begin begin);
+  // One pass of the command. It is planned again as long as there is more, and then completed.
+  void operate(ports::ControllerCommand command);
+  template <class Request>
+  void change_voters(ports::ControllerCommand command);
 
   void begin_term(LeaderEpoch epoch, Instant hear_until);
   void refuse_to_lead(LeaderEpoch epoch, const Error& why);
@@ -130,7 +88,7 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   bool retiring_ = false;
   io::Timer retire_timer_;
   std::shared_ptr<ControllerTerm> term_;  // null: not active
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

@@ -47,7 +47,7 @@ TEST(ControllerDriver, a_response_does_not_point_into_the_request) {
   std::string name = "orders";
   protocol::CreateTopicsRequest request;
   request.topics.push_back({.name = name, .num_partitions = 1, .replication_factor = 3});
-  const auto response = w.call(&ports::ControllerPort::create_topics, request);
+  const auto response = w.call(request);
   std::ranges::fill(name, '?');
   ASSERT_TRUE(response);
   EXPECT_EQ(response->message.topics.at(0).name, "orders");
@@ -131,10 +131,11 @@ TEST(ControllerDriver, creations_that_come_together_share_syncs_and_images) {
     for (const std::string& name : names) {
       protocol::CreateTopicsRequest request;
       request.topics.push_back({.name = name, .num_partitions = 1, .replication_factor = 1});
-      w.process().controller().create_topics({.lane = &w.process().lane()}, {request, {}, {}},
-                                             [&](Result<ports::Kept<protocol::CreateTopicsResponse>> a) {
-                                               answers += a && a->message.topics[0].error_code == 0;
-                                             });
+      w.process().controller().submit<protocol::CreateTopicsRequest>(
+          {.lane = &w.process().lane()}, {request, {}, {}},
+          [&](Result<ports::Kept<protocol::CreateTopicsResponse>> a) {
+            answers += a && a->message.topics[0].error_code == 0;
+          });
     }
   });
   ASSERT_TRUE(w.until([&] { return answers == 50; }));
@@ -203,13 +204,13 @@ TEST(ControllerDriver, a_heartbeat_without_news_doesnt_wait_for_the_disk) {
   w.node().post([&] {
     protocol::CreateTopicsRequest request;
     request.topics.push_back({.name = "t", .num_partitions = 1, .replication_factor = 1});
-    w.process().controller().create_topics({.lane = &w.process().lane()}, {request, {}, {}},
-                                           [&](auto) { created = true; });
+    w.process().controller().submit<protocol::CreateTopicsRequest>(
+        {.lane = &w.process().lane()}, {request, {}, {}}, [&](auto) { created = true; });
   });
   protocol::BrokerHeartbeatRequest beat{
       .broker_id = 1, .broker_epoch = w.process().lifecycle().epoch().value, .current_metadata_offset = 100};
   const Instant begin = w.world().now();
-  const auto answer = w.call(&ports::ControllerPort::heartbeat, beat);
+  const auto answer = w.call(beat);
   ASSERT_TRUE(answer);
   EXPECT_FALSE(answer->message.is_fenced);
   EXPECT_LT(w.world().now() - begin, 10ms);
@@ -225,8 +226,9 @@ TEST(ControllerDriver, who_waits_when_the_leadership_is_lost_hears_NOT_CONTROLLE
   w.node().post([&] {
     protocol::CreateTopicsRequest request;
     request.topics.push_back({.name = "t", .num_partitions = 1, .replication_factor = 1});
-    w.process().controller().create_topics({.lane = &w.process().lane()}, {request, {}, {}},
-                                           [&](auto a) { heard = a ? ErrorCode::kNone : a.error().code; });
+    w.process().controller().submit<protocol::CreateTopicsRequest>(
+        {.lane = &w.process().lane()}, {request, {}, {}},
+        [&](auto a) { heard = a ? ErrorCode::kNone : a.error().code; });
     w.process().raft().resign(LeaderEpoch(1), "a test");
     EXPECT_FALSE(w.process().active());
   });
@@ -249,9 +251,9 @@ TEST(ControllerDriver, who_retires_answers_what_came_before_and_refuses_the_rest
     const auto create = [&](const char* name) {
       protocol::CreateTopicsRequest request;
       request.topics.push_back({.name = name, .num_partitions = 1, .replication_factor = 1});
-      w.process().controller().create_topics({.lane = &w.process().lane()}, {request, {}, {}}, [&](auto a) {
-        heard.push_back(a ? ErrorCode::kNone : a.error().code);
-      });
+      w.process().controller().submit<protocol::CreateTopicsRequest>(
+          {.lane = &w.process().lane()}, {request, {}, {}},
+          [&](auto a) { heard.push_back(a ? ErrorCode::kNone : a.error().code); });
     };
     create("before");
     w.process().controller().retire([&] { retired = true; });
@@ -267,7 +269,7 @@ TEST(ControllerDriver, S67_S70_S81_S86_S88_a_silent_broker_is_fenced_and_its_lea
   ASSERT_TRUE(w.until_running());
   protocol::BrokerHeartbeatRequest beat = w.register_second();
   const Instant before = w.world().now();
-  auto answer = w.call(&ports::ControllerPort::heartbeat, beat);
+  auto answer = w.call(beat);
   ASSERT_TRUE(answer && !answer->message.is_fenced);
   const Instant silent = w.world().now();  // at the latest: the commit may have taken long
 
@@ -276,7 +278,7 @@ TEST(ControllerDriver, S67_S70_S81_S86_S88_a_silent_broker_is_fenced_and_its_lea
       {.name = "both", .num_partitions = -1, .replication_factor = -1, .assignments = {{0, {2, 1}}}});
   request.topics.push_back(
       {.name = "alone", .num_partitions = -1, .replication_factor = -1, .assignments = {{0, {2}}}});
-  ASSERT_TRUE(w.call(&ports::ControllerPort::create_topics, request));
+  ASSERT_TRUE(w.call(request));
   const auto both = [&] { return *w.process().image()->topic("both")->partition(PartitionId(0)); };
   const auto alone = [&] { return *w.process().image()->topic("alone")->partition(PartitionId(0)); };
   EXPECT_EQ(both().leader, BrokerId(2));
@@ -293,7 +295,7 @@ TEST(ControllerDriver, S67_S70_S81_S86_S88_a_silent_broker_is_fenced_and_its_lea
   EXPECT_EQ(alone().elr, ReplicaList{2}) << "only it has the records";
   EXPECT_TRUE(w.process().running()) << "the other broker's session lives";
 
-  answer = w.call(&ports::ControllerPort::heartbeat, beat);  // S91: it is back
+  answer = w.call(beat);  // S91: it is back
   ASSERT_TRUE(answer && !answer->message.is_fenced);
   EXPECT_EQ(alone().leader, BrokerId(2));
   EXPECT_EQ(both().leader, BrokerId(1));
@@ -311,7 +313,7 @@ TEST(ControllerDriver, S1_S9_S10_a_broker_that_becomes_active_takes_the_places_o
   EXPECT_EQ(replicas(0), (ReplicaList{1, -1, -2}));
   protocol::BrokerHeartbeatRequest beat = w.register_second();
   EXPECT_EQ(replicas(0), (ReplicaList{1, -1, -2})) << "it can't replicate while it is fenced";
-  ASSERT_TRUE(w.call(&ports::ControllerPort::heartbeat, beat));
+  ASSERT_TRUE(w.call(beat));
   ASSERT_TRUE(w.until([&] { return replicas(2) == ReplicaList{1, 2, -1}; }));
   EXPECT_EQ(replicas(0), (ReplicaList{1, 2, -1}));
   EXPECT_EQ(w.process().image()->topic("t")->partition(PartitionId(0))->leader_epoch, LeaderEpoch(0));
@@ -333,8 +335,7 @@ TEST(ControllerDriver, S1_S9_S10_a_broker_that_becomes_active_takes_the_places_o
 TEST(ControllerDriver, another_incarnation_is_refused_while_the_sessions_lives) {
   ControllerWorld w(10);
   ASSERT_TRUE(w.until_running());
-  EXPECT_EQ(w.call(&ports::ControllerPort::register_broker, w.registration_of(1)).error().code,
-            ErrorCode::kDuplicateBrokerRegistration);
+  EXPECT_EQ(w.call(w.registration_of(1)).error().code, ErrorCode::kDuplicateBrokerRegistration);
 }
 
 TEST(ControllerDriver, producer_ids_come_in_blocks_that_survive_a_crash) {
@@ -345,7 +346,7 @@ TEST(ControllerDriver, producer_ids_come_in_blocks_that_survive_a_crash) {
     for (int i = 0; i < 2; ++i) {
       protocol::AllocateProducerIdsRequest request{.broker_id = 1,
                                                    .broker_epoch = w.process().lifecycle().epoch().value};
-      const auto block = w.call(&ports::ControllerPort::allocate_producer_ids, request);
+      const auto block = w.call(request);
       ASSERT_TRUE(block);
       EXPECT_EQ(block->message.producer_id_start, next);
       EXPECT_EQ(block->message.producer_id_len, 1000);

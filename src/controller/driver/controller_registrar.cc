@@ -30,6 +30,7 @@ void ControllerRegistrar::on_leader_change(const LeaderAndEpoch& leader) {
 }
 
 void ControllerRegistrar::register_if_due() {
+  ASSERT(lane_.inside());
   if (registered_ || !may_register_ || !led_by_another_ || in_flight_ || timer_) return;
   in_flight_ = true;
   protocol::ControllerRegistrationRequest request;
@@ -41,12 +42,10 @@ void ControllerRegistrar::register_if_due() {
   for (const SupportedFeature& f : registered_features())
     request.features.push_back(
         {.name = f.name, .min_supported_version = f.min_level, .max_supported_version = f.max_level});
-  controller_.register_controller(
-      {&lane_, protocol::ControllerRegistrationRequest::kVersions.last, {}}, {std::move(request), {}, {}},
-      [this,
-       life = std::weak_ptr(life_)](Result<ports::Kept<protocol::ControllerRegistrationResponse>> answer) {
-        if (!life.expired()) answered(answer ? Status() : std::unexpected(answer.error()));
-      });
+  controller_.submit<protocol::ControllerRegistrationRequest>(
+      {&lane_, protocol::ControllerRegistrationRequest::kVersions.last}, {std::move(request), {}, {}},
+      lifetime_.guard(
+          [this](const auto& answer) { answered(answer ? Status() : std::unexpected(answer.error())); }));
 }
 
 void ControllerRegistrar::answered(const Status& outcome) {

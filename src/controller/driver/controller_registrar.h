@@ -3,6 +3,7 @@
 // Owner: lane 0.
 #pragma once
 #include "controller/state/controller_options.h"
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/driver/image_subscriber.h"
 #include "ports/controller.h"
@@ -37,7 +38,7 @@ class ControllerRegistrar final : public ImageSubscriber, public RaftListener {
   bool in_flight_ = false;
   Duration retry_ = kFirstRetry;
   io::Timer timer_;
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

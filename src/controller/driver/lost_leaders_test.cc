@@ -14,15 +14,15 @@ class LostLeadersTest : public testing::Test {
   void SetUp() override {
     ASSERT_TRUE(w_.until_running());
     const protocol::BrokerHeartbeatRequest beat = w_.register_second();
-    ASSERT_TRUE(w_.call(&ports::ControllerPort::heartbeat, beat));
+    ASSERT_TRUE(w_.call(beat));
     protocol::CreateTopicsRequest topic;
     topic.topics.push_back({.name = "t", .num_partitions = -1, .replication_factor = -1});
     topic.topics[0].assignments.push_back({0, {2, 1}});
-    ASSERT_EQ(w_.call(&ports::ControllerPort::create_topics, topic)->message.topics[0].error_code, 0);
+    ASSERT_EQ(w_.call(topic)->message.topics[0].error_code, 0);
     protocol::AlterPartitionRequest alone{.broker_id = 2, .broker_epoch = beat.broker_epoch};
     alone.topics.push_back({.topic_id = w_.process().image()->topic("t")->id});
     alone.topics[0].partitions.emplace_back().new_isr_with_epochs.push_back({.broker_id = 2});
-    ASSERT_TRUE(w_.call(&ports::ControllerPort::alter_partition, alone));
+    ASSERT_TRUE(w_.call(alone));
     ASSERT_EQ(partition().isr, ReplicaList{2});
   }
 
@@ -45,7 +45,7 @@ TEST_F(LostLeadersTest, the_log_names_partition_broker_and_election_once) {
   protocol::BrokerRegistrationRequest wiped = w_.registration_of(2);
   wiped.incarnation_id = Uuid{5, 501};
   wiped.log_dirs = {Uuid{6, 601}};
-  ASSERT_TRUE(w_.call(&ports::ControllerPort::register_broker, wiped));
+  ASSERT_TRUE(w_.call(wiped));
   w_.world().run_for(31s);
   EXPECT_FALSE(partition().has_leader());
   EXPECT_EQ(told(), 1);
@@ -54,7 +54,7 @@ TEST_F(LostLeadersTest, the_log_names_partition_broker_and_election_once) {
 
   protocol::ElectLeadersRequest unclean{.election_type = 1};
   unclean.topic_partitions.emplace().push_back({.topic = "t", .partitions = {0}});
-  ASSERT_TRUE(w_.call(&ports::ControllerPort::elect_leaders, unclean));
+  ASSERT_TRUE(w_.call(unclean));
   EXPECT_EQ(partition().leader, BrokerId(1));
 }
 

@@ -17,7 +17,7 @@ class PassesTest : public testing::Test {
   PassesTest() : w_(31, {.controller = {.changes_per_pass = 10}}) {
     EXPECT_TRUE(w_.until_running());
     beat_ = w_.register_second();
-    EXPECT_FALSE(w_.call(&ports::ControllerPort::heartbeat, beat_)->message.is_fenced);
+    EXPECT_FALSE(w_.call(beat_)->message.is_fenced);
     EXPECT_EQ(create("many", kPartitions)->message.topics[0].error_code, 0);
     EXPECT_EQ(led_by(2), kPartitions);
   }
@@ -29,7 +29,7 @@ class PassesTest : public testing::Test {
     return request;
   }
   Result<ports::Kept<protocol::CreateTopicsResponse>> create(std::string_view name, int partitions) {
-    return w_.call(&ports::ControllerPort::create_topics, creation(name, partitions));
+    return w_.call(creation(name, partitions));
   }
   int led_by(int32_t id) {
     int count = 0;
@@ -48,22 +48,22 @@ TEST_F(PassesTest, a_topic_is_created_while_a_broker_with_many_partitions_is_fen
   bool others_first = false;
   w_.node().post([&] {
     Controller& controller = w_.process().controller();
-    const ports::Caller caller{.lane = &w_.process().lane()};
-    controller.heartbeat(caller, {beat_, {}, {}},
-                         [&](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> a) {
-                           fenced = a && a->message.is_fenced;
-                         });
-    controller.create_topics(caller, {creation("between", 1), {}, {}},
-                             [&](Result<ports::Kept<protocol::CreateTopicsResponse>> a) {
-                               created = a && a->message.topics[0].error_code == 0;
-                             });
+    const ports::RequestContext caller{.lane = &w_.process().lane()};
+    controller.submit<protocol::BrokerHeartbeatRequest>(
+        caller, {beat_, {}, {}}, [&](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> a) {
+          fenced = a && a->message.is_fenced;
+        });
+    controller.submit<protocol::CreateTopicsRequest>(
+        caller, {creation("between", 1), {}, {}}, [&](Result<ports::Kept<protocol::CreateTopicsResponse>> a) {
+          created = a && a->message.topics[0].error_code == 0;
+        });
     protocol::BrokerHeartbeatRequest own{.broker_id = 1,
                                          .broker_epoch = w_.process().lifecycle().epoch().value,
                                          .current_metadata_offset = 1000};
-    controller.heartbeat(caller, {own, {}, {}},
-                         [&](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> a) {
-                           others_first = a && !a->message.is_fenced && !fenced;
-                         });
+    controller.submit<protocol::BrokerHeartbeatRequest>(
+        caller, {own, {}, {}}, [&](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> a) {
+          others_first = a && !a->message.is_fenced && !fenced;
+        });
   });
   ASSERT_TRUE(w_.until([&] { return fenced && created; }));
   EXPECT_TRUE(*fenced && *created);
@@ -90,7 +90,7 @@ TEST_F(PassesTest, a_broker_with_many_partitions_shuts_down_in_order) {
   beat_.want_shut_down = true;
   protocol::BrokerHeartbeatResponse answer;
   for (int beats = 0; beats < 20 && !answer.should_shut_down; ++beats) {
-    const auto beaten = w_.call(&ports::ControllerPort::heartbeat, beat_);
+    const auto beaten = w_.call(beat_);
     ASSERT_TRUE(beaten) << beaten.error().message;
     answer = beaten->message;
     EXPECT_EQ(led_by(1), kPartitions) << "with the first answer all have moved";

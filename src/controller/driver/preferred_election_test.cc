@@ -19,7 +19,7 @@ class PreferredElectionTest : public testing::Test {
     protocol::CreateTopicsRequest topic;
     topic.topics.push_back({.name = "t", .num_partitions = -1, .replication_factor = -1});
     topic.topics[0].assignments.push_back({0, {2, 1}});
-    EXPECT_EQ(w_.call(&ports::ControllerPort::create_topics, topic)->message.topics[0].error_code, 0);
+    EXPECT_EQ(w_.call(topic)->message.topics[0].error_code, 0);
     EXPECT_EQ(partition().leader, BrokerId(2));
     beat_.want_fence = true;
     beat();
@@ -28,7 +28,7 @@ class PreferredElectionTest : public testing::Test {
     beat();
   }
 
-  void beat() { EXPECT_TRUE(w_.call(&ports::ControllerPort::heartbeat, beat_)); }
+  void beat() { EXPECT_TRUE(w_.call(beat_)); }
   PartitionRegistration partition() { return *w_.process().image()->topic("t")->partition(PartitionId(0)); }
   // As its leader, broker 1, proposes.
   void set_isr(std::vector<int32_t> members) {
@@ -41,7 +41,7 @@ class PreferredElectionTest : public testing::Test {
     wish.leader_epoch = p.leader_epoch.value;
     wish.partition_epoch = p.partition_epoch.value;
     for (int32_t id : members) wish.new_isr_with_epochs.push_back({.broker_id = id, .broker_epoch = -1});
-    const auto answer = w_.call(&ports::ControllerPort::alter_partition, request);
+    const auto answer = w_.call(request);
     ASSERT_TRUE(answer);
     EXPECT_EQ(answer->message.topics[0].partitions[0].error_code, 0);
   }

@@ -12,20 +12,18 @@ namespace {
 // Brokers 2 to 5 run elsewhere. Every partition has the replicas 2, 3 and 4.
 class QuorumAcksTest : public testing::Test {
  protected:
-  using Port = ports::ControllerPort;
-
   QuorumAcksTest() : w_(51, {.controller = {.session_timeout = std::chrono::hours(1)}, .broker = false}) {
     EXPECT_TRUE(w_.until([&] { return w_.node().running() && w_.process().active(); }));
     protocol::UpdateFeaturesRequest upgrade;
     upgrade.feature_updates.push_back(
         {.feature = kQuorumAcksFeature, .max_version_level = 1, .upgrade_type = 1});
-    EXPECT_EQ(w_.call(&Port::update_features, upgrade)->message.error_code, 0);
+    EXPECT_EQ(w_.call(upgrade)->message.error_code, 0);
     for (int32_t id = 2; id <= 5; ++id) {
       protocol::BrokerRegistrationRequest request = w_.registration_of(id);
       request.features.push_back({kQuorumAcksFeature, 0, 1});
       request.log_dirs = {Uuid{6, static_cast<uint64_t>(600 + id)}};
-      epochs_[id] = w_.call(&Port::register_broker, request)->message.broker_epoch;
-      EXPECT_TRUE(w_.call(&Port::heartbeat, heartbeat_of(id)));
+      epochs_[id] = w_.call(request)->message.broker_epoch;
+      EXPECT_TRUE(w_.call(heartbeat_of(id)));
     }
   }
 
@@ -35,14 +33,14 @@ class QuorumAcksTest : public testing::Test {
   void fence(int32_t id) {
     protocol::BrokerHeartbeatRequest request = heartbeat_of(id);
     request.want_fence = true;
-    EXPECT_TRUE(w_.call(&Port::heartbeat, request)->message.is_fenced);
+    EXPECT_TRUE(w_.call(request)->message.is_fenced);
   }
   Uuid create(std::string_view name, int32_t partitions, std::string_view k) {
     protocol::CreateTopicsRequest request;
     request.topics.push_back({.name = name, .num_partitions = -1, .replication_factor = -1});
     request.topics[0].configs.push_back({kQuorumRequiredAcks, k});
     for (int32_t i = 0; i < partitions; ++i) request.topics[0].assignments.push_back({i, {2, 3, 4}});
-    return w_.call(&Port::create_topics, request)->message.topics[0].topic_id;
+    return w_.call(request)->message.topics[0].topic_id;
   }
   // Broker 2 proposes this for all partitions of the topic.
   void propose(const Uuid& topic, const std::vector<int32_t>& isr, int8_t slack) {
@@ -57,7 +55,7 @@ class QuorumAcksTest : public testing::Test {
           proposal.slack = slack;
           for (const int32_t id : isr) proposal.new_isr_with_epochs.push_back({id, epochs_[id]});
         });
-    EXPECT_EQ(w_.call(&Port::alter_partition, request)->message.topics[0].partitions[0].error_code, 0);
+    EXPECT_EQ(w_.call(request)->message.topics[0].partitions[0].error_code, 0);
   }
   // After the controller has had a second for its own work.
   int count(const std::function<bool(PartitionId, const PartitionRegistration&)>& holds) {
@@ -86,7 +84,7 @@ TEST_F(QuorumAcksTest, S57_reports_that_arrive_in_rotation_elect_every_partition
       const int32_t partition = n % kPerTopic;
       request.log_ends.push_back({topics[n / kPerTopic % 2], partition, 1, longest(partition) == id ? 9 : 8});
     }
-    EXPECT_TRUE(w_.call(&Port::heartbeat, request));
+    EXPECT_TRUE(w_.call(request));
   };
   const auto elected = [&](PartitionId index, const PartitionRegistration& p) {
     return p.leader.value == longest(index.value) && p.slack == 1;
@@ -107,7 +105,7 @@ TEST_F(QuorumAcksTest, ReassignmentsCompleteWhenKOrMinInsyncReplicasIsLowered) {
     request.resources.push_back({.resource_type = 2, .resource_name = "t"});
     request.resources[0].configs.push_back(
         {.name = key, .config_operation = value ? int8_t{0} : int8_t{1}, .value = value});
-    EXPECT_EQ(w_.call(&Port::incremental_alter_configs, request)->message.responses[0].error_code, 0);
+    EXPECT_EQ(w_.call(request)->message.responses[0].error_code, 0);
   };
   const auto completed = [](PartitionId, const PartitionRegistration& p) {
     return p.replicas == ReplicaList{3, 4, 5};
@@ -122,7 +120,7 @@ TEST_F(QuorumAcksTest, ReassignmentsCompleteWhenKOrMinInsyncReplicasIsLowered) {
     request.topics.push_back({.name = "t"});
     for (int32_t i = 0; i < kPartitions; ++i)
       request.topics[0].partitions.push_back({i, std::vector{3, 4, 5}});
-    EXPECT_TRUE(w_.call(&Port::alter_partition_reassignments, request));
+    EXPECT_TRUE(w_.call(request));
     propose(topic, {2, 3, 5}, kNoSlackChange);
     set("retention.ms", "1000");
     EXPECT_EQ(count(completed), 0) << "only two of the target are in sync";

@@ -41,8 +41,8 @@ std::vector<std::string> wanted_states(const std::vector<std::string_view>& name
   return {out.begin(), out.end()};
 }
 
-GroupClient client_of(const ports::GroupCaller& caller) {
-  return {caller.client_id, caller.client_host, caller.version};
+GroupClient client_of(const ports::RequestContext& caller) {
+  return {caller.client_id, caller.client_host(), caller.version};
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ void GroupCoordinator::apply(ImageChange change, io::Task done) {
 
 // ---- requests about one group
 
-void GroupCoordinator::join(ports::GroupCaller caller, ports::Kept<protocol::JoinGroupRequest> request,
+void GroupCoordinator::join(ports::RequestContext caller, ports::Kept<protocol::JoinGroupRequest> request,
                             ports::Answer<protocol::JoinGroupResponse> answer) {
   io::Lane& from = *caller.lane;
   const ShardPlace place = shards_.place_of(from, request.message.group_id);
@@ -88,7 +88,7 @@ void GroupCoordinator::join(ports::GroupCaller caller, ports::Kept<protocol::Joi
       std::move(answer));
 }
 
-void GroupCoordinator::sync(ports::GroupCaller caller, ports::Kept<protocol::SyncGroupRequest> request,
+void GroupCoordinator::sync(ports::RequestContext caller, ports::Kept<protocol::SyncGroupRequest> request,
                             ports::Answer<protocol::SyncGroupResponse> answer) {
   const ShardPlace place = shards_.place_of(*caller.lane, request.message.group_id);
   shards_.start(
@@ -102,7 +102,7 @@ void GroupCoordinator::sync(ports::GroupCaller caller, ports::Kept<protocol::Syn
 
 // plan(groups, request, client, moment) -> Outcome<Response>
 template <class Request, class Plan>
-void GroupCoordinator::operate(ports::GroupCaller caller, ports::Kept<Request> request,
+void GroupCoordinator::operate(ports::RequestContext caller, ports::Kept<Request> request,
                                ports::Answer<typename Request::Response> answer, Plan plan) {
   io::Lane& from = *caller.lane;
   const ShardPlace place = shards_.place_of(from, request.message.group_id);
@@ -118,7 +118,8 @@ void GroupCoordinator::operate(ports::GroupCaller caller, ports::Kept<Request> r
       std::move(answer));
 }
 
-void GroupCoordinator::heartbeat(ports::GroupCaller caller, ports::Kept<protocol::HeartbeatRequest> request,
+void GroupCoordinator::heartbeat(ports::RequestContext caller,
+                                 ports::Kept<protocol::HeartbeatRequest> request,
                                  ports::Answer<protocol::HeartbeatResponse> answer) {
   operate(std::move(caller), std::move(request), std::move(answer),
           [](HostedGroups& groups, const auto& message, const GroupClient&, Moment now) {
@@ -128,7 +129,7 @@ void GroupCoordinator::heartbeat(ports::GroupCaller caller, ports::Kept<protocol
           });
 }
 
-void GroupCoordinator::leave(ports::GroupCaller caller, ports::Kept<protocol::LeaveGroupRequest> request,
+void GroupCoordinator::leave(ports::RequestContext caller, ports::Kept<protocol::LeaveGroupRequest> request,
                              ports::Answer<protocol::LeaveGroupResponse> answer) {
   operate(std::move(caller), std::move(request), std::move(answer),
           [](HostedGroups& groups, const auto& message, const GroupClient&, Moment now) {
@@ -136,7 +137,8 @@ void GroupCoordinator::leave(ports::GroupCaller caller, ports::Kept<protocol::Le
           });
 }
 
-void GroupCoordinator::commit(ports::GroupCaller caller, ports::Kept<protocol::OffsetCommitRequest> request,
+void GroupCoordinator::commit(ports::RequestContext caller,
+                              ports::Kept<protocol::OffsetCommitRequest> request,
                               ports::Answer<protocol::OffsetCommitResponse> answer) {
   operate(std::move(caller), std::move(request), std::move(answer),
           [](HostedGroups& groups, const auto& message, const GroupClient& client, Moment now) {
@@ -144,7 +146,7 @@ void GroupCoordinator::commit(ports::GroupCaller caller, ports::Kept<protocol::O
           });
 }
 
-void GroupCoordinator::delete_offsets(ports::GroupCaller caller,
+void GroupCoordinator::delete_offsets(ports::RequestContext caller,
                                       ports::Kept<protocol::OffsetDeleteRequest> request,
                                       ports::Answer<protocol::OffsetDeleteResponse> answer) {
   operate(std::move(caller), std::move(request), std::move(answer),
@@ -190,7 +192,7 @@ void GroupCoordinator::each_group(io::Lane& from, const std::vector<std::string_
 }
 
 // In the next three, `done` keeps the request alive for the plan.
-void GroupCoordinator::fetch(ports::GroupCaller caller, ports::Kept<protocol::OffsetFetchRequest> request,
+void GroupCoordinator::fetch(ports::RequestContext caller, ports::Kept<protocol::OffsetFetchRequest> request,
                              ports::Answer<protocol::OffsetFetchResponse> answer) {
   using Piece = protocol::OffsetFetchResponse::OffsetFetchResponseGroup;
   auto kept = std::make_unique<decltype(request)>(std::move(request));
@@ -211,7 +213,7 @@ void GroupCoordinator::fetch(ports::GroupCaller caller, ports::Kept<protocol::Of
       });
 }
 
-void GroupCoordinator::describe(ports::GroupCaller caller,
+void GroupCoordinator::describe(ports::RequestContext caller,
                                 ports::Kept<protocol::DescribeGroupsRequest> request,
                                 ports::Answer<protocol::DescribeGroupsResponse> answer) {
   using Piece = protocol::DescribeGroupsResponse::DescribedGroup;
@@ -227,7 +229,8 @@ void GroupCoordinator::describe(ports::GroupCaller caller,
       });
 }
 
-void GroupCoordinator::remove(ports::GroupCaller caller, ports::Kept<protocol::DeleteGroupsRequest> request,
+void GroupCoordinator::remove(ports::RequestContext caller,
+                              ports::Kept<protocol::DeleteGroupsRequest> request,
                               ports::Answer<protocol::DeleteGroupsResponse> answer) {
   using Piece = protocol::DeleteGroupsResponse::DeletableGroupResult;
   auto kept = std::make_unique<decltype(request)>(std::move(request));
@@ -242,7 +245,7 @@ void GroupCoordinator::remove(ports::GroupCaller caller, ports::Kept<protocol::D
       });
 }
 
-void GroupCoordinator::list(ports::GroupCaller caller, ports::Kept<protocol::ListGroupsRequest> request,
+void GroupCoordinator::list(ports::RequestContext caller, ports::Kept<protocol::ListGroupsRequest> request,
                             ports::Answer<protocol::ListGroupsResponse> answer) {
   using Listed = Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>>;
   shards_.run_at_each<Listed>(

@@ -37,25 +37,25 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   // ports::GroupsPort
   PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
                             std::string_view group) const override;
-  void join(ports::GroupCaller, ports::Kept<protocol::JoinGroupRequest>,
+  void join(ports::RequestContext, ports::Kept<protocol::JoinGroupRequest>,
             ports::Answer<protocol::JoinGroupResponse>) override;
-  void sync(ports::GroupCaller, ports::Kept<protocol::SyncGroupRequest>,
+  void sync(ports::RequestContext, ports::Kept<protocol::SyncGroupRequest>,
             ports::Answer<protocol::SyncGroupResponse>) override;
-  void heartbeat(ports::GroupCaller, ports::Kept<protocol::HeartbeatRequest>,
+  void heartbeat(ports::RequestContext, ports::Kept<protocol::HeartbeatRequest>,
                  ports::Answer<protocol::HeartbeatResponse>) override;
-  void leave(ports::GroupCaller, ports::Kept<protocol::LeaveGroupRequest>,
+  void leave(ports::RequestContext, ports::Kept<protocol::LeaveGroupRequest>,
              ports::Answer<protocol::LeaveGroupResponse>) override;
-  void commit(ports::GroupCaller, ports::Kept<protocol::OffsetCommitRequest>,
+  void commit(ports::RequestContext, ports::Kept<protocol::OffsetCommitRequest>,
               ports::Answer<protocol::OffsetCommitResponse>) override;
-  void delete_offsets(ports::GroupCaller, ports::Kept<protocol::OffsetDeleteRequest>,
+  void delete_offsets(ports::RequestContext, ports::Kept<protocol::OffsetDeleteRequest>,
                       ports::Answer<protocol::OffsetDeleteResponse>) override;
-  void fetch(ports::GroupCaller, ports::Kept<protocol::OffsetFetchRequest>,
+  void fetch(ports::RequestContext, ports::Kept<protocol::OffsetFetchRequest>,
              ports::Answer<protocol::OffsetFetchResponse>) override;
-  void describe(ports::GroupCaller, ports::Kept<protocol::DescribeGroupsRequest>,
+  void describe(ports::RequestContext, ports::Kept<protocol::DescribeGroupsRequest>,
                 ports::Answer<protocol::DescribeGroupsResponse>) override;
-  void remove(ports::GroupCaller, ports::Kept<protocol::DeleteGroupsRequest>,
+  void remove(ports::RequestContext, ports::Kept<protocol::DeleteGroupsRequest>,
               ports::Answer<protocol::DeleteGroupsResponse>) override;
-  void list(ports::GroupCaller, ports::Kept<protocol::ListGroupsRequest>,
+  void list(ports::RequestContext, ports::Kept<protocol::ListGroupsRequest>,
             ports::Answer<protocol::ListGroupsResponse>) override;
 
   // ImageSubscriber
@@ -66,7 +66,7 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   struct Sampling;
 
   template <class Request, class Plan>
-  void operate(ports::GroupCaller caller, ports::Kept<Request> request,
+  void operate(ports::RequestContext caller, ports::Kept<Request> request,
                ports::Answer<typename Request::Response> answer, Plan plan);
   template <class Piece, class Plan, class Done>
   void each_group(io::Lane& from, const std::vector<std::string_view>& groups, Plan plan, Done done);

@@ -77,8 +77,9 @@ void BrokerLifecycleDriver::poll() {
 }
 
 void BrokerLifecycleDriver::send(protocol::BrokerRegistrationRequest request) {
-  ports::Caller caller{.lane = &lane_, .version = protocol::BrokerRegistrationRequest::kVersions.last};
-  controller_.register_broker(
+  ports::RequestContext caller{.lane = &lane_,
+                               .version = protocol::BrokerRegistrationRequest::kVersions.last};
+  controller_.submit<protocol::BrokerRegistrationRequest>(
       std::move(caller), {std::move(request), {}, {}},
       lifetime_.guard([this](Result<ports::Kept<protocol::BrokerRegistrationResponse>> answer) {
         if (answer) {
@@ -123,8 +124,8 @@ std::string BrokerLifecycleDriver::why_refused(const Error& error) const {
 void BrokerLifecycleDriver::send(protocol::BrokerHeartbeatRequest request) {
   // The controller ignores the reports of a broker that wants to stay fenced.
   if (log_ends_ && !request.want_fence && log_ends_(request)) broker_.heartbeat_soon(now());
-  ports::Caller caller{.lane = &lane_, .version = protocol::BrokerHeartbeatRequest::kVersions.last};
-  controller_.heartbeat(
+  ports::RequestContext caller{.lane = &lane_, .version = protocol::BrokerHeartbeatRequest::kVersions.last};
+  controller_.submit<protocol::BrokerHeartbeatRequest>(
       std::move(caller), {std::move(request), {}, {}},
       lifetime_.guard([this](Result<ports::Kept<protocol::BrokerHeartbeatResponse>> answer) {
         if (answer) {

@@ -25,11 +25,11 @@ void AlterPartitionSender::stop() {
 void AlterPartitionSender::send() {
   if (stopped_ || waiting_.empty()) return;
   in_flight_ = std::exchange(waiting_, {});
-  ports::Caller caller{.lane = &p_.lane, .version = protocol::AlterPartitionRequest::kVersions.last};
-  p_.controller.alter_partition(std::move(caller), {request(), {}, {}},
-                                [this, life = std::weak_ptr(life_)](Reply reply) {
-                                  if (!life.expired()) on_reply(reply);
-                                });
+  ports::RequestContext caller{.lane = &p_.lane, .version = protocol::AlterPartitionRequest::kVersions.last};
+  p_.controller.submit<protocol::AlterPartitionRequest>(std::move(caller), {request(), {}, {}},
+                                                        [this, life = std::weak_ptr(life_)](Reply reply) {
+                                                          if (!life.expired()) on_reply(reply);
+                                                        });
 }
 
 protocol::AlterPartitionRequest AlterPartitionSender::request() const {

@@ -51,8 +51,9 @@ void DirectoryReports::send() {
     }
   }
   in_flight_ = true;
-  ports::Caller caller{.lane = &lane_, .version = protocol::AssignReplicasToDirsRequest::kVersions.last};
-  controller_.assign_replicas_to_dirs(
+  ports::RequestContext caller{.lane = &lane_,
+                               .version = protocol::AssignReplicasToDirsRequest::kVersions.last};
+  controller_.submit<protocol::AssignReplicasToDirsRequest>(
       std::move(caller), std::move(request),
       [this,
        life = std::weak_ptr(life_)](Result<ports::Kept<protocol::AssignReplicasToDirsResponse>> answer) {

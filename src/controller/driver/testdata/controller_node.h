@@ -178,18 +178,17 @@ class ControllerWorld {
     return until([&] { return node_->running() && process().running(); });
   }
 
-  // Calls an operation of the port from a lane and waits for its answer.
-  template <class Request, class Response>
-  Result<ports::Kept<Response>> call(
-      void (ports::ControllerPort::*operation)(ports::Caller, ports::Kept<Request>, ports::Answer<Response>),
-      Request request, int lane = 1, int16_t version = Request::kVersions.last) {
+  // Submits a command from a lane and waits for its response.
+  template <class Request, class Response = typename Request::Response>
+  Result<ports::Kept<Response>> call(Request request, int lane = 1,
+                                     int16_t version = Request::kVersions.last) {
     auto answered = std::make_shared<std::optional<Result<ports::Kept<Response>>>>();
     node_->post(
-        [this, operation, request = std::move(request), answered, lane, version]() mutable {
+        [this, request = std::move(request), answered, lane, version]() mutable {
           ports::ControllerPort& port = process().controller();
-          ports::Caller caller{.lane = &process().lane(lane), .version = version};
-          (port.*operation)(std::move(caller), {std::move(request), {}, {}},
-                            [answered](Result<ports::Kept<Response>> a) { *answered = std::move(a); });
+          ports::RequestContext caller{.lane = &process().lane(lane), .version = version};
+          port.submit<Request>(std::move(caller), {std::move(request), {}, {}},
+                               [answered](Result<ports::Kept<Response>> a) { *answered = std::move(a); });
         },
         lane);
     if (!until([&] { return !node_->running() || answered->has_value(); }))
@@ -203,13 +202,13 @@ class ControllerWorld {
     protocol::CreateTopicsRequest request;
     request.topics.push_back(
         {.name = name, .num_partitions = partitions, .replication_factor = replication_factor});
-    auto answer = call(&ports::ControllerPort::create_topics, request, lane);
+    auto answer = call(request, lane);
     return answer ? static_cast<ErrorCode>(answer->message.topics.at(0).error_code) : answer.error().code;
   }
   ErrorCode remove(std::string_view name) {
     protocol::DeleteTopicsRequest request;
     request.topics.push_back({.name = name});
-    auto answer = call(&ports::ControllerPort::delete_topics, request);
+    auto answer = call(request);
     return answer ? static_cast<ErrorCode>(answer->message.responses.at(0).error_code) : answer.error().code;
   }
 
@@ -225,7 +224,7 @@ class ControllerWorld {
   }
   // Registers broker 2, which runs elsewhere; its heartbeats.
   protocol::BrokerHeartbeatRequest register_second() {
-    const auto registered = call(&ports::ControllerPort::register_broker, registration_of(2));
+    const auto registered = call(registration_of(2));
     EXPECT_TRUE(registered) << (registered ? "" : registered.error().message);
     return {.broker_id = 2,
             .broker_epoch = registered ? registered->message.broker_epoch : -1,

@@ -311,7 +311,7 @@ class ReplicaCluster {
     return {[this, from](io::Lane& lane, const std::string& host, Buffer frame, auto done) {
               send(from, lane, host, std::move(frame), std::move(done));
             },
-            [this, from](ports::Caller caller, auto request, auto answer) {
+            [this, from](ports::RequestContext caller, auto request, auto answer) {
               alter(from, std::move(caller), std::move(request), std::move(answer));
             }};
   }
@@ -345,7 +345,7 @@ class ReplicaCluster {
         });
   }
 
-  void alter(int from, ports::Caller caller, ports::Kept<protocol::AlterPartitionRequest> request,
+  void alter(int from, ports::RequestContext caller, ports::Kept<protocol::AlterPartitionRequest> request,
              ports::Answer<protocol::AlterPartitionResponse> answer) {
     world_.after(on_the_way(), [this, from, life = incarnations_[from], lane = caller.lane,
                                 request = std::move(request), answer = std::move(answer)]() mutable {

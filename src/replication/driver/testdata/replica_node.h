@@ -14,7 +14,6 @@
 #include "replication/driver/assignment.h"
 #include "replication/driver/image_brokers.h"
 #include "replication/driver/replica_fetchers.h"
-#include "replication/driver/testdata/only_alter_partition.h"
 #include "replication/driver/testdata/replica_server.h"
 #include "sim/sim_world.h"
 
@@ -23,7 +22,7 @@ namespace moldau::test {
 // A frame's way to another node and the answer's way back; `done` runs once, on the asking lane, or never.
 using SendFrame = std::function<void(io::Lane& from, const std::string& host, Buffer frame,
                                      std::move_only_function<void(std::optional<std::string>)> done)>;
-using AlterPartition = std::function<void(ports::Caller, ports::Kept<protocol::AlterPartitionRequest>,
+using AlterPartition = std::function<void(ports::RequestContext, ports::Kept<protocol::AlterPartitionRequest>,
                                           ports::Answer<protocol::AlterPartitionResponse>)>;
 
 class LinkPeer final : public ports::Peer {
@@ -84,12 +83,15 @@ class LinkPeers final : public ports::PeersPort {
 };
 
 // The controller, as far as brokers ask it for ISRs.
-class LinkController final : public OnlyAlterPartition {
+class LinkController final : public ports::ControllerPort {
  public:
   explicit LinkController(AlterPartition alter) : alter_(std::move(alter)) {}
-  void alter_partition(ports::Caller caller, ports::Kept<protocol::AlterPartitionRequest> request,
-                       ports::Answer<protocol::AlterPartitionResponse> answer) override {
-    alter_(std::move(caller), std::move(request), std::move(answer));
+  void execute(ports::ControllerCommand command) override {
+    alter_(std::move(command.context), ports::from_any<protocol::AlterPartitionRequest>(std::move(command.request)),
+           [answer = std::move(command.answer)](Result<ports::Kept<protocol::AlterPartitionResponse>> response) mutable {
+             if (!response) return answer(std::unexpected(response.error()));
+             answer(ports::to_any(std::move(*response)));
+           });
   }
 
  private:

@@ -1,0 +1,116 @@
+// What holds for every route: its access rule, its error response and its throttle time.
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "api/test_bench.h"
+#include "protocol/field_access.h"
+#include "protocol/frame.h"
+#include "protocol/messages/produce.h"
+
+namespace moldau::api::testing {
+namespace {
+
+using protocol::ApiKey;
+using protocol::ListenerKind;
+
+static_assert(!std::is_default_constructible_v<AccessRule>);
+static_assert(!std::is_constructible_v<Route, ApiKey, HandlerFunction>, "a route needs an access rule");
+
+template <class Each>
+void for_each_route(const Each& each) {
+  for (const ListenerKind kind : {ListenerKind::kBroker, ListenerKind::kController})
+    for (const Route& route : routes(kind)) each(kind, route, protocol::api_info(route.key));
+}
+
+// A call of that API and version, whose response goes to the bench's sink under the ticket 0.
+Call call_on(TestBench& bench, const protocol::ApiInfo& api, int16_t version) {
+  io::Lane& lane = *bench.runtime.lanes()[0];
+  return {api,
+          version,
+          TestBench::kCorrelationId,
+          "",
+          0,
+          {{}, bench.client, &lane},
+          Responder(bench.sink, 0, lane)};
+}
+
+// The throttle time in the response of a throttled call; none: the API has no such field.
+std::optional<int32_t> sent_throttle_time(const protocol::ApiInfo& api,
+                                          const std::function<void(Call&)>& respond) {
+  TestBench bench;
+  Call call = call_on(bench, api, api.versions.last);
+  call.throttle(300);
+  call.throttle(100);
+  respond(call);
+  protocol::Decoder in(as_bytes(bench.outcome(0).frame));
+  protocol::AnyMessage response(*api.response);
+  EXPECT_TRUE(protocol::decode_response_header(in, api, api.versions.last));
+  EXPECT_TRUE(protocol::decode(*api.response, in, api.versions.last, response.get()));
+  const auto* time_ms = protocol::top_level_field<int32_t>(*api.response, response.get(), "throttleTimeMs");
+  return time_ms ? std::optional(*time_ms) : std::nullopt;
+}
+
+TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
+  // In these, Kafka's handlers check something else than its own marks say.
+  const std::set marked_but_for_operators{ApiKey::kDescribeQuorum, ApiKey::kUpdateFeatures};
+  const std::set unmarked_but_between_nodes{ApiKey::kFetch, ApiKey::kFetchSnapshot,
+                                            ApiKey::kControllerRegistration, ApiKey::kAssignReplicasToDirs,
+                                            ApiKey::kUpdateRaftVoter};
+  for_each_route([&](ListenerKind kind, const Route& route, const protocol::ApiInfo& api) {
+    const bool required =
+        route.access.on_cluster() == AclOperation::kClusterAction && route.access.per_resource().empty();
+    const bool expected = api.cluster_action ? !marked_but_for_operators.contains(api.key)
+                                             : kind == ListenerKind::kController &&
+                                                   unmarked_but_between_nodes.contains(api.key);
+    EXPECT_EQ(required, expected) << api.name;
+  });
+}
+
+TEST(Routes, OnlyDiscoveryIsOpenToAnyone) {
+  for_each_route([](ListenerKind kind, const Route& route, const protocol::ApiInfo& api) {
+    const bool open = !route.access.on_cluster() && route.access.per_resource().empty();
+    EXPECT_EQ(open, api.key == ApiKey::kApiVersions ||
+                        (api.key == ApiKey::kDescribeCluster && kind == ListenerKind::kBroker))
+        << api.name;
+  });
+}
+
+TEST(Routes, AForwardedRequestHasTheSameRuleOnBothNodes) {
+  for (const Route& route : routes(ListenerKind::kBroker)) {
+    const protocol::ApiInfo& api = protocol::api_info(route.key);
+    if (!api.forwardable) continue;
+    const Route* other = find_route(ListenerKind::kController, static_cast<int16_t>(api.key));
+    ASSERT_NE(other, nullptr) << api.name;
+    EXPECT_EQ(route.access.on_cluster(), other->access.on_cluster()) << api.name;
+    EXPECT_TRUE(std::ranges::equal(route.access.per_resource(), other->access.per_resource())) << api.name;
+  }
+}
+
+TEST(Routes, EveryKindOfResponseGetsTheThrottleTime) {
+  size_t stamped = 0;
+  for_each_route([&](ListenerKind, const Route&, const protocol::ApiInfo& api) {
+    protocol::AnyMessage response(*api.response);
+    const auto encoded = protocol::encode_response(*api.response, response.get(), api.versions.last, 1);
+    const auto own = sent_throttle_time(api, [&](Call& call) { call.reply(response); });
+    if (!own) return;
+    ++stamped;
+    EXPECT_EQ(own, 300) << api.name;
+    EXPECT_EQ(
+        sent_throttle_time(api, [&](Call& call) { call.reply_encoded(Bytes(encoded->bytes).subspan(4)); }),
+        300)
+        << api.name;
+    if (api.key == ApiKey::kProduce) return;  // its default is acks=0
+    EXPECT_EQ(sent_throttle_time(api, [](Call& call) { call.refuse_whole({}); }), 300) << api.name;
+  });
+  EXPECT_GT(stamped, 60u);
+}
+
+TEST(Routes, ARefusedProduceWithoutAcksClosesTheConnection) {
+  TestBench bench;
+  call_on(bench, protocol::api_info(ApiKey::kProduce), 9).refuse(protocol::ProduceRequest{.acks = 0}, {});
+  EXPECT_EQ(bench.outcome(0).kind, Outcome::Kind::kClosed);
+}
+
+}  // namespace
+}  // namespace moldau::api::testing

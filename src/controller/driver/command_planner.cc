@@ -1,0 +1,165 @@
+#include "controller/driver/command_planner.h"
+
+#include <fmt/format.h>
+
+#include "controller/activation.h"
+#include "controller/admin/config_planner.h"
+#include "controller/admin/feature_planner.h"
+#include "controller/admin/partition_creation.h"
+#include "controller/admin/quota_planner.h"
+#include "controller/admin/topic_deletion.h"
+#include "controller/broker_planner.h"
+#include "controller/directory_planner.h"
+#include "controller/election_planner.h"
+#include "controller/isr_planner.h"
+#include "controller/producer_id_planner.h"
+#include "controller/reassignment_planner.h"
+#include "controller/topic_planner.h"
+#include "ports/self_contained.h"
+
+namespace moldau {
+namespace {
+
+auto plan_registration_in_term(ControllerTerm& term, io::Logger& logger,
+                               const protocol::BrokerRegistrationRequest& request) {
+  const BrokerId id(request.broker_id);
+  auto plan = plan_broker_registration(term.view(), request, term.next_offset(), term.now());
+  // The response has only the code. A former incarnation's session ends by itself.
+  if (!plan && plan.error().code != ErrorCode::kDuplicateBrokerRegistration)
+    logger.limited(io::Level::kWarn, "controller",
+                   fmt::format("refused to register broker {}: {}", id.value, plan.error().message));
+  const BrokerRegistration* former = term.view().image.broker(id);
+  if (plan && former && former->incarnation != request.incarnation_id) term.sessions().forget(id);
+  if (plan && plan->more) term.sessions().begin_leaving(id);
+  return plan;
+}
+
+auto plan_unregistration_in_term(ControllerTerm& term, BrokerId id) {
+  auto plan = plan_unregister_broker(term.view(), id);
+  if (plan && plan->more)
+    term.sessions().begin_leaving(id);
+  else if (plan)
+    term.sessions().forget(id);
+  return plan;
+}
+
+auto plan_heartbeat_in_term(ControllerTerm& term, const protocol::BrokerHeartbeatRequest& request) {
+  const BrokerId id(request.broker_id);
+  BrokerSessions& sessions = term.sessions();
+  if (is_shutdown_unwritten(term.view(), id)) sessions.end_shutdown(id);
+  auto plan = plan_heartbeat(term.view(), request);
+  if (!plan) return plan;
+  sessions.touch(id, BrokerEpoch(request.broker_epoch), term.now());
+  sessions.heard_offset(id, Offset(request.current_metadata_offset));
+  term.report_log_ends(request);
+  if (plan->more) {
+    sessions.begin_leaving(id);
+    return plan;
+  }
+  sessions.end_leaving(id);
+  if (plan->response.is_fenced) sessions.end_shutdown(id);
+  // The broker may stop once the others have the last record of this plan, which moves its leaderships.
+  if (plan->next == BrokerControlState::kControlledShutdown)
+    sessions.begin_shutdown(id, term.next_offset() + static_cast<int64_t>(plan->records.size()) - int64_t{1});
+  term.watch_sessions();
+  return plan;
+}
+
+Result<Plan<protocol::UpdateFeaturesResponse>> plan_features_in_term(
+    ControllerTerm& term, RaftDriver& raft, const protocol::UpdateFeaturesRequest& request, int16_t version) {
+  ControllerView view = term.view();
+  if (raft.quorum().is_dynamic()) view.voters = raft.quorum().voters().ids();
+  auto plan = plan_update_features(view, request, version);
+  const auto kraft_version = wanted_kraft_version(view, request);
+  if (!plan || plan->response.error_code != 0 || !kraft_version) return plan;
+  const Status raised = raft.raise_kraft_version(term.epoch(), *kraft_version, !request.validate_only);
+  if (!raised) return refused_update(raised.error());
+  return plan;
+}
+
+template <class Request, class Planner>
+PlannedCommand plan_as(ports::ControllerCommand& command, const Planner& planner) {
+  const Request& request = command.request.message.as<Request>();
+  auto plan = planner(request);
+  if (!plan) return {cause_of(request), std::unexpected(std::move(plan).error())};
+  return {cause_of(request),
+          Plan<ports::KeptAny>{.records = std::move(plan->records),
+                               .atomic = plan->atomic,
+                               .more = plan->more,
+                               .refused = std::move(plan->refused),
+                               .response = ports::to_any(ports::self_contained(std::move(plan->response)))}};
+}
+
+}  // namespace
+
+PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& logger,
+                            ports::ControllerCommand& command) {
+  using protocol::ApiKey;
+  const ControllerView view = term.view();
+  const int16_t version = command.context.version;
+  const TopicAccess all_topics;  // there is no authorizer
+  switch (command.key()) {
+    case ApiKey::kCreateTopics:
+      return plan_as<protocol::CreateTopicsRequest>(command, [&](const auto& request) {
+        return plan_create_topics(view, request, all_topics, term.random());
+      });
+    case ApiKey::kDeleteTopics:
+      return plan_as<protocol::DeleteTopicsRequest>(command, [&](const auto& request) {
+        return plan_delete_topics(view, request, version, all_topics);
+      });
+    case ApiKey::kCreatePartitions:
+      return plan_as<protocol::CreatePartitionsRequest>(command, [&](const auto& request) {
+        return plan_create_partitions(view, request, all_topics, term.random());
+      });
+    case ApiKey::kIncrementalAlterConfigs:
+      return plan_as<protocol::IncrementalAlterConfigsRequest>(
+          command, [&](const auto& request) { return plan_incremental_alter_configs(view, request); });
+    case ApiKey::kAlterConfigs:
+      return plan_as<protocol::AlterConfigsRequest>(
+          command, [&](const auto& request) { return plan_alter_configs(view, request); });
+    case ApiKey::kElectLeaders:
+      return plan_as<protocol::ElectLeadersRequest>(
+          command, [&](const auto& request) { return plan_elect_leaders(view, request); });
+    case ApiKey::kAlterPartitionReassignments:
+      return plan_as<protocol::AlterPartitionReassignmentsRequest>(
+          command, [&](const auto& request) { return plan_reassignments(view, request); });
+    case ApiKey::kAlterClientQuotas:
+      return plan_as<protocol::AlterClientQuotasRequest>(
+          command, [&](const auto& request) { return plan_client_quotas(view, request); });
+    case ApiKey::kAllocateProducerIds:
+      return plan_as<protocol::AllocateProducerIdsRequest>(
+          command, [&](const auto& request) { return plan_producer_ids(view, request); });
+    case ApiKey::kBrokerRegistration:
+      return plan_as<protocol::BrokerRegistrationRequest>(
+          command, [&](const auto& request) { return plan_registration_in_term(term, logger, request); });
+    case ApiKey::kUnregisterBroker:
+      return plan_as<protocol::UnregisterBrokerRequest>(command, [&](const auto& request) {
+        return plan_unregistration_in_term(term, BrokerId(request.broker_id));
+      });
+    case ApiKey::kBrokerHeartbeat:
+      return plan_as<protocol::BrokerHeartbeatRequest>(
+          command, [&](const auto& request) { return plan_heartbeat_in_term(term, request); });
+    case ApiKey::kAlterPartition:
+      return plan_as<protocol::AlterPartitionRequest>(
+          command, [&](const auto& request) { return plan_alter_partition(view, request, version); });
+    case ApiKey::kAssignReplicasToDirs:
+      return plan_as<protocol::AssignReplicasToDirsRequest>(
+          command, [&](const auto& request) { return plan_assign_replicas_to_dirs(view, request); });
+    case ApiKey::kControllerRegistration:
+      return plan_as<protocol::ControllerRegistrationRequest>(
+          command, [&](const auto& request) { return plan_controller_registration(view.image, request); });
+    case ApiKey::kUnregisterController:
+      return plan_as<protocol::UnregisterControllerRequest>(command, [&](const auto& request) {
+        return plan_unregister_controller(view, BrokerId(request.controller_id));
+      });
+    case ApiKey::kUpdateFeatures:
+      return plan_as<protocol::UpdateFeaturesRequest>(
+          command, [&](const auto& request) { return plan_features_in_term(term, raft, request, version); });
+    default:
+      return {{},
+              fail(ErrorCode::kInvalidRequest,
+                   fmt::format("the controller has no planner for {}", command.request.message.info().name))};
+  }
+}
+
+}  // namespace moldau
