@@ -20,8 +20,10 @@ constexpr Duration kUnreachableWarningInterval = std::chrono::seconds(5);
 
 void LeaderFetcher::fetch_if_due() {
   if (unfinished_ || transfer_.active() || !log_.available() || !core_.options.peers) return;
-  // D6: a fetch offset acknowledges all earlier records, so they must be durable first.
-  if (core_.quorum.is_voter() && log_.durable() < log_.end().offset) return;
+  // D6: a fetch offset acknowledges all earlier records, so they must be durable first. The leader may make
+  // any controller a voter, and then counts the offset of its last fetch.
+  const bool may_vote = core_.quorum.is_voter() || !core_.options.own_endpoints.empty();
+  if (may_vote && log_.durable() < log_.end().offset) return;
   if (const auto target = core_.quorum.fetch_target(core_.now())) send(*target);
 }
 

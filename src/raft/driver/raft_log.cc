@@ -203,7 +203,8 @@ void RaftLog::run_truncation(LogOwner::Operation operation, io::Task then) {
   start_while_detached_ = start();
   owner_.run_detached(std::move(operation), LogOwner::RetryOn::kDescriptors,
                       [this, then = std::move(then)](const Status& status) mutable {
-                        if (!status && !lacks_descriptors(status.error())) core_.fault(status.error());
+                        if (!status && !(core_.ended() && lacks_descriptors(status.error())))
+                          core_.fault(status.error());
                         owner_.release();
                         if (core_.ended()) return;
                         then();

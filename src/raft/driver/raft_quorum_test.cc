@@ -345,6 +345,18 @@ TEST(RaftQuorumTest, a_quorum_of_one_grows_to_three_and_goes_on_without_its_firs
   EXPECT_TRUE(q.oracle.faults.empty()) << q.oracle.faults[0];
 }
 
+TEST(RaftQuorumTest, AControllerThatObservesFlushesBeforeItFetches) {
+  QuorumOfDrivers q(5, 1, 1, options(), Voters::kInLog);
+  ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 20s));
+  q.node(2).speed().hanging_percent = 100;
+  q.node(2).speed().hanging_until = q.world().now() + 60s;
+  q.node(1).post([&] { q.process(1).set_goal(80); });
+  ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 80; }, 20s));
+  EXPECT_FALSE(q.world().run_until(
+      [&] { return q.process(2).raft()->next_offset() == q.process(1).raft()->next_offset(); }, 5s));
+  EXPECT_TRUE(q.world().run_until([&] { return q.all_have_all(); }, 90s));
+}
+
 TEST(RaftQuorumTest, a_snapshot_has_the_voters_that_its_log_had) {
   CountingOptions o = options();
   o.goal = 400;
