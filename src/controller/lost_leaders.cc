@@ -70,10 +70,9 @@ std::string tell_lost_leaders(const ControllerView& view) {
          ", the last known to have all records, restarted without the log. If the log is permanently lost, "
          "an unclean election lets another replica lead, and loses the records that this replica lacks; "
          "for " +
-         name(lost.first.front()) +
-         ": kafka-leader-election --bootstrap-server HOST:PORT --election-type unclean --topic " + topic +
-         " --partition " + std::to_string(partition.value) +
-         (all_are_lost ? "; for all partitions without a leader: with --all-topic-partitions instead" : "");
+         name(lost.first.front()) + ": moldau elect unclean " + topic + " --partition " +
+         std::to_string(partition.value) +
+         (all_are_lost ? "; for all partitions without a leader: moldau elect unclean --all" : "");
 }
 
 }  // namespace moldau

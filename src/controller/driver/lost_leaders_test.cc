@@ -30,7 +30,7 @@ class LostLeadersTest : public testing::Test {
   int64_t told() {
     return std::ranges::count_if(w_.log, [](const std::string& line) {
       return line.starts_with("controller: no leader for t-0: broker(s) 2, ") &&
-             line.ends_with("--election-type unclean --topic t --partition 0");
+             line.ends_with("moldau elect unclean t --partition 0");
     });
   }
 

@@ -61,7 +61,7 @@ std::string describe_awaited_reports(const ControllerView& view) {
   if (line.empty()) return line;
   return line +
          "moldau controller status lists all such partitions. If those brokers are permanently lost, "
-         "kafka-leader-election --election-type unclean elects the longest remaining log, which may lack "
+         "moldau elect unclean elects the longest remaining log, which may lack "
          "records.";
 }
 
