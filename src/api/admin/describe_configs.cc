@@ -140,8 +140,7 @@ class Description {
     if (!wants(name)) return;
     Described described{name, config::find_broker_key(name), value, config::settings(name, broker_)};
     if (only) std::erase_if(described.places, [&](const Setting& s) { return s.source != *only; });
-    // `moldau controller status` finds the admin port by this key, which is not one of Kafka's.
-    described.sensitive = is_sensitive(described.key) && name != "moldau.admin.listener";
+    described.sensitive = is_sensitive(described.key);
     // A key with a listener in front may be changed, but doesn't say so.
     described.read_only = !described.key || described.key->name != name ||
                           described.key->update == config::UpdateMode::kReadOnly;
