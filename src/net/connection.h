@@ -47,7 +47,7 @@ class ConnectionHost {
   virtual void wait_for_responses(int16_t api_key, io::Task resume) = 0;  // see ResponseBudget::wait
   virtual metrics::RequestMetrics& metrics() = 0;
   virtual api::RequestHandler& handler() = 0;
-  virtual io::BlockingPool& pool() = 0;
+  virtual io::BlockingPool& pool_for(const io::File& file) = 0;  // the pool of the disk that has the file
   virtual io::Logger& logger() = 0;
   virtual size_t max_frame_size() const = 0;
   // Before the request is handled; may end the connection.

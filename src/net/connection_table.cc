@@ -10,12 +10,11 @@
 
 namespace moldau::net {
 
-ConnectionTable::ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger,
-                                 ConnectionOptions options, std::shared_ptr<ConnectionLimits> limits,
-                                 api::RequestHandler& handler)
+ConnectionTable::ConnectionTable(io::Lane& lane, io::Runtime& runtime, ConnectionOptions options,
+                                 std::shared_ptr<ConnectionLimits> limits, api::RequestHandler& handler)
     : lane_(lane),
-      pool_(pool),
-      logger_(logger),
+      runtime_(runtime),
+      logger_(runtime.logger()),
       options_(std::move(options)),
       limits_(std::move(limits)),
       handler_(handler),
@@ -24,6 +23,13 @@ ConnectionTable::ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Log
 
 ConnectionTable::~ConnectionTable() {
   close_all();
+}
+
+// Controllers send only the metadata log. A broker's file is LOG_DIRECTORY/TOPIC-PARTITION/SEGMENT.
+io::BlockingPool& ConnectionTable::pool_for(const io::File& file) {
+  if (options_.kind == protocol::ListenerKind::kController) return runtime_.metadata_pool();
+  const auto parent = [](std::string_view path) { return path.substr(0, path.rfind('/')); };
+  return runtime_.directory_pool(parent(parent(file.path())));
 }
 
 void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string& listener) {

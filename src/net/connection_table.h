@@ -10,6 +10,7 @@
 #include <string>
 
 #include "io/logger.h"
+#include "io/runtime.h"
 #include "net/connection.h"
 #include "net/connection_limits.h"
 
@@ -32,7 +33,7 @@ class ConnectionTable final : public ConnectionHost {
   static constexpr Duration kIdentifyLimit = std::chrono::seconds(1);
   static constexpr Duration kUnreadLimit = std::chrono::seconds(3);
 
-  ConnectionTable(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger, ConnectionOptions options,
+  ConnectionTable(io::Lane& lane, io::Runtime& runtime, ConnectionOptions options,
                   std::shared_ptr<ConnectionLimits> limits, api::RequestHandler& handler);
   ~ConnectionTable() override;
 
@@ -53,7 +54,7 @@ class ConnectionTable final : public ConnectionHost {
   metrics::RequestMetrics& metrics() override { return metrics_; }
   const metrics::RequestMetrics& metrics() const { return metrics_; }
   api::RequestHandler& handler() override { return handler_; }
-  io::BlockingPool& pool() override { return pool_; }
+  io::BlockingPool& pool_for(const io::File& file) override;
   io::Logger& logger() override { return logger_; }
   size_t max_frame_size() const override { return options_.max_frame_size; }
   void first_request(Connection& connection, Bytes frame) override;
@@ -75,7 +76,7 @@ class ConnectionTable final : public ConnectionHost {
   void close_unread();
 
   io::Lane& lane_;
-  io::BlockingPool& pool_;
+  io::Runtime& runtime_;
   io::Logger& logger_;
   ConnectionOptions options_;
   std::shared_ptr<ConnectionLimits> limits_;

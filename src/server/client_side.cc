@@ -231,8 +231,7 @@ void ClientSide::open(Table Lane::*table, api::Dispatcher& handlers) {
       }
       lane.waiting_for_broker = lane.waiting_for_controller = 0;
       lane.*table = std::make_unique<net::ConnectionTable>(
-          *at, controllers ? runtime_.metadata_pool() : runtime_.pool(), runtime_.logger(),
-          std::move(options), controllers ? controller_limits_ : broker_limits_, handlers);
+          *at, runtime_, std::move(options), controllers ? controller_limits_ : broker_limits_, handlers);
       for (auto& [listener, socket] : std::exchange(lane.waiting, {}))
         accepted(*at, listener, std::move(socket));
     });
