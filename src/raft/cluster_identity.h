@@ -1,5 +1,5 @@
 // ClusterIdentity: which cluster this node's quorum is of, as far as it is known, and what requests of other nodes may say of it.
-// (KIP-78, KIP-1262) A value; owner: lane 0.
+// (KIP-78, KIP-1262) A value; owner: the control lane.
 //
 //   known here   said      answer
 //   nothing      nothing   accepted

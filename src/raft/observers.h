@@ -1,5 +1,5 @@
 // Observers: the nodes that follow the metadata log without a vote, and how far they are: for those who ask. Only a leader knows;
-// a new one begins with none. Owner: lane 0.
+// a new one begins with none. Owner: the control lane.
 #pragma once
 #include <map>
 

@@ -1,5 +1,5 @@
 // Quorum: this node's part in the quorum: its epoch, its role, whom it votes for, whom it follows, how far the log is
-// committed. (KIP-595, KIP-996) Pure: no clock, no I/O. Owner: lane 0; raft/driver performs the output.
+// committed. (KIP-595, KIP-996) Pure: no clock, no I/O. Owner: the control lane; raft/driver performs the output.
 //
 //   from                      to            when
 //   (start)                   Resigned      it led before it stopped: it must not lead in that epoch again

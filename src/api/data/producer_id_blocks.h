@@ -1,6 +1,6 @@
 // ProducerIdBlocks: this broker's stock of producer ids. The controller hands out blocks of 1000; the next
 // one is asked for when nine tenths of the current one are used up, so that hardly any producer has to wait.
-// Owner: lane 0; next() may be called on any.
+// Owner: the control lane; next() may be called on any.
 //
 // Invariants
 //   B1  at most one request to the controller is under way; after a failed one none for kBackoff

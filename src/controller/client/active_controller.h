@@ -1,5 +1,5 @@
 // ActiveController: the active controller, wherever it is: this node's own while it leads the quorum, the remote one otherwise.
-// Owner: lane 0; each lane has its copy of where the controller is, a moment late at most: who asks the own one after its term
+// Owner: the control lane; each lane has its copy of where the controller is, a moment late at most: who asks the own one after its term
 // hears NOT_CONTROLLER.
 #pragma once
 #include <vector>

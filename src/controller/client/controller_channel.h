@@ -3,7 +3,7 @@
 // One request is under way at a time, so that they arrive in order whatever happens to the connection. A request whose
 // connection is lost, or that the other end answers NOT_CONTROLLER, is sent again, first of all, to whom the quorum names by
 // then; so an operation may be done twice, as in Kafka. Whoever has waited for `retry_timeout` is told REQUEST_TIMED_OUT.
-// Owner: lane 0.
+// Owner: the control lane.
 #pragma once
 #include <deque>
 #include <functional>

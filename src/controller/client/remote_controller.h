@@ -3,7 +3,7 @@
 //
 // Heartbeats (with the registration), changes of ISRs and of directories have connections of their own, so that none of them
 // waits for another; all others share one. How long each tries is Kafka's.
-// Owner: lane 0; the ports' methods may be called anywhere.
+// Owner: the control lane; the ports' methods may be called anywhere.
 #pragma once
 #include "base/ids.h"
 #include "controller/client/controller_channel.h"
@@ -24,7 +24,7 @@ class RemoteController final : public ports::ControllerPort {
  public:
   RemoteController(io::Runtime& runtime, ports::PeersPort& peers, const RemoteControllerOptions& options);
 
-  void set_controller(const std::optional<io::Endpoint>& at);  // on lane 0
+  void set_controller(const std::optional<io::Endpoint>& at);  // on the control lane
   // As ForwardingPort.
   void forward(const ports::RequestContext& context, Buffer frame, ports::ForwardedAnswer answer);
 

@@ -41,17 +41,19 @@ class ControllerTerm;
 
 class Controller final : public RaftListener, public ports::ControllerPort {
  public:
-  // `bootstrap`: the records that a new cluster begins with. Add it to raft after the follower. `on_fatal` runs on lane 0: a person
+  // `bootstrap`: the records that a new cluster begins with. Add it to raft after the follower. `on_fatal` runs on the control lane: a person
   // has to decide something before this node may lead.
   Controller(io::Runtime& runtime, RaftDriver& raft, MetadataFollower& follower, ControllerOptions options,
              RecordBuffer bootstrap, std::function<void(const Error&)> on_fatal = {});
   ~Controller() override;
 
-  // Before the node stops: refuses what comes from now on, as if it were active no more. `done` runs on lane 0 once what came
+  // Before the node stops: refuses what comes from now on, as if it were active no more. `done` runs on the control lane once what came
   // before is committed and answered, or after a second: who is told NOT_CONTROLLER asks again, and would find it done already.
   void retire(io::Task done);
 
-  bool is_active() const { return term_ != nullptr; }  // on lane 0, as the next three; none: it isn't
+  bool is_active() const {
+    return term_ != nullptr;
+  }  // on the control lane, as the next three; none: it isn't
   std::optional<ControllerStatus> status() const;
   std::optional<Vacancies::Counts> vacancies() const;
   metrics::ElectionCounts log_end_elections() const;  // zeros on a standby

@@ -1,6 +1,6 @@
 // ControllerRegistrar: makes a controller known to the cluster (KIP-919): until the image has this process, it registers with
 // the active controller. The active one writes its own registration itself, when its term begins.
-// Owner: lane 0.
+// Owner: the control lane.
 #pragma once
 #include "controller/state/controller_options.h"
 #include "io/lifetime.h"

@@ -1,5 +1,5 @@
 // ControllerTerm: one time of being active: the image that runs ahead of what is committed, the brokers' sessions, and the
-// answers that wait. Gone with the leadership. Owner: lane 0.
+// answers that wait. Gone with the leadership. Owner: the control lane.
 #pragma once
 #include <deque>
 #include <functional>

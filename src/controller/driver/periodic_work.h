@@ -1,6 +1,6 @@
 // PeriodicWork: what the active controller does unasked: elections of preferred leaders, unclean elections of
 // topics that allow them, placeholders that are filled; and what it tells of: partitions whose election a person has to ask for. A pass that has ended at its limit is followed by another
-// one, with other operations in between. Ends with the term. Owner: lane 0.
+// one, with other operations in between. Ends with the term. Owner: the control lane.
 #pragma once
 #include <optional>
 #include <set>

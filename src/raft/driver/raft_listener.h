@@ -1,4 +1,4 @@
-// RaftListener: what the metadata log's state machines hear. All calls on lane 0, in the order of the log.
+// RaftListener: what the metadata log's state machines hear. All calls on the control lane, in the order of the log.
 #pragma once
 #include <optional>
 #include <span>

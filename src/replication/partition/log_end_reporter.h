@@ -1,5 +1,5 @@
 // LogEndReporter: the log ends of this broker's replicas whose partitions await an election. Every heartbeat carries
-// them until there is a leader. Owner: lane 0.
+// them until there is a leader. Owner: the control lane.
 #pragma once
 #include <map>
 #include <set>

@@ -1,5 +1,5 @@
 // SlackDrain: before a broker asks for a controlled shutdown, it takes the partitions that it leads to slack 0. Their
-// leadership then moves at once, without an election from log ends. Owner: lane 0.
+// leadership then moves at once, without an election from log ends. Owner: the control lane.
 #pragma once
 #include "metadata/cluster_image.h"
 #include "replication/partition/partitions.h"
