@@ -114,8 +114,8 @@ struct Outcome {
 
 // Those that the cluster took are printed, of the others each has its line on standard error.
 Status alter(Session& session, const std::vector<ReassignmentWish>& wishes, bool allow_factor,
-             const Outcome& shown) {
-  Table table{"reassignments", shown.columns, {}};
+             const Outcome& shown, std::vector<std::vector<Cell>> more_rows = {}) {
+  Table table{"reassignments", shown.columns, std::move(more_rows)};
   if (!wishes.empty()) {
     TRY_ASSIGN(const auto answers, alter_reassignments(session.cluster, wishes, allow_factor));
     for (size_t i = 0; i < answers.size(); ++i) {
@@ -127,6 +127,24 @@ Status alter(Session& session, const std::vector<ReassignmentWish>& wishes, bool
   }
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
   return {};
+}
+
+Status move_between_log_dirs(Session& session, std::map<ReplicaId, std::string> paths) {
+  TRY_ASSIGN(const auto refused, alter_log_dirs(session.cluster, std::move(paths)));
+  for (const Error& error : refused) session.failed(error);
+  return {};
+}
+
+// Waits until no replica moves between log directories, then removes that throttle.
+Status await_log_dir_moves(Session& session) {
+  for (int64_t reported = 0;; session.cluster.wire().pause(std::chrono::milliseconds(500))) {
+    TRY_ASSIGN(const auto locations, replica_locations(session.cluster));
+    const int64_t moving = std::ranges::count_if(
+        locations, [](const auto& replica) { return !replica.second.future_path.empty(); });
+    if (moving == 0) return set_log_dir_throttle(session.cluster, nullptr, std::nullopt);
+    if (std::exchange(reported, moving) != moving)
+      session.warn(fmt::format("replicas moving between log directories: {}", moving));
+  }
 }
 
 // Waits until no reassignment runs, then removes the replication throttles.
@@ -149,6 +167,7 @@ Status await_reassignments(Session& session) {
 
 Status wait_for_moves(Session& session) {
   TRY(await_reassignments(session));
+  TRY(await_log_dir_moves(session));
   print(session.out, session.format, Description{{{"running_reassignments", 0}, {"throttled", false}}, {}});
   return {};
 }
@@ -157,16 +176,26 @@ Status start(Session& session, const PlanOptions& options) {
   TRY_ASSIGN(const auto moves, make_plan(session, options));
   std::vector<ReassignmentWish> wishes;
   for (const Move& move : moves) wishes.push_back({move.topic, move.partition, move.replicas});
+  std::map<ReplicaId, std::string> log_dirs;  // of the partitions whose reassignment is accepted
   const Outcome shown{{"topic", "partition", "target"}, [&](size_t i) {
+                        log_dirs.merge(log_dirs_of(moves[i]));
                         return std::vector<Cell>{moves[i].topic, moves[i].partition, moves[i].replicas};
                       }};
-  if (options.throttle == 0 || wishes.empty()) return alter(session, wishes, true, shown);
+  if (options.throttle == 0 || wishes.empty()) {
+    TRY(alter(session, wishes, true, shown));
+    return move_between_log_dirs(session, std::move(log_dirs));
+  }
   Status done = set_throttles(session.cluster, wishes, options.throttle);
   if (done) done = alter(session, wishes, true, shown);
+  std::set<int32_t> brokers;
+  for (const auto& [replica, path] : log_dirs) brokers.insert(std::get<2>(replica));
+  if (done && !brokers.empty()) done = set_log_dir_throttle(session.cluster, &brokers, options.throttle);
+  if (done) done = move_between_log_dirs(session, std::move(log_dirs));
   if (done) {
     session.warn("waiting to remove the throttle; after an interruption, `moldau reassign wait` does that");
     done = await_reassignments(session);
   }
+  if (done && !brokers.empty()) done = await_log_dir_moves(session);
   if (!done) session.warn("the throttle may still be set; `moldau reassign wait` removes it");
   return done;
 }
@@ -188,26 +217,65 @@ struct CancelOptions {
   bool all = false;
 };
 
+using PartitionNames = std::set<std::pair<std::string, int32_t>>;
+
+// Returns the partitions that were moving.
+Result<PartitionNames> cancel_log_dir_moves(Session& session,
+                                            const std::function<bool(const ReplicaId&)>& chosen) {
+  TRY_ASSIGN(const auto locations, replica_locations(session.cluster));
+  std::map<ReplicaId, std::string> paths;
+  PartitionNames partitions;
+  for (const auto& [replica, location] : locations) {
+    if (location.future_path.empty() || !chosen(replica)) continue;
+    paths[replica] = location.path;
+    partitions.emplace(std::get<0>(replica), std::get<1>(replica));
+  }
+  TRY(move_between_log_dirs(session, std::move(paths)));
+  return partitions;
+}
+
 Status cancel(Session& session, const CancelOptions& options) {
   if (options.topics.empty() && options.file.empty() && !options.all)
     return fail(ErrorCode::kInvalidRequest,
                 "nothing to cancel was given: name topics, or use --file with the plan, or --all");
+  std::vector<Move> moves;
+  if (!options.file.empty()) {
+    TRY_ASSIGN(moves, read_plan(session, options.file));
+  }
+  std::map<ReplicaId, std::string> planned;
+  for (const Move& move : moves) planned.merge(log_dirs_of(move));
+  PartitionNames only_log_dirs;  // cancelled, and not being reassigned
+  if (options.file.empty() || !planned.empty()) {
+    const auto chosen = [&](const ReplicaId& replica) {
+      if (!options.file.empty()) return planned.contains(replica);
+      return options.all || std::ranges::find(options.topics, std::get<0>(replica)) != options.topics.end();
+    };
+    TRY_ASSIGN(only_log_dirs, cancel_log_dir_moves(session, chosen));
+  }
+  TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
+  for (const Reassignment& r : running) only_log_dirs.erase({r.topic, r.partition});
+  std::vector<std::vector<Cell>> rows;
+  for (const auto& [topic, partition] : only_log_dirs) rows.push_back({topic, partition});
   std::vector<ReassignmentWish> wishes;
   if (!options.file.empty()) {
-    TRY_ASSIGN(const auto moves, read_plan(session, options.file));
-    for (const Move& move : moves) wishes.push_back({move.topic, move.partition, std::nullopt});
+    for (const Move& move : moves)
+      if (!only_log_dirs.contains({move.topic, move.partition}))
+        wishes.push_back({move.topic, move.partition, std::nullopt});
   } else {
-    TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
     for (const Reassignment& r : running)
       if (options.all || std::ranges::find(options.topics, r.topic) != options.topics.end())
         wishes.push_back({r.topic, r.partition, std::nullopt});
     for (const std::string& topic : options.topics)
-      if (std::ranges::find(running, topic, &Reassignment::topic) == running.end())
+      if (std::ranges::find(running, topic, &Reassignment::topic) == running.end() &&
+          std::ranges::none_of(only_log_dirs, [&](const auto& p) { return p.first == topic; }))
         session.warn(fmt::format("no reassignment of topic {} is in progress", topic));
   }
-  return alter(session, wishes, true, {{"topic", "partition"}, [&](size_t i) {
-                                         return std::vector<Cell>{wishes[i].topic, wishes[i].partition};
-                                       }});
+  return alter(session, wishes, true,
+               {{"topic", "partition"},
+                [&](size_t i) {
+                  return std::vector<Cell>{wishes[i].topic, wishes[i].partition};
+                }},
+               std::move(rows));
 }
 
 // ---- progress

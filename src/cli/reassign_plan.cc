@@ -31,13 +31,14 @@ Result<Move> parse_move(const json::Value& entry) {
     if (!broker) return bad(fmt::format("{}-{}: replicas must be broker ids", move.topic, move.partition));
     move.replicas.push_back(*broker);
   }
-  for (const json::Value& dir : json::elements(json::find(&entry, "log_dirs")))
-    if (json::as_string(&dir) != "any")
-      return fail(ErrorCode::kInvalidRequest,
-                  fmt::format("{}-{}: log_dirs names {}: replicas are moved between brokers here; "
-                              "kafka-reassign-partitions moves them between the directories of one",
-                              move.topic, move.partition,
-                              dir.is_string() ? std::string(dir.get_string()) : json::serialize(dir)));
+  const auto dirs = json::elements(json::find(&entry, "log_dirs"));
+  if (std::ranges::all_of(dirs, [](const json::Value& dir) { return json::as_string(&dir) == "any"; }))
+    return move;
+  if (dirs.size() != move.replicas.size() ||
+      !std::ranges::all_of(dirs, [](const json::Value& dir) { return dir.is_string(); }))
+    return bad(fmt::format(R"({}-{}: log_dirs must have a path or "any" for each replica)", move.topic,
+                           move.partition));
+  for (const json::Value& dir : dirs) move.log_dirs.emplace_back(dir.get_string());
   return move;
 }
 
@@ -158,13 +159,23 @@ Result<std::vector<Move>> parse_moves(std::string_view json) {
   return moves;
 }
 
+std::map<ReplicaId, std::string> log_dirs_of(const Move& move) {
+  std::map<ReplicaId, std::string> paths;
+  for (size_t i = 0; i < move.log_dirs.size(); ++i)
+    if (move.log_dirs[i] != "any") paths[{move.topic, move.partition, move.replicas[i]}] = move.log_dirs[i];
+  return paths;
+}
+
 std::string moves_json(const std::vector<Move>& moves) {
   json::Array partitions;
-  for (const Move& move : moves)
+  for (const Move& move : moves) {
+    const auto dirs =
+        move.log_dirs.empty() ? std::vector<std::string>(move.replicas.size(), "any") : move.log_dirs;
     partitions.push_back(json::Object{{"topic", move.topic},
                                       {"partition", move.partition},
                                       {"replicas", json::array_of(move.replicas)},
-                                      {"log_dirs", json::Array(move.replicas.size(), json::Value("any"))}});
+                                      {"log_dirs", json::array_of(dirs)}});
+  }
   return json::serialize(json::Object{{"version", 1}, {"partitions", std::move(partitions)}});
 }
 

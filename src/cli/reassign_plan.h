@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/client/log_dir_moves.h"
 #include "cli/client/topics.h"
 
 namespace moldau::cli {
@@ -14,14 +15,17 @@ namespace moldau::cli {
 struct Move {
   std::string topic;
   int32_t partition = 0;
-  std::vector<int32_t> replicas;  // the target, in the order of preference
+  std::vector<int32_t> replicas;        // the target, in the order of preference
+  std::vector<std::string> log_dirs{};  // for each replica a path or "any"; empty: all are "any"
   bool operator==(const Move&) const = default;
 };
 
-// {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}, …]}; log_dirs may only be "any".
+// {"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}, …]}, optionally with "log_dirs".
 // INVALID_REQUEST says what is wrong with it.
 Result<std::vector<Move>> parse_moves(std::string_view json);
 std::string moves_json(const std::vector<Move>& moves);
+// The replicas for which the move names a directory.
+std::map<ReplicaId, std::string> log_dirs_of(const Move& move);
 
 struct MoveWish {
   std::vector<std::string> topics;            // empty: all

@@ -99,6 +99,11 @@ TEST(ReassignPlan, PlansAreThoseOfKafkasTool) {
   ASSERT_TRUE(moves) << moves.error().message;
   EXPECT_EQ(*moves, (std::vector<Move>{{"t", 0, {1, 2}}}));
   EXPECT_EQ(moves_json(*moves), json);
+  const std::string with_dirs =
+      R"({"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2],"log_dirs":["any","/d"]}]})";
+  EXPECT_EQ(moves_json(*parse_moves(with_dirs)), with_dirs);
+  EXPECT_EQ(log_dirs_of(parse_moves(with_dirs)->at(0)),
+            (std::map<ReplicaId, std::string>{{{"t", 0, 2}, "/d"}}));
   EXPECT_TRUE(parse_moves(R"({"partitions":[{"topic":"t","partition":0,"replicas":[1]}]})"));
   for (
       const auto& [text, says] : std::map<std::string, std::string>{
@@ -108,8 +113,8 @@ TEST(ReassignPlan, PlansAreThoseOfKafkasTool) {
           {R"({"version":1,"partitions":[]})", "the list of partitions is empty"},
           {R"({"partitions":[{"topic":"t","replicas":[1]}]})", "needs topic, partition and replicas"},
           {R"({"partitions":[{"topic":"t","partition":0,"replicas":["a"]}]})", "replicas must be broker ids"},
-          {R"({"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":["/d"]}]})",
-           "log_dirs names /d"},
+          {R"({"partitions":[{"topic":"t","partition":0,"replicas":[1,2],"log_dirs":["/d"]}]})",
+           "for each replica"},
           {R"({"partitions":[{"topic":"t","partition":0,"replicas":[1]},{"topic":"t","partition":0,"replicas":[2]}]})",
            "t-0 is listed twice"}}) {
     const auto refused = parse_moves(text);

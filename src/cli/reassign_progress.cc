@@ -62,6 +62,9 @@ Result<ReassignmentProgress::Look> ReassignmentProgress::look(std::set<BrokerId>
   }
   std::erase_if(look.running, [&](const Reassignment& r) { return !names.contains(r.topic); });
   TRY_ASSIGN(look.sizes, replica_sizes(session_.cluster, look.running, look.unresponsive));
+  if (std::ranges::any_of(plan_, [](const Move& move) { return !move.log_dirs.empty(); })) {
+    TRY_ASSIGN(look.locations, replica_locations(session_.cluster));
+  }
   look.at = session_.cluster.wire().now();
   return look;
 }
@@ -104,15 +107,29 @@ std::vector<Cell> ReassignmentProgress::planned_row(const Look& now, const Move&
   std::vector<std::string> why;
   if (!p) why = {"there is no such partition"};
   if (p && !done) why = {fmt::format("its replicas are {}, and nothing runs", fmt::join(p->replicas, ","))};
+  Bytes bytes;
+  if (done) {
+    for (const auto& [replica, path] : log_dirs_of(move)) {
+      const auto at = now.locations.find(replica);
+      const ReplicaLocation location = at == now.locations.end() ? ReplicaLocation() : at->second;
+      if (location.path == path) continue;
+      const bool moving = location.future_path == path;
+      if (moving) bytes = {bytes.there + location.future_bytes, bytes.all + location.bytes, true};
+      why.push_back(fmt::format("broker {}: {} {}", std::get<2>(replica),
+                                moving ? "the copy in" : "the replica is not in", path));
+    }
+  }
   return {move.topic,
           move.partition,
-          done ? "complete" : "not running",
+          bytes.known   ? "running"
+          : why.empty() ? "complete"
+                        : "not running",
           Cell(),
           Cell(),
           Cell(),
-          Cell(),
-          Cell(),
-          Cell(),
+          bytes.known ? Cell(bytes.there) : Cell(),
+          bytes.known ? Cell(bytes.all) : Cell(),
+          bytes.all > 0 ? Cell(bytes.there * 100 / bytes.all) : Cell(),
           Cell(),
           why};
 }

@@ -28,7 +28,8 @@ class ReassignmentProgress {
     std::vector<Reassignment> running;
     std::vector<TopicInfo> topics;  // theirs and the plan's
     ReplicaSizes sizes;
-    std::set<BrokerId> unresponsive;  // their sizes are missing
+    std::map<ReplicaId, ReplicaLocation> locations;  // if the plan names log directories
+    std::set<BrokerId> unresponsive;                 // their sizes are missing
     Instant at{};
 
     const PartitionInfo* partition(const std::string& topic, int32_t index) const;

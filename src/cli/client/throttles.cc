@@ -48,16 +48,16 @@ Status alter_topic_throttles(Cluster& cluster,
 
 // A broker validates its own configuration, so fenced brokers are skipped. `only`: null for all brokers.
 Status alter_broker_rates(Cluster& cluster, const std::set<int32_t>* only,
-                          std::optional<std::string_view> rate) {
+                          std::optional<std::string_view> rate,
+                          const std::vector<std::string_view>& keys = {kLeaderRate, kFollowerRate}) {
   TRY_ASSIGN(const auto active, cluster.metadata({}));
   for (const auto& broker : active->brokers) {
     if (only && !only->contains(broker.node_id)) continue;
     const std::string name = std::to_string(broker.node_id);
     Cluster::Ask<ThrottleRequest> ask{BrokerId(broker.node_id), {}};
-    ask.request.resources.push_back(
-        {static_cast<int8_t>(ConfigKind::kBroker),
-         name,
-         {throttle_change(kLeaderRate, rate), throttle_change(kFollowerRate, rate)}});
+    ask.request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, {}});
+    for (const std::string_view key : keys)
+      ask.request.resources.back().configs.push_back(throttle_change(key, rate));
     const auto reply =
         std::move(cluster.ask_each(std::span<const Cluster::Ask<ThrottleRequest>>(&ask, 1)).front());
     if (!reply)
@@ -131,6 +131,12 @@ Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets
     if (!change.configs.empty()) changes.push_back(std::move(change));
   }
   return alter_topic_throttles(cluster, changes);
+}
+
+Status set_log_dir_throttle(Cluster& cluster, const std::set<int32_t>* only, std::optional<int64_t> rate) {
+  const std::string text = std::to_string(rate.value_or(0));
+  return alter_broker_rates(cluster, only, rate ? std::optional<std::string_view>(text) : std::nullopt,
+                            {"replica.alter.log.dirs.io.max.bytes.per.second"});
 }
 
 Result<bool> remove_throttles(Cluster& cluster) {

@@ -26,6 +26,9 @@ ThrottlePlan plan_throttles(const std::vector<TopicInfo>& topics, std::span<cons
 // Call it before the reassignments start. `rate` is in bytes per second, for each broker and direction.
 Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets, int64_t rate);
 
+// The rate of moves between log directories. `only`: null for all active brokers. Without a rate, the key is deleted.
+Status set_log_dir_throttle(Cluster& cluster, const std::set<int32_t>* only, std::optional<int64_t> rate);
+
 // Deletes the rates of all active brokers and the replica lists of all topics, except the list "*", which no tool sets.
 // false: reassignments are running, so nothing was deleted.
 Result<bool> remove_throttles(Cluster& cluster);
