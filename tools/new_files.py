@@ -1,4 +1,7 @@
-"""Which files are new, and the checkers of new Python files. older_files.txt lists the others; it can only shrink."""
+"""Which files are new, and the checkers of new Python files. older_files.txt lists the others; it can only shrink.
+
+A line of the list is a path, or `PATH <- ORIGINAL_PATH` for a file that was moved.
+"""
 import pathlib
 import subprocess
 from collections.abc import Collection, Sequence
@@ -17,13 +20,19 @@ def older_files() -> list[str]:
     return OLDER_FILES.read_text().splitlines()
 
 
+def paths_of(line: str) -> tuple[str, str]:
+    """The path now, and in the base commit."""
+    path, _, original = line.partition(" <- ")
+    return path, original or path
+
+
 def new_files() -> list[pathlib.Path]:
-    older = {ROOT / name for name in older_files()}
+    older = {ROOT / paths_of(line)[0] for line in older_files()}
     return sorted(path for folder in SOURCE_FOLDERS for path in (ROOT / folder).rglob("*") if path.suffix in SUFFIXES and path not in older)
 
 
 def forget_deleted_files() -> None:
-    OLDER_FILES.write_text("".join(f"{name}\n" for name in older_files() if (ROOT / name).exists()))
+    OLDER_FILES.write_text("".join(f"{line}\n" for line in older_files() if (ROOT / paths_of(line)[0]).exists()))
 
 
 def files_of_base_commit() -> set[str] | None:
@@ -34,11 +43,15 @@ def files_of_base_commit() -> set[str] | None:
 
 def check_older_files(listed: Sequence[str], in_base_commit: Collection[str] | None) -> list[str]:
     findings = []
-    for name in listed:
-        if in_base_commit is not None and name not in in_base_commit:
-            findings.append(f"tools/older_files.txt: {name} is not in commit {BASE_COMMIT}; the list can only shrink")
+    originals = set()
+    for name, original in map(paths_of, listed):
+        if in_base_commit is not None and original not in in_base_commit:
+            findings.append(f"tools/older_files.txt: {original} is not in commit {BASE_COMMIT}; the list can only shrink")
+        elif original in originals or (name != original and (ROOT / original).exists()):
+            findings.append(f"tools/older_files.txt: {name} is a copy of {original}; the list can only shrink")
         elif not (ROOT / name).exists():
             findings.append(f"tools/older_files.txt: {name} no longer exists; run ./dev check --fix")
+        originals.add(original)
     return findings
 
 

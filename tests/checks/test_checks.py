@@ -45,12 +45,15 @@ def test_list_of_older_files_can_only_shrink():
     assert new_files.check_older_files(["tools/lint.py"], base) == []
     assert "can only shrink" in new_files.check_older_files(["tools/junit.py"], base)[0]
     assert "no longer exists" in new_files.check_older_files(["tools/deleted.py"], base)[0]
+    assert new_files.check_older_files(["tools/junit.py <- tools/deleted.py"], base) == []
+    assert "is a copy" in new_files.check_older_files(["tools/junit.py <- tools/lint.py"], base)[0]
+    assert "can only shrink" in new_files.check_older_files(["tools/junit.py <- tools/other.py"], base)[0]
 
 
 def test_only_unlisted_files_are_new():
     new = new_files.new_files()
     assert new_files.ROOT / "tools" / "junit.py" in new
-    assert not {new_files.ROOT / name for name in new_files.older_files()} & set(new)
+    assert not {new_files.ROOT / new_files.paths_of(line)[0] for line in new_files.older_files()} & set(new)
 
 
 @pytest.mark.parametrize("code", [
