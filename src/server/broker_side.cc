@@ -92,8 +92,8 @@ void BrokerSide::attach(RaftDriver& raft) {
 void BrokerSide::build_partitions() {
   const int threads = static_cast<int>(options_.integer("num.recovery.threads.per.data.dir"));
   const size_t missing = options_.log_dirs.size() - parts_.storage.directories.size();
-  directories_ = std::make_unique<DataDirectories>(home_, runtime_.pool(),
-                                                   std::move(parts_.storage.directories), threads, missing);
+  directories_ =
+      std::make_unique<DataDirectories>(runtime_, std::move(parts_.storage.directories), threads, missing);
   for (size_t i = 0; i < directories_->roots(); ++i) directories_->set_id(i, directory_id(i));
   std::vector<std::unique_ptr<PartitionLane>> lanes;
   for (io::Lane* lane : runtime_.lanes()) {
@@ -142,8 +142,8 @@ void BrokerSide::build_partitions() {
     for (size_t i = 0; i < directories_->roots(); ++i)
       if (directories_->root(i).root() == dir) root = i;
   }
-  log_dirs_ = std::make_unique<LogDirReader>(LogDirReader::Parts{
-      home_, runtime_.pool(), runtime_.files(), *directories_, *partitions_, *assignment_, std::move(dirs)});
+  log_dirs_ = std::make_unique<LogDirReader>(
+      LogDirReader::Parts{home_, *directories_, *partitions_, *assignment_, std::move(dirs)});
 }
 
 // The other directories go on; without the metadata log, or without any, the node can't.
@@ -166,15 +166,16 @@ void BrokerSide::on_root_failed(size_t root, const Error& error) {
 
 void BrokerSide::build_upkeep() {
   checkpoints_ = std::make_unique<CheckpointSchedule>(
-      home_, *partitions_, *assignment_,
+      home_, *partitions_, assignment_->checkpoints(),
       CheckpointIntervals{options_.integer("log.initial.task.delay.ms"),
                           options_.integer("log.flush.offset.checkpoint.interval.ms"),
                           options_.integer("log.flush.start.offset.checkpoint.interval.ms"),
                           options_.integer("replica.high.watermark.checkpoint.interval.ms")});
-  retention_ = std::make_unique<LogRetention>(
-      home_, *partitions_,
-      LogRetentionOptions{options_.integer("log.initial.task.delay.ms"),
-                          options_.integer("log.retention.check.interval.ms")});
+  retention_ =
+      std::make_unique<LogRetention>(home_, *partitions_,
+                                     LogRetentionOptions{options_.integer("log.initial.task.delay.ms"),
+                                                         options_.integer("log.retention.check.interval.ms")},
+                                     options_.log_dirs);
   cleaner_ = std::make_unique<LogCleaner>(
       LogCleaner::Parts{home_, runtime_.logger(), runtime_.random(), *partitions_,
                         [this] { assignment_->checkpoint([] {}); },

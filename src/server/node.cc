@@ -11,7 +11,7 @@
 #include "metadata/driver/suggested_command.h"
 #include "raft/driver/metadata_log_server.h"
 #include "raft/driver/voting_server.h"
-#include "replication/driver/data_directories.h"
+#include "replication/logs/data_directories.h"
 #include "server/admin_side.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"

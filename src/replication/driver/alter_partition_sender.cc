@@ -10,11 +10,11 @@ constexpr Duration kAgainAfter = std::chrono::milliseconds(50);  // as Kafka
 }  // namespace
 
 void AlterPartitionSender::submit(const TopicPartition& id, IsrChange change) {
-  p_.lane.run([this, life = std::weak_ptr(life_), id, change = std::move(change)]() mutable {
-    if (life.expired() || stopped_) return;
+  p_.lane.run(lifetime_.guard([this, id, change = std::move(change)]() mutable {
+    if (stopped_) return;
     waiting_.insert_or_assign(id, std::move(change));
     if (in_flight_.empty() && !again_) send();
-  });
+  }));
 }
 
 void AlterPartitionSender::stop() {
@@ -26,10 +26,9 @@ void AlterPartitionSender::send() {
   if (stopped_ || waiting_.empty()) return;
   in_flight_ = std::exchange(waiting_, {});
   ports::RequestContext caller{.lane = &p_.lane, .version = protocol::AlterPartitionRequest::kVersions.last};
-  p_.controller.submit<protocol::AlterPartitionRequest>(std::move(caller), {request(), {}, {}},
-                                                        [this, life = std::weak_ptr(life_)](Reply reply) {
-                                                          if (!life.expired()) on_reply(reply);
-                                                        });
+  p_.controller.submit<protocol::AlterPartitionRequest>(
+      std::move(caller), {request(), {}, {}},
+      lifetime_.guard([this](const Reply& reply) { on_reply(reply); }));
 }
 
 protocol::AlterPartitionRequest AlterPartitionSender::request() const {

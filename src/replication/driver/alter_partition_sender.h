@@ -1,11 +1,12 @@
 // AlterPartitionSender: brings the leaders' proposals of ISRs to the controller: all that wait in one request, one request at
 // a time, again until there is an answer. A partition's newest proposal counts.
 //
-// Owner: lane 0; submit() may be called on any lane. Answers go to the partition on its lane.
+// Owner: the control lane; submit() may be called on any lane. Answers go to the partition on its lane.
 #pragma once
 #include <functional>
 #include <map>
 
+#include "io/lifetime.h"
 #include "ports/controller.h"
 #include "protocol/messages/alter_partition.h"
 #include "replication/partition/partitions.h"
@@ -41,7 +42,7 @@ class AlterPartitionSender {
   Changes in_flight_;
   bool stopped_ = false;
   io::Timer again_;
-  std::shared_ptr<const int> life_ = std::make_shared<const int>(0);
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

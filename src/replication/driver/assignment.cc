@@ -12,10 +12,6 @@
 namespace moldau {
 namespace {
 
-constexpr Duration kLongestFull = std::chrono::seconds(10);
-// Without a failure for that long it isn't full any more: new logs are tried every 10 s.
-constexpr Duration kFullAgain = std::chrono::seconds(15);
-
 const TopicPartition& id_of(const TopicPartition& id) {
   return id;
 }
@@ -40,29 +36,46 @@ Assignment::Assignment(Parts parts)
     : p_(std::move(parts)),
       checkpoints_(p_.directories, p_.logger,
                    [this](size_t root, const Error& error) { fail_root(root, error); }),
-      beside_(p_.directories.roots()),
-      full_(p_.directories.roots()) {
-  find_logs();
+      writer_({p_.lane, p_.directories, p_.partitions, checkpoints_, hosted_, losses_, moves_,
+               [this](size_t root) { return unchecked_high_watermarks(root); }, [this] { remover_.hurry(); },
+               [this](const TopicPartition& id) {
+                 on_no_room(id, {ErrorCode::kKafkaStorageError, "no space for the checkpoint files"});
+               }}),
+      background_(p_.directories.roots(),
+                  [this](Creation creation, io::Task done) {
+                    create_in_background(std::move(creation), std::move(done));
+                  }),
+      remover_({p_.lane, p_.logger, p_.random, p_.directories, p_.partitions,
+                [this](size_t root, const Error& error) { fail_root(root, error); }}) {}
+
+// They are the only evidence that a log is gone. The first step looks for missing logs, except for partitions that may be
+// in a missing directory.
+OffsetCheckpoint Assignment::unchecked_high_watermarks(size_t root) const {
+  const OffsetCheckpoint& known = checkpoints_.of(root, CheckpointKind::kHighWatermark);
+  if (first_) return known;
+  OffsetCheckpoint unchecked;
+  for (const TopicPartition& id : lost_) {
+    const TopicImage* topic = image_->topic(id.topic_id);
+    if (const auto at = topic ? known.find({topic->name, id.partition}) : known.end(); at != known.end())
+      unchecked.insert(*at);
+  }
+  return unchecked;
 }
 
-void Assignment::find_logs() {
-  for (size_t root = 0; root < p_.directories.roots(); ++root) {
-    for (const FoundLog& log : p_.directories.root(root).found()) {
-      if (log.parsed.kind == LogDirectoryKind::kLog) {
-        found_.emplace(std::pair(log.parsed.topic, log.parsed.partition), std::pair(root, log));
-      } else if (log.parsed.kind == LogDirectoryKind::kFuture) {
-        futures_.emplace(std::pair(log.parsed.topic, log.parsed.partition), std::pair(root, log));
-      } else if (log.parsed.kind == LogDirectoryKind::kDelete) {
-        removed({root, log.name}, 0);  // an earlier run ended before it could
-      }
-    }
-  }
+std::optional<size_t> Assignment::root_of(const TopicPartition& id) const {
+  const auto at = hosted_.find(id);
+  if (at != hosted_.end()) return moves_.announced_root(id).value_or(at->second.place.root);
+  // A loss is reported even if a full disk has refused the new log.
+  if (const auto loss = losses_.unreported().find(id); loss != losses_.unreported().end())
+    return loss->second.root;
+  return background_.root_of(id);
 }
 
 // ---- steps
 
 void Assignment::apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta,
                        io::Task done) {
+  ASSERT(p_.lane.inside(), "the assignment belongs to the control lane");
   if (closing_) return;
   auto step = std::make_shared<Step>();
   step->image = std::move(image);
@@ -77,45 +90,109 @@ void Assignment::apply(std::shared_ptr<const ClusterImage> image, std::shared_pt
 void Assignment::run(const std::shared_ptr<Step>& step) {
   stepping_ = true;
   image_ = step->image;
-  std::erase_if(unreported_, [&](const auto& loss) { return !is_ours(*image_, loss.first); });
-  step->creations.resize(p_.directories.roots());
-  // Whoever finishes a phase holds the step. If the step held itself, one that never ends would leak.
-  step->begin([this, weak = std::weak_ptr(step)] {
-    const auto step = weak.lock();
-    step->begin([this, weak] {
-      const auto step = weak.lock();
-      step->begin([this, weak] { finish(weak.lock()); });
-      if (!closing_) add_new(step);
-      step->finish_one();
-    });
-    if (!closing_) update_changed(step);
-    step->finish_one();
-  });
+  losses_.forget_if([&](const TopicPartition& id) { return !is_ours(*image_, id); });
   if (p_.following.fetchers)
     if (const BrokerRegistration* own = step->image->broker(p_.self))
       p_.following.fetchers->set_broker_epoch(own->epoch);
-  remove_deleted(step);
-  remove_moved(step);
+  run_phase(*step, Phase::kRemove);
+}
+
+// Whoever has something pending holds the phase. If the phase held itself, one that never ends would leak.
+void Assignment::run_phase(Step& before, Phase phase) {
+  auto step = std::make_shared<Step>();
+  step->image = before.image;
+  step->delta = before.delta;
+  step->done = std::move(before.done);
+  step->orders = std::exchange(before.orders, {});
+  step->creations.resize(p_.directories.roots());
+  step->begin([this, &ended = *step, phase] {
+    stall_timer_.cancel();
+    if (phase == Phase::kCheckpoint || closing_) return finish(ended);
+    run_phase(ended, static_cast<Phase>(std::to_underlying(phase) + 1));
+  });
+  const bool first = first_;
+  switch (phase) {
+    case Phase::kRemove: remove_deleted(step), remove_moved(step); break;
+    case Phase::kUpdate: update_changed(step); break;
+    case Phase::kAdd: add_new(step); break;
+    case Phase::kCheckpoint: {
+      if (std::exchange(first_, false)) {
+        for (const auto& [name, found] : std::exchange(found_.current, {}))
+          remover_.rename_to_stray({found.root, found.log.name},
+                                   "is not assigned to this broker in the metadata");
+        writer_.start();
+        restart_moves();
+      }
+      const BrokerRegistration* own = image_->broker(p_.self);
+      const bool released = own && !own->fenced && losses_.on_reported();  // A6
+      if (!std::exchange(checkpoint_after_step_, false) && !released) break;
+      ++step->pending;
+      checkpoint([step] { step->finish_one(); });
+    }
+  }
+  if (!first && step->pending > 1) watch(step);
   step->finish_one();
 }
 
-void Assignment::finish(const std::shared_ptr<Step>& step) {
-  if (!closing_) {
-    if (std::exchange(first_, false)) {
-      set_strays_aside();
-      restart_moves();
-    }
-    const bool released = release_losses();
-    if (std::exchange(checkpoint_after_step_, false) || released)
-      return checkpoint([this, step] { finish(step); });
-  }
+// A7
+void Assignment::watch(const std::shared_ptr<Step>& step) {
+  stall_timer_ = p_.lane.after(kStalledAfter, [this, weak = std::weak_ptr(step)] {
+    const auto running = weak.lock();
+    if (!running) return;
+    if (std::exchange(running->progressed, false)) return watch(running);
+    p_.logger.limited(
+        io::Level::kWarn, "log",
+        fmt::format("a disk or a lane is stalled: applying the metadata goes on without {} partitions",
+                    running->pending));
+    std::exchange(running->next, {})();
+  });
+}
+
+void Assignment::finish(Step& step) {
   stepping_ = false;
   if (closing_) return idle();
-  start_following(*step);
+  start_following(step);
   if (!offline_.empty()) retry_later();
-  for (size_t root = 0; root < beside_.size(); ++root) create_beside(root);
+  background_.start();
   if (const auto waiting = std::exchange(waiting_step_, {})) run(waiting);
-  if (step->done) std::exchange(step->done, {})();
+  if (step.done) std::exchange(step.done, {})();
+}
+
+// A7
+void Assignment::release(const LogName& name) {
+  const auto at = busy_.find(name);
+  if (--at->second.users > 0) return;
+  elsewhere_ |= busy_.extract(at).mapped().awaited;
+  if (closing_) return idle();
+  if (!stepping_ && !offline_.empty()) retry_later();
+}
+
+// ---- the end
+
+void Assignment::close(int64_t broker_epoch, DataDirectories::Done done) {
+  ASSERT(p_.lane.inside(), "the assignment belongs to the control lane");
+  closing_ = true;
+  *loads_cancelled_ = true;
+  if (p_.following.fetchers) p_.following.fetchers->stop();
+  writer_.stop();
+  moves_.stop();
+  retry_timer_.cancel();
+  for (size_t root = 0; root < p_.directories.roots(); ++root) background_.cancel_queued(root);
+  log_closing_.emplace(
+      LogClosing::Parts{p_.lane, p_.logger, p_.directories, p_.partitions, broker_epoch, std::move(done)});
+  remover_.stop();
+  load_retries_.hurry();
+  idle();
+}
+
+// Once nothing is under way any more.
+void Assignment::idle() {
+  if (stepping_ || !busy_.empty() || !log_closing_ || std::exchange(closed_, true)) return;
+  log_closing_->keep_unloaded(found_, checkpoints_);
+  log_closing_->keep_losses(losses_);
+  for (size_t root = 0; root < p_.directories.roots(); ++root)
+    log_closing_->keep_high_watermarks(root, unchecked_high_watermarks(root));
+  log_closing_->start(std::exchange(hosted_, {}), moves_.targets());
 }
 
 // ---- 1: deleted topics, and partitions that moved away
@@ -123,11 +200,7 @@ void Assignment::finish(const std::shared_ptr<Step>& step) {
 void Assignment::remove_deleted(const std::shared_ptr<Step>& step) {
   step->delta->each_topic(TopicChange::Kind::kDeleted, [&](const Uuid& topic_id, const TopicChange&) {
     for (const TopicPartition& id : of_topic(hosted_, topic_id)) remove_one(step, id);
-    for (const Beside& beside : beside_) {
-      auto beside_ids = of_topic(beside.queue, topic_id);
-      for (const TopicPartition& id : of_topic(beside.running, topic_id)) beside_ids.push_back(id);
-      for (const TopicPartition& id : beside_ids) take_from_beside(step, id);
-    }
+    for (const TopicPartition& id : background_.of_topic(topic_id)) take_from_background(step, id);
     auto not_here = of_topic(offline_, topic_id);
     for (const TopicPartition& id : of_topic(lost_, topic_id)) not_here.push_back(id);
     for (const TopicPartition& id : not_here) {
@@ -143,7 +216,7 @@ void Assignment::remove_moved(const std::shared_ptr<Step>& step) {
       const TopicPartition id{topic_id, partition};
       if (is_ours(*step->image, id)) continue;
       if (hosted_.contains(id)) remove_one(step, id);
-      take_from_beside(step, id);
+      take_from_background(step, id);
       lost_.erase(id);
       if (offline_.contains(id)) set_offline(id, false);
     }
@@ -156,65 +229,31 @@ void Assignment::remove_one(const std::shared_ptr<Step>& step, const TopicPartit
   unfollow(id);
   moves_.on_removed(id);
   ++step->pending;
+  const LogName name(hosted.topic, id.partition);
+  ++busy_[name].users;
   PartitionLane& lane = p_.partitions.lane(hosted.lane);
-  lane.lane().run([this, step, id, &lane] {
+  lane.lane().run([this, step, id, name, &lane] {
     const auto partition = lane.find(id);
     lane.remove(id);
-    partition->retire([this, step, partition] {
-      p_.lane.run(
-          [this, step, log = partition->take_log()]() mutable { set_deleted_aside(step, std::move(log)); });
+    partition->retire([this, step, name, partition] {
+      p_.lane.run([this, step, name, log = partition->take_log()]() mutable {
+        set_deleted_aside(step, name, std::move(log));
+        release(name);
+      });
     });
   });
 }
 
 // Ends one thing that the step waits for.
-void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, std::unique_ptr<Log> log) {
+void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, const LogName& name,
+                                   std::unique_ptr<Log> log) {
   const DataDirectories::Place place = p_.directories.place_of(*log);  // a move may just have changed it
   const int64_t delay_ms = log->options().file_delete_delay_ms;
-  rename_deleted(step, place, delay_ms, std::move(log));
-}
-
-// The step waits: a topic of the same name may come next.
-void Assignment::rename_deleted(const std::shared_ptr<Step>& step, const DataDirectories::Place& place,
-                                int64_t delay_ms, std::unique_ptr<Log> log) {
-  p_.directories.rename(
-      place, LogDirectoryKind::kDelete, p_.random.uuid(), std::move(log),
-      [this, step, place, delay_ms](Result<std::string> name) {
-        if (!name && p_.directories.may_heal(place.root) && !closing_) {
-          p_.logger.limited(io::Level::kWarn, "log", name.error().message + "; will try again");
-          return retries_.add(
-              [this, step, place, delay_ms] { rename_deleted(step, place, delay_ms, nullptr); },
-              kRetryAfterShortageMs);
-        }
-        if (name)
-          removed({place.root, *name}, is_full(place.root) ? 0 : delay_ms);
-        else
-          fail_root(place.root, name.error());
-        step->finish_one();
-      });
-}
-
-void Assignment::removed(DataDirectories::Place place, int64_t delay_ms) {
-  auto remove = [this, place] {
-    p_.directories.remove(place, [this, place](Status done) {
-      if (done) return;
-      if (!p_.directories.may_heal(place.root)) return fail_root(place.root, done.error());
-      p_.logger.limited(io::Level::kWarn, "log", done.error().message + "; will try again");
-      if (!closing_) retries_.add([this, place] { removed(place, 0); }, kRetryAfterShortageMs);
-    });
-  };
-  if (delay_ms <= 0) return remove();
-  removals_.add(std::move(remove), delay_ms);
-}
-
-// A full disk doesn't wait for file.delete.delay.ms: readers keep the files that they have open.
-void Assignment::hurry_removals() {
-  if (closing_) return;
-  removals_.hurry();
-  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
-    PartitionLane& lane = p_.partitions.lane(i);
-    lane.lane().run([&lane] { lane.host()->removals.hurry(); });
-  }
+  ++busy_[name].users;
+  remover_.rename_and_remove(place, delay_ms, std::move(log), [this, step, name] {
+    release(name);
+    step->finish_one();
+  });
 }
 
 // ---- 2: changes
@@ -256,7 +295,7 @@ std::shared_ptr<Assignment::Step> Assignment::unless_stalled(const std::shared_p
   io::Task go_on =
       p_.stalls->or_when_stalled(lane, [waiting] { std::exchange(*waiting, nullptr)->finish_one(); });
   update->begin([this, &own = *update, waiting, go_on = std::move(go_on)]() mutable {
-    if (*waiting)
+    if (*waiting && (*waiting)->next)
       std::ranges::move(own.orders, std::back_inserter((*waiting)->orders));
     else
       start_following(own);
@@ -285,22 +324,6 @@ void Assignment::update_one(const std::shared_ptr<Step>& step, const TopicPartit
   });
 }
 
-void Assignment::set_strays_aside() {
-  for (const auto& [which, found] : std::exchange(found_, {}))
-    set_stray_aside(found.first, found.second.name, "is not assigned to this broker in the metadata");
-}
-
-void Assignment::set_stray_aside(size_t root, const std::string& name, const char* why) {
-  p_.logger.warn("log",
-                 fmt::format("{}/{} {}; renaming it to -stray", p_.directories.root(root).root(), name, why));
-  p_.directories.rename({root, name}, LogDirectoryKind::kStray, p_.random.uuid(), nullptr,
-                        [this, root](Result<std::string> renamed) {
-                          if (renamed) return;
-                          if (!p_.directories.may_heal(root)) return fail_root(root, renamed.error());
-                          p_.logger.warn("log", renamed.error().message + "; the next start tries again");
-                        });
-}
-
 // ---- a directory that fails
 
 void Assignment::on_broken(const TopicPartition& id, const Error& error) {
@@ -314,29 +337,12 @@ void Assignment::on_no_room(const TopicPartition& id, const Error& error) {
 }
 
 void Assignment::on_room(const TopicPartition& id) {
-  if (const auto hosted = hosted_.find(id); hosted != hosted_.end()) full_[hosted->second.place.root].reset();
-}
-
-bool Assignment::is_full(size_t root) const {
-  return full_[root] && p_.lane.clock().now() - full_[root]->last <= kFullAgain;
+  if (const auto hosted = hosted_.find(id); hosted != hosted_.end())
+    remover_.on_space(hosted->second.place.root);
 }
 
 void Assignment::fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error) {
-  std::optional<Full>& full = full_[root];
-  const Instant now = p_.lane.clock().now();
-  if (!full || now - full->last > kFullAgain) {
-    full = Full{.since = now};
-    // The next retention check may come only after the directory has been given up.
-    for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
-      PartitionLane& lane = p_.partitions.lane(i);
-      lane.lane().post([&lane] {
-        lane.for_each([](const std::shared_ptr<Partition>& partition) { partition->retain([] {}); });
-      });
-    }
-  }
-  full->last = now;
-  hurry_removals();
-  if (now - full->since >= kLongestFull && another_can_lead(id)) fail_root(root, error);
+  if (remover_.on_full(root) && another_can_lead(id)) fail_root(root, error);
 }
 
 bool Assignment::another_can_lead(const TopicPartition& id) const {
@@ -353,7 +359,7 @@ void Assignment::fail_root(size_t root, const Error& error) {
   std::vector<TopicPartition> gone;
   for (const auto& [id, hosted] : hosted_)
     if (hosted.place.root == root) gone.push_back(id);
-  const auto not_created = std::exchange(beside_[root].queue, {});
+  const auto not_created = background_.cancel_queued(root);
   p_.logger.error("log", fmt::format("log directory {} is offline, with {} partitions: {}",
                                      p_.directories.root(root).root(), gone.size(), error.message));
   for (const TopicPartition& id : gone) lose(id);

@@ -29,12 +29,14 @@
 //   A5  partitions of a directory that failed are offline until the next start, and nothing touches the directory; while one
 //       couldn't be opened at the start, so is every partition without a log: it may lie there
 //
-//   A6  the checkpoints go on saying that a log has lost committed records, and it takes no appends, until the controller
-//       knows. The broker asks to be unfenced only after its report, so an image that has it unfenced proves that
+//   A6  see LostRecords
 //
-// Owner: lane 0. Phase 3 is in assignment_adding.cc, what is created behind the steps in assignment_beside.cc, what part a
-// partition takes in assignment_parts.cc, checkpoints in assignment_checkpoints.cc, the end in
-// assignment_closing.cc.
+//   A7  a phase that makes no progress for kStalledAfter is left to finish in the background, so that a stalled disk or lane holds
+//       up no image; A2 then holds later. A name whose directory is still being created or renamed is not given to another log.
+//       The first step waits for everything
+//
+// Owner: the control lane. Phase 3 is in assignment_adding.cc, what part a partition takes in assignment_parts.cc, and its side
+// of moves between directories in assignment_moves.cc.
 #pragma once
 #include <atomic>
 #include <functional>
@@ -46,10 +48,11 @@
 #include "io/random.h"
 #include "io/stall_watch.h"
 #include "metadata/cluster_delta.h"
-#include "replication/driver/checkpoints.h"
-#include "replication/driver/loading_lines.h"
+#include "replication/driver/background_creations.h"
 #include "replication/driver/replica_fetchers.h"
-#include "replication/driver/replica_moves.h"
+#include "replication/logs/checkpoint_writer.h"
+#include "replication/logs/log_closing.h"
+#include "replication/logs/log_remover.h"
 #include "replication/partition/log_end_reporter.h"
 #include "replication/partition/partitions.h"
 
@@ -84,12 +87,8 @@ class Assignment final : private ReplicaMoves::Host {
   void apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta,
              io::Task done);
 
-  // Writes recovery points, high watermarks, log starts and how far logs are compacted, where they changed.
-  // Calls that come while one is under way share the next. What can't be written is tried again every second.
-  void checkpoint(io::Task done) {
-    checkpoint({std::begin(Checkpoints::kKinds), std::end(Checkpoints::kKinds)}, std::move(done));
-  }
-  void checkpoint(const std::set<CheckpointKind>& kinds, io::Task done);
+  CheckpointWriter& checkpoints() { return writer_; }
+  void checkpoint(io::Task done) { writer_.write_all(std::move(done)); }
   // Ends leading, closes all logs, writes checkpoints and clean-shutdown markers. A step that is under way ends
   // first; logs that it would still load are left as they are.
   void close(int64_t broker_epoch, DataDirectories::Done done);
@@ -107,7 +106,7 @@ class Assignment final : private ReplicaMoves::Host {
   // Replicas of this broker that it can't serve: their directory has failed, or had no room for them.
   size_t offline() const { return offline_.size() + lost_.size(); }
   // Replicas whose logs, at the start, were gone or ended before what the checkpoints know as committed.
-  const std::set<TopicPartition>& incomplete() const { return incomplete_; }
+  const std::set<TopicPartition>& incomplete() const { return losses_.all(); }
   // A partition's log can't be written any more: takes its directory offline.
   void on_broken(const TopicPartition& id, const Error& error);
   // It couldn't append for want of room. A full disk may be cleaned up; if that takes long and another broker is in its ISR, the
@@ -118,69 +117,56 @@ class Assignment final : private ReplicaMoves::Host {
   void begin_shutdown() { shutting_down_ = true; }
 
  private:
-  struct Hosted {
-    DataDirectories::Place place;
-    std::string topic;
-    size_t lane = 0;
-  };
-  struct Creation {
-    TopicPartition id;
-    Hosted hosted;
-    LogOpen how;
-  };
-  // A directory's creations behind the steps.
-  struct Beside {
-    std::map<TopicPartition, Creation> queue;
-    std::set<TopicPartition> running;
-    std::multimap<TopicPartition, io::Task> then;  // of steps that wait for one that is running
-  };
-  struct Step;     // one apply(), one try to create what is offline, or one creation behind them
-  struct Part;     // what the metadata log gives this broker to do for a partition
-  struct Closing;  // close()
-  struct Offsets {
-    std::weak_ptr<Partition> partition;  // for its lane only
-    Partition::Identity identity;
-    size_t root = 0;
-    Partition::Checkpointed now;
-    std::optional<size_t> future_root{};  // of a move
-  };
-  struct Loss {  // A6
-    size_t root = 0;
-    std::string topic;
-    Offset committed;  // the log once reached this far
-  };
-  struct CheckpointRequest {
-    std::set<CheckpointKind> kinds;
-    std::vector<io::Task> done;
-  };
+  using Hosted = HostedLog;
+  using Creation = LogCreation;
+  struct Step;  // one phase of an apply() or of a try to create what is offline, or one background creation
+  struct Part;  // what the metadata log gives this broker to do for a partition
+  enum class Phase { kRemove, kUpdate, kAdd, kCheckpoint };
 
-  void find_logs();
   void run(const std::shared_ptr<Step>& step);
-  void finish(const std::shared_ptr<Step>& step);
+  void run_phase(Step& before, Phase phase);
+  void watch(const std::shared_ptr<Step>& step);
+  void finish(Step& step);
+  void idle();
   void remove_deleted(const std::shared_ptr<Step>& step);
-  void remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id);
-  void set_deleted_aside(const std::shared_ptr<Step>& step, std::unique_ptr<Log> log);
-  void rename_deleted(const std::shared_ptr<Step>& step, const DataDirectories::Place& place,
-                      int64_t delay_ms, std::unique_ptr<Log> log);
-  void hurry_removals();
-  void removed(DataDirectories::Place place, int64_t delay_ms);
   void remove_moved(const std::shared_ptr<Step>& step);
+  void remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id);
+  void set_deleted_aside(const std::shared_ptr<Step>& step, const LogName& name, std::unique_ptr<Log> log);
+  void release(const LogName& name);
+  void update_changed(const std::shared_ptr<Step>& step);
+  std::shared_ptr<Step> unless_stalled(const std::shared_ptr<Step>& step, size_t lane);
+  void update_one(const std::shared_ptr<Step>& step, const TopicPartition& id, bool options_changed);
+  const TopicOptions& options_of(const std::shared_ptr<const ClusterImage>& image, const std::string& topic);
+  bool is_ours(const ClusterImage& image, const TopicPartition& id) const {
+    const PartitionRegistration* partition = image.partition(id);
+    return partition && partition->replicas.contains(p_.self);
+  }
+  OffsetCheckpoint unchecked_high_watermarks(size_t root) const;
+
+  void fail_root(size_t root, const Error& error) override;
+  void fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error);
+  bool another_can_lead(const TopicPartition& id) const;
+  void lose(const TopicPartition& id) override;
+
   Part part_of(const ClusterImage& image, const TopicPartition& id, const PartitionRegistration& partition);
   void take_part(const std::shared_ptr<Step>& step, PartitionLane& lane,
                  const std::shared_ptr<Partition>& partition, Part part, Offset high_watermark);
   void start_following(Step& step);
   void unfollow(const TopicPartition& id);
-  void update_changed(const std::shared_ptr<Step>& step);
-  std::shared_ptr<Step> unless_stalled(const std::shared_ptr<Step>& step, size_t lane);
-  void update_one(const std::shared_ptr<Step>& step, const TopicPartition& id, bool options_changed);
-  void set_strays_aside();
-  void set_stray_aside(size_t root, const std::string& name, const char* why);
-  void fail_root(size_t root, const Error& error) override;
-  bool is_full(size_t root) const;
-  void fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error);
-  void check_complete(const TopicPartition& id, const Hosted& hosted, std::optional<Offset> log_end);
-  bool another_can_lead(const TopicPartition& id) const;
-  void lose(const TopicPartition& id) override;
+
+  void add_new(const std::shared_ptr<Step>& step);
+  void add_one(const std::shared_ptr<Step>& step, const TopicImage& topic, PartitionId partition);
+  void load(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted hosted, LogOpen how);
+  void create_all(const std::shared_ptr<Step>& step, size_t root);
+  void create(const std::shared_ptr<Step>& step, Creation creation);
+  void create_in_background(Creation creation, io::Task done);
+  bool take_from_background(const std::shared_ptr<Step>& step, const TopicPartition& id);
+  void not_created(size_t root, const TopicPartition& id, const Error& error);
+  void create_elsewhere(const TopicPartition& id);
+  void set_offline(const TopicPartition& id, bool offline);
+  void retry_later();
+  void host(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted hosted,
+            std::unique_ptr<Log> log, Offset high_watermark);
 
   void checkpoint_root(size_t root, std::move_only_function<void(bool)> done) override;
   void on_directory_changed(const TopicPartition& id) override;
@@ -192,85 +178,48 @@ class Assignment final : private ReplicaMoves::Host {
                       LogOpen& how);
   void restart_moves();
 
-  void add_new(const std::shared_ptr<Step>& step);
-  void add_one(const std::shared_ptr<Step>& step, const TopicImage& topic, PartitionId partition);
-  void load(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted hosted, LogOpen how);
-  void create_all(const std::shared_ptr<Step>& step, size_t root);
-  void create(const std::shared_ptr<Step>& step, Creation creation);
-  void create_beside(size_t root);
-  void created_beside(size_t root, const TopicPartition& id);
-  bool take_from_beside(const std::shared_ptr<Step>& step, const TopicPartition& id);
-  std::optional<size_t> beside_root_of(const TopicPartition& id) const;
-  const TopicOptions& options_of(const std::shared_ptr<const ClusterImage>& image, const std::string& topic);
-  bool is_ours(const ClusterImage& image, const TopicPartition& id) const {
-    const PartitionRegistration* partition = image.partition(id);
-    return partition && partition->replicas.contains(p_.self);
-  }
-  void idle();
-  void not_created(size_t root, const TopicPartition& id, const Error& error);
-  void create_elsewhere(const TopicPartition& id);
-  void set_offline(const TopicPartition& id, bool offline);
-  void retry_later();
-  void host(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted hosted,
-            std::unique_ptr<Log> log, Offset high_watermark);
-
-  void gather_offsets(std::move_only_function<void(std::vector<Offsets>)> done);
-  void run_checkpoint();
-  // A6: the checkpointed high watermarks of a root that no open log stands for yet.
-  OffsetCheckpoint unchecked_high_watermarks(size_t root) const;
-  std::vector<Checkpoints::Content> checkpoint_contents(const std::set<CheckpointKind>& kinds,
-                                                        const std::vector<Offsets>& all) const;
-  void report_checkpoint(const Offsets& offsets, Checkpoints::Written written);
-  bool checkpoints_exceed(const Hosted& hosted, PartitionId partition, const Log& log) const;
-  bool release_losses();
-  void close_logs(std::shared_ptr<Closing> closing);
-  void close_roots(std::shared_ptr<Closing> closing);
-
-  struct Full {  // since when a directory has had no room, as far as anybody has tried
-    Instant since{}, last{};
-  };
   // Thousands of partitions of one topic come one after the other.
   struct LastOptions {
     std::shared_ptr<const ClusterImage> image;
     std::string topic;
     TopicOptions options;
   };
+  struct BusyName {  // A7
+    int users = 0;
+    bool awaited = false;  // a partition is offline for it
+  };
 
   Parts p_;
-  LastOptions last_options_;
+  HostedLogs hosted_;                 // loaded, and handed to their lanes
+  std::set<TopicPartition> offline_;  // ours, but can't be created for now
+  std::set<TopicPartition> lost_;     // ours, in a directory that has failed
+  std::map<LogName, BusyName> busy_;
+  std::map<LogName, size_t> preferred_;  // roots for replicas that aren't here yet
+  FoundLogs found_{p_.directories};
   Checkpoints checkpoints_;
-  LoadingLines loading_{p_.lane, p_.logger, "loaded"};
-  LoadingLines closing_lines_{p_.lane, p_.logger, "closed"};
+  LostRecords losses_{p_.directories, checkpoints_, p_.logger};
   ReplicaMoves moves_{{p_.lane, p_.logger, p_.random, p_.directories, p_.partitions, *this}};
-  std::multimap<Checkpoints::Key, std::pair<size_t, FoundLog>> futures_;  // found at the start
-  std::map<Checkpoints::Key, size_t> preferred_;  // roots for replicas that aren't here yet
-  std::map<TopicPartition, Hosted> hosted_;       // loaded, and handed to their lanes
-  std::set<TopicPartition> offline_;              // ours, but can't be created for now
-  std::set<TopicPartition> lost_;                 // ours, in a directory that has failed
-  std::map<std::pair<std::string, PartitionId>, std::pair<size_t, FoundLog>>
-      found_;  // at the start, not loaded yet
+  CheckpointWriter writer_;
+  BackgroundCreations background_;
+  std::optional<LogClosing> log_closing_;
+  LoadingLines loading_{p_.lane, p_.logger, "loaded"};
   LogEndReporter log_ends_;
-  std::set<TopicPartition> incomplete_;
-  std::map<TopicPartition, Loss> unreported_;  // A6
-  CheckpointRequest next_checkpoint_;
-  bool checkpointing_ = false;
-  bool checkpoint_after_step_ = false;  // appends wait for it
-  io::Timer checkpoint_retry_;
-  DelayedRemovals retries_{p_.lane};       // of loads and removals that a shortage has stopped
-  std::vector<Beside> beside_;             // by root
-  std::vector<std::optional<Full>> full_;  // likewise
-  DelayedRemovals removals_{p_.lane};
+  LastOptions last_options_;
+  DelayedRemovals load_retries_{p_.lane};  // after a shortage
+  bool checkpoint_after_step_ = false;     // appends wait for it
   bool first_ = true;
   bool stepping_ = false;
-  bool elsewhere_ = false;                     // some are offline only until another directory is tried
+  bool elsewhere_ = false;                     // some are offline only until they are tried again
   bool retry_soon_ = false;                    // some are offline for lack of descriptors
   std::shared_ptr<Step> waiting_step_;         // came while what is offline was being tried
   std::shared_ptr<const ClusterImage> image_;  // of the last step
   io::Timer retry_timer_;
+  io::Timer stall_timer_;
   bool shutting_down_ = false;
   bool closing_ = false;
-  io::Task when_idle_;  // of close()
+  bool closed_ = false;  // log_closing_ has begun
   std::shared_ptr<std::atomic<bool>> loads_cancelled_ = std::make_shared<std::atomic<bool>>(false);
+  LogRemover remover_;
 };
 
 }  // namespace moldau

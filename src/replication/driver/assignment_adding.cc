@@ -15,7 +15,7 @@ constexpr Duration kRetryAfter = std::chrono::seconds(10);
 void Assignment::add_new(const std::shared_ptr<Step>& step) {
   for (const TopicPartition& id : std::vector(offline_.begin(), offline_.end())) {
     if (is_ours(*step->image, id)) {
-      if (!beside_root_of(id)) add_one(step, *step->image->topic(id.topic_id), id.partition);
+      if (!background_.root_of(id)) add_one(step, *step->image->topic(id.topic_id), id.partition);
     } else
       set_offline(id, false);
   }
@@ -25,7 +25,7 @@ void Assignment::add_new(const std::shared_ptr<Step>& step) {
       if (!partition.replicas.contains(p_.self) || hosted_.contains(id) || offline_.contains(id) ||
           lost_.contains(id))
         return;
-      if (!beside_root_of(id) || (partition.leader == p_.self && !take_from_beside(step, id)))
+      if (!background_.root_of(id) || (partition.leader == p_.self && !take_from_background(step, id)))
         add_one(step, topic, index);
     });
   };
@@ -44,29 +44,34 @@ void Assignment::add_new(const std::shared_ptr<Step>& step) {
 void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& topic, PartitionId partition) {
   const TopicPartition id{topic.id, partition};
   const PartitionRegistration& registration = *topic.partition(partition);
+  if (const auto busy = busy_.find({topic.name, partition}); busy != busy_.end()) {  // A7
+    busy->second.awaited = true;
+    return set_offline(id, true);
+  }
   LogOpen how;
   how.options = options_of(step->image, topic.name).log;
   how.now_ms = p_.lane.clock().wall_ms();
   how.jitter_seed = p_.random.next();
   Hosted hosted{.place = {}, .topic = topic.name, .lane = p_.partitions.lane_of(id)};
   bool replaces = false;  // the log of a former topic, which the checkpoints tell of
-  if (const auto found = found_.find(std::pair(topic.name, partition)); found != found_.end()) {
+  if (const auto found = found_.current.find(std::pair(topic.name, partition));
+      found != found_.current.end()) {
     const auto& [root, log] = found->second;
     if (log.topic_id == topic.id) {
       hosted.place = {root, log.name};
       return load(step, id, std::move(hosted), std::move(how));
     }
-    set_stray_aside(root, log.name,
-                    log.topic_id ? "belongs to a topic that is no longer in the metadata"
-                                 : "has no topic id in partition.metadata");
+    remover_.rename_to_stray({root, log.name}, log.topic_id
+                                                   ? "belongs to a topic that is no longer in the metadata"
+                                                   : "has no topic id in partition.metadata");
     replaces = log.topic_id.has_value();
-    found_.erase(found);
+    found_.current.erase(found);
   }
   if (first_ && p_.directories.missing() > 0) return lose(id);
   if (first_ && promote_future(step, id, hosted, how)) return;
   std::vector<size_t> planned;
-  for (size_t root = 0; root < beside_.size(); ++root)
-    planned.push_back(step->creations[root].size() + beside_[root].queue.size());
+  for (size_t root = 0; root < p_.directories.roots(); ++root)
+    planned.push_back(step->creations[root].size() + background_.queued(root));
   size_t root = p_.directories.root_of(registration.directory_of(p_.self))
                     .value_or(p_.directories.emptiest_root(planned));
   if (const auto preferred = preferred_.find({topic.name, partition});
@@ -74,43 +79,20 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
     root = preferred->second;
   if (p_.directories.failed(root)) return lose(id);
   hosted.place = {root, partition_directory_name(topic.name, partition)};
-  if (first_ && !replaces) check_complete(id, hosted, std::nullopt);
+  if (first_ && !replaces) losses_.check(id, hosted, std::nullopt);
   // A member had a log, and the leader may have counted records in it that no checkpoint knows as committed.
-  if (first_ && registration.slack > 0 && registration.is_clean_member(p_.self)) {
-    incomplete_.insert(id);
-    unreported_.try_emplace(id, Loss{root, topic.name, Offset(1)});
-  }
+  if (first_ && registration.slack > 0 && registration.is_clean_member(p_.self)) losses_.suspect(id, hosted);
   Creation creation{id, std::move(hosted), std::move(how)};
   if (first_ || registration.leader == p_.self)
     step->creations[root].push_back(std::move(creation));
   else
-    beside_[root].queue.emplace(id, std::move(creation));
-}
-
-// `log_end`: none if there is no log. What wasn't flushed may go with the power, and the controller knows that of an unclean stop.
-void Assignment::check_complete(const TopicPartition& id, const Hosted& hosted,
-                                std::optional<Offset> log_end) {
-  const auto known = [&](CheckpointKind kind) {
-    const OffsetCheckpoint& offsets = checkpoints_.of(hosted.place.root, kind);
-    const auto at = offsets.find(std::pair(hosted.topic, id.partition));
-    return at == offsets.end() ? Offset(0) : at->second;
-  };
-  Offset had = known(CheckpointKind::kHighWatermark);
-  if (log_end) had = std::min(had, known(CheckpointKind::kRecoveryPoint));
-  if (log_end.value_or(Offset(0)) >= had) return;
-  incomplete_.insert(id);
-  unreported_[id] = {hosted.place.root, hosted.topic, had};
-  p_.logger.warn("log",
-                 fmt::format("{} had committed records up to offset {}, and its log {}: only another replica "
-                             "can restore them",
-                             p_.directories.root(hosted.place.root).path_of(hosted.place.name), had.value,
-                             log_end ? fmt::format("ends at {}", log_end->value) : "is missing"));
+    background_.add(std::move(creation));
 }
 
 void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& id, Hosted hosted,
                       LogOpen how) {
   const std::pair key(hosted.topic, id.partition);
-  const auto& [root, found] = found_.at(key);
+  const auto& [root, found] = found_.current.at(key);
   LogOpen again = how;
   how.progress = [cancelled = loads_cancelled_,
                   tell = loading_.begin(found.name)](const RecoveryProgress& p) mutable {
@@ -127,13 +109,13 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
           const OffsetCheckpoint& known = checkpoints_.of(hosted.place.root, CheckpointKind::kHighWatermark);
           const auto at = known.find(key);
           const Offset high_watermark = at == known.end() ? (*log)->log_start() : at->second;
-          check_complete(id, hosted, (*log)->log_end());
-          found_.erase(key);
+          losses_.check(id, hosted, (*log)->log_end());
+          found_.current.erase(key);
           return host(step, id, std::move(hosted), std::move(*log), high_watermark);
         }
         if (!closing_ && p_.directories.shortage(hosted.place.root) == Shortage::kDescriptors) {
           p_.logger.limited(io::Level::kWarn, "log", log.error().message + "; will try again");
-          return retries_.add(
+          return load_retries_.add(
               [this, step, id, hosted, again] {
                 load(step, id, hosted, again);
                 step->finish_one();
@@ -154,18 +136,21 @@ void Assignment::create_all(const std::shared_ptr<Step>& step, size_t root) {
   std::vector<Checkpoints::Key> keys;
   OffsetCheckpoint lost;
   for (const Creation& c : creations) {
-    keys.emplace_back(c.hosted.topic, c.id.partition);
-    if (const auto loss = unreported_.find(c.id); loss != unreported_.end() && loss->second.root == root)
+    ++busy_[keys.emplace_back(c.hosted.topic, c.id.partition)].users;
+    if (const auto loss = losses_.unreported().find(c.id);
+        loss != losses_.unreported().end() && loss->second.root == root)
       lost[keys.back()] = loss->second.committed;
   }
   ++step->pending;
   checkpoints_.forget(root, keys, lost,
                       [this, step, root, creations = std::move(creations)](Status forgotten) mutable {
                         for (Creation& creation : creations) {
-                          if (forgotten)
+                          if (forgotten) {
                             create(step, std::move(creation));
-                          else
+                          } else {
                             not_created(root, creation.id, forgotten.error());
+                            release({creation.hosted.topic, creation.id.partition});
+                          }
                         }
                         step->finish_one();
                       });
@@ -179,16 +164,48 @@ void Assignment::create(const std::shared_ptr<Step>& step, Creation creation) {
   p_.directories.create(
       root, std::move(topic), id.partition, id.topic_id, std::move(creation.how),
       [this, step, id, root, hosted = std::move(creation.hosted)](Result<std::unique_ptr<Log>> log) mutable {
+        const LogName name(hosted.topic, id.partition);
         if (log && !p_.directories.failed(root)) {
           const Offset start = (*log)->log_start();
-          return host(step, id, std::move(hosted), std::move(*log), start);
+          ++step->pending;  // the name is released before the step ends
+          host(step, id, std::move(hosted), std::move(*log), start);
+          if (!step->next && p_.on_directory_changed) p_.on_directory_changed(*image_, id);
+          release(name);
+          return step->finish_one();
         }
         if (log)
           create_elsewhere(id);  // the directory has failed meanwhile
         else
           not_created(root, id, log.error());
+        if (!is_ours(*image_, id)) {  // it went meanwhile
+          lost_.erase(id);
+          set_offline(id, false);
+        }
+        release(name);
         step->finish_one();
       });
+}
+
+void Assignment::create_in_background(Creation creation, io::Task done) {
+  const size_t root = creation.hosted.place.root;
+  creation.how.options = options_of(image_, creation.hosted.topic).log;  // may be others since
+  auto step = std::make_shared<Step>();
+  step->creations.resize(p_.directories.roots());
+  step->creations[root].push_back(std::move(creation));
+  step->begin([this, &running = *step, done = std::move(done)]() mutable {
+    start_following(running);
+    if (!closing_ && !offline_.empty()) retry_later();
+    done();
+  });
+  create_all(step, root);
+  step->finish_one();
+}
+
+// It isn't created in the background any more. True: it is being created just now; the step waits for that.
+bool Assignment::take_from_background(const std::shared_ptr<Step>& step, const TopicPartition& id) {
+  if (background_.cancel(id, [step] { step->finish_one(); })) return false;
+  ++step->pending;
+  return true;
 }
 
 void Assignment::not_created(size_t root, const TopicPartition& id, const Error& error) {
@@ -243,14 +260,17 @@ void Assignment::host(const std::shared_ptr<Step>& step, const TopicPartition& i
     return step->finish_one();
   }
   if (!is_ours(*image_, id))  // it went while its log was created
-    return set_deleted_aside(step, std::move(log));
+    return set_deleted_aside(step, {hosted.topic, id.partition}, std::move(log));
   offline_.erase(id);
   preferred_.erase({hosted.topic, id.partition});
   PartitionLane& lane = p_.partitions.lane(hosted.lane);
   std::string topic = hosted.topic;
   TopicOptions topic_options = options_of(image_, topic);
   log->update_options(topic_options.log);  // they may have changed meanwhile
-  const bool holds_appends = checkpoints_exceed(hosted, id.partition, *log);
+  // The files name offsets that the log doesn't have: it has lost them, or a crash came between a truncation and its checkpoint.
+  const bool holds_appends = std::ranges::any_of(Checkpoints::kKinds, [&](CheckpointKind kind) {
+    return checkpoints_.find(hosted.place.root, kind, {topic, id.partition}) > log->log_end();
+  });
   checkpoint_after_step_ |= holds_appends && first_;
   hosted_.emplace(id, std::move(hosted));  // first: on this lane the step may end within the call
   lane.lane().run([this, step, &lane, identity = Partition::Identity{id, std::move(topic)},

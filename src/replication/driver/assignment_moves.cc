@@ -33,9 +33,7 @@ std::optional<DataDirectories::Place> Assignment::place_of(const TopicPartition&
 }
 
 void Assignment::checkpoint_root(size_t root, std::move_only_function<void(bool)> done) {
-  checkpoint([this, root, done = std::move(done)]() mutable {
-    done(!closing_ && !p_.directories.failed(root) && !checkpoints_.has_failed(root));
-  });
+  checkpoint([this, root, done = std::move(done)]() mutable { done(writer_.has_written(root)); });
 }
 
 void Assignment::on_directory_changed(const TopicPartition& id) {
@@ -57,13 +55,11 @@ void Assignment::on_moved(const TopicPartition& id, const DataDirectories::Place
     if (image_->topic(id.topic_id)) delay_ms = options_of(image_, at->second.topic).log.file_delete_delay_ms;
     if (p_.directories.failed(to.root)) lose(id);
   }
-  if (!closing_) removed(deleted, is_full(deleted.root) ? 0 : delay_ms);
+  if (!closing_) remover_.remove(deleted, delay_ms);
 }
 
 void Assignment::discard(const DataDirectories::Place& place, io::Task renamed) {
-  auto step = std::make_shared<Step>();
-  step->begin(std::move(renamed));
-  rename_deleted(step, place, 0, nullptr);
+  remover_.rename_and_remove(place, 0, nullptr, std::move(renamed));
 }
 
 // A future directory without a log beside it: the stop came between the two renames of a swap, or the source's disk was replaced.
@@ -72,28 +68,22 @@ bool Assignment::promote_future(const std::shared_ptr<Step>& step, const TopicPa
                                 LogOpen& how) {
   const PartitionRegistration& registration = *step->image->partition(id);
   const auto assigned = p_.directories.root_of(registration.directory_of(p_.self));
-  auto chosen = futures_.end();
-  for (auto [at, end] = futures_.equal_range({hosted.topic, id.partition}); at != end; ++at)
-    if (at->second.second.topic_id == id.topic_id &&
-        (chosen == futures_.end() || at->second.first == assigned))
-      chosen = at;
-  if (chosen == futures_.end()) return false;
-  auto [root, log] = std::move(futures_.extract(chosen).mapped());
+  auto chosen = found_.take_future({hosted.topic, id.partition}, id.topic_id, assigned);
+  if (!chosen) return false;
+  const size_t root = chosen->root;
+  FoundLog log = std::move(chosen->log);
   hosted.place = {root, partition_directory_name(hosted.topic, id.partition)};
   p_.logger.info("log", fmt::format("{}: completing the interrupted move to {}", hosted.place.name,
                                     p_.directories.root(root).root()));
   // A swap begins only after the assignment, so this copy may lack records.
-  if (assigned != root && step->image->metadata_version().directory_assignment) {
-    incomplete_.insert(id);
-    unreported_.try_emplace(id, Loss{root, hosted.topic, Offset(1)});
-  }
+  if (assigned != root && step->image->metadata_version().directory_assignment) losses_.suspect(id, hosted);
   ++step->pending;
   const DataDirectories::Place future{root, std::exchange(log.name, hosted.place.name)};
   p_.directories.promote(future, [this, step, id, hosted = std::move(hosted), how = std::move(how),
                                   log = std::move(log)](Status renamed) mutable {
     const size_t in = hosted.place.root;
     if (renamed) {
-      found_.emplace(std::pair(hosted.topic, id.partition), std::pair(in, std::move(log)));
+      found_.current.emplace(std::pair(hosted.topic, id.partition), FoundLogs::Entry{in, std::move(log)});
       load(step, id, std::move(hosted), std::move(how));
     } else if (!closing_) {
       lose(id);
@@ -106,7 +96,7 @@ bool Assignment::promote_future(const std::shared_ptr<Step>& step, const TopicPa
 
 // After the first step.
 void Assignment::restart_moves() {
-  for (const auto& [which, found] : std::exchange(futures_, {})) {
+  for (const auto& [which, found] : std::exchange(found_.futures, {})) {
     const auto& [root, log] = found;
     if (p_.directories.failed(root)) continue;
     const TopicPartition id{log.topic_id.value_or(Uuid()), which.second};
@@ -115,7 +105,7 @@ void Assignment::restart_moves() {
     else if (!log.topic_id && log.topic_id_problem.empty())
       discard({root, log.name}, [] {});  // its creation was interrupted
     else if (!is_ours(*image_, id))
-      set_stray_aside(root, log.name, "is not assigned to this broker in the metadata");
+      remover_.rename_to_stray({root, log.name}, "is not assigned to this broker in the metadata");
   }
 }
 

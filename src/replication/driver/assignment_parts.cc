@@ -46,13 +46,14 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
       unfollow(id);
     else if (fetch_from)
       step->orders.push_back({id, part, *fetch_from});
+    if (!step->next) start_following(*step);  // A7
     step->finish_one();
   });
 }
 
 void Assignment::start_following(Step& step) {
   if (!p_.following.fetchers || closing_) return;
-  for (const auto& [id, part, from] : step.orders)
+  for (const auto& [id, part, from] : std::exchange(step.orders, {}))
     if (hosted_.contains(id))
       p_.following.fetchers->follow(part.leader, *part.at, {id, part.topic, part.term.epoch, from});
 }

@@ -1,12 +1,10 @@
-// One step of an Assignment on its way through its phases. Owner: lane 0.
+// One step of an Assignment on its way through its phases. Owner: the control lane.
 #pragma once
 #include <utility>
 
 #include "replication/driver/assignment.h"
 
 namespace moldau {
-
-inline constexpr int64_t kRetryAfterShortageMs = 1000;
 
 struct Assignment::Part {
   Leader::Term term;
@@ -24,7 +22,8 @@ struct Assignment::Step {
   std::shared_ptr<const ClusterDelta> delta;
   io::Task done;
   int pending = 0;
-  io::Task next;
+  io::Task next;            // empty: the phase is over, perhaps without what is pending (A7)
+  bool progressed = false;  // since the last look
   std::vector<std::vector<Creation>> creations;  // by root
   // Fetching begins once the step is over: what is fetched may need a checkpoint, which the first step holds up.
   struct Order {
@@ -38,7 +37,8 @@ struct Assignment::Step {
     next = std::move(then);
   }
   void finish_one() {
-    if (--pending == 0) std::exchange(next, {})();
+    progressed = true;
+    if (--pending == 0 && next) std::exchange(next, {})();
   }
 };
 

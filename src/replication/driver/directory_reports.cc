@@ -55,10 +55,9 @@ void DirectoryReports::send() {
                                .version = protocol::AssignReplicasToDirsRequest::kVersions.last};
   controller_.submit<protocol::AssignReplicasToDirsRequest>(
       std::move(caller), std::move(request),
-      [this,
-       life = std::weak_ptr(life_)](Result<ports::Kept<protocol::AssignReplicasToDirsResponse>> answer) {
-        if (!life.expired()) answered(answer);
-      });
+      lifetime_.guard([this](const Result<ports::Kept<protocol::AssignReplicasToDirsResponse>>& answer) {
+        answered(answer);
+      }));
 }
 
 // A partition that the controller doesn't know is gone; what else it refuses is said again.

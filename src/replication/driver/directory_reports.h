@@ -1,12 +1,13 @@
 // DirectoryReports: tells the controller in which of its log.dirs a broker's replicas lie, where the metadata log says otherwise
 // (KIP-858): so that it can move their leadership away when a directory fails, and knows those that a new disk took the place of.
 // Mostly there is nothing to say: the controller knows it at the creation, of a broker with one directory.
-// Owner: lane 0.
+// Owner: the control lane.
 #pragma once
 #include <functional>
 #include <map>
 #include <memory>
 
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/cluster_image.h"
 #include "ports/controller.h"
@@ -50,7 +51,7 @@ class DirectoryReports {
   bool in_flight_ = false;
   Duration retry_ = kFirstRetry;
   io::Timer timer_;
-  std::shared_ptr<char> life_ = std::make_shared<char>();
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau

@@ -1,8 +1,8 @@
 // Sequences of faults that could lose acknowledged records, or bring deleted ones back.
 #include <gtest/gtest.h>
 
-#include "replication/driver/checkpoint_schedule.h"
 #include "replication/driver/testdata/broker_bench.h"
+#include "replication/logs/checkpoint_schedule.h"
 
 namespace moldau {
 namespace {
@@ -185,7 +185,8 @@ TEST(Durability, a_lower_flush_ms_applies_to_records_that_wait) {
 
 struct Scheduled {
   explicit Scheduled(const CheckpointIntervals& intervals)
-      : schedule(b.process().lane(), b.process().partitions(), b.process().assignment(), intervals) {
+      : schedule(b.process().lane(), b.process().partitions(), b.process().assignment().checkpoints(),
+                 intervals) {
     b.add_topic("t");
     b.apply();
     b.node().post([this] { schedule.start(); });

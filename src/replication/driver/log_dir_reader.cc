@@ -10,7 +10,7 @@ struct LogDirReader::Reading {
   io::Lane& from;
   std::function<void(std::vector<ports::LogDir>)> done;
   std::vector<ports::LogDir> dirs;
-  size_t lanes_left = 0;
+  size_t left = 0;
   std::map<TopicPartition, ReplicaMoves::Future> futures{};
 };
 
@@ -28,7 +28,7 @@ void LogDirReader::gather(const std::shared_ptr<Reading>& reading) {
     dir.directory_id = p_.directories.id(*root).value_or(Uuid());
   }
   for (const auto& future : p_.assignment.moves().futures()) reading->futures[future.id] = future;
-  reading->lanes_left = p_.partitions.lanes();
+  reading->left = p_.partitions.lanes();
   for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
     PartitionLane& lane = p_.partitions.lane(i);
     lane.lane().run([this, reading, &lane] {
@@ -53,7 +53,7 @@ void LogDirReader::gather(const std::shared_ptr<Reading>& reading) {
           partition.is_future = true;
           reading->dirs[position_of(at->second.root)].partitions.push_back(std::move(partition));
         }
-        if (--reading->lanes_left == 0) measure(reading);
+        if (--reading->left == 0) measure(reading);
       });
     });
   }
@@ -100,20 +100,27 @@ void LogDirReader::measure(const std::shared_ptr<Reading>& reading) {
   for (ports::LogDir& dir : reading->dirs)
     std::ranges::sort(dir.partitions, {},
                       [](const ports::LogDirPartition& p) { return std::tie(p.topic, p.partition); });
-  p_.pool.run(
-      p_.lane,
-      [&files = p_.files, reading] {
-        for (ports::LogDir& dir : reading->dirs) {
-          if (dir.error != ErrorCode::kNone) continue;
-          if (const auto space = files.space(dir.path))
+  const auto finish_one = [reading] {
+    if (--reading->left == 0)
+      reading->from.run([reading] { std::exchange(reading->done, {})(std::move(reading->dirs)); });
+  };
+  reading->left = 1;
+  for (size_t i = 0; i < p_.dirs.size(); ++i) {
+    ports::LogDir& dir = reading->dirs[i];
+    if (dir.error != ErrorCode::kNone) continue;
+    ++reading->left;
+    const size_t root = *p_.dirs[i].root;
+    p_.directories.pool(root).call(
+        p_.lane, [&files = p_.directories.root(root).files(), path = dir.path] { return files.space(path); },
+        [&dir, finish_one](const io::IoResult<io::DiskSpace>& space) {
+          if (space)
             dir.total_bytes = space->total_bytes, dir.usable_bytes = space->usable_bytes;
           else
             dir.error = ErrorCode::kKafkaStorageError;
-        }
-      },
-      [reading] {
-        reading->from.run([reading] { std::exchange(reading->done, {})(std::move(reading->dirs)); });
-      });
+          finish_one();
+        });
+  }
+  finish_one();
 }
 
 }  // namespace moldau

@@ -1,5 +1,5 @@
 // LogDirReader: what lies in log.dirs: which partitions, how large, how much space is left; and requests to move them.
-// Owner: lane 0; describe() and alter() may be called anywhere.
+// Owner: the control lane; describe() and alter() may be called anywhere.
 #pragma once
 #include <optional>
 
@@ -17,8 +17,6 @@ class LogDirReader final : public ports::LogDirsPort {
   };
   struct Parts {
     io::Lane& lane;
-    io::BlockingPool& pool;
-    io::FileSystem& files;
     const DataDirectories& directories;
     Partitions& partitions;
     Assignment& assignment;

@@ -208,7 +208,7 @@ TEST(PartitionDriver, a_checkpoint_with_nothing_new_waits_for_the_one_under_way)
   b.add_topic("t");
   b.apply();
   ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
-  b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
+  b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + kStalledAfter / 2};
   b.node().post([&] { b.process().assignment().checkpoint([] {}); });
   b.checkpoint();
   EXPECT_EQ(b.checkpointed(CheckpointKind::kHighWatermark, "t"), Offset(1));

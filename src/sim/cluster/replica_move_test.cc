@@ -384,6 +384,47 @@ TEST(ReplicaMove, GivesUpOnAFullTargetAndLeavesAFullSource) {
   w.expect_acked_records();
 }
 
+TEST(StalledLogDirectory, HoldsUpNoOtherDirectory) {
+  MoveWorld w(1, {{"replica.high.watermark.checkpoint.interval.ms", "500"}});
+  w.create(1);
+  const auto remove = [&w] {
+    protocol::DeleteTopicsRequest request;
+    request.timeout_ms = 30000;
+    request.topic_names = {"t"};
+    ASSERT_TRUE(w.call(request, 5));
+  };
+  const auto create_u = [&w] {
+    protocol::CreateTopicsRequest request;
+    request.timeout_ms = 30000;
+    request.topics.push_back({.name = "u", .num_partitions = 1, .replication_factor = 1});
+    ASSERT_TRUE(w.call(request, 7));
+  };
+  w.node->runtime().stall_disk({.directory = "/one", .until = w.world.now() + 60s, .pools_only = true});
+  const Instant began = w.world.now();
+  remove();
+  w.move("/two", "u");
+  create_u();
+  const auto is_checkpointed = [&w] {
+    const auto text = w.node->disk().read_whole("/two/replication-offset-checkpoint");
+    return text && text->find("u 0") != std::string::npos;
+  };
+  ASSERT_TRUE(w.world.run_until(is_checkpointed, 20s));
+  protocol::DeleteTopicsRequest request;
+  request.timeout_ms = 30000;
+  request.topic_names = {"u"};
+  ASSERT_TRUE(w.call(request, 5));
+  ASSERT_TRUE(
+      w.world.run_until([&w] { return w.node->disk().tree().find("/u-0") == std::string::npos; }, 5s));
+  EXPECT_LT(w.world.now() - began, 15s);
+
+  // A new topic of the same name waits until the old directory is renamed.
+  w.world.run_until([&] { return w.world.now() - began > 55s; }, 60s);
+  w.acked.clear();
+  w.create(1);
+  EXPECT_GE(w.world.now() - began, 60s);
+  w.expect_acked_records();
+}
+
 TEST(ReplicaMove, HasKafkasErrorCodes) {
   MoveWorld w(1);
   w.create(1);

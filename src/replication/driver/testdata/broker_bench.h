@@ -40,7 +40,7 @@ class BrokerNode : public sim::Process {
     auto opened = LogDirectory::open(runtime_.files(), runtime_.logger(), {.root = "/data"});
     if (!opened) return failures.push_back(opened.error().message);
     roots.push_back(std::move(*opened));
-    directories_ = std::make_unique<DataDirectories>(lane(), runtime_.pool(), std::move(roots), 2);
+    directories_ = std::make_unique<DataDirectories>(runtime_, std::move(roots), 2);
     std::vector<std::unique_ptr<PartitionLane>> lanes;
     for (io::Lane* each : runtime_.lanes())
       lanes.push_back(std::make_unique<PartitionLane>(*each, runtime_.pool(), runtime_.logger(), kSelf, 64));
@@ -95,7 +95,8 @@ class BrokerBench {
 
   // ---- the metadata
 
-  void add_topic(const std::string& name, int partitions = 1, BrokerId leader = kSelf, BrokerId follower = kNoBroker) {
+  void add_topic(const std::string& name, int partitions = 1, BrokerId leader = kSelf,
+                 BrokerId follower = kNoBroker) {
     const Uuid id{7, static_cast<uint64_t>(next_)};
     RecordBuffer records;
     records.add(protocol::TopicRecord{.name = name, .topic_id = id}, 0);
@@ -115,7 +116,8 @@ class BrokerBench {
   }
   void add_broker(BrokerId id, bool fenced = false) {
     RecordBuffer records;
-    records.add(protocol::RegisterBrokerRecord{.broker_id = id.value, .broker_epoch = next_, .fenced = fenced}, 1);
+    records.add(
+        protocol::RegisterBrokerRecord{.broker_id = id.value, .broker_epoch = next_, .fenced = fenced}, 1);
     add(records);
   }
   void remove_topic(const std::string& name) {
@@ -211,8 +213,9 @@ class BrokerBench {
   ports::DeleteAnswer delete_records(const std::string& topic, Offset to) {
     std::optional<ports::DeleteAnswer> answer;
     node_->post([&] {
-      process().partitions().delete_records(process().lane(), {{id(topic), to, 10'000}},
-                                            [&](std::vector<ports::DeleteAnswer> all) { answer = all.at(0); });
+      process().partitions().delete_records(
+          process().lane(), {{id(topic), to, 10'000}},
+          [&](std::vector<ports::DeleteAnswer> all) { answer = all.at(0); });
     });
     wait([&] { return answer.has_value(); });
     return answer.value_or(ports::DeleteAnswer{ErrorCode::kUnknownServerError});

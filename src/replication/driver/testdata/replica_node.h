@@ -141,7 +141,7 @@ class ReplicaNode : public sim::Process {
     auto opened = LogDirectory::open(runtime_.files(), runtime_.logger(), {.root = "/data"});
     ASSERT(opened.has_value(), "the directory opens");
     roots.push_back(std::move(*opened));
-    directories_ = std::make_unique<DataDirectories>(home(), runtime_.pool(), std::move(roots), 2);
+    directories_ = std::make_unique<DataDirectories>(runtime_, std::move(roots), 2);
     std::vector<std::unique_ptr<PartitionLane>> lanes;
     for (io::Lane* lane : runtime_.lanes())
       lanes.push_back(std::make_unique<PartitionLane>(*lane, runtime_.pool(), runtime_.logger(), self_, 64));
@@ -153,8 +153,13 @@ class ReplicaNode : public sim::Process {
     fetch.fetchers = 1 + self_.value % 2;
     fetch.timeout = std::chrono::seconds(3);
     fetch.partition_bytes = 2000;
-    fetchers_ = std::make_unique<ReplicaFetchers>(ReplicaFetchers::Parts{
-        {runtime_.lanes().begin(), runtime_.lanes().end()}, runtime_.logger(), *partitions_, peers_, fetch, home()});
+    fetchers_ = std::make_unique<ReplicaFetchers>(
+        ReplicaFetchers::Parts{{runtime_.lanes().begin(), runtime_.lanes().end()},
+                               runtime_.logger(),
+                               *partitions_,
+                               peers_,
+                               fetch,
+                               home()});
     for (size_t i = 0; i < partitions_->lanes(); ++i) set_up(partitions_->lane(i));
     assignment_ = std::make_unique<Assignment>(
         Assignment::Parts{home(),

@@ -1,8 +1,10 @@
-#include "replication/driver/checkpoint_schedule.h"
+#include "replication/logs/checkpoint_schedule.h"
 
 #include <algorithm>
 #include <memory>
 #include <utility>
+
+#include "replication/logs/lane_survey.h"
 
 namespace moldau {
 namespace {
@@ -11,11 +13,11 @@ constexpr int64_t kMinCheckpointIntervalMs = 50;  // the keys allow 0
 
 }  // namespace
 
-CheckpointSchedule::CheckpointSchedule(io::Lane& lane, Partitions& partitions, Assignment& assignment,
+CheckpointSchedule::CheckpointSchedule(io::Lane& lane, Partitions& partitions, CheckpointWriter& writer,
                                        const CheckpointIntervals& intervals)
     : lane_(lane),
       partitions_(partitions),
-      assignment_(assignment),
+      writer_(writer),
       tasks_{{{{CheckpointKind::kHighWatermark}, 0, intervals.high_watermark_ms},
               {{CheckpointKind::kRecoveryPoint, CheckpointKind::kCleaner},
                std::min(intervals.initial_delay_ms, intervals.recovery_point_ms),
@@ -45,28 +47,19 @@ void CheckpointSchedule::wait(Task& task, int64_t delay_ms) {
 }
 
 void CheckpointSchedule::write(Task& task) {
-  assignment_.checkpoint(task.kinds, [this, &task] { wait(task, task.interval_ms); });
+  writer_.write(task.kinds, [this, &task] { wait(task, task.interval_ms); });
 }
 
 // A lane's counter grows with every high watermark of its partitions.
 void CheckpointSchedule::write_if_changed(Task& task) {
-  struct Sum {
-    size_t lanes_left = 0;
-    uint64_t changes = 0;
-  };
-  auto sum = std::make_shared<Sum>(Sum{partitions_.lanes()});
-  for (size_t i = 0; i < partitions_.lanes(); ++i) {
-    PartitionLane& lane = partitions_.lane(i);
-    lane.lane().run([this, &task, &lane, sum] {
-      lane_.run([this, &task, sum, changes = lane.host()->news] {
-        sum->changes += changes;
-        if (--sum->lanes_left > 0) return;
-        if (std::exchange(changes_written_, sum->changes) == sum->changes)
-          return wait(task, task.interval_ms);
+  survey_lanes<uint64_t>(
+      lane_, partitions_, survey_timer_, [](PartitionLane& lane) { return lane.host()->news; },
+      [this, &task](const std::vector<std::optional<uint64_t>>& lanes) {
+        uint64_t changes = 0;
+        for (const auto& lane : lanes) changes += lane.value_or(0);
+        if (std::exchange(changes_written_, changes) == changes) return wait(task, task.interval_ms);
         write(task);
       });
-    });
-  }
 }
 
 }  // namespace moldau

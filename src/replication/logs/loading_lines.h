@@ -1,5 +1,5 @@
 // LoadingLines: progress lines while logs are loaded or closed: how many are done, every few seconds, and where the
-// recovery of a large one is; and at the end, how long all took. Owner: lane 0; a log's own lines come from the pool.
+// recovery of a large one is; and at the end, how long all took. Owner: the control lane; a log's own lines come from the pool.
 #pragma once
 #include <functional>
 #include <string>

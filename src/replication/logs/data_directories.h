@@ -1,7 +1,7 @@
-// DataDirectories: the broker's log.dirs. Everything here ends up in the pool; per directory one change at a
+// DataDirectories: the broker's log.dirs. Everything here ends up in the directory's own pool; per directory one change at a
 // time, and beside it at most `recovery_threads` logs loading (num.recovery.threads.per.data.dir) and kCreatedTogether being
 // created or closed: what they wait for is the disk's syncs, and a file system has one for all who wait.
-// Owner: lane 0. `done` runs there.
+// Owner: the control lane. `done` runs there.
 #pragma once
 #include <deque>
 #include <functional>
@@ -11,8 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "io/blocking_pool.h"
-#include "io/lane.h"
+#include "io/runtime.h"
 #include "log/log_directory.h"
 
 namespace moldau {
@@ -28,7 +27,7 @@ class DataDirectories {
   using Done = std::move_only_function<void(Status)>;
 
   // `missing`: how many more of log.dirs there are, which couldn't be opened.
-  DataDirectories(io::Lane& lane, io::BlockingPool& pool, std::vector<std::unique_ptr<LogDirectory>> roots,
+  DataDirectories(io::Runtime& runtime, std::vector<std::unique_ptr<LogDirectory>> roots,
                   int recovery_threads, size_t missing = 0);
 
   // How many logs of one root are loaded at a time, from the next load on.
@@ -36,7 +35,7 @@ class DataDirectories {
 
   size_t roots() const { return roots_.size(); }
   const LogDirectory& root(size_t index) const { return *roots_[index].directory; }
-  io::BlockingPool& pool(size_t /*index*/) const { return pool_; }
+  io::BlockingPool& pool(size_t index) const { return *roots_[index].pool; }
   Place place_of(const Log& log) const;
   // From meta.properties. Set it for a directory that was formatted after it was opened.
   const std::optional<Uuid>& id(size_t index) const { return roots_[index].id; }
@@ -92,6 +91,7 @@ class DataDirectories {
   };
   struct Root {
     std::unique_ptr<LogDirectory> directory;
+    io::BlockingPool* pool = nullptr;
     std::optional<Uuid> id;
     Line changes, loads, creations;
     size_t partitions = 0;  // directories of logs: found, or created since
@@ -110,7 +110,6 @@ class DataDirectories {
   void run_next(size_t root, Line Root::*line);
 
   io::Lane& lane_;
-  io::BlockingPool& pool_;
   std::vector<Root> roots_;
   const size_t missing_;
 };

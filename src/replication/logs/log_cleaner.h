@@ -1,6 +1,6 @@
 // LogCleaner: compaction on the whole broker, as Kafka's log cleaner. Looks through all logs with cleanup.policy=compact,
 // compacts the dirtiest one, and looks again; pauses for log.cleaner.backoff.ms when there was nothing. Each look also lets
-// retention at those logs (compact,delete). Owner: lane 0.
+// retention at those logs (compact,delete). Owner: the control lane.
 //
 //   idle -- timer --> looking -- nothing to do --> idle
 //                        | up to `threads` logs, dirtiest first

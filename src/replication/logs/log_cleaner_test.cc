@@ -1,11 +1,11 @@
 // Retention and compaction as a broker runs them, in virtual time.
-#include "replication/driver/log_cleaner.h"
+#include "replication/logs/log_cleaner.h"
 
 #include <gtest/gtest.h>
 
 #include "log/state/segment_names.h"
 #include "record/batch_builder.h"
-#include "replication/driver/log_retention.h"
+#include "replication/logs/log_retention.h"
 #include "sim/sim_world.h"
 
 namespace moldau {
@@ -91,7 +91,8 @@ class Broker {
     on_lane(0, [&] { cleaner->start(); });
   }
   void start_retention(LogRetentionOptions options) {
-    retention = std::make_unique<LogRetention>(*node.runtime().lanes()[0], *partitions, options);
+    retention = std::make_unique<LogRetention>(*node.runtime().lanes()[0], *partitions, options,
+                                               std::vector<std::string>{"/data"});
     on_lane(0, [&] { retention->start(); });
   }
   int64_t size(const TopicPartition& id) {

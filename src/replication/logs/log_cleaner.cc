@@ -1,10 +1,12 @@
-#include "replication/driver/log_cleaner.h"
+#include "replication/logs/log_cleaner.h"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "io/fan_out.h"
 #include "log/log_cleaning.h"
+#include "replication/logs/lane_survey.h"
 #include "replication/partition/lane_walk.h"
 
 namespace moldau {
@@ -50,13 +52,13 @@ void LogCleaner::pause() {
 
 void LogCleaner::look() {
   if (stopped_ || options_.threads <= 0 || std::exchange(looking_, true)) return;
-  auto all = std::make_shared<std::vector<Candidate>>();
-  auto left = std::make_shared<size_t>(p_.partitions.lanes());
-  for (size_t i = 0; i < p_.partitions.lanes(); ++i)
-    look_at(i, [this, all, left](std::vector<Candidate> found) {
-      all->insert(all->end(), std::make_move_iterator(found.begin()), std::make_move_iterator(found.end()));
-      if (--*left == 0) on_look(std::move(*all));
-    });
+  io::gather<std::vector<Candidate>>(
+      p_.lane, lanes_of(p_.partitions), [this](size_t lane, auto reply) { look_at(lane, reply); },
+      [this](std::vector<std::vector<Candidate>> lanes) {
+        std::vector<Candidate> all;
+        for (const auto& found : lanes) all.insert(all.end(), found.begin(), found.end());
+        on_look(std::move(all));
+      });
 }
 
 // Retention first, then what there is to compact.
@@ -73,9 +75,8 @@ void LogCleaner::look_at(size_t index, std::function<void(std::vector<Candidate>
           });
     });
   };
-  LaneWalk::start(p_.partitions.lane(index), visit, [this, found, done = std::move(done)] {
-    p_.lane.run([found, done] { done(std::move(*found)); });
-  });
+  LaneWalk::start(p_.partitions.lane(index), visit,
+                  [found, done = std::move(done)] { done(std::move(*found)); });
 }
 
 void LogCleaner::on_look(std::vector<Candidate> candidates) {

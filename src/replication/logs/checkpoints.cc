@@ -1,4 +1,4 @@
-#include "replication/driver/checkpoints.h"
+#include "replication/logs/checkpoints.h"
 
 #include <utility>
 
@@ -28,37 +28,32 @@ void Checkpoints::store(size_t root, CheckpointKind kind, bool changed, DataDire
   });
 }
 
-void Checkpoints::write(std::vector<Content> now, std::move_only_function<void(std::vector<Written>)> done) {
+void Checkpoints::write(size_t root, Content now, std::move_only_function<void(Written)> done) {
+  if (directories_.failed(root)) return done(Written::kNo);
   struct State {
     size_t left = 1;
-    std::vector<Written> written;
-    std::move_only_function<void(std::vector<Written>)> done;
+    Written written = Written::kYes;
+    std::move_only_function<void(Written)> done;
     void finish_one() {
-      if (--left == 0) done(std::move(written));
+      if (--left == 0) done(written);
     }
   };
-  auto state = std::make_shared<State>(State{1, std::vector(now.size(), Written::kYes), std::move(done)});
-  for (size_t root = 0; root < now.size(); ++root) {
-    if (directories_.failed(root)) {
-      state->written[root] = Written::kNo;
-      continue;
-    }
-    for (auto& [kind, offsets] : now[root]) {
-      File& file = files_[root][kind];
-      const bool changed = offsets != file.content;
-      file.content = std::move(offsets);
-      ++state->left;
-      store(root, kind, changed, [this, root, state](Status written) {
-        if (written) return state->finish_one();
-        const Shortage shortage = directories_.shortage(root);
-        state->written[root] = shortage == Shortage::kDiskSpace ? Written::kDiskFull : Written::kNo;
-        if (shortage == Shortage::kNone)
-          on_storage_failure_(root, written.error());
-        else
-          logger_.limited(io::Level::kWarn, "log", written.error().message + "; will try again");
-        state->finish_one();
-      });
-    }
+  auto state = std::make_shared<State>(State{.done = std::move(done)});
+  for (auto& [kind, offsets] : now) {
+    File& file = files_[root][kind];
+    const bool changed = offsets != file.content;
+    file.content = std::move(offsets);
+    ++state->left;
+    store(root, kind, changed, [this, root, state](Status written) {
+      if (written) return state->finish_one();
+      const Shortage shortage = directories_.shortage(root);
+      state->written = shortage == Shortage::kDiskSpace ? Written::kDiskFull : Written::kNo;
+      if (shortage == Shortage::kNone)
+        on_storage_failure_(root, written.error());
+      else
+        logger_.limited(io::Level::kWarn, "log", written.error().message + "; will try again");
+      state->finish_one();
+    });
   }
   state->finish_one();
 }

@@ -1,20 +1,19 @@
 // Checkpoints: what the checkpoint files of the data directories hold, and when they are written: recovery points, high
-// watermarks, log starts and how far logs are compacted, by topic name and partition. Owner: lane 0; `done` runs there.
+// watermarks, log starts and how far logs are compacted, by topic name and partition. Owner: the control lane; `done` runs there.
 //
 // Invariants
 //   C1  a log that isn't loaded yet keeps its offsets
 //   C2  a new log never finds offsets of an earlier one of its name: forget() is durable before it is made. The record
-//       of a lost log is the exception, see Assignment's A6
+//       of a lost log is the exception, see lost_records.h
 //   C3  a full disk is no fault: what couldn't be written is written the next time
 //   C4  `done` waits for a write under way, also where the call itself has changed nothing
 #pragma once
-#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
 #include <vector>
 
-#include "replication/driver/data_directories.h"
+#include "replication/logs/data_directories.h"
 
 namespace moldau {
 
@@ -31,13 +30,13 @@ class Checkpoints {
 
   // As written last, or read at the start.
   const OffsetCheckpoint& of(size_t root, CheckpointKind kind) const { return files_[root].at(kind).content; }
-  // Whether the last write of one of its files has failed.
-  bool has_failed(size_t root) const {
-    return std::ranges::any_of(files_[root], [](const auto& file) { return file.second.failed; });
+  std::optional<Offset> find(size_t root, CheckpointKind kind, const Key& key) const {
+    const auto at = of(root, kind).find(key);
+    return at == of(root, kind).end() ? std::nullopt : std::optional(at->second);
   }
-  // Writes those of the given kinds whose content differs. `now` and what `done` gets: by root.
+  // Writes those of the given kinds whose content differs.
   enum class Written { kYes, kDiskFull, kNo };
-  void write(std::vector<Content> now, std::move_only_function<void(std::vector<Written>)> done);
+  void write(size_t root, Content now, std::move_only_function<void(Written)> done);
   // Takes entries out of the files of a directory; an error is the first write's, and the caller's to judge. Those of `lost`
   // get that offset as their recovery point and high watermark instead.
   void forget(size_t root, const std::vector<Key>& which, const OffsetCheckpoint& lost,

@@ -1,4 +1,4 @@
-#include "replication/driver/loading_lines.h"
+#include "replication/logs/loading_lines.h"
 
 #include <fmt/format.h>
 

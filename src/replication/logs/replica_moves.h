@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "io/random.h"
-#include "replication/driver/data_directories.h"
+#include "replication/logs/data_directories.h"
 #include "replication/logs/replica_swap.h"
 #include "replication/partition/partitions.h"
 
@@ -88,6 +88,7 @@ class ReplicaMoves {
   // The target, once the controller is to know it.
   std::optional<size_t> announced_root(const TopicPartition& id) const;
   std::vector<Future> futures() const;
+  std::map<TopicPartition, size_t> targets() const;  // also of moves that are ending
 
  private:
   enum class Stage : uint8_t { kCreating, kCopying, kCheckpointing, kAnnounced };

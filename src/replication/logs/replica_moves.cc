@@ -1,4 +1,4 @@
-#include "replication/driver/replica_moves.h"
+#include "replication/logs/replica_moves.h"
 
 #include <fmt/format.h>
 
@@ -301,6 +301,12 @@ std::optional<size_t> ReplicaMoves::announced_root(const TopicPartition& id) con
   if (at == moves_.end() || at->second.stage != Stage::kAnnounced || at->second.fate != Fate::kGoOn)
     return std::nullopt;
   return at->second.future.root;
+}
+
+std::map<TopicPartition, size_t> ReplicaMoves::targets() const {
+  std::map<TopicPartition, size_t> all;
+  for (const auto& [id, move] : moves_) all[id] = move.future.root;
+  return all;
 }
 
 std::vector<ReplicaMoves::Future> ReplicaMoves::futures() const {

@@ -1,11 +1,11 @@
 // CheckpointSchedule: writes each kind of checkpoint file at its configured interval, as Kafka does. A file whose content hasn't
-// changed isn't written, and an idle broker doesn't even collect its high watermarks. Owner: lane 0.
+// changed isn't written, and an idle broker doesn't even collect its high watermarks. Owner: the control lane.
 #pragma once
 #include <array>
 #include <optional>
 #include <set>
 
-#include "replication/driver/assignment.h"
+#include "replication/logs/checkpoint_writer.h"
 
 namespace moldau {
 
@@ -18,7 +18,7 @@ struct CheckpointIntervals {
 
 class CheckpointSchedule {
  public:
-  CheckpointSchedule(io::Lane& lane, Partitions& partitions, Assignment& assignment,
+  CheckpointSchedule(io::Lane& lane, Partitions& partitions, CheckpointWriter& writer,
                      const CheckpointIntervals& intervals);
 
   void start();
@@ -38,10 +38,11 @@ class CheckpointSchedule {
 
   io::Lane& lane_;
   Partitions& partitions_;
-  Assignment& assignment_;
+  CheckpointWriter& writer_;
   std::array<Task, 3> tasks_;
   std::optional<uint64_t>
       changes_written_;  // the sum of the lanes' change counters at the last high watermarks
+  io::Timer survey_timer_;
   bool stopped_ = true;
 };
 

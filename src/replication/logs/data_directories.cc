@@ -1,4 +1,4 @@
-#include "replication/driver/data_directories.h"
+#include "replication/logs/data_directories.h"
 
 #include <algorithm>
 #include <utility>
@@ -15,16 +15,17 @@ struct Opened {
 
 }  // namespace
 
-DataDirectories::DataDirectories(io::Lane& lane, io::BlockingPool& pool,
-                                 std::vector<std::unique_ptr<LogDirectory>> roots, int recovery_threads,
-                                 size_t missing)
-    : lane_(lane), pool_(pool), missing_(missing) {
+DataDirectories::DataDirectories(io::Runtime& runtime, std::vector<std::unique_ptr<LogDirectory>> roots,
+                                 int recovery_threads, size_t missing)
+    : lane_(runtime.control_lane()), missing_(missing) {
   for (auto& directory : roots) {
     const auto logs = std::ranges::count_if(directory->found(), [](const FoundLog& log) {
       return log.parsed.kind == LogDirectoryKind::kLog || log.parsed.kind == LogDirectoryKind::kFuture;
     });
     const auto id = directory->meta_properties().and_then([](const auto& p) { return p.directory_id; });
+    io::BlockingPool* pool = &runtime.directory_pool(directory->root());
     roots_.push_back(Root{.directory = std::move(directory),
+                          .pool = pool,
                           .id = id,
                           .loads = {.limit = static_cast<size_t>(recovery_threads)},
                           .creations = {.limit = kCreatedTogether},
@@ -90,6 +91,7 @@ void DataDirectories::change(size_t root, std::move_only_function<T(LogDirectory
 }
 
 void DataDirectories::queue(size_t root, Line Root::*line, Change change) {
+  ASSERT(lane_.inside(), "log directories belong to the control lane");
   (roots_[root].*line).waiting.push_back(std::move(change));
   run_next(root, line);
 }
@@ -100,7 +102,7 @@ void DataDirectories::run_next(size_t index, Line Root::*which) {
     ++line.running;
     Change next = std::move(line.waiting.front());
     line.waiting.pop_front();
-    pool_.run(lane_, std::move(next.work), [this, index, which, done = std::move(next.done)]() mutable {
+    pool(index).run(lane_, std::move(next.work), [this, index, which, done = std::move(next.done)]() mutable {
       --(roots_[index].*which).running;
       done();
       run_next(index, which);

@@ -1,0 +1,101 @@
+#include "replication/logs/log_remover.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace moldau {
+namespace {
+
+constexpr Duration kMaxFull = std::chrono::seconds(10);
+// Without a failure for that long, a directory is no longer full: new logs are tried every 10 s.
+constexpr Duration kFullExpiry = std::chrono::seconds(15);
+
+}  // namespace
+
+LogRemover::LogRemover(Parts parts) : p_(std::move(parts)), full_(p_.directories.roots()) {
+  for (size_t root = 0; root < p_.directories.roots(); ++root)
+    for (const FoundLog& log : p_.directories.root(root).found())
+      if (log.parsed.kind == LogDirectoryKind::kDelete) remove({root, log.name}, 0);
+}
+
+void LogRemover::rename_and_remove(const Place& place, int64_t delay_ms, std::unique_ptr<Log> log,
+                                   io::Task renamed) {
+  p_.directories.rename(
+      place, LogDirectoryKind::kDelete, p_.random.uuid(), std::move(log),
+      [this, place, delay_ms, renamed = std::move(renamed)](const Result<std::string>& name) mutable {
+        if (!name && p_.directories.may_heal(place.root) && !stopped_) {
+          p_.logger.limited(io::Level::kWarn, "log", name.error().message + "; will try again");
+          return retries_.add(
+              [this, place, delay_ms, renamed = std::move(renamed)]() mutable {
+                rename_and_remove(place, delay_ms, nullptr, std::move(renamed));
+              },
+              kRetryAfterShortageMs);
+        }
+        if (name)
+          remove({place.root, *name}, delay_ms);
+        else
+          p_.fail_root(place.root, name.error());
+        renamed();
+      });
+}
+
+void LogRemover::remove(const Place& deleted, int64_t delay_ms) {
+  if (delay_ms > 0 && !is_full(deleted.root))
+    return removals_.add([this, deleted] { remove(deleted, 0); }, delay_ms);
+  p_.directories.remove(deleted, [this, deleted](const Status& done) {
+    if (done) return;
+    if (!p_.directories.may_heal(deleted.root)) return p_.fail_root(deleted.root, done.error());
+    p_.logger.limited(io::Level::kWarn, "log", done.error().message + "; will try again");
+    if (!stopped_) retries_.add([this, deleted] { remove(deleted, 0); }, kRetryAfterShortageMs);
+  });
+}
+
+void LogRemover::rename_to_stray(const Place& place, std::string_view why) {
+  p_.logger.warn("log", fmt::format("{} {}; renaming it to -stray",
+                                    p_.directories.root(place.root).path_of(place.name), why));
+  p_.directories.rename(place, LogDirectoryKind::kStray, p_.random.uuid(), nullptr,
+                        [this, root = place.root](const Result<std::string>& renamed) {
+                          if (renamed) return;
+                          if (!p_.directories.may_heal(root)) return p_.fail_root(root, renamed.error());
+                          p_.logger.warn("log", renamed.error().message + "; the next start tries again");
+                        });
+}
+
+bool LogRemover::is_full(size_t root) const {
+  return full_[root] && p_.lane.clock().now() - full_[root]->last <= kFullExpiry;
+}
+
+bool LogRemover::on_full(size_t root) {
+  const Instant now = p_.lane.clock().now();
+  if (!is_full(root)) {
+    full_[root] = Full{.since = now};
+    // The next retention check may come only after the directory has gone offline.
+    for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
+      PartitionLane& lane = p_.partitions.lane(i);
+      lane.lane().post([&lane] {
+        lane.for_each([](const std::shared_ptr<Partition>& partition) { partition->retain([] {}); });
+      });
+    }
+  }
+  full_[root]->last = now;
+  const Instant since = full_[root]->since;
+  hurry();
+  return now - since >= kMaxFull;
+}
+
+void LogRemover::hurry() {
+  if (stopped_) return;
+  removals_.hurry();
+  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
+    PartitionLane& lane = p_.partitions.lane(i);
+    lane.lane().run([&lane] { lane.host()->removals.hurry(); });
+  }
+}
+
+void LogRemover::stop() {
+  stopped_ = true;
+  retries_.hurry();
+}
+
+}  // namespace moldau

@@ -1,0 +1,54 @@
+// LogRemover: renames the directories of partitions that are gone, and removes them after a delay. It knows which log
+// directories are full, because those do not wait. Owner: the control lane.
+#pragma once
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "io/random.h"
+#include "replication/logs/hosted_logs.h"
+#include "replication/partition/partitions.h"
+
+namespace moldau {
+
+class LogRemover {
+ public:
+  using Place = DataDirectories::Place;
+  struct Parts {
+    io::Lane& lane;
+    io::Logger& logger;
+    io::Random& random;
+    DataDirectories& directories;
+    Partitions& partitions;
+    std::function<void(size_t root, const Error&)> fail_root;
+  };
+  // Begins to remove the -delete directories that an earlier run has left.
+  explicit LogRemover(Parts parts);
+
+  // Closes `log`, if there is one. `renamed` runs when the name is free, or the log directory has failed.
+  void rename_and_remove(const Place& place, int64_t delay_ms, std::unique_ptr<Log> log, io::Task renamed);
+  void remove(const Place& deleted, int64_t delay_ms);
+  void rename_to_stray(const Place& place, std::string_view why);
+
+  // A write has found no space. Frees what it can; returns true if the directory has been full for long.
+  bool on_full(size_t root);
+  void on_space(size_t root) { full_[root].reset(); }
+  // Removes now what waits for file.delete.delay.ms: readers keep the files that they have open.
+  void hurry();
+  // Makes a last attempt at what a shortage has stopped.
+  void stop();
+
+ private:
+  struct Full {  // the first and the latest write that found no space
+    Instant since{}, last{};
+  };
+  bool is_full(size_t root) const;
+
+  Parts p_;
+  std::vector<std::optional<Full>> full_;  // by root
+  DelayedRemovals removals_{p_.lane};
+  DelayedRemovals retries_{p_.lane};
+  bool stopped_ = false;
+};
+
+}  // namespace moldau
