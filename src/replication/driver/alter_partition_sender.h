@@ -21,7 +21,7 @@ class AlterPartitionSender {
     Partitions& partitions;
     ports::ControllerPort& controller;
     BrokerId self;
-    std::function<BrokerEpoch()> broker_epoch;  // asked on lane 0
+    std::function<BrokerEpoch()> broker_epoch;  // asked on the control lane
   };
   explicit AlterPartitionSender(Parts parts) : p_(std::move(parts)) {}
 

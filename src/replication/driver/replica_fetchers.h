@@ -1,4 +1,4 @@
-// ReplicaFetchers: all partitions that this broker follows, each given to the fetcher of its leader. Owner: lane 0; the
+// ReplicaFetchers: all partitions that this broker follows, each given to the fetcher of its leader. Owner: the control lane; the
 // fetchers live on the partitions' lanes.
 #pragma once
 #include <map>

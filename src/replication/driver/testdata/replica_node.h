@@ -87,8 +87,10 @@ class LinkController final : public ports::ControllerPort {
  public:
   explicit LinkController(AlterPartition alter) : alter_(std::move(alter)) {}
   void execute(ports::ControllerCommand command) override {
-    alter_(std::move(command.context), ports::from_any<protocol::AlterPartitionRequest>(std::move(command.request)),
-           [answer = std::move(command.answer)](Result<ports::Kept<protocol::AlterPartitionResponse>> response) mutable {
+    alter_(std::move(command.context),
+           ports::from_any<protocol::AlterPartitionRequest>(std::move(command.request)),
+           [answer = std::move(command.answer)](
+               Result<ports::Kept<protocol::AlterPartitionResponse>> response) mutable {
              if (!response) return answer(std::unexpected(response.error()));
              answer(ports::to_any(std::move(*response)));
            });
@@ -129,7 +131,7 @@ class ReplicaNode : public sim::Process {
   }
   ReplicaServer& server() { return *server_; }
 
-  // On lane 0. Images come one after another.
+  // On the control lane. Images come one after another.
   void show(ImageChange change) {
     changes_.push_back(std::move(change));
     if (!applying_ && started()) apply_next();
