@@ -39,7 +39,8 @@ Assignment::Assignment(Parts parts)
       writer_({p_.lane, p_.directories, p_.partitions, checkpoints_, hosted_, losses_, moves_,
                [this](size_t root) { return unchecked_high_watermarks(root); }, [this] { remover_.hurry(); },
                [this](const TopicPartition& id) {
-                 on_no_room(id, {ErrorCode::kKafkaStorageError, "no space for the checkpoint files"});
+                 on_no_room(id, {ErrorCode::kKafkaStorageError,
+                                 "cannot write the checkpoint files: No space left on device"});
                }}),
       background_(p_.directories.roots(),
                   [this](Creation creation, io::Task done) {

@@ -44,14 +44,14 @@ void Checkpoints::write(size_t root, Content now, std::move_only_function<void(W
     const bool changed = offsets != file.content;
     file.content = std::move(offsets);
     ++state->left;
-    store(root, kind, changed, [this, root, state](Status written) {
+    store(root, kind, changed, [this, root, state, is_retry = file.failed](Status written) {
       if (written) return state->finish_one();
       const Shortage shortage = directories_.shortage(root);
       state->written = shortage == Shortage::kDiskSpace ? Written::kDiskFull : Written::kNo;
       if (shortage == Shortage::kNone)
         on_storage_failure_(root, written.error());
-      else
-        logger_.limited(io::Level::kWarn, "log", written.error().message + "; will try again");
+      else if (!is_retry)
+        logger_.limited(io::Level::kWarn, "log", written.error().message + "; will keep trying");
       state->finish_one();
     });
   }

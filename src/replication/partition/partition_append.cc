@@ -178,7 +178,9 @@ void Partition::note_append(const Result<AppendResult>& appended) {
 void Partition::append_failed(const Error& error) {
   if (log().fenced()) return report_broken(error);
   if (error.code != ErrorCode::kKafkaStorageError || log().shortage() != Shortage::kDiskSpace) return;
-  lacks_disk_space_ = true;
+  if (!std::exchange(lacks_disk_space_, true))
+    host_->logger.limited(io::Level::kWarn, "replication",
+                          error.message + "; appends fail with KAFKA_STORAGE_ERROR until space is freed");
   if (host_->on_no_room) host_->on_no_room(identity_.id, error);
 }
 
