@@ -283,8 +283,10 @@ TEST_F(Commands, ConsumePrintsByAFormatString) {
        R"({"value":"abc","timestamp":7,"headers":[{"key":"a","value":"b"},{"key":"c"}]})");
   EXPECT_EQ(done(R"(consume t -e -f %t/%p/%o@%T\t%k|%K|%s|%S|%h|%R%%\x41\\\n)").out,
             "t/0/0@7\t|-1|abc|3|a=b,c=NULL|\0\0\0\3%A\\\n"s);
-  for (const char* format : {"%z", "a%", "\\q", "\\x4", "a\\"})
+  for (const char* format : {"%z", "a%", "\\q", "a\\"})
     refused(std::string("consume t -e -f ") + format, 2, "--format-string: unknown");
+  for (const char* format : {"\\x", "\\x4", "\\x4g"})
+    refused(std::string("consume t -e -f ") + format, 2, "needs two hexadecimal digits");
   refused("consume t -e -f %s --format json", 2, "excludes");
 }
 
@@ -349,6 +351,18 @@ TEST_F(Commands, FlagsWinOverTheContext) {
   refused("controller status", 1, "broker:2", "", "");
   EXPECT_EQ(run("controller status --context c --admin broker:9404", "", "").code, 0);
   done("controller status --context c");
+}
+
+TEST_F(Commands, ShortRunsOfProduceUseEveryPartition) {
+  done("topic create t --partitions 2");
+  for (int i = 0; i < 40; ++i) done("produce t", "a\n");
+  EXPECT_NE(done("consume t:0 -e").out, "");
+  EXPECT_NE(done("consume t:1 -e").out, "");
+}
+
+TEST_F(Commands, AnInvalidTopicNameIsExplained) {
+  for (const char* command : {"consume a/b", "produce a/b", "topic describe a/b"})
+    refused(command, 1, "INVALID_TOPIC_EXCEPTION: a name has 1 to 249");
 }
 
 TEST_F(Commands, ALargeInputLeavesInSeveralRounds) {

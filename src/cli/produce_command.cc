@@ -162,9 +162,9 @@ void add_produce_action(CommandLine& line) {
       "send this text as a null value, which deletes its key in a compacted topic");
   app.add_option("-H,--header", options->headers, "a header for every record, as key=value; may be repeated")
       ->allow_extra_args(false);
-  app.add_option(
-         "-p,--partition", options->partition,
-         "send all records to this partition; default: by the key's hash, or round-robin without a key")
+  app.add_option("-p,--partition", options->partition,
+                 "send all records to this partition; default: by the key's hash; without a key, each batch "
+                 "goes to the next partition, starting at a random one")
       ->check(CLI::NonNegativeNumber);
   app.add_option("-z,--compression", options->compression, "none, gzip, snappy, lz4 or zstd")
       ->capture_default_str();

@@ -142,6 +142,7 @@ bool is_vacant(int32_t replica) {
 
 Cell replicas_cell(const std::vector<int32_t>& replicas) {
   Cell cell(replicas);
+  if (replicas.empty()) return cell;
   cell.text.clear();
   for (const int32_t id : replicas)
     cell.text += (cell.text.empty() ? "" : ",") + (is_vacant(id) ? "(vacant)" : std::to_string(id));
@@ -213,7 +214,7 @@ Status describe(Session& session, const DescribeOptions& options) {
       }
       if (!is_shown(p, options)) continue;
       table.rows.push_back({p.index, p.has_leader() ? Cell(p.leader.value) : Cell(), p.leader_epoch,
-                            replicas_cell(p.replicas), p.isr, p.offline, start, end});
+                            replicas_cell(p.replicas), p.isr, replicas_cell(p.offline), start, end});
     }
     if (table.rows.empty() && (options.under_replicated || options.unavailable)) continue;
     std::vector<std::string> overrides;

@@ -52,6 +52,7 @@ def s12_it_appears_under_replicated_until_it_has_its_replicas(context):
     wait_until(lambda: gauges() == (2, 1, 1, 0, 0, 1), 30, "the gauges to count it")
     shown = moldau(broker, "topic", "describe", name).stdout
     assert "1,(vacant),(vacant)" in shown and "2: too few brokers were active" in shown, shown
+    assert " -1," not in shown and ",-2" not in shown, shown
     rdkafka.produce_all(broker, name, [{"value": f"value-{n}"} for n in range(50)], enable_idempotence=True)  # acks=all
     assert len(rdkafka.read(broker, name, 50)) == 50
     answer = call(broker.port, "AlterPartitionReassignments", 0, {"timeout_ms": 30000, "topics": [

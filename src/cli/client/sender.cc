@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <random>
+
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/produce.h"
 
@@ -10,10 +12,16 @@ namespace {
 
 constexpr protocol::VersionRange kProduce{3, 12};  // 13 names topics by id
 
+std::string_view timeout_message(ErrorCode error) {
+  if (error != ErrorCode::kKafkaStorageError) return "retried until --timeout";
+  return "retried until --timeout; the leader's disk may be full or have failed, see that broker's log";
+}
+
 }  // namespace
 
+// The first round is random, so that short runs do not all send to one partition.
 Sender::Sender(Cluster& cluster, TopicInfo topic, SenderOptions options)
-    : cluster_(cluster), topic_(std::move(topic)), options_(options) {}
+    : cluster_(cluster), topic_(std::move(topic)), options_(options), round_(std::random_device()()) {}
 
 Status Sender::begin() {
   if (options_.acks == 0 || options_.acks == 1) return {};
@@ -82,7 +90,7 @@ Status Sender::flush() {
     if (!retry) retry.emplace(cluster_);  // the first round may have used up a whole timeout
     if (!retry->again(passes))
       return std::unexpected(answer_error(fmt::format("{}-{}", topic_.name, batches.begin()->first),
-                                          static_cast<int16_t>(passes), "retried until --timeout"));
+                                          static_cast<int16_t>(passes), timeout_message(passes)));
     TRY_ASSIGN(topic_, existing_topic(cluster_, topic_.name));
   }
   return {};

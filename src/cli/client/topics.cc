@@ -64,7 +64,10 @@ Error no_topic(const TopicInfo& topic) {
     return {topic.error, fmt::format("topic {} does not exist; `moldau topic create {}` creates it",
                                      topic.name, topic.name)};
   }
-  return answer_error(fmt::format("topic {}", topic.name), static_cast<int16_t>(topic.error));
+  std::optional<std::string_view> rule;
+  if (topic.error == ErrorCode::kInvalidTopicException)
+    rule = "a name has 1 to 249 ASCII letters, digits, '.', '_' or '-', and is not '.' or '..'";
+  return answer_error(fmt::format("topic {}", topic.name), static_cast<int16_t>(topic.error), rule);
 }
 
 Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name) {

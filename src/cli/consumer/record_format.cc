@@ -44,6 +44,8 @@ Result<RecordFormat> RecordFormat::parse(std::string_view text, bool for_termina
     Piece& piece = format.pieces_.back();
     if (sequence.front() == '\\') {
       const std::optional<char> byte = take_escape(text);
+      if (!byte && sequence == R"(\x)")
+        return invalid_request(R"(--format-string: \x needs two hexadecimal digits, as in \x04)");
       if (!byte)
         return invalid_request(
             fmt::format(R"(--format-string: unknown escape {}; use \n, \r, \t, \\ or \xHH)", sequence));
