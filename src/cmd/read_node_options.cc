@@ -60,6 +60,7 @@ class NodeOptionsReader {
   explicit NodeOptionsReader(const NodeConfiguration& command) : command_(command) {}
 
   Result<server::NodeOptions> read() {
+    file_is_optional_ = true;
     server::CheckedOptions checked = check();
     if (!checked.errors.empty()) {
       std::string message = fmt::format("{}", fmt::join(checked.errors, "\n  also: "));
@@ -142,10 +143,9 @@ class NodeOptionsReader {
     if (command_.file.empty()) return config::Properties();
     const auto bytes = read_file(command_.file);
     if (!bytes) {
-      return invalid_config(
-          fmt::format("cannot read {}. Give the path of a server.properties file, or no path to run a single "
-                      "node with defaults. ({})",
-                      command_.file, bytes.error().message));
+      return invalid_config(fmt::format(
+          "cannot read {}. Give the path of a server.properties file{}. ({})", command_.file,
+          file_is_optional_ ? ", or no path to run a single node with defaults" : "", bytes.error().message));
     }
     auto file = config::read_properties_file(*bytes);
     if (!file) return invalid_config(fmt::format("{}: {}", command_.file, file.error().message));
@@ -163,6 +163,7 @@ class NodeOptionsReader {
   }
 
   const NodeConfiguration& command_;
+  bool file_is_optional_ = false;
   std::vector<std::string> warnings_;  // from reading; they contain no provided value
   std::vector<config::ProvidedValue> provided_;
 };

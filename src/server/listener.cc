@@ -44,8 +44,14 @@ Status check_distinct(std::string_view key, const std::vector<Listener>& listene
 
 Result<io::Endpoint> parse_address(std::string_view key, std::string_view entry, std::string_view address) {
   io::Endpoint out;
+  // What this key has before the address: a listener's name, a voter's id, or nothing.
+  const std::string_view prefix =
+      entry.ends_with(address) ? entry.substr(0, entry.size() - address.size()) : "";
+  if (address.contains("://") && !address.starts_with('['))
+    return refuse(key, entry, fmt::format("must be of the form {}host:port", prefix));
   const size_t colon = address.rfind(':');
-  if (colon == address.npos) return refuse(key, entry, "a port is missing, as in PLAINTEXT://localhost:9092");
+  if (colon == address.npos)
+    return refuse(key, entry, fmt::format("the host or a port is missing; the form is {}host:port", prefix));
   const auto port = config::parse_integer(address.substr(colon + 1));
   if (!port || *port < 0 || *port > 65535)
     return refuse(key, entry, "the port is not a number from 0 to 65535");
@@ -53,7 +59,7 @@ Result<io::Endpoint> parse_address(std::string_view key, std::string_view entry,
   if (host.starts_with('[') && host.ends_with(']'))
     host = host.substr(1, host.size() - 2);
   else if (host.find(':') != host.npos)
-    return refuse(key, entry, "an IPv6 address must be in brackets, as in PLAINTEXT://[::1]:9092");
+    return refuse(key, entry, fmt::format("an IPv6 address must be in brackets, as in {}[::1]:port", prefix));
   out.host = host;
   out.port = static_cast<uint16_t>(*port);
   return out;

@@ -45,6 +45,8 @@ std::string_view without_listener_prefix(std::string_view key) {
 
 // The known key that a mistyped one probably means, with the same listener prefix; empty if there is none.
 std::string suggestion_for(std::string_view key) {
+  const config::Key* topic_key = config::find(config::topic_keys(), key);
+  if (topic_key && !topic_key->synonyms.empty()) return std::string(topic_key->synonyms.front().key);
   const std::string_view rest = without_listener_prefix(key);
   const std::string_view meant = config::nearest(config::broker_keys(), rest);
   return meant.empty() ? "" : fmt::format("{}{}", key.substr(0, key.size() - rest.size()), meant);
@@ -324,6 +326,28 @@ Status read_admin_listener(NodeOptions& options) {
   return {};
 }
 
+// An error only where the start is sure to fail: the key is set, and the addresses overlap without a name lookup.
+Status check_admin_port(NodeOptions& options) {
+  if (!options.admin_listener || options.admin_listener->port == 0) return {};
+  const io::Endpoint& admin = *options.admin_listener;
+  const auto is_any = [](const std::string& host) { return host.empty() || host == "0.0.0.0"; };
+  const auto is_ipv4 = [](const std::string& host) {
+    return host.find_first_not_of("0123456789.") == host.npos;
+  };
+  for (const Listener& listener : options.listeners) {
+    if (listener.address.port != admin.port) continue;
+    const std::string& host = listener.address.host;
+    const bool is_certain = is_ipv4(host) && is_ipv4(admin.host);
+    if (is_certain && host != admin.host && !is_any(host) && !is_any(admin.host)) continue;
+    std::string message =
+        fmt::format("{} ({}) has the same port as the listener {}. Set it to another port or `none`.",
+                    kAdminListenerKey, admin.text(), listener.name);
+    if (is_certain && options.is_set(kAdminListenerKey)) return invalid_config(std::move(message));
+    options.warnings.push_back(std::move(message));
+  }
+  return {};
+}
+
 Status refuse_what_is_missing(const NodeOptions& options) {
   for (const Listener& l : options.listeners) {
     if (l.protocol != SecurityProtocol::kPlaintext) {
@@ -360,6 +384,15 @@ void warn_of_rare_heartbeats(NodeOptions& options) {
       interval, session));
 }
 
+// Kafka starts with such a value too.
+void warn_of_default_replication_factor(NodeOptions& options) {
+  const int64_t factor = options.integer("default.replication.factor");
+  if (factor >= 1) return;
+  options.warnings.push_back(fmt::format(
+      "default.replication.factor={} is less than 1: creating a topic without a replication factor fails",
+      factor));
+}
+
 // Kafka's table has no range for it; its start fails on others as well.
 Status check_offsets_codec(const NodeOptions& options) {
   const int64_t codec = options.integer("offsets.topic.compression.codec");
@@ -389,9 +422,10 @@ class OptionsChecker {
         run(check_listener_keys);
       }
     }
-    run(read_admin_listener);
+    if (run(read_admin_listener)) run(check_admin_port);
     run(read_directories, {"log.dirs", "log.dir"});
     warn_of_rare_heartbeats(out_.options);
+    warn_of_default_replication_factor(out_.options);
     run(check_offsets_codec);
     run(refuse_what_is_missing);
     return std::move(out_);

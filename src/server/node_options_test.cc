@@ -211,6 +211,42 @@ TEST(NodeOptions, AValueThatOnlyKafkaRefusesIsAWarning) {
   EXPECT_TRUE(options->warnings[0].contains("log.retention.hours=0 must be at least 1"));
 }
 
+TEST(NodeOptions, AdminListenerErrorsShowItsOwnForm) {
+  for (const char* value : {"9404", "PLAINTEXT://localhost:9404"}) {
+    const auto options = parse_node_options(with({{"moldau.admin.listener", value}}));
+    ASSERT_FALSE(options) << value;
+    EXPECT_TRUE(options.error().message.ends_with(" host:port")) << options.error().message;
+  }
+}
+
+TEST(NodeOptions, TheAdminPortMustDifferFromTheListeners) {
+  for (const char* value : {"127.0.0.1:9092", ":9093", "0.0.0.0:9092"})
+    EXPECT_FALSE(parse_node_options(with({{"moldau.admin.listener", value}}))) << value;
+  EXPECT_TRUE(parse_node_options(with({{"moldau.admin.listener", "127.0.0.2:9092"}})));
+  const auto by_default =
+      parse_node_options(with({{"listeners", "PLAINTEXT://127.0.0.1:9404,CONTROLLER://127.0.0.1:9093"}}));
+  ASSERT_TRUE(by_default) << by_default.error().message;
+  ASSERT_EQ(by_default->warnings.size(), 1U);
+  EXPECT_TRUE(by_default->warnings[0].contains("the same port as the listener PLAINTEXT"));
+}
+
+TEST(NodeOptions, ADefaultReplicationFactorOfZeroIsAWarning) {
+  const auto options = parse_node_options(with({{"default.replication.factor", "0"}}));
+  ASSERT_TRUE(options);
+  ASSERT_EQ(options->warnings.size(), 1U);
+  EXPECT_TRUE(options->warnings[0].contains("default.replication.factor=0 is less than 1"));
+}
+
+TEST(NodeOptions, ATopicKeySuggestsItsBrokerKey) {
+  for (const auto& [key, meant] : {std::pair{"retention.ms", "mean log.retention.ms?"},
+                                   std::pair{"max.message.bytes", "mean message.max.bytes?"}}) {
+    const auto options = parse_node_options(with({{key, "1000"}}));
+    ASSERT_TRUE(options);
+    ASSERT_EQ(options->warnings.size(), 1U);
+    EXPECT_TRUE(options->warnings[0].ends_with(meant)) << options->warnings[0];
+  }
+}
+
 TEST(NodeOptions, IndependentErrorsAreAllReported) {
   const CheckedOptions checked = check_node_options(with({{"broker.session.timeout.ms", "soon"},
                                                           {"num.partitions", "0"},
