@@ -128,6 +128,14 @@ Status ControllerTerm::append(std::span<const Bytes> batch, const Cause& cause) 
     ++offset;
   }
   applied_end_ = offset;
+  for (const auto& [broker, count] : std::exchange(derived_.only_replica_elections, {}))
+    runtime_.logger().limited(
+        io::Level::kWarn, kComponent,
+        fmt::format(
+            "broker {} restarted after an unclean shutdown and again leads {} partition(s) as their only "
+            "replica. As in Kafka, each counts as an unclean election: records that had not reached "
+            "the disk are lost if the machine crashed",
+            broker.value, count));
   return {};
 }
 
@@ -161,7 +169,11 @@ void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId 
                                            const PartitionRegistration& after) {
   if (before) {  // first, because the new leader epoch ends the reports
     const std::string line = describe_unclean_election(term_.view(), topic, partition, *before, after);
-    if (!line.empty()) term_.runtime_.logger().limited(io::Level::kWarn, kComponent, line);
+    if (!line.empty() && before->replicas.size() == 1 && after.replicas.size() == 1 &&
+        before->replicas.raw()[0] == after.leader.value)
+      ++only_replica_elections[after.leader];
+    else if (!line.empty())
+      term_.runtime_.logger().limited(io::Level::kWarn, kComponent, line);
   }
   changes.on_partition(topic, partition, before, after);
   ObservedState::on_partition(topic, partition, before, after);

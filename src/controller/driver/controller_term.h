@@ -3,6 +3,7 @@
 #pragma once
 #include <deque>
 #include <functional>
+#include <map>
 
 #include "controller/driver/change_summary.h"
 #include "controller/driver/periodic_work.h"
@@ -100,6 +101,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
     void on_client_quotas() override { changes.on_client_quotas(); }
 
     ChangeSummary changes;
+    std::map<BrokerId, int64_t> only_replica_elections;  // unclean ones, not logged yet
 
    private:
     ControllerTerm& term_;
