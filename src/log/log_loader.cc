@@ -184,7 +184,10 @@ io::IoStatus LogLoader::read_epochs() {
   ++log_->epochs_version_;
   const bool has_records = !log_->segments_.empty() && log_->size_ > 0;
   if (entries || !has_records) return {};
-  warn(std::string(kLeaderEpochFile) + " is rebuilt from the records: " + entries.error().message);
+  // The first flush writes the file, so a log that crashed before that has none.
+  const bool never_flushed = !how_.clean_shutdown && how_.recovery_point.value_or(Offset(0)) == Offset(0);
+  if (text || !never_flushed)
+    warn(std::string(kLeaderEpochFile) + " is rebuilt from the records: " + entries.error().message);
   // An unclean stop scans the last segments anyway; the ones before are read for their epochs alone.
   const size_t scanned = how_.clean_shutdown ? log_->segments_.size()
                                              : log_->segment_floor(how_.recovery_point.value_or(Offset(0)));

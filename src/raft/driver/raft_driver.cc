@@ -82,8 +82,14 @@ void RaftDriver::start(std::function<void(const Error&)> on_fault) {
 
 void RaftDriver::stop(io::Task done) {
   ASSERT(core_.lane.inside());
-  if (core_.quorum.role() == Quorum::Role::kLeader && core_.options.peers)
-    resign(core_.quorum.epoch(), "the node is stopping");
+  if (core_.quorum.role() == Quorum::Role::kLeader && core_.options.peers) {
+    core_.enter([this, epoch = core_.quorum.epoch()] {
+      if (!core_.leads_in(epoch)) return;
+      core_.log(io::Level::kInfo,
+                "resigning as the leader of epoch " + std::to_string(epoch.value) + ": the node is stopping");
+      core_.quorum.resign(core_.now());
+    });
+  }
   // The others are told before, but not waited for: their own timeouts find out.
   core_.lane.post(core_.guard([this, done = std::move(done)]() mutable {
     core_.stop();
