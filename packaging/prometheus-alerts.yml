@@ -49,6 +49,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot serve {{ $value }} replicas. Check for a full or failed disk."
 
+      - alert: MoldauProduceFailing
+        expr: max by (job, instance) (increase(kafka_server_brokertopicmetrics_failedproducerequests_total[3m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing produce requests. Check its log and its free disk space."
+
       - alert: MoldauNodeDown
         expr: up == 0 and on (job) count by (job) (last_over_time(moldau_ready[1d]))
         for: 5m

@@ -56,6 +56,18 @@ tests:
           - {labels: '{alertname="MoldauLaneStalled",job="c",instance="b"}', value: 1}
           - {labels: '{alertname="MoldauReplicasOffline",job="c",instance="a"}', value: 1}
 
+  - name: one disk fills up, another broker refuses a single request
+    interval: 1m
+    input_series:
+      - {series: 'kafka_server_brokertopicmetrics_failedproducerequests_total{job="c",instance="a"}', values: 0 0+10x20}
+      - {series: 'kafka_server_brokertopicmetrics_failedproducerequests_total{job="c",instance="b"}', values: 0 0 1x20}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - eval_time: 9m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauProduceFailing",job="c",instance="a"}', value: 1}
+
   - name: a broker restarts, and later stays down; another job is not ours
     interval: 1m
     input_series:
