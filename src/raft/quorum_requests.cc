@@ -188,8 +188,10 @@ bool Quorum::on_fetch_answer(ErrorCode error, const EpochLeader& leader,
     return true;
   }
   const EpochLeader before = this->leader();
+  const bool asked_leader = role_ == Role::kFollower && now < deadline_;
   on_fetch_lost(now);
-  hear(leader, endpoints, now);
+  // Another node may be at the leader's address, even this one. If it names the same leader, that is no reason to ask there again.
+  if (!asked_leader || leader != before) hear(leader, endpoints, now);
   if (this->leader() != before) fetch_not_before_ = now;
   return false;
 }
