@@ -1,5 +1,7 @@
 #include "server/storage.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <tuple>
@@ -84,6 +86,47 @@ bool is_own_loopback(const NodeOptions& options, const io::Endpoint& at) {
   const auto bytes = io::address_bytes(host);
   const bool loopback = host == "::1" || (bytes && bytes->size() == 4 && bytes->front() == 127);
   return loopback && (bound == host || bound.empty() || bound == "0.0.0.0" || bound == "::");
+}
+
+bool is_loopback_host(const std::string& host) {
+  const auto bytes = io::address_bytes(host);
+  return host == "localhost" || host.starts_with("localhost.") || host == "::1" ||
+         (bytes && bytes->size() == 4 && bytes->front() == 127);
+}
+
+// Whether no key names a host for this controller listener, so that the machine's name stands in.
+bool is_host_guessed(const NodeOptions& options, const std::string& listener) {
+  if (std::ranges::find(options.voters, options.node_id, &Voter::id) != options.voters.end()) return false;
+  const auto bound = std::ranges::find(options.listeners, listener, &Listener::name);
+  if (bound == options.listeners.end()) return false;
+  const std::string& host = bound->address.host;
+  if (!host.empty() && host != "0.0.0.0" && host != "::") return false;
+  if (!options.is_set("advertised.listeners")) return true;
+  ProtocolMap map;  // every advertised listener is one of these
+  for (const Listener& each : options.listeners) map.emplace(each.name, each.protocol);
+  const auto given = parse_listeners("advertised.listeners", options.text("advertised.listeners"), map, true);
+  return given && std::ranges::none_of(*given, [&](const Listener& l) {
+           return l.name == listener && !l.address.host.empty();
+         });
+}
+
+// Clears each loopback host that is only a guess, so that it never replaces the host in the voter set.
+std::vector<VoterEndpoint> without_guessed_loopback(io::Logger& logger, const NodeOptions& options,
+                                                    std::vector<VoterEndpoint> endpoints) {
+  const bool has_remote_peers = std::ranges::any_of(
+      options.bootstrap_controllers, [](const io::Endpoint& at) { return !is_loopback_host(at.host); });
+  for (VoterEndpoint& at : endpoints) {
+    if (!is_loopback_host(at.host) || !is_host_guessed(options, at.listener)) continue;
+    if (has_remote_peers)
+      logger.write(
+          io::Level::kWarn, "raft",
+          fmt::format("listener {0} has no advertised host, and this machine's name is {1}, which other "
+                      "machines cannot reach. As a voter, this node keeps the host that it was added "
+                      "with. Add {0}://HOST:{2} to advertised.listeners",
+                      at.listener, at.host, at.port));
+    at.host.clear();
+  }
+  return endpoints;
 }
 
 // Kafka's stock server.properties names only the node's own loopback listener as the place to find the quorum. No other
@@ -203,7 +246,7 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   TRY_ASSIGN(storage.bootstrap, read_bootstrap_records(runtime.files(), options.metadata_log_dir,
                                                        !storage.identity.cluster_id.empty()));
   RaftOptions raft = raft_options(options, storage.identity);
-  raft.own_endpoints = std::move(own_endpoints);
+  raft.own_endpoints = without_guessed_loopback(runtime.logger(), options, std::move(own_endpoints));
   raft.peers = peers;
   TRY_ASSIGN(storage.raft, RaftDriver::open(runtime, raft));
   return storage;

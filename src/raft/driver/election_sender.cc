@@ -1,5 +1,7 @@
 #include "raft/driver/election_sender.h"
 
+#include <algorithm>
+
 #include "protocol/messages/begin_quorum_epoch.h"
 #include "protocol/messages/end_quorum_epoch.h"
 #include "protocol/messages/vote.h"
@@ -13,10 +15,16 @@ EpochLeader leader_of(const Partition& partition) {
   return {BrokerId(partition.leader_id), LeaderEpoch(partition.leader_epoch)};
 }
 
-template <class Message>
-void add_endpoints(Message& message, const std::vector<VoterEndpoint>& endpoints) {
-  for (const VoterEndpoint& at : endpoints)
-    message.leader_endpoints.push_back({at.listener, at.host, at.port});
+// A removed leader that doesn't know its host announces nothing. The receiver then uses its own voter set.
+template <class Request>
+void add_own_endpoints(ports::Kept<Request>& request, const RaftCore& core) {
+  if (!core.quorum.is_voter() && std::ranges::any_of(core.options.own_endpoints,
+                                                     [](const VoterEndpoint& at) { return at.host.empty(); }))
+    return;
+  const VoterNode own = core.own_voter();
+  for (const VoterEndpoint& at : own.endpoints)
+    request.message.leader_endpoints.push_back(
+        {request.arena.keep(at.listener), request.arena.keep(at.host), at.port});
 }
 
 }  // namespace
@@ -91,7 +99,7 @@ void ElectionSender::send_begin_epoch(BrokerId to) {
   partition.voter_directory_id = core_.quorum.voters().find(to)->key.directory_id;
   partition.leader_id = core_.options.node_id.value;
   partition.leader_epoch = core_.quorum.epoch().value;
-  add_endpoints(request.message, core_.options.own_endpoints);
+  add_own_endpoints(request, core_);
   ports::ask<protocol::BeginQuorumEpochRequest>(*peer, std::move(request), core_.options.request_timeout,
                                                 on_epoch_reply<protocol::BeginQuorumEpochRequest>());
 }
@@ -110,7 +118,7 @@ void ElectionSender::send_end_epoch(const ReplicaKey& to, const std::vector<Repl
     partition.preferred_successors.push_back(key.id.value);
     partition.preferred_candidates.push_back({key.id.value, key.directory_id});
   }
-  add_endpoints(request.message, core_.options.own_endpoints);
+  add_own_endpoints(request, core_);
   ports::ask<protocol::EndQuorumEpochRequest>(*peer, std::move(request), core_.options.request_timeout,
                                               on_epoch_reply<protocol::EndQuorumEpochRequest>());
 }

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "raft/driver/raft_directory.h"
+#include "raft/voter_history.h"
 
 namespace moldau {
 namespace {
@@ -42,11 +43,18 @@ ErrorCode RaftCore::check_leader_request(LeaderEpoch epoch) const {
   return running() ? quorum.check_leader_request(epoch) : ErrorCode::kBrokerNotAvailable;
 }
 
+// An own endpoint has no host if this node doesn't know where others reach it. It keeps the host that the voter set has.
 VoterNode RaftCore::own_voter() const {
-  return {{options.node_id, options.directory_id},
-          options.own_endpoints,
-          kStaticKraftVersion,
-          kDynamicKraftVersion};
+  VoterNode own{{options.node_id, options.directory_id},
+                options.own_endpoints,
+                kStaticKraftVersion,
+                kDynamicKraftVersion};
+  for (VoterEndpoint& at : own.endpoints) {
+    if (!at.host.empty()) continue;
+    const std::vector<VoterEndpoint> known = quorum.known_endpoints(options.node_id);
+    at.host = known.empty() ? "localhost" : preferred_endpoint(known, at.listener).host;
+  }
+  return own;
 }
 
 void RaftCore::resign(LeaderEpoch epoch, const std::string& why) {

@@ -1,5 +1,7 @@
 #include "raft/driver/raft_driver.h"
 
+#include <algorithm>
+
 #include "base/assert.h"
 #include "raft/driver/control_batches.h"
 #include "raft/driver/raft_directory.h"
@@ -99,7 +101,13 @@ void RaftDriver::stop(io::Task done) {
 }
 
 const std::vector<VoterEndpoint>& RaftDriver::leader_endpoints() const {
-  return quorum().role() == Quorum::Role::kLeader ? options().own_endpoints : quorum().leader_endpoints();
+  static const std::vector<VoterEndpoint> kUnknown;
+  if (quorum().role() != Quorum::Role::kLeader) return quorum().leader_endpoints();
+  const std::vector<VoterEndpoint>& own = options().own_endpoints;
+  if (std::ranges::none_of(own, [](const VoterEndpoint& at) { return at.host.empty(); })) return own;
+  // The voter set supplies the host: this leader wrote RaftCore::own_voter() there when its epoch began.
+  const VoterNode* voter = quorum().voters().find(options().node_id);
+  return voter ? voter->endpoints : kUnknown;
 }
 
 metrics::RaftSample RaftDriver::sample() const {

@@ -103,6 +103,7 @@ class QuorumOfDrivers {
   }
 
   Oracle oracle;
+  bool hosts_unknown = false;  // nodes that start from now on have no host in their own endpoints
 
  private:
   static std::vector<VoterEndpoint> endpoint(int number) {
@@ -116,6 +117,7 @@ class QuorumOfDrivers {
     options.raft.cluster_id = "c";
     options.raft.voters = VoterSet(voters_);
     options.raft.own_endpoints = endpoint(number);
+    if (hosts_unknown) options.raft.own_endpoints.front().host.clear();
     options.raft.peers = &peers_.emplace(number, test::DirectPeers(network_, number)).first->second;
     network_.gone(number);
     options.on_open = [this, number](CountingNode& node) {
@@ -193,6 +195,43 @@ TEST(RaftQuorumTest, another_leads_soon_after_the_leader_has_said_goodbye) {
   q.world().crash(q.node(first), sim::Crash::kProcessKill);
   EXPECT_TRUE(q.world().run_until([&] { return q.leader() != 0 && q.leader() != first; }, 1s))
       << "its successor stands at once, not after a timeout";
+}
+
+TEST(RaftQuorumTest, VotersThatDoNotKnowTheirHostKeepAndAnnounceThatOfTheVoterSet) {
+  QuorumOfDrivers q(1, 3, 1, options(), Voters::kInLog);
+  ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 30s));
+  const VoterSet before = q.voters();
+  q.hosts_unknown = true;
+  for (int i = 1; i <= q.size(); ++i) q.world().crash(q.node(i), sim::Crash::kProcessKill);
+  q.restart_missing();
+  q.world().run_for(30s);  // a voter reports a changed endpoint after one fetch timeout
+  ASSERT_NE(q.leader(), 0) << q.state();
+  EXPECT_TRUE(q.voters() == before);
+  for (int i = 1; i <= q.size(); ++i)
+    EXPECT_TRUE(q.process(i).raft()->leader_endpoints() ==
+                QuorumOfDrivers::dynamic_voter(q.leader()).endpoints)
+        << i;
+}
+
+TEST(RaftQuorumTest, ObserverAsksOthersIfTheLeadersAddressIsItsOwn) {
+  constexpr int kObserver = 6;
+  QuorumOfDrivers q(1, 5, 1, options(), Voters::kInLog);
+  ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 30s));
+  const auto replace_leader = [&] {
+    q.world().crash(q.node(q.leader()), sim::Crash::kProcessKill);
+    return q.world().run_until([&] { return q.leader() != 0; }, 60s);
+  };
+  q.world().network().isolate(q.node(kObserver).host());
+  ASSERT_TRUE(replace_leader());
+  const EpochLeader stale = q.process(q.leader()).raft()->quorum().leader();
+  ASSERT_TRUE(replace_leader());
+  RaftDriver& observer = *q.process(kObserver).raft();
+  q.node(kObserver).post([&] {
+    observer.begin_epoch(stale, {{"CONTROLLER", "localhost", kObserver}}, [](const EpochResponse&) {});
+  });
+  ASSERT_TRUE(q.world().run_until([&] { return observer.quorum().leader() == stale; }, 5s));
+  q.world().network().heal_all();
+  EXPECT_TRUE(q.world().run_until([&] { return observer.quorum().epoch() > stale.epoch; }, 60s)) << q.state();
 }
 
 // Each open, listing or directory sync of the truncation fails in turn.

@@ -20,9 +20,11 @@ std::string text_of(const ReplicaKey& key) {
   return "node " + std::to_string(key.id.value) + " with directory " + key.directory_id.text();
 }
 
-template <class Message>
-void add_listeners(Message& message, const std::vector<VoterEndpoint>& endpoints) {
-  for (const VoterEndpoint& at : endpoints) message.listeners.push_back({at.listener, at.host, at.port});
+template <class Request>
+void add_listeners(ports::Kept<Request>& request, const VoterNode& voter) {
+  for (const VoterEndpoint& at : voter.endpoints)
+    request.message.listeners.push_back(
+        {request.arena.keep(at.listener), request.arena.keep(at.host), at.port});
 }
 
 }  // namespace
@@ -122,10 +124,14 @@ void VoterChanger::ask_new_voter(const VoterNode& voter, bool ack_when_committed
 
 void VoterChanger::continue_adding(const VoterNode& voter, bool ack_when_committed, const Status& answered) {
   if (!core_.leads_in(change_->epoch)) return;
-  if (!answered)
+  if (!answered) {
+    const VoterEndpoint& at = preferred_endpoint(voter.endpoints, core_.options.listener);
     return end_change(fail(ErrorCode::kRequestTimedOut,
-                           "Aborted add voter operation for since API_VERSIONS returned an error " +
-                               std::string(error_name(answered.error().code))));
+                           "The active controller cannot reach node " + std::to_string(voter.key.id.value) +
+                               " at " + io::Endpoint{at.host, at.port}.text() + " (" +
+                               std::string(error_name(answered.error().code)) +
+                               "). Give the host and port of that node's controller listener"));
+  }
   const auto voters = plan_add_voter(log_.history(), voter);
   if (!voters) return end_change(std::unexpected(voters.error()));
   if (!core_.observers.has_caught_up(voter.key, core_.wall_ms(), kCaughtUpWithin))
@@ -234,7 +240,7 @@ void VoterReporter::report_if_due() {
     request.message.current_leader_epoch = core_.quorum.epoch().value;
     request.message.voter_id = core_.options.node_id.value;
     request.message.voter_directory_id = core_.options.directory_id;
-    add_listeners(request.message, core_.options.own_endpoints);
+    add_listeners(request, core_.own_voter());
     request.message.kraft_version_feature = {kStaticKraftVersion, kDynamicKraftVersion};
     send_report<protocol::UpdateRaftVoterRequest>(std::move(request));
   } else if (what == Report::kAdd) {
@@ -243,7 +249,7 @@ void VoterReporter::report_if_due() {
     request.message.timeout_ms = static_cast<int32_t>(to_ms(core_.options.request_timeout));
     request.message.voter_id = core_.options.node_id.value;
     request.message.voter_directory_id = core_.options.directory_id;
-    add_listeners(request.message, core_.options.own_endpoints);
+    add_listeners(request, core_.own_voter());
     request.message.ack_when_committed = false;
     send_report<protocol::AddRaftVoterRequest>(std::move(request));
   } else {
