@@ -18,7 +18,9 @@ Offset Partition::readable_end(const ports::FetchRequest& request) const {
 ErrorCode Partition::check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const {
   if (unavailable()) return ErrorCode::kNotLeaderOrFollower;
   if (const ErrorCode error = check_epoch(part.current_leader_epoch); error != ErrorCode::kNone) return error;
-  if (!leader_ && !request.any_replica) return ErrorCode::kNotLeaderOrFollower;
+  // A follower may only be behind. OFFSET_OUT_OF_RANGE would make the consumer reset its position; the leader decides that.
+  if (!leader_ && (!request.any_replica || part.offset > log().log_end()))
+    return ErrorCode::kNotLeaderOrFollower;
   if (!request.replica || leader_->knows(request.replica->id)) return ErrorCode::kNone;
   // It may have been added by metadata that hasn't come here yet: with its epoch it can't be told to look elsewhere.
   return part.current_leader_epoch == kNoLeaderEpoch ? ErrorCode::kNotLeaderOrFollower

@@ -137,6 +137,34 @@ TEST(PausedPartition, FetchBeyondTheLogEndCommitsNothing) {
   });
 }
 
+TEST(FollowerRead, OffsetBeyondTheLogEndIsLeftToTheLeader) {
+  BrokerBench b(1, 1);
+  b.add_topic("t");
+  b.apply();
+  ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
+  const auto error_at = [&](Offset offset) {
+    ErrorCode error = ErrorCode::kUnknownServerError;
+    b.on_partition("t", [&](Partition& partition, io::Task done) {
+      ports::FetchRequest request;
+      request.any_replica = true;
+      error = partition
+                  .read(request, {b.id("t"), offset, 1000},
+                        {.max_bytes = 1000, .min_one_message = true, .first = true})
+                  .outcome.error;
+      done();
+    });
+    return error;
+  };
+  EXPECT_EQ(error_at(Offset(5)), ErrorCode::kOffsetOutOfRange);
+  b.on_partition("t", [](Partition& partition, io::Task done) {
+    partition.follow(LeaderEpoch(1), BrokerId(2), Offset(1));
+    done();
+  });
+  b.world().run_for(1s);
+  EXPECT_EQ(error_at(Offset(1)), ErrorCode::kNone);
+  EXPECT_EQ(error_at(Offset(5)), ErrorCode::kNotLeaderOrFollower);
+}
+
 TEST(AppendQueue, FullQueuesRefuseAppendsThatWouldWait) {
   BrokerBench b(1, 1);
   b.options.log.segment_bytes = 1000;
