@@ -135,15 +135,51 @@ Status move_between_log_dirs(Session& session, std::map<ReplicaId, std::string> 
   return {};
 }
 
-// Waits until no replica moves between log directories, then removes that throttle.
-Status await_log_dir_moves(Session& session) {
+// An error for each replica that is not in its target directory.
+std::vector<Error> unfinished_moves(const std::map<ReplicaId, std::string>& targets,
+                                    const std::map<ReplicaId, ReplicaLocation>& locations) {
+  std::vector<Error> errors;
+  for (const auto& [replica, path] : targets) {
+    const auto& [topic, partition, broker] = replica;
+    const auto at = locations.find(replica);
+    if (at == locations.end())
+      errors.push_back(
+          {ErrorCode::kReplicaNotAvailable,
+           fmt::format("{}-{}: the move to {} is not confirmed: broker {} is down, or does not list "
+                       "the replica. A broker resumes its moves when it starts",
+                       topic, partition, path, broker)});
+    else if (at->second.path != path)
+      errors.push_back(
+          {ErrorCode::kKafkaStorageError,
+           fmt::format("{}-{}: the move to {} failed or was cancelled, and the replica is still in "
+                       "{}. The target may be full; the log of broker {} has the reason",
+                       topic, partition, path, at->second.path, broker)});
+  }
+  return errors;
+}
+
+// Waits until no replica moves between log directories, then removes that throttle. The command fails if a replica of
+// `targets`, or one that was seen moving, has not arrived.
+Status await_log_dir_moves(Session& session, std::map<ReplicaId, std::string> targets = {}) {
+  bool suspected = false;  // one look may fall into a switch, or miss a slow broker
   for (int64_t reported = 0;; session.cluster.wire().pause(std::chrono::milliseconds(500))) {
     TRY_ASSIGN(const auto locations, replica_locations(session.cluster));
-    const int64_t moving = std::ranges::count_if(
-        locations, [](const auto& replica) { return !replica.second.future_path.empty(); });
-    if (moving == 0) return set_log_dir_throttle(session.cluster, nullptr, std::nullopt);
-    if (std::exchange(reported, moving) != moving)
-      session.warn(fmt::format("replicas moving between log directories: {}", moving));
+    int64_t moving = 0;
+    for (const auto& [replica, location] : locations) {
+      if (location.future_path.empty()) continue;
+      targets[replica] = location.future_path;
+      ++moving;
+    }
+    if (moving > 0) {
+      suspected = false;
+      if (std::exchange(reported, moving) != moving)
+        session.warn(fmt::format("replicas moving between log directories: {}", moving));
+      continue;
+    }
+    const std::vector<Error> errors = unfinished_moves(targets, locations);
+    if (!errors.empty() && !std::exchange(suspected, true)) continue;
+    for (const Error& error : errors) session.failed(error);
+    return set_log_dir_throttle(session.cluster, nullptr, std::nullopt);
   }
 }
 
@@ -190,12 +226,13 @@ Status start(Session& session, const PlanOptions& options) {
   std::set<int32_t> brokers;
   for (const auto& [replica, path] : log_dirs) brokers.insert(std::get<2>(replica));
   if (done && !brokers.empty()) done = set_log_dir_throttle(session.cluster, &brokers, options.throttle);
-  if (done) done = move_between_log_dirs(session, std::move(log_dirs));
+  if (done) done = move_between_log_dirs(session, log_dirs);
+  if (session.exit_code != kDone) log_dirs.clear();  // a refused move is reported only once
   if (done) {
     session.warn("waiting to remove the throttle; after an interruption, `moldau reassign wait` does that");
     done = await_reassignments(session);
   }
-  if (done && !brokers.empty()) done = await_log_dir_moves(session);
+  if (done && !brokers.empty()) done = await_log_dir_moves(session, std::move(log_dirs));
   if (!done) session.warn("the throttle may still be set; `moldau reassign wait` removes it");
   return done;
 }

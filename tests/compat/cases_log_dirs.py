@@ -1,6 +1,7 @@
 """Replicas move between the log directories of a broker."""
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import rdkafka
 from cases_admin_tools import written
@@ -92,6 +93,7 @@ def log_dirs_change_with_moldau_reassign(context):
     nowhere = written(context, "nowhere.json", plan(topic, {1: "/nowhere"}))
     refused = moldau(broker, "reassign", "start", "--file", str(nowhere), check=False)
     assert refused.returncode == 1 and "LOG_DIR_NOT_FOUND" in refused.stderr, refused.stderr
+    assert source in refused.stderr and target in refused.stderr, refused.stderr
 
     changed = call(broker.port, "IncrementalAlterConfigs", 1, {"resources": [
         {"resource_type": 4, "resource_name": "1", "configs": [{"name": RATE, "config_operation": 0, "value": "1"}]}]})
@@ -102,6 +104,13 @@ def log_dirs_change_with_moldau_reassign(context):
     answer(broker, "reassign", "cancel", "--file", there)
     assert located(broker, topic) == {source: False}
     assert answer(broker, "reassign", "progress", "--file", there)[0]["state"] == "not running"
+
+    with ThreadPoolExecutor(1) as pool:  # a move that ends in the source directory fails the command that waits for it
+        waiting = pool.submit(moldau, broker, "reassign", "start", "--file", there, "--throttle", "1", check=False)
+        wait_until(lambda: len(located(broker, topic)) == 2, 30, "the move")
+        assert alter(broker, topic, source) == 0
+        ended = waiting.result()
+    assert ended.returncode == 1 and f"still in {source}" in ended.stderr, ended.stderr
 
     answer(broker, "reassign", "start", "--file", there, "--throttle", "500000")
     assert located(broker, topic) == {target: False}

@@ -2,6 +2,7 @@
 import collections
 import json
 import signal
+import socket
 
 from harness.broker import CLUSTER_ID, MOLDAU
 from harness.cases import case
@@ -119,8 +120,14 @@ def quorum_add_and_remove_change_the_voters(context):
     assert "the only voter" in moldau(cluster, "quorum remove 1", 1)
     assert "not a caught-up observer" in moldau(cluster, f"quorum add 3 {listener}", 1)
     assert "NAME://host:port" in moldau(cluster, "quorum add 2 --listener 127.0.0.1", 2)
+    with socket.socket() as closed:  # bound, but not listening
+        closed.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{closed.getsockname()[1]}"
+        assert f"cannot reach node 2 at {address}" in moldau(cluster, f"quorum add 2 --listener CONTROLLER://{address}", 1)
     assert moldau(cluster, f"quorum add 2 {listener}")["result"] == "added"
     assert sorted(roles().values()) == ["follower", "leader"]
+    wanted = [f"CONTROLLER://127.0.0.1:{two.controller_port}"]
+    wait_until(lambda: wanted in [m["endpoints"] for m in moldau(cluster, "quorum describe")["members"]], 30, "the endpoint of node 2")
     assert moldau(cluster, "quorum remove 2")["result"] == "removed"
     assert roles() == {1: "leader", 2: "observer"}
 
@@ -162,6 +169,8 @@ def a_broker_is_filled_by_balance_and_emptied_by_decommission(context):
     assert resumed.wait(90) == 0 and "result  unregistered" in resumed.output(), resumed.output()
     assert moldau(cluster, "cluster health --wait")["brokers"] == 2
     assert moldau(cluster, "broker decommission 3")["result"] == "not registered"
+    unknown = run([MOLDAU, "broker", "decommission", "99", "-b", cluster.bootstrap], check=True)
+    assert "broker 99 is not registered" in unknown.stderr, unknown.stderr
     assert "Add a broker" in moldau(cluster, "broker decommission 2", 1)
     assert not throttles(cluster)
     assert len(run([MOLDAU, "consume", "t", "--from", "beginning", "--exit", "-b", cluster.bootstrap], check=True).stdout.splitlines()) == 1800

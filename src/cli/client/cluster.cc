@@ -57,10 +57,11 @@ std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::Io
           "The broker may also have reached a connection limit";
       break;
     default:
-      what_to_do = is_bootstrap
-                       ? "Start a broker there, or name another one with --bootstrap-server"
-                       : "The broker advertises this address: set its advertised.listeners to one that "
-                         "can be reached from here";
+      what_to_do =
+          is_bootstrap
+              ? "Start a broker there, or name another one with --bootstrap-server"
+              : "The broker may be down. If it is running, set its advertised.listeners to an address "
+                "that can be reached from here";
   }
   return fail(ErrorCode::kBrokerNotAvailable, fmt::format("{}. {}.", why.message, what_to_do));
 }

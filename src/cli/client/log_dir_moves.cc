@@ -47,6 +47,18 @@ std::map<ReplicaId, ErrorCode> send_log_dir_requests(Cluster& cluster,
   return errors;
 }
 
+// For an error message. Empty if the broker does not respond.
+std::string valid_log_dirs(Cluster& cluster, int32_t broker) {
+  const Cluster::Ask<protocol::DescribeLogDirsRequest> ask{BrokerId(broker), {.topics = std::nullopt}};
+  const auto replies = cluster.ask_each(std::span(&ask, 1), protocol::DescribeLogDirsRequest::kVersions,
+                                        cluster.short_timeout());
+  std::string text;
+  if (!replies.front()) return text;
+  for (const auto& dir : replies.front()->message.results)
+    text += fmt::format("{}{}", text.empty() ? "the path must be exactly one of " : ", ", dir.log_dir);
+  return text;
+}
+
 }  // namespace
 
 Result<std::map<ReplicaId, ReplicaLocation>> replica_locations(Cluster& cluster) {
@@ -71,6 +83,7 @@ Result<std::map<ReplicaId, ReplicaLocation>> replica_locations(Cluster& cluster)
 
 Result<std::vector<Error>> alter_log_dirs(Cluster& cluster, std::map<ReplicaId, std::string> paths) {
   std::vector<Error> refused;
+  std::map<int32_t, std::string> valid_dirs;  // by broker
   if (!paths.empty()) TRY(cluster.learn_brokers());
   for (Retry retry(cluster); !paths.empty();) {
     const auto errors = send_log_dir_requests(cluster, paths);
@@ -81,9 +94,14 @@ Result<std::vector<Error>> alter_log_dirs(Cluster& cluster, std::map<ReplicaId, 
       if (again && is_pending(entry)) continue;
       const std::string path = std::move(paths.extract(entry.first).mapped());
       const auto& [topic, partition, broker] = entry.first;
-      if (entry.second != ErrorCode::kNone)
-        refused.push_back(answer_error(fmt::format("{}-{}: {} on broker {}", topic, partition, path, broker),
-                                       static_cast<int16_t>(entry.second)));
+      if (entry.second == ErrorCode::kNone) continue;
+      std::string_view advice;
+      if (entry.second == ErrorCode::kLogDirNotFound) {
+        if (!valid_dirs.contains(broker)) valid_dirs[broker] = valid_log_dirs(cluster, broker);
+        advice = valid_dirs[broker];
+      }
+      refused.push_back(answer_error(fmt::format("{}-{}: {} on broker {}", topic, partition, path, broker),
+                                     static_cast<int16_t>(entry.second), advice));
     }
   }
   return refused;

@@ -24,6 +24,11 @@ class Decommission {
     using enum DrainStep::Kind;
     for (bool first = true;; first = false) {
       TRY_ASSIGN(const DrainStep step, settled_step(first));
+      if (first && step.kind == kFinished)
+        session_.warn(
+            fmt::format("broker {} is not registered and has no replicas, so there is nothing to "
+                        "remove. Check the id with `moldau cluster describe`",
+                        options_.broker));
       if (options_.dry_run) return print_result("dry run: nothing was changed", step.moves);
       if (step.kind == kStartMoves) {
         TRY(start_moves(step.moves));

@@ -2,10 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <map>
+#include <utility>
+
 #include "cli/endpoints.h"
 #include "cli/operate/survey.h"
 #include "cli/operate/voter_change.h"
+#include "metadata/topic_names.h"
 #include "protocol/messages/add_raft_voter.h"
+#include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/remove_raft_voter.h"
 
 namespace moldau::cli {
@@ -26,6 +31,24 @@ Result<io::Endpoint> listener_address(const std::string& text) {
     return invalid_request(
         fmt::format("--listener {}: must be NAME://host:port, as in CONTROLLER://c4:9093", text));
   return addresses[0];
+}
+
+// NAME://host:port by voter id, from the first broker that tells them.
+std::map<int32_t, std::vector<std::string>> voter_endpoints(Cluster& cluster, const QuorumSurvey& survey) {
+  Cluster::Ask<protocol::DescribeQuorumRequest> ask;
+  ask.request.topics.push_back({kClusterMetadataTopic, {{0}}});
+  std::map<int32_t, std::vector<std::string>> endpoints;
+  for (const int32_t broker : survey.responding) {
+    ask.broker = BrokerId(broker);
+    const auto replies = cluster.ask_each(std::span(&std::as_const(ask), 1), {1, 2}, cluster.short_timeout());
+    if (!replies.front() || !health::read_quorum(replies.front()->message)) continue;
+    for (const auto& node : replies.front()->message.nodes)
+      for (const auto& at : node.listeners)
+        endpoints[node.node_id].push_back(
+            fmt::format("{}://{}", at.name, io::Endpoint{std::string(at.host), at.port}.text()));
+    break;
+  }
+  return endpoints;
 }
 
 template <class Request>
@@ -50,12 +73,14 @@ Status change_voters(Session& session, Request request, std::string_view result)
 Status show_quorum(Session& session) {
   TRY_ASSIGN(const QuorumSurvey survey, survey_quorum(session.cluster));
   const health::QuorumView& view = survey.view;
-  Table members{"members", {"node", "role", "directory_id", "log_end_offset", "caught_up"}, {}};
+  auto endpoints = voter_endpoints(session.cluster, survey);
+  Table members{"members", {"node", "role", "directory_id", "log_end_offset", "caught_up", "endpoints"}, {}};
   for (const health::QuorumMember& m : view.members) {
     const char* role = m.id == view.leader ? "leader" : "follower";
     members.rows.push_back({m.id, m.is_voter ? role : "observer",
                             m.directory_id.is_zero() ? Cell() : Cell(m.directory_id.text()),
-                            m.log_end < 0 ? Cell() : Cell(m.log_end), m.caught_up});
+                            m.log_end < 0 ? Cell() : Cell(m.log_end), m.caught_up,
+                            m.is_voter ? endpoints[m.id] : std::vector<std::string>()});
   }
   print(session.out, session.format,
         Description{{{"leader", view.leader}, {"epoch", view.epoch}, {"high_watermark", view.high_watermark}},
