@@ -99,6 +99,11 @@ void ConnectionTable::close_excess() {
         "it was the least recently used, and the node has more connections than max.connections allows");
 }
 
+bool ConnectionTable::has_unsent_responses() const {
+  return std::ranges::any_of(connections_,
+                             [](const auto& connection) { return connection->unsent_bytes() > 0; });
+}
+
 void ConnectionTable::close_all() {
   while (!connections_.empty()) connections_.front()->end({});
   responses_.drop_waiters();

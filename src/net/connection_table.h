@@ -40,6 +40,7 @@ class ConnectionTable final : public ConnectionHost {
   // Takes over a socket that was accepted on the listener of that name.
   void add(std::unique_ptr<io::Socket> socket, const std::string& listener);
   void close_all();
+  bool has_unsent_responses() const;
   // Closes the least recently active clients while the node has more connections than max.connections.
   void close_excess();
   size_t size() const { return connections_.size(); }

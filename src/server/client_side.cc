@@ -22,6 +22,25 @@ struct ClientSide::Lane {
   int64_t waiting_for_broker = 0, waiting_for_controller = 0;
   Table clients, controllers;  // null until they are opened
   bool closed = false;
+  io::Timer close_timer;
+
+  // A broker that misses a controller's response repeats its request, which then fails as already done. So the controller's
+  // responses get until `deadline` to leave.
+  void close(io::Lane& lane, Instant deadline, io::Task done) {
+    if (controllers && controllers->has_unsent_responses() && lane.clock().now() < deadline) {
+      close_timer =
+          lane.after(std::chrono::milliseconds(1), [this, &lane, deadline, done = std::move(done)]() mutable {
+            close(lane, deadline, std::move(done));
+          });
+      return;
+    }
+    close_timer.cancel();
+    closed = true;
+    waiting.clear();
+    if (controllers) controllers->close_all();
+    if (clients) clients->close_all();
+    done();
+  }
 };
 
 namespace {
@@ -250,20 +269,18 @@ void ClientSide::sample(size_t lane, admin::LaneSample& into) const {
 }
 
 void ClientSide::close(io::Task done) {
+  static constexpr Duration kMaxSendAtClose = std::chrono::milliseconds(100);
   listeners_.clear();
   open_.end();
   const std::vector<io::Lane*> lanes = runtime_.all_lanes();
   const auto close_lane = [this, lanes](size_t index, io::Task closed) {
-    io::Task close_all = [&lane = *lanes_[index], closed = std::move(closed)]() mutable {
-      lane.closed = true;
-      lane.waiting.clear();
-      if (lane.controllers) lane.controllers->close_all();
-      if (lane.clients) lane.clients->close_all();
-      closed();
-    };
-    // Behind the answers that are on their way to the lane, and then behind the writes that those have asked for.
+    // Behind the responses that are on their way to the lane.
     io::Lane* at = lanes[index];
-    at->post([at, close_all = std::move(close_all)]() mutable { at->post(std::move(close_all)); });
+    at->post([at, &lane = *lanes_[index], closed = std::move(closed)]() mutable {
+      at->post([at, &lane, closed = std::move(closed)]() mutable {
+        lane.close(*at, at->clock().now() + kMaxSendAtClose, std::move(closed));
+      });
+    });
   };
   io::fan_out(runtime_.control_lane(), lanes, close_lane, std::move(done));
 }
