@@ -71,10 +71,16 @@ def stalled_flushes_do_not_hold_up_the_metadata_log(context):
     request = produce_request(0)
     first = request["topic_data"][0]["partition_data"][0]
     request["topic_data"][0]["partition_data"] = [{**first, "index": index} for index in range(40)]
+
+    def sizes():
+        return [(broker.data / f"t-{index}" / f"{0:020}.log").stat().st_size for index in range(40)]
+
+    assert produce_error(call(broker.port, "Produce", 9, request)) == 0  # opens the files, which needs the pool too
+    first_sizes = sizes()
     with Connection(broker.port) as held:
         with disk.stalled(syncs_only=True):
             held.send("Produce", 9, request)
-            wait_until(lambda: all((broker.data / f"t-{index}" / f"{0:020}.log").stat().st_size for index in range(40)), 30, "the appends")
+            wait_until(lambda: all(size > before for size, before in zip(sizes(), first_sizes, strict=True)), 30, "the appends")
             set_topic_config(broker.controller_port, "retention.ms", "86400000")
         assert produce_error(held.receive()) == 0
 

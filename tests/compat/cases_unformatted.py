@@ -189,7 +189,7 @@ def s24_a_node_that_is_alone_needs_no_formatting(context):
     node.start()
     id = meta_properties(node.data)["cluster.id"]
     assert told_ids(node) == {id}
-    node.process.wait_for_line("moldau-1.0-IV0 (nodes of Apache Kafka can't be members", 10)
+    node.process.wait_for_line("moldau-1.0-IV0 (Apache Kafka nodes cannot join", 10)
     node.kill9()
     node.start()
     assert told_ids(node) == {id} and meta_properties(node.data)["version"] == "1"

@@ -162,7 +162,7 @@ TEST_F(FormatStorageTest, what_is_wrong_with_the_directories_is_shown) {
     return info.problems.empty() ? "" : info.problems.front();
   };
   EXPECT_EQ(problems_with("version=1\nnode.id=1\ncluster.id=" + id_), "");
-  EXPECT_TRUE(problems_with("").starts_with("/b/meta.properties is damaged, version is missing"));
+  EXPECT_TRUE(problems_with("").starts_with("/b/meta.properties is damaged: version is missing"));
   EXPECT_TRUE(problems_with("version=1\nnode.id=1\ncluster.id=WVlZWVlZWVlZWVlZWVlZWQ")
                   .starts_with("/b belongs to cluster WVlZWVlZWVlZWVlZWVlZWQ, /a to cluster " + id_));
   ASSERT_TRUE(node_.disk().remove("/b/meta.properties"));
