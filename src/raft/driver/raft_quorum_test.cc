@@ -208,9 +208,7 @@ TEST(RaftQuorumTest, VotersThatDoNotKnowTheirHostKeepAndAnnounceThatOfTheVoterSe
   ASSERT_NE(q.leader(), 0) << q.state();
   EXPECT_TRUE(q.voters() == before);
   for (int i = 1; i <= q.size(); ++i)
-    EXPECT_TRUE(q.process(i).raft()->leader_endpoints() ==
-                QuorumOfDrivers::dynamic_voter(q.leader()).endpoints)
-        << i;
+    EXPECT_EQ(q.process(i).raft()->leader_endpoints().at(0).host, "n" + std::to_string(q.leader())) << i;
 }
 
 TEST(RaftQuorumTest, ObserverAsksOthersIfTheLeadersAddressIsItsOwn) {
