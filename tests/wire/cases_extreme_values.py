@@ -97,7 +97,8 @@ def broker_keys(group):
     def run(context):
         failures = []
         for key, end, value in [row for row in extremes("broker.config") if has_effect(row[0])][group::GROUPS]:
-            broker = context.new_broker(BUSY | {key: value}, folder=f"{key}-{end}")
+            # The short intervals of BUSY would wake each of 256 lanes 60 times a second.
+            broker = context.new_broker(({} if key == "moldau.lanes" else BUSY) | {key: value}, folder=f"{key}-{end}")
             try:
                 try_node(broker, key, end)
             except Exception as error:
