@@ -5,7 +5,8 @@ import pathlib
 import re
 import subprocess
 import sys
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Iterable, Sequence
 
 from user_cache import CACHE, digest, locked
 
@@ -18,6 +19,7 @@ INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
 FLAGS = ("-std=c++2b", "-Wno-everything", "-U__cpp_concepts", "-D__cpp_concepts=202002L", '-DMOLDAU_TESTDATA=""', '-DMOLDAU_VERSION=""')
 # How far the analyzer explores each function. Its default of 225,000 takes minutes a file; every assertion of a test is a branch.
 MAX_NODES, MAX_NODES_IN_TESTS = 20_000, 2_000
+BATCH_SIZE = 10
 
 
 def check_clang_tidy(files: Sequence[pathlib.Path]) -> list[str]:
@@ -28,19 +30,43 @@ def check_clang_tidy(files: Sequence[pathlib.Path]) -> list[str]:
     includes = {path: included_by(path) for path in files}
     covered = {header for path in files if path.suffix == ".cc" for header in includes[path]}
 
-    def check(path: pathlib.Path) -> list[str]:
-        headers = "|".join(re.escape(f"/{header.parent.name}/{header.name}") + "$" for header in includes[path] if header in includes)
-        clean = CACHE / "clang-tidy" / digest([version, CONFIG, *flags(path), headers, path, *includes[path]])
-        if clean.exists():
-            return []
-        findings = run_clang_tidy(path, headers)
-        if not findings:
-            clean.parent.mkdir(parents=True, exist_ok=True)
-            clean.touch()
+    def new_headers(path: pathlib.Path) -> list[pathlib.Path]:
+        return [header for header in includes[path] if header in includes]
+
+    def marker(path: pathlib.Path) -> pathlib.Path:
+        return CACHE / "clang-tidy" / digest([version, CONFIG, *flags(path), path_pattern(new_headers(path)), path, *includes[path]])
+
+    def check(batch: list[pathlib.Path]) -> list[str]:
+        markers = {path: marker(path) for path in batch}
+        findings = run_clang_tidy(batch, [header for path in batch for header in new_headers(path)])
+        if len(batch) > 1 and not all(is_located(line, includes) and "clang-diagnostic-error" not in line for line in findings):
+            return [line for path in batch for line in check([path])]  # such as two files with the same private name
+        for path in batch:
+            if not findings or (len(batch) > 1 and not any(is_located(line, [path, *includes[path]]) for line in findings)):
+                markers[path].parent.mkdir(parents=True, exist_ok=True)
+                markers[path].touch()
         return findings
 
+    unchecked = [path for path in files if path not in covered and not marker(path).exists()]
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        return list(dict.fromkeys(line for lines in pool.map(check, [path for path in files if path not in covered]) for line in lines))
+        return list(dict.fromkeys(line for lines in pool.map(check, batches(unchecked)) for line in lines))
+
+
+def batches(files: Sequence[pathlib.Path]) -> list[list[pathlib.Path]]:
+    """Most of the time goes into the headers, so the sources of a folder are checked together, and so are its tests."""
+    groups: dict[tuple[pathlib.Path, bool], list[pathlib.Path]] = {}
+    for path in files:
+        is_program = path.stem.endswith(("_fuzz", "_bench"))
+        groups.setdefault((path if is_program else path.parent, path.stem.endswith("_test")), []).append(path)
+    return [group[first:first + BATCH_SIZE] for group in groups.values() for first in range(0, len(group), BATCH_SIZE)]
+
+
+def path_pattern(files: Iterable[pathlib.Path]) -> str:
+    return "|".join(re.escape(f"/{path.parent.name}/{path.name}") + "$" for path in files)
+
+
+def is_located(finding: str, files: Iterable[pathlib.Path]) -> bool:
+    return (ROOT / finding.split(":")[0]).resolve() in {path.resolve() for path in files}
 
 
 def flags(path: pathlib.Path) -> list[str]:
@@ -59,15 +85,14 @@ def included_by(path: pathlib.Path) -> list[pathlib.Path]:
     return found[1:]
 
 
-def run_clang_tidy(path: pathlib.Path, header_filter: str) -> list[str]:
-    if path.suffix == ".h":  # as the main file, its "#pragma once" would be an error
-        source = GENERATED.parent / f"{path.parent.name}-{path.stem}.cc"
-        source.write_text(f'#include "{path}"\n')
-        return run_clang_tidy(source, "|".join(filter(None, [header_filter, re.escape(str(path))])))
-    done = subprocess.run([PROGRAM, "--quiet", f"--config-file={CONFIG}", f"--header-filter={header_filter}", path, "--",
-                           *flags(path), *(f"-I{folder}" for folder in INCLUDE_FOLDERS)],
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+def run_clang_tidy(batch: Sequence[pathlib.Path], headers: Sequence[pathlib.Path]) -> list[str]:
+    with tempfile.TemporaryDirectory() as folder:
+        source = pathlib.Path(folder) / "UnifiedSource.cc"  # with this name, the analyzer also explores the included sources
+        source.write_text("".join(f'#include "{path}"  // NOLINT(bugprone-suspicious-include)\n' for path in batch))
+        done = subprocess.run([PROGRAM, "--quiet", f"--config-file={CONFIG}", f"--header-filter={path_pattern(dict.fromkeys([*batch, *headers]))}",
+                               source, "--", *flags(batch[0]), *(f"-I{folder}" for folder in INCLUDE_FOLDERS)],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode == 0:
         return []
     errors = [line.removeprefix(f"{ROOT}/") for line in done.stdout.splitlines() if ": error: " in line]
-    return errors or [f"{path}: {PROGRAM} exited with {done.returncode}: {done.stdout[-500:]}"]
+    return errors or [f"{PROGRAM} exited with {done.returncode} on {batch[0]}: {done.stdout[-500:]}"]

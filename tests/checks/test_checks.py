@@ -20,6 +20,16 @@ def test_clang_tidy_rejects(tmp_path, check, code):
     assert len(findings) == 1 and check in findings[0]
 
 
+def test_clang_tidy_checks_each_file_of_a_batch(tmp_path):
+    right = write(tmp_path / "right.cc", "static int one() { return 1; }\n")
+    wrong = write(tmp_path / "wrong.cc", "int read() { int* p = nullptr; return *p; }\n")
+    for _ in range(2):  # the second time, only the clean file is cached
+        findings = clang_tidy.check_clang_tidy([right, wrong])
+        assert len(findings) == 1 and "wrong.cc" in findings[0]
+    same_name = [write(tmp_path / f"{n}.cc", f"static int same() {{ return {n}; }} // {tmp_path}\n") for n in range(2)]
+    assert clang_tidy.check_clang_tidy(same_name) == []
+
+
 def test_clang_tidy_checks_a_changed_header_again(tmp_path):
     source = write(tmp_path / "user.cc", '#include "half.h"\n')
     header = write(tmp_path / "half.h", "inline double half(int n) { return n / 2.0; }\n")
