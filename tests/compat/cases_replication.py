@@ -7,6 +7,7 @@ import shutil
 import subprocess
 
 import rdkafka
+from cases_cli import moldau
 from cases_durability import Load, verify
 from cases_kafka_tools import tool
 from cases_requirements import create, reassign
@@ -196,7 +197,7 @@ def replicas_that_are_throttled_wait_and_no_others(context):
 
 def elect_as_the_log_says(cluster, topic):
     """The active controller names partitions whose leader came back without its log, and the command that elects another one."""
-    command = re.compile(r"no leader for .*: kafka-(leader-election) (.* --topic \S+ --partition \d+)")
+    command = re.compile(r"no leader for .*: moldau (elect unclean \S+ --partition \d+)")
 
     def told():
         return next(filter(None, (command.search(b.process.output()) for b in cluster.brokers.values())), None)
@@ -205,8 +206,7 @@ def elect_as_the_log_says(cluster, topic):
         return all(p["leader_id"] >= 0 for p in cluster.partitions(topic).values())
     wait_until(lambda: told() or all_led(), 60, lambda: f"the election in a log: {cluster.partitions(topic)}")
     if not all_led():
-        shown = tool(told()[1], *told()[2].replace("HOST:PORT", cluster.bootstrap).split())
-        assert "Successfully completed leader election (UNCLEAN)" in shown, shown
+        moldau(cluster, *told()[1].split())
 
 
 @case(full=True, within=400)
