@@ -11,6 +11,31 @@
 namespace moldau::protocol {
 namespace {
 
+template <class T>
+json::Value scalar_json(const T& v) {
+  if constexpr (std::is_same_v<T, Bytes>)
+    return json::Value(to_base64(v));
+  else if constexpr (std::is_same_v<T, Records>)
+    return scalar_json(v.bytes());
+  else if constexpr (std::is_same_v<T, Uuid>)
+    return json::Value(v.text());
+  else if constexpr (std::is_same_v<T, double>)
+    return std::isfinite(v) ? json::Value(v)
+                            : json::Value(std::isnan(v) ? "NaN"
+                                          : v < 0       ? "-Infinity"
+                                                        : "Infinity");
+  else
+    return json::Value(v);
+}
+
+template <class T>
+json::Value array_json(const std::vector<T>* values) {
+  if (!values) return nullptr;
+  json::Array out;
+  for (const T& each : *values) out.push_back(scalar_json(each));
+  return out;
+}
+
 class JsonWriter {
  public:
   explicit JsonWriter(int16_t version) : version_(version) {}
@@ -38,26 +63,18 @@ class JsonWriter {
     if (field.type == FieldType::kStruct) return structs(field, at);
     return with_scalar(field.type, [&]<class T>(T*) -> json::Value {
       if (field.is(FieldInfo::kArray)) {
-        if constexpr (kStandsInArray<T>) return array(scalar_array<T>(field, at));
+        if constexpr (kStandsInArray<T>) return array_json(scalar_array<T>(field, at));
         return nullptr;
       }
       if constexpr (std::is_same_v<T, std::string_view> || std::is_same_v<T, Bytes> ||
                     std::is_same_v<T, Records>) {
         if (field.is(FieldInfo::kOptional)) {
           const auto& maybe = as<std::optional<T>>(at);
-          return maybe ? scalar(*maybe) : json::Value();
+          return maybe ? scalar_json(*maybe) : json::Value();
         }
       }
-      return scalar(as<T>(at));
+      return scalar_json(as<T>(at));
     });
-  }
-
-  template <class T>
-  static json::Value array(const std::vector<T>* values) {
-    if (!values) return nullptr;
-    json::Array out;
-    for (const T& each : *values) out.push_back(scalar(each));
-    return out;
   }
 
   json::Value structs(const FieldInfo& field, const void* at) {
@@ -72,23 +89,6 @@ class JsonWriter {
     for (size_t i = 0; i < elements.count; ++i)
       out.push_back(structure(info, elements.first + i * info.size));
     return out;
-  }
-
-  template <class T>
-  static json::Value scalar(const T& v) {
-    if constexpr (std::is_same_v<T, Bytes>)
-      return json::Value(to_base64(v));
-    else if constexpr (std::is_same_v<T, Records>)
-      return scalar(v.bytes());
-    else if constexpr (std::is_same_v<T, Uuid>)
-      return json::Value(v.text());
-    else if constexpr (std::is_same_v<T, double>)
-      return std::isfinite(v) ? json::Value(v)
-                              : json::Value(std::isnan(v) ? "NaN"
-                                            : v < 0       ? "-Infinity"
-                                                          : "Infinity");
-    else
-      return json::Value(v);
   }
 
   const int16_t version_;
