@@ -49,11 +49,12 @@ void ReplicaSwap::copy_rest() {
 
 void ReplicaSwap::on_copied(CopyResult<ReplicaCopy::Progress> progress) {
   timer_.cancel();
-  if (progress)
-    outcome_.transferred = progress->transferred;
-  else
+  if (!progress) {
     outcome_.error = std::move(progress).error();
-  if (outcome_.error || !progress->caught_up || paused_.expired()) return end();
+    return end();
+  }
+  outcome_.transferred = progress->transferred;
+  if (!progress->caught_up || paused_.expired()) return end();
   outcome_.renaming_began = true;
   rename(CopyError::Side::kSource, 1);
 }
@@ -77,8 +78,8 @@ void ReplicaSwap::on_renamed(CopyError::Side side, int attempt, CopyResult<void>
     return source ? rename(CopyError::Side::kTarget, 1) : end();
   }
   if (shortage_of(renamed.error().error) != Shortage::kNone && attempt < kMaxRenameAttempts) {
-    timer_ = p_.lane.lane().after(kRenameBackoff, [self = shared_from_this(), side, attempt] {
-      const auto keep = self;
+    timer_ = p_.lane.lane().after(kRenameBackoff, [self = shared_from_this(), side, attempt]() mutable {
+      const auto keep = std::move(self);
       keep->rename(side, attempt + 1);
       keep->timer_.cancel();
     });

@@ -303,7 +303,8 @@ TEST(ReplicaMove, IsThrottledAndShowsItsLag) {
   EXPECT_FALSE(current.is_future_key);
   EXPECT_TRUE(future.is_future_key);
   EXPECT_NEAR(future.partition_size, 20000, 5000);
-  EXPECT_NEAR(future.offset_lag, 150 - 150 * future.partition_size / size, 2);
+  EXPECT_NEAR(future.offset_lag,
+              150 - 150.0 * static_cast<double>(future.partition_size) / static_cast<double>(size), 2);
   ASSERT_TRUE(w.wait_until_in("/two"));
   EXPECT_GT(w.world.now() - began, from_ms((size - 5000) / 10));
 }
