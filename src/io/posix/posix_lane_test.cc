@@ -200,6 +200,7 @@ TEST(PosixLogger, WritesAsKafkaDoesAndLetsNobodyForgeALine) {
   logger.info("log", "nor this one");
   EXPECT_FALSE(logger.levels().set("no such component", Level::kInfo));
   EXPECT_FALSE(logger.levels().set("root", std::nullopt));
+  logger.output().flush();
   const std::string out = ::testing::internal::GetCapturedStdout();
   const std::string time = R"(\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}[+-]\d\d:\d\d\])";
   const std::regex expected(
