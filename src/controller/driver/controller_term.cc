@@ -224,7 +224,7 @@ void ControllerTerm::when_shown(Finish finish) {
 }
 
 void ControllerTerm::when_shown_or_late(Finish finish) {
-  constexpr Duration kMaxWaitAfterCommit = std::chrono::milliseconds(250);
+  static constexpr Duration kMaxWaitAfterCommit = std::chrono::milliseconds(250);
   struct Race {
     Finish finish;
     io::Timer timer;
