@@ -8,7 +8,7 @@ namespace {
 
 constexpr Uuid kOldTopicId{1, 1};
 constexpr Uuid kNewTopicId{2, 2};
-constexpr GroupClient kTestClient{"client", "/127.0.0.1", 9};
+const GroupClient kTestClient{"client", "/127.0.0.1", 9};
 
 protocol::OffsetCommitRequest commit_of(const Uuid& topic_id, int32_t partition) {
   protocol::OffsetCommitRequest request;
