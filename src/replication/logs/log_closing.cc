@@ -66,7 +66,7 @@ void LogClosing::on_retired(size_t root) {
   if (--roots_[root].awaited > 0) return;
   const auto on_closed = [this](Status closed) {
     if (!closed) status_ = std::move(closed);
-    if (--open_roots_ == 0) p_.done(std::move(status_));
+    if (--open_roots_ == 0) std::exchange(p_.done, nullptr)(std::move(status_));  // it may own the node
   };
   if (p_.directories.failed(root)) return on_closed({});
   DataDirectories::Closing closing = std::move(roots_[root].closing);
