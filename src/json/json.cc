@@ -4,8 +4,9 @@
 
 #include <boost/json/basic_parser_impl.hpp>
 #include <boost/json/serialize.hpp>
-#include <boost/json/value_stack.hpp>
 #include <charconv>
+#include <utility>
+#include <vector>
 
 #include "base/utf8.h"
 
@@ -15,35 +16,57 @@ namespace {
 using Text = boost::json::string_view;
 using Code = boost::json::error_code;
 
-// Builds a value as Boost's own parser does, except that doubles are rounded correctly: Boost 1.81 can miss their last digit.
+// Builds a value as Boost's own parser does, with two exceptions. Doubles are rounded correctly: Boost 1.81 can miss their last
+// digit. The first value of a repeated key counts.
 struct ValueBuilder {
   static constexpr size_t max_object_size = Object::max_size(), max_array_size = Array::max_size();
   static constexpr size_t max_key_size = boost::json::string::max_size(), max_string_size = max_key_size;
 
-  bool on_document_begin(Code&) { return stack.reset(), true; }
+  bool on_document_begin(Code&) { return true; }
   bool on_document_end(Code&) { return true; }
   bool on_object_begin(Code&) { return true; }
-  bool on_object_end(size_t size, Code&) { return stack.push_object(size), true; }
+  bool on_object_end(size_t size, Code&) {
+    Object object(size);
+    for (size_t left = size; left > 0; --left)  // emplace() keeps the first value of a key
+      object.emplace(keys[keys.size() - left], std::move(values[values.size() - left]));
+    keys.resize(keys.size() - size);
+    values.resize(values.size() - size);
+    return push(std::move(object));
+  }
   bool on_array_begin(Code&) { return true; }
-  bool on_array_end(size_t size, Code&) { return stack.push_array(size), true; }
-  bool on_key_part(Text part, size_t, Code&) { return stack.push_chars(part), true; }
-  bool on_key(Text part, size_t, Code&) { return stack.push_key(part), true; }
-  bool on_string_part(Text part, size_t, Code&) { return stack.push_chars(part), true; }
-  bool on_string(Text part, size_t, Code&) { return stack.push_string(part), true; }
+  bool on_array_end(size_t size, Code&) {
+    Array array;
+    array.reserve(size);
+    for (size_t left = size; left > 0; --left) array.push_back(std::move(values[values.size() - left]));
+    values.resize(values.size() - size);
+    return push(std::move(array));
+  }
+  bool on_key_part(Text part, size_t, Code&) { return chars.append(part.data(), part.size()), true; }
+  bool on_key(Text part, size_t, Code&) { return keys.push_back(take_chars(part)), true; }
+  bool on_string_part(Text part, size_t, Code&) { return chars.append(part.data(), part.size()), true; }
+  bool on_string(Text part, size_t, Code&) { return push(boost::json::string(take_chars(part))); }
   bool on_number_part(Text, Code&) { return true; }  // not called: the parser gets the whole text at once
-  bool on_int64(int64_t number, Text, Code&) { return stack.push_int64(number), true; }
-  bool on_uint64(uint64_t number, Text, Code&) { return stack.push_uint64(number), true; }
+  bool on_int64(int64_t number, Text, Code&) { return push(number); }
+  bool on_uint64(uint64_t number, Text, Code&) { return push(number); }
   bool on_double(double number, Text text, Code& error) {
     if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc())
       return error = boost::json::error::exponent_overflow, false;
-    return stack.push_double(number), true;
+    return push(number);
   }
-  bool on_bool(bool yes, Code&) { return stack.push_bool(yes), true; }
-  bool on_null(Code&) { return stack.push_null(), true; }
+  bool on_bool(bool yes, Code&) { return push(yes); }
+  bool on_null(Code&) { return push(nullptr); }
   bool on_comment_part(Text, Code&) { return true; }
   bool on_comment(Text, Code&) { return true; }
 
-  boost::json::value_stack stack;
+  bool push(Value value) { return values.push_back(std::move(value)), true; }
+  std::string take_chars(Text last) {
+    chars.append(last.data(), last.size());
+    return std::exchange(chars, {});
+  }
+
+  std::vector<Value> values;      // complete, but not in their array or object yet
+  std::vector<std::string> keys;  // of the open objects
+  std::string chars;              // the earlier parts of a key or string
 };
 
 // Replaces the leading zeros of numbers with blanks, so that positions stay the same.
@@ -71,7 +94,7 @@ Result<Value> parse(std::string_view text) {
   boost::json::basic_parser<ValueBuilder> parser(options);
   Code error;
   const size_t used = parser.write_some(false, text.data(), text.size(), error);
-  if (!error && used == text.size()) return parser.handler().stack.release();
+  if (!error && used == text.size()) return std::move(parser.handler().values.back());
   if (const std::string plain = without_leading_zeros(text); plain != text) return json::parse(plain);
   return invalid_request(fmt::format("not JSON at character {}: {}", used + 1,
                                      error ? error.message() : "text follows the value"));

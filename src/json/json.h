@@ -22,7 +22,7 @@ using Array = boost::json::array;
 inline constexpr size_t kMaxDepth = 64;
 
 // One value, nested at most kMaxDepth deep. Bytes of strings that are not UTF-8 are kept. Of two members with the same name, the
-// last counts. Numbers may have leading zeros, as in earlier releases. Error: INVALID_REQUEST with the position.
+// first counts. Numbers may have leading zeros, as in earlier releases. Error: INVALID_REQUEST with the position.
 Result<Value> parse(std::string_view text);
 
 // One line of valid UTF-8 without control characters. Each byte of a string that is not UTF-8 becomes U+FFFD.

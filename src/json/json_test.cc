@@ -22,7 +22,7 @@ TEST(Json, KeepsTheOrderOfMembersAndBytesThatAreNotUtf8) {
   const std::string text = R"({"z":1,"a":[null,true,-9223372036854775808],"m":{}})";
   EXPECT_EQ(serialize(parse(text).value()), text);
   EXPECT_EQ(parse("\"\xe9\"").value(), Value("\xe9"));
-  EXPECT_EQ(serialize(parse(R"({"a":1,"a":2})").value()), R"({"a":2})");
+  EXPECT_EQ(serialize(parse(R"({"a":1,"a":2})").value()), R"({"a":1})");
 }
 
 TEST(Json, DoublesAreRoundedCorrectly) {
