@@ -63,6 +63,14 @@ class Process:
     def signal(self, number):
         if self.alive:
             self._child.send_signal(number)
+            if number == signal.SIGSTOP:  # the other threads go on until the one that got the signal is scheduled
+                wait_until(lambda: not self.alive or self._stopped(), 60, f"process {self.pid} to stop")
+
+    def _stopped(self):
+        try:
+            return all(stat.read_text().rpartition(")")[2].split()[0] in "TtZX" for stat in pathlib.Path(f"/proc/{self.pid}/task").glob("*/stat"))
+        except OSError:  # a thread has just ended
+            return False
 
     def wait(self, within):
         """Its exit code."""
