@@ -17,6 +17,10 @@
 namespace moldau::cli {
 namespace {
 
+bool is_unknown(const TopicInfo& topic) {
+  return topic.error == ErrorCode::kUnknownTopicOrPartition;
+}
+
 // ---- create
 
 struct CreateOptions {
@@ -70,6 +74,7 @@ Status create(Session& session, const CreateOptions& options) {
   TRY_ASSIGN(const auto request, create_request(session, options));
   TRY_ASSIGN(const auto reply, session.cluster.ask(request));
   Table table{"topics", {"topic", "id", "partitions", "replication_factor"}, {}};
+  std::vector<std::string> created;
   for (const auto& topic : reply->topics) {
     const bool there = static_cast<ErrorCode>(topic.error_code) == ErrorCode::kTopicAlreadyExists;
     if (there && options.if_not_exists) continue;
@@ -77,10 +82,12 @@ Status create(Session& session, const CreateOptions& options) {
       session.failed(answer_error(topic.name, topic.error_code, topic.error_message));
       continue;
     }
+    created.emplace_back(topic.name);
     table.rows.push_back({topic.name, topic.topic_id.is_zero() ? Cell() : Cell(topic.topic_id.text()),
                           topic.num_partitions < 0 ? Cell() : Cell(topic.num_partitions),
                           topic.replication_factor < 0 ? Cell() : Cell(int32_t{topic.replication_factor})});
   }
+  if (!options.dry_run) wait_until_shown(session.cluster, created, std::not_fn(is_unknown));
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
   if (options.dry_run) session.note_dry_run();
   return {};
@@ -258,11 +265,17 @@ Status alter(Session& session, const AlterOptions& options) {
     request.topics.push_back({name, options.partitions, std::nullopt});
   TRY_ASSIGN(const auto reply, session.cluster.ask(request));
   Table table{"topics", {"topic", "partitions"}, {}};
+  std::vector<std::string> grown;
   for (const auto& topic : reply->results) {
     if (topic.error_code != 0)
       session.failed(answer_error(topic.name, topic.error_code, topic.error_message));
     else
-      table.rows.push_back({topic.name, options.partitions});
+      table.rows.push_back({grown.emplace_back(topic.name), options.partitions});
+  }
+  if (!options.dry_run) {
+    wait_until_shown(session.cluster, grown, [&](const TopicInfo& topic) {
+      return std::cmp_greater_equal(topic.partitions.size(), options.partitions);
+    });
   }
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
   if (options.dry_run) session.note_dry_run();
@@ -300,6 +313,7 @@ Status remove(Session& session, const DeleteOptions& options) {
   }
   TRY_ASSIGN(const auto reply, session.cluster.ask(request));
   Table table{"topics", {"topic"}, {}};
+  std::vector<std::string> deleted;
   for (const auto& topic : reply->responses) {
     const std::string_view name = topic.name.value_or("");
     const bool gone = static_cast<ErrorCode>(topic.error_code) == ErrorCode::kUnknownTopicOrPartition;
@@ -307,8 +321,9 @@ Status remove(Session& session, const DeleteOptions& options) {
     if (topic.error_code != 0)
       session.failed(answer_error(name, topic.error_code, topic.error_message));
     else
-      table.rows.push_back({name});
+      table.rows.push_back({deleted.emplace_back(name)});
   }
+  wait_until_shown(session.cluster, deleted, is_unknown);
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
   return {};
 }

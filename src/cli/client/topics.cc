@@ -82,6 +82,16 @@ Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name) {
   }
 }
 
+void wait_until_shown(Cluster& cluster, std::span<const std::string> names,
+                      const std::function<bool(const TopicInfo&)>& shows_change) {
+  if (names.empty()) return;
+  for (Retry retry(cluster, cluster.short_timeout());;) {
+    const auto found = named_topics(cluster, names);
+    if (!found || std::ranges::all_of(*found, shows_change)) return;
+    if (!retry.again(ErrorCode::kUnknownTopicOrPartition)) return;
+  }
+}
+
 // ---- offsets
 
 namespace {
