@@ -5,6 +5,7 @@
 #include <boost/json/basic_parser_impl.hpp>
 #include <boost/json/serialize.hpp>
 #include <charconv>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -48,9 +49,9 @@ struct ValueBuilder {
   bool on_number_part(Text, Code&) { return true; }  // not called: the parser gets the whole text at once
   bool on_int64(int64_t number, Text, Code&) { return push(number); }
   bool on_uint64(uint64_t number, Text, Code&) { return push(number); }
-  bool on_double(double number, Text text, Code& error) {
+  bool on_double(double number, Text text, Code&) {
     if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc())
-      return error = boost::json::error::exponent_overflow, false;
+      number = std::numeric_limits<double>::quiet_NaN();
     return push(number);
   }
   bool on_bool(bool yes, Code&) { return push(yes); }
@@ -69,18 +70,33 @@ struct ValueBuilder {
   std::string chars;              // the earlier parts of a key or string
 };
 
-// Replaces the leading zeros of numbers with blanks, so that positions stay the same.
-std::string without_leading_zeros(std::string_view text) {
-  std::string out(text);
+// "-007", ".5" and "1." as JSON spells them. Any other word stays as it is.
+std::string standard_number(std::string_view word) {
+  double ignored = 0;
+  if (std::from_chars(word.data(), word.data() + word.size(), ignored).ptr != word.data() + word.size())
+    return std::string(word);
+  std::string sign = word.starts_with('-') ? "-" : "";
+  std::string digits = "0" + std::string(word.substr(sign.size()));
+  const auto is_digit = [&](size_t at) {
+    return at < digits.size() && digits[at] >= '0' && digits[at] <= '9';
+  };
+  size_t zeros = 0;
+  while (digits[zeros] == '0' && is_digit(zeros + 1)) ++zeros;
+  if (const size_t point = digits.find('.'); point != std::string::npos && !is_digit(point + 1))
+    digits.insert(point + 1, "0");
+  return fmt::format("{:>{}}", sign + digits.substr(zeros),
+                     word.size());  // blanks keep later positions the same
+}
+
+std::string with_standard_numbers(std::string_view text) {
+  std::string out;
   bool in_string = false;
-  for (size_t at = 0; at + 1 < out.size(); ++at) {
-    if (out[at] == '"') in_string = !in_string;
-    if (in_string && out[at] == '\\') ++at;
-    if (in_string || out[at] != '0' || out[at + 1] < '0' || out[at + 1] > '9') continue;
-    const size_t start = at > 0 && out[at - 1] == '-' ? at - 1 : at;
-    if (start > 0 && !std::string_view(" \t\r\n[,:").contains(out[start - 1])) continue;
-    out[at] = out[start];  // the sign
-    out[start] = ' ';
+  for (size_t at = 0; at < text.size();) {
+    const size_t word = in_string ? 0 : text.substr(at).find_first_not_of("+-0123456789.eE");
+    const std::string_view part = text.substr(at, word > 0 ? word : text[at] == '\\' ? 2 : 1);
+    if (part == "\"") in_string = !in_string;
+    out += word > 0 ? standard_number(part) : std::string(part);
+    at += part.size();
   }
   return out;
 }
@@ -95,7 +111,7 @@ Result<Value> parse(std::string_view text) {
   Code error;
   const size_t used = parser.write_some(false, text.data(), text.size(), error);
   if (!error && used == text.size()) return std::move(parser.handler().values.back());
-  if (const std::string plain = without_leading_zeros(text); plain != text) return json::parse(plain);
+  if (const std::string plain = with_standard_numbers(text); plain != text) return json::parse(plain);
   return invalid_request(fmt::format("not JSON at character {}: {}", used + 1,
                                      error ? error.message() : "text follows the value"));
 }

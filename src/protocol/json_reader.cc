@@ -1,3 +1,4 @@
+#include <cmath>
 #include <limits>
 
 #include "protocol/base64.h"
@@ -115,7 +116,8 @@ class JsonReader {
       out = T(arena_.keep_bytes(std::move(*bytes)));
       return true;
     } else if constexpr (std::is_same_v<T, double>) {
-      if (json.is_number()) return out = json.to_number<double>(), true;
+      if (json.is_number())
+        return !std::isnan(out = json.to_number<double>()) || refuse("is out of its type's range");
       out =
           text == "NaN" ? std::numeric_limits<double>::quiet_NaN() : std::numeric_limits<double>::infinity();
       if (text == "-Infinity") out = -out;
