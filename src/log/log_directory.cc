@@ -184,6 +184,11 @@ io::IoStatus LogDirectory::list() {
     TRY(read_topic_id(found));
     found_.push_back(std::move(found));
   }
+  // A killed process may have renamed a directory without the sync. If its files were removed first, a power loss could bring
+  // back the old name with a part of them.
+  if (std::ranges::any_of(found_,
+                          [](const FoundLog& log) { return log.parsed.kind == LogDirectoryKind::kDelete; }))
+    return files_.sync_dir(root_);
   return {};
 }
 

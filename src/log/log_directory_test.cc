@@ -86,6 +86,17 @@ TEST_F(DirectoryTest, ANewDirectory) {
   EXPECT_EQ(directory->meta_properties(), properties);
 }
 
+TEST_F(DirectoryTest, ARenameByAKilledProcessIsSyncedBeforeFilesAreRemoved) {
+  ASSERT_TRUE(open());
+  const std::string old_path = directory->path_of("t-0"), new_path = directory->path_of("t-0.f00-delete");
+  ASSERT_TRUE(disk->create_directories(old_path) && disk->sync_dir(kRoot));
+  ASSERT_TRUE(disk->rename(old_path, new_path));
+  disk->process_kill();
+  ASSERT_TRUE(open());
+  disk->power_loss(Loss::kEverything);
+  EXPECT_FALSE(disk->exists(old_path).value());
+}
+
 TEST_F(DirectoryTest, OneProcessAtATime) {
   ASSERT_TRUE(open());
   const auto second = LogDirectory::open(*disk, lines, {.root = kRoot});
