@@ -229,7 +229,7 @@ void Partition::when_resumed(io::Task task) {
 }
 
 void Partition::pause(io::Task idle) {
-  if (owner_.retiring()) return;  // the caller's time limit ends the move
+  if (owner_.retiring()) return;  // `idle` never runs: the partition is going away
   owner_.acquire(LogOwner::Purpose::kMove, std::move(idle));
   maintenance_.stop_cleaning();
 }
