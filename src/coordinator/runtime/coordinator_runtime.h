@@ -60,7 +60,7 @@ class CoordinatorRuntime : public ShardTable {
         from, lanes,
         [this, places, plan = std::move(plan)](size_t i, auto reply) {
           // This is already the shard's lane, so the plan runs before run() returns.
-          run<Value>(
+          this->template run<Value>(
               *places[i].lane, places[i],
               [&](S& shard, ShardOperation& operation) { return plan(shard, operation, i); },
               std::move(reply));
