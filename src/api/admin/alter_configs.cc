@@ -186,7 +186,6 @@ void handle(Services& services, Call call) {
   if (rest.resources.empty()) return reply<Response>(call, *outcomes);
 
   const auto succeed = [outcomes](Call& open, const Response& response) {
-    open.throttle(response.throttle_time_ms);
     // Kafka's controller responds in any order.
     std::map<std::pair<int8_t, std::string_view>, size_t> rows;
     for (size_t i = 0; i < response.responses.size(); ++i)

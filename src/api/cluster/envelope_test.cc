@@ -234,13 +234,14 @@ TEST_F(PassOnTest, BrokersDoTheirPartOfConfigurationsFirst) {
   EXPECT_EQ(bench.controller.changes[0].context.client_id, "client");
 }
 
-TEST_F(PassOnTest, TheControllersThrottleTimeReachesTheClient) {
+// As in Kafka, a response that the broker puts together has only the broker's own throttle time.
+TEST_F(PassOnTest, ConfigChangesDoNotReportTheControllersThrottleTime) {
   protocol::IncrementalAlterConfigsRequest request;
   request.resources.push_back(
       {.resource_type = static_cast<int8_t>(ConfigType::kTopic), .resource_name = "orders"});
   const uint64_t ticket = bench.send(request, 1);
   bench.controller.changes.at(0).succeed({.throttle_time_ms = 250});
-  EXPECT_EQ(bench.answer<protocol::IncrementalAlterConfigsResponse>(ticket, 1).throttle_time_ms, 250);
+  EXPECT_EQ(bench.answer<protocol::IncrementalAlterConfigsResponse>(ticket, 1).throttle_time_ms, 0);
 }
 
 }  // namespace
