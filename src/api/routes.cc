@@ -50,6 +50,7 @@ constexpr AccessRule on_topics_or_cluster(AclOperation operation) {
 constexpr AccessRule kBetweenNodes = AccessRule::cluster(AclOperation::kClusterAction);
 constexpr AccessRule kDescribesCluster = AccessRule::cluster(AclOperation::kDescribe);
 constexpr AccessRule kAltersCluster = AccessRule::cluster(AclOperation::kAlter);
+// The response has a topic's configurations only with DescribeConfigs on that topic.
 constexpr AccessRule kCreatesTopics = on_topics_or_cluster(AclOperation::kCreate);
 constexpr AccessRule kDeletesTopics = on_topics_or_cluster(AclOperation::kDelete);
 constexpr AccessRule kDescribesConfigs = on_config_resources(AclOperation::kDescribeConfigs);
@@ -61,7 +62,7 @@ constexpr auto broker_routes() {
   return std::to_array<Route>({
       {ApiKey::kProduce, handle_produce, AccessRule::each({{kWrite, kTransactionalId}, {kWrite, kTopic}}),
        true},
-      // A follower needs ClusterAction, whatever it may read.
+      // A follower needs ClusterAction and a consumer needs Read. Here, neither replaces the other.
       {ApiKey::kFetch, handle_fetch, AccessRule::each({{kRead, kTopic}}).or_cluster(kClusterAction)},
       {ApiKey::kListOffsets, handle_list_offsets, AccessRule::each({{kDescribe, kTopic}})},
       // Automatic creation also needs the rule of CreateTopics.
@@ -138,6 +139,7 @@ constexpr auto controller_routes() {
       {ApiKey::kAlterConfigs, handle_alter_configs, kAltersConfigs},
       {ApiKey::kCreatePartitions, handle_timed_controller_command, AccessRule::each({{kAlter, kTopic}})},
       {ApiKey::kElectLeaders, handle_timed_controller_command, kAltersCluster},
+      // A controller's loggers need ClusterAction instead.
       {ApiKey::kIncrementalAlterConfigs, handle_incremental_alter_configs, kAltersConfigs},
       {ApiKey::kAlterPartitionReassignments, handle_timed_controller_command, kAltersCluster},
       {ApiKey::kListPartitionReassignments, handle_list_partition_reassignments, kDescribesCluster},
