@@ -43,9 +43,11 @@ bool is_part_of(const std::vector<Member>& members, const ReplicaList& replicas)
   return true;
 }
 
-bool is_eligible(const ControllerView& view, const Member& member) {
+// A leader may propose a replica on the strength of a fetch that was sent before its log directory failed.
+bool is_eligible(const ControllerView& view, const PartitionRegistration& p, const Member& member) {
   const BrokerRegistration* broker = view.image.broker(member.id);
   return broker && broker->is_active() && !view.sessions.is_leaving(member.id) &&
+         (p.isr.contains(member.id) || broker->has_online_dir(p.directory_of(member.id))) &&
          (member.epoch.value == -1 || member.epoch == broker->epoch ||
           is_planted(PlantedBug::kAcceptStaleBrokerEpoch));
 }
@@ -69,7 +71,7 @@ ErrorCode check_isr(const ControllerView& view, const PartitionRegistration& p,
   if (recovery_state != 0 && recovery_state != 1) return ErrorCode::kInvalidRequest;
   if (recovery_state == 1 && (members.size() > 1 || p.recovery_state == LeaderRecoveryState::kRecovered))
     return ErrorCode::kInvalidRequest;
-  if (!std::ranges::all_of(members, [&](const Member& m) { return is_eligible(view, m); }))
+  if (!std::ranges::all_of(members, [&](const Member& m) { return is_eligible(view, p, m); }))
     return ErrorCode::kIneligibleReplica;
   return ErrorCode::kNone;
 }
