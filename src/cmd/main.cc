@@ -12,6 +12,7 @@
 #include "cli/shell/shell_commands.h"
 #include "cmd/client.h"
 #include "cmd/config_check.h"
+#include "cmd/migrate_command.h"
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
@@ -31,10 +32,12 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
                                     const std::function<cli::CommandSyntax()>& program) {
   using Args = std::span<const std::string>;
   std::vector<Subcommand> all;
-  for (const cli::ClientCommand& command : cli::all_commands())
+  std::vector<cli::ClientCommand> clients(cli::all_commands().begin(), cli::all_commands().end());
+  clients.push_back(cmd::migrate_command());
+  for (const cli::ClientCommand& command : clients)
     all.push_back({command.name, command.description,
-                   [&command](Args args) { return cmd::run_client(cmd::with_config_check(command), args); },
-                   [&command] { return cli::syntax_of(cmd::with_config_check(command)); }});
+                   [command](Args args) { return cmd::run_client(cmd::with_config_check(command), args); },
+                   [command] { return cli::syntax_of(cmd::with_config_check(command)); }});
   all.push_back({"context", cli::kContextDescription,
                  [](Args args) { return cli::run_context_command(args, std::cout, std::cerr); },
                  cli::context_syntax});

@@ -1,0 +1,61 @@
+// What `moldau migrate check` knows about a cluster and a node. Values only.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace moldau::cli {
+
+// The result of `moldau config check` for one configuration.
+struct ConfigProblems {
+  std::vector<std::string> errors, warnings;
+};
+
+struct BrokerFacts {
+  int32_t id = -1;
+  ConfigProblems config;                  // of the settings that it runs with
+  std::vector<std::string> dynamic_keys;  // set for this broker while it runs
+  bool has_token_secret = false;          // it can issue delegation tokens
+};
+
+struct AclResource {
+  int8_t type = 0, pattern_type = 0;  // as in DescribeAcls
+  std::string name;
+};
+
+struct ScramUser {
+  std::string name;
+  std::vector<int8_t> mechanisms;  // as in DescribeUserScramCredentials
+};
+
+struct GroupFacts {
+  std::string name, type, state;
+};
+
+// From a node's properties file, and the metadata log that it names.
+struct NodeFacts {
+  std::string file;
+  ConfigProblems config;
+  std::string metadata_log_dir;  // empty if the file is too broken to name one
+  bool has_metadata_log = false;
+  std::string unsupported_record;  // why the log cannot be replayed; empty if it can
+};
+
+struct MigrationFacts {
+  std::string bootstrap_server;  // for the suggested commands
+  bool uses_zookeeper = false;
+  std::map<std::string, int16_t, std::less<>> features;  // finalized levels
+  std::vector<BrokerFacts> brokers;
+  std::vector<AclResource> acl_resources;
+  std::vector<ScramUser> scram_users;
+  std::vector<std::string> tiered_topics;
+  std::vector<GroupFacts> groups;
+  std::vector<std::string> quota_entities;  // as in user=alice
+  std::vector<std::string> telemetry_subscriptions;
+  std::vector<std::string> unread;  // one message for each lookup that failed
+  std::optional<NodeFacts> node;
+};
+
+}  // namespace moldau::cli

@@ -1,0 +1,263 @@
+#include "cli/migrate/findings.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <span>
+
+#include "config/keys.h"
+#include "config/value.h"
+#include "metadata/driver/suggested_command.h"
+#include "metadata/features.h"
+
+namespace moldau::cli {
+namespace {
+
+constexpr size_t kMaxNamesInMessage = 10;
+
+std::string some_of(const std::vector<std::string>& names) {
+  const size_t shown = std::min(names.size(), kMaxNamesInMessage);
+  std::string text = fmt::format("{}", fmt::join(std::span(names).first(shown), ", "));
+  if (shown < names.size()) text += fmt::format(" and {} more", names.size() - shown);
+  return text;
+}
+
+int16_t max_supported_level(std::string_view feature) {
+  const auto found = std::ranges::find(supported_features(), feature, &SupportedFeature::name);
+  return found == supported_features().end() ? int16_t{0} : found->max_level;
+}
+
+// The options of kafka-acls.sh that select the resource; empty for a type that Kafka 4.4 lacks.
+std::string acl_selector(const AclResource& resource) {
+  constexpr int8_t kFirstType = 2, kCluster = 4, kPrefixed = 4;
+  constexpr std::string_view kOptions[] = {
+      "--topic", "--group", "--cluster", "--transactional-id", "--delegation-token", "--user-principal"};
+  if (resource.type < kFirstType || resource.type - kFirstType >= std::ssize(kOptions)) return {};
+  std::string selector(kOptions[resource.type - kFirstType]);
+  if (resource.type == kCluster) return selector;
+  selector += " " + shell_word(resource.name);
+  return resource.pattern_type == kPrefixed ? selector + " --resource-pattern-type prefixed" : selector;
+}
+
+struct GroupKind {
+  std::string_view type, feature, if_active, if_empty;
+};
+constexpr GroupKind kGroupKinds[] = {
+    {"consumer", kGroupFeature, "Restart their consumers with group.protocol=classic",
+     "Their consumers need group.protocol=classic"},
+    {"share", kShareFeature, "Stop their consumers, or move them to consumer groups",
+     "Their consumers will not work"},
+    {"streams", kStreamsFeature,
+     "Stop all instances of each application, then start them with group.protocol=classic",
+     "Their applications need group.protocol=classic"},
+};
+
+class Judge {
+ public:
+  explicit Judge(const MigrationFacts& facts) : facts_(facts) {}
+
+  Findings judge() && {
+    if (facts_.uses_zookeeper) {
+      block("zookeeper",
+            "The cluster runs in ZooKeeper mode. Migrate it to KRaft with Kafka 3.9, then check again.");
+      return std::move(found_);
+    }
+    for (const std::string& why : facts_.unread) block("incomplete", "Could not read " + why);
+    // Applications and security come before the features and settings that they depend on.
+    for (const GroupKind& kind : kGroupKinds) check_groups(kind);
+    check_tiered_topics();
+    check_acls();
+    check_scram_users();
+    check_metadata_version();
+    check_features();
+    check_configurations(&ConfigProblems::errors, found_.blockers);
+    check_configurations(&ConfigProblems::warnings, found_.warnings);
+    for (const BrokerFacts& broker : facts_.brokers) check_dynamic_keys(broker);
+    check_metadata_log();
+    check_delegation_tokens();
+    if (!facts_.quota_entities.empty())
+      warn("quotas", fmt::format("Moldau keeps client quotas, but does not enforce them: {}.",
+                                 some_of(facts_.quota_entities)));
+    if (!facts_.telemetry_subscriptions.empty())
+      warn("client_telemetry", fmt::format("Moldau collects no client telemetry for these subscriptions: {}.",
+                                           some_of(facts_.telemetry_subscriptions)));
+    return std::move(found_);
+  }
+
+ private:
+  void block(std::string check, std::string message, std::vector<std::string> commands = {}) {
+    found_.blockers.push_back({std::move(check), std::move(message), std::move(commands)});
+  }
+  void warn(std::string check, std::string message) {
+    found_.warnings.push_back({std::move(check), std::move(message), {}});
+  }
+  std::string command(std::string_view program, std::string_view arguments) const {
+    return fmt::format("{} --bootstrap-server {} {}", program, shell_word(facts_.bootstrap_server),
+                       arguments);
+  }
+
+  void check_metadata_version() {
+    const auto found = facts_.features.find(kMetadataVersionFeature);
+    const int16_t level = found == facts_.features.end() ? int16_t{0} : found->second;
+    if (is_supported(kMetadataVersionFeature, level)) return;
+    const bool too_old = level < kLeastMetadataVersion;
+    const std::string_view target =
+        find_metadata_version(too_old ? kLeastMetadataVersion : kLatestKafkaMetadataVersion)->name;
+    block("metadata_version",
+          fmt::format("metadata.version is at level {}, but Moldau supports {}. {}", level,
+                      known_metadata_version_names(),
+                      too_old ? "Upgrade to Kafka 3.3 or later, and raise it."
+                              : "Use a newer Moldau, or lower it if Kafka allows that."),
+          {command(too_old ? "moldau features upgrade" : "moldau features downgrade",
+                   fmt::format("--release-version {}", target))});
+  }
+
+  void check_features() {
+    std::vector<std::string> levels, options;
+    for (const auto& [name, level] : facts_.features) {
+      const int16_t max = max_supported_level(name);
+      if (name == kMetadataVersionFeature || level <= max) continue;
+      levels.push_back(fmt::format("{}={}", name, level));
+      options.push_back("--feature " + shell_word(fmt::format("{}={}", name, max)));
+    }
+    if (levels.empty()) return;
+    block("features", fmt::format("Moldau does not support these feature levels: {}.", some_of(levels)),
+          {command("moldau features downgrade", fmt::format("{}", fmt::join(options, " ")))});
+  }
+
+  void check_groups(const GroupKind& kind) {
+    if (max_supported_level(kind.feature) > 0) return;
+    std::vector<std::string> active, empty;
+    for (const GroupFacts& group : facts_.groups)
+      if (config::equal_any_case(group.type, kind.type))
+        (group.state == "Empty" || group.state == "Dead" ? empty : active).push_back(group.name);
+    const std::string check = fmt::format("{}_groups", kind.type);
+    if (!active.empty())
+      block(check, fmt::format("Moldau has no groups of type {}, and these have members: {}. {}.", kind.type,
+                               some_of(active), kind.if_active));
+    if (!empty.empty())
+      warn(check, fmt::format("Moldau has no groups of type {}. These have no members now: {}. {}.",
+                              kind.type, some_of(empty), kind.if_empty));
+  }
+
+  void check_tiered_topics() {
+    if (facts_.tiered_topics.empty()) return;
+    std::vector<std::string> commands;
+    commands.reserve(facts_.tiered_topics.size());
+    for (const std::string& topic : facts_.tiered_topics)
+      commands.push_back(command("kafka-configs.sh",
+                                 fmt::format("--alter --entity-type topics --entity-name {} --add-config "
+                                             "remote.storage.enable=false,remote.log.delete.on.disable=true",
+                                             shell_word(topic))));
+    block(
+        "tiered_topics",
+        fmt::format("Moldau cannot read the remote segments of these topics: {}. Turning tiered storage off "
+                    "DELETES those segments, so first copy the records that you need to another topic.",
+                    some_of(facts_.tiered_topics)),
+        std::move(commands));
+  }
+
+  void check_acls() {
+    if (facts_.acl_resources.empty()) return;
+    std::vector<std::string> names, commands;
+    for (const AclResource& resource : facts_.acl_resources) {
+      names.push_back(resource.name);
+      if (const std::string selector = acl_selector(resource); !selector.empty())
+        commands.push_back(command("kafka-acls.sh", "--remove --force " + selector));
+    }
+    // Removing ACLs needs a permission on the cluster, so those ACLs go last.
+    std::ranges::stable_partition(commands, [](const std::string& c) { return !c.ends_with(" --cluster"); });
+    block("acls",
+          fmt::format(
+              "Moldau has no access control, and does not start with ACLs. These resources have some: {}. "
+              "Set allow.everyone.if.no.acl.found=true on all nodes before you remove them, or Kafka "
+              "denies access. Afterwards, every client may do everything.",
+              some_of(names)),
+          std::move(commands));
+  }
+
+  void check_scram_users() {
+    if (facts_.scram_users.empty()) return;
+    std::vector<std::string> names, commands;
+    for (const ScramUser& user : facts_.scram_users) {
+      names.push_back(user.name);
+      for (const int8_t mechanism : user.mechanisms)
+        commands.push_back(
+            command("kafka-configs.sh",
+                    fmt::format("--alter --entity-type users --entity-name {} --delete-config SCRAM-SHA-{}",
+                                shell_word(user.name), mechanism == 1 ? 256 : 512)));
+    }
+    block("scram_users",
+          fmt::format(
+              "Moldau has no SASL, and does not start with SCRAM credentials. These users have some: {}. "
+              "Move their clients to a PLAINTEXT listener before you delete them.",
+              some_of(names)),
+          std::move(commands));
+  }
+
+  // Nodes usually share most settings, so each message appears once, with all its sources.
+  void check_configurations(std::vector<std::string> ConfigProblems::*kind, std::vector<Finding>& into) {
+    std::map<std::string, std::vector<std::string>> sources;
+    if (facts_.node)
+      for (const std::string& message : facts_.node->config.*kind)
+        sources[message].push_back(facts_.node->file);
+    for (const BrokerFacts& broker : facts_.brokers)
+      for (const std::string& message : broker.config.*kind)
+        sources[message].push_back(fmt::format("broker {}", broker.id));
+    for (const auto& [message, where] : sources)
+      into.push_back({"configuration", fmt::format("{}: {}", some_of(where), message), {}});
+  }
+
+  void check_dynamic_keys(const BrokerFacts& broker) {
+    for (const std::string& name : broker.dynamic_keys) {
+      const config::Key* key = config::find(config::broker_keys(), name);
+      if (!key || key->effect != config::Effect::kAtStart) continue;
+      block("dynamic_configuration",
+            fmt::format(
+                "Broker {} has a dynamic value of {}, but Moldau reads that key only from the file. Put "
+                "the value into the file and restart the broker, then delete the dynamic one.",
+                broker.id, name),
+            {command("moldau config alter", fmt::format("broker {} --delete {}", broker.id, name))});
+    }
+  }
+
+  void check_metadata_log() {
+    if (!facts_.node || facts_.node->metadata_log_dir.empty()) return;
+    const NodeFacts& node = *facts_.node;
+    if (!node.unsupported_record.empty()) {
+      block(
+          "metadata_log",
+          fmt::format("Moldau cannot replay the metadata in {} ({}). Deleted ACLs, SCRAM credentials and "
+                      "delegation tokens count until the node's next snapshot. Wait for that "
+                      "(metadata.log.max.snapshot.interval.ms, by default an hour), or restart Kafka with a "
+                      "lower value.",
+                      node.metadata_log_dir, node.unsupported_record));
+    } else if (!node.has_metadata_log) {
+      warn("metadata_log",
+           fmt::format("{} has no readable metadata log, so none was checked. Run this command "
+                       "on the node's machine, as Kafka's user.",
+                       node.metadata_log_dir));
+    }
+  }
+
+  void check_delegation_tokens() {
+    if (std::ranges::none_of(facts_.brokers, &BrokerFacts::has_token_secret)) return;
+    warn("delegation_tokens",
+         "The brokers can issue delegation tokens, and Moldau does not start if any exists. Kafka lists them "
+         "only "
+         "on a secure listener (kafka-delegation-tokens.sh --describe); --config finds them in the metadata "
+         "log.");
+  }
+
+  const MigrationFacts& facts_;
+  Findings found_;
+};
+
+}  // namespace
+
+Findings judge_migration(const MigrationFacts& facts) {
+  return Judge(facts).judge();
+}
+
+}  // namespace moldau::cli

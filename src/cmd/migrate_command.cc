@@ -1,0 +1,53 @@
+#include "cmd/migrate_command.h"
+
+#include <unistd.h>
+
+#include "cli/migrate/migrate_actions.h"
+#include "cmd/read_node_options.h"
+#include "config/value.h"
+#include "io/posix/posix_file_system.h"
+#include "metadata/driver/stored_metadata.h"
+
+namespace moldau::cmd {
+namespace {
+
+cli::ConfigProblems problems_of(const server::CheckedOptions& checked) {
+  cli::ConfigProblems problems{checked.errors, checked.options.warnings};
+  // Moldau would start, as it does not know the key, but ZooKeeper would no longer get the metadata.
+  const auto migrating = checked.options.given.find("zookeeper.metadata.migration.enable");
+  if (migrating != checked.options.given.end() && config::parse_boolean(migrating->second) == true)
+    problems.errors.emplace_back(
+        "zookeeper.metadata.migration.enable=true: finalize the migration from ZooKeeper first");
+  return problems;
+}
+
+cli::ConfigProblems check_running_settings(config::Properties settings) {
+  return problems_of(server::check_node_options(std::move(settings)));
+}
+
+cli::NodeFacts read_node_facts(const std::string& file) {
+  NodeConfiguration configuration{.file = file};
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    configuration.environment.emplace_back(*variable);
+  const server::CheckedOptions checked = check_node_configuration(configuration);
+  cli::NodeFacts node{file, problems_of(checked), checked.options.metadata_log_dir};
+  if (node.metadata_log_dir.empty()) return node;
+  io::PosixFileSystem files;
+  if (const auto stored = read_stored_metadata(files, node.metadata_log_dir))
+    node.has_metadata_log = !stored->features.empty();
+  else
+    node.unsupported_record = stored.error().message;
+  return node;
+}
+
+void add_migrate_actions_with_checks(cli::CommandLine& line) {
+  cli::add_migrate_actions(line, {check_running_settings, read_node_facts});
+}
+
+}  // namespace
+
+cli::ClientCommand migrate_command() {
+  return {"migrate", "check that a Kafka cluster can move to Moldau", add_migrate_actions_with_checks};
+}
+
+}  // namespace moldau::cmd
