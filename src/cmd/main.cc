@@ -10,6 +10,7 @@
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
 #include "cli/shell/shell_commands.h"
+#include "cli/txn/txn_command.h"
 #include "cmd/client.h"
 #include "cmd/config_check.h"
 #include "cmd/migrate_command.h"
@@ -33,6 +34,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   using Args = std::span<const std::string>;
   std::vector<Subcommand> all;
   std::vector<cli::ClientCommand> clients(cli::all_commands().begin(), cli::all_commands().end());
+  clients.push_back(cli::txn_command());
   clients.push_back(cmd::migrate_command());
   for (const cli::ClientCommand& command : clients)
     all.push_back({command.name, command.description,
