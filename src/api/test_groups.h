@@ -32,6 +32,8 @@ class TestGroups final : public ports::GroupsPort {
   MOLDAU_TEST_GROUP_CALL(describe, DescribeGroups, descriptions)
   MOLDAU_TEST_GROUP_CALL(remove, DeleteGroups, deletions)
   MOLDAU_TEST_GROUP_CALL(list, ListGroups, listings)
+  MOLDAU_TEST_GROUP_CALL(consumer_heartbeat, ConsumerGroupHeartbeat, consumer_heartbeats)
+  MOLDAU_TEST_GROUP_CALL(describe_consumers, ConsumerGroupDescribe, consumer_descriptions)
 #undef MOLDAU_TEST_GROUP_CALL
 };
 

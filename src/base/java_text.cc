@@ -52,6 +52,12 @@ size_t java_length(std::string_view utf8) {
   return units;
 }
 
+std::u16string java_chars(std::string_view utf8) {
+  std::u16string units;
+  each_unit(utf8, [&](uint16_t unit) { units += static_cast<char16_t>(unit); });
+  return units;
+}
+
 int32_t java_hash_code(std::string_view utf8) {
   uint32_t hash = 0;
   each_unit(utf8, [&](uint16_t unit) { hash = 31 * hash + unit; });

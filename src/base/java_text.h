@@ -11,6 +11,8 @@ namespace moldau {
 
 // String.length().
 size_t java_length(std::string_view utf8);
+// String.toCharArray().
+std::u16string java_chars(std::string_view utf8);
 // String.hashCode().
 int32_t java_hash_code(std::string_view utf8);
 // Which of the partitions of a coordinator's topic keeps what has this id; `partitions` is at least 1.

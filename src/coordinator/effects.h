@@ -54,7 +54,20 @@ struct NewStaticMember {
   bool can_skip_assignment = false;  // JoinGroup v9 (KIP-814)
   std::optional<std::string> leader_before;
 };
-using Storing = std::variant<NewGroup, NewAssignment, NewStaticMember>;
+// Records of a consumer group that a classic member's JoinGroup waits for, or that turn the group into a classic one.
+struct ConsumerGroupWrite {
+  struct Join {
+    CallId call;
+    std::string member_id;
+    int32_t generation;
+    std::string protocol;
+  };
+  std::string group;
+  std::optional<Join> join;
+  bool downgrades = false;
+  std::string rebalance_cause;  // empty: the classic group is stable
+};
+using Storing = std::variant<NewGroup, NewAssignment, NewStaticMember, ConsumerGroupWrite>;
 
 struct Effects : ShardWrite {
   std::optional<Storing> storing;

@@ -19,10 +19,20 @@ std::string lower(std::string_view text) {
 }  // namespace
 
 Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>> GroupShard::list(
-    const std::vector<std::string>& states) const {
+    const std::vector<std::string>& states, GroupTypes types) const {
   Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>> out;
+  const auto is_wanted = [&](std::string_view state) {
+    return states.empty() || std::ranges::find(states, lower(state)) != states.end();
+  };
+  for (const auto& [id, group] : consumers_.all()) {
+    if (!types.consumer || !is_wanted(name_of(group.state()))) continue;
+    out.response.push_back({.group_id = out.arena.keep(id),
+                            .protocol_type = "consumer",
+                            .group_state = name_of(group.state()),
+                            .group_type = "consumer"});
+  }
   for (const auto& [id, group] : groups_) {
-    if (!states.empty() && std::ranges::find(states, lower(name_of(group.state()))) == states.end()) continue;
+    if (!types.classic || !is_wanted(name_of(group.state()))) continue;
     out.response.push_back({.group_id = out.arena.keep(id),
                             .protocol_type = out.arena.keep(group.protocol_type().value_or("")),
                             .group_state = name_of(group.state()),
@@ -39,7 +49,8 @@ protocol::DescribeGroupsResponse::DescribedGroup GroupShard::describe(std::strin
   out.group_state = "Dead";
   if (version >= kFirstThatKnowsGroupIdNotFound) {
     out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
-    out.error_message = arena.keep("Group " + std::string(group) + " not found.");
+    out.error_message = arena.keep("Group " + std::string(group) +
+                                   (consumers_.find(group) ? " is not a classic group." : " not found."));
   }
   return out;
 }
@@ -48,11 +59,11 @@ protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(
     std::string_view group, Effects& out, const GroupClient& client) const {
   protocol::DeleteGroupsResponse::DeletableGroupResult result;
   result.group_id = group;
-  const ClassicGroup* found = find(group);
+  const AnyGroup found = find_any(group);
   ErrorCode error = ErrorCode::kNone;
   if (!found)
     error = ErrorCode::kGroupIdNotFound;
-  else if (!found->is(GroupState::kEmpty))
+  else if (!found.is_empty())
     error = ErrorCode::kNonEmptyGroup;
   result.error_code = static_cast<int16_t>(error);
   if (error != ErrorCode::kNone) return result;
@@ -69,7 +80,7 @@ protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(
       out.records.push_back(offset_tombstone(group, topic, partition));
   });
   out.events.push_back(group_deleted(group, out.records.size() - before, client));
-  out.records.push_back(group_tombstone(group));
+  add_group_tombstones(found, out.records);
   return result;
 }
 

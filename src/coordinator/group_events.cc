@@ -60,6 +60,31 @@ GroupEvent rebalance_completed(const ClassicGroup& group) {
   return {GroupEvent::Kind::kRebalanceCompleted, std::move(text)};
 }
 
+std::string cause_text(const consumer::RebalanceCause& cause) {
+  if (!cause.member) return cause.action;
+  return fmt::format("member {} ({}) {}", in_quotes(cause.member_id),
+                     client_text(cause.member->client_id, cause.member->client_host), cause.action);
+}
+
+GroupEvent rebalance_started(const consumer::ConsumerGroup& group, const consumer::RebalanceCause& cause) {
+  return {GroupEvent::Kind::kRebalanceStarted,
+          fmt::format("group {} started a rebalance to epoch {}: {}", in_quotes(group.id()), group.epoch(),
+                      cause_text(cause))};
+}
+
+GroupEvent rebalance_completed(const consumer::ConsumerGroup& group, std::string_view assignor) {
+  std::string text = fmt::format("group {} completed a rebalance: epoch {} has {}", in_quotes(group.id()),
+                                 group.epoch(), counted(group.size(), "member"));
+  if (group.size() > 0) text += ", assignor " + in_quotes(assignor);
+  return {GroupEvent::Kind::kRebalanceCompleted, std::move(text)};
+}
+
+GroupEvent group_converted(std::string_view group, std::string_view protocol, size_t members) {
+  return {GroupEvent::Kind::kRebalanceStarted,
+          fmt::format("group {} was converted to a {} group with {}", in_quotes(group), protocol,
+                      counted(members, "member"))};
+}
+
 GroupEvent members_removed(const ClassicGroup& group, std::string_view cause) {
   return {GroupEvent::Kind::kMembersRemoved,
           fmt::format("group {} removed members during the rebalance at generation {}: {}",

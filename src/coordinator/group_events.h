@@ -11,6 +11,10 @@ namespace moldau {
 class ClassicGroup;
 struct ClassicMember;
 struct GroupClient;
+namespace consumer {
+class ConsumerGroup;
+struct RebalanceCause;
+}  // namespace consumer
 
 struct GroupEvent {
   // Each kind has its own rate limit, so that a storm of rebalances hides no deletion.
@@ -27,11 +31,15 @@ std::string member_cause(const ClassicMember& member, std::string_view action,
 // The same for `count` members, of which only the first is named.
 std::string members_cause(const ClassicMember& first, size_t count, std::string_view action,
                           std::optional<std::string_view> client_reason = std::nullopt);
+std::string cause_text(const consumer::RebalanceCause& cause);
 
 // ---- events
 
 GroupEvent rebalance_started(const ClassicGroup& group, std::string_view cause);
 GroupEvent rebalance_completed(const ClassicGroup& group);  // the group is Stable or Empty
+GroupEvent rebalance_started(const consumer::ConsumerGroup& group, const consumer::RebalanceCause& cause);
+GroupEvent rebalance_completed(const consumer::ConsumerGroup& group, std::string_view assignor);
+GroupEvent group_converted(std::string_view group, std::string_view protocol, size_t members);
 GroupEvent members_removed(const ClassicGroup& group, std::string_view cause);
 GroupEvent group_deleted(std::string_view group, size_t offsets, const GroupClient& client);
 GroupEvent offsets_deleted(std::string_view group, size_t offsets, const GroupClient& client);

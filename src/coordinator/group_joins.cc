@@ -55,9 +55,13 @@ Effects GroupShard::join(const JoinRequest& request, const GroupClient& client, 
       request.session_timeout_ms > options_.max_session_timeout_ms)
     return refuse(request.member_id, ErrorCode::kInvalidSessionTimeout);
 
+  const consumer::ConsumerGroup* consumers = consumers_.find(request.group_id);
+  if (consumers && consumers->size() > 0)
+    return join_consumers(*consumers, request, client, call, fresh, now);
   ClassicGroup* group = find(request.group_id);
   if (!group && !unknown) return refuse(request.member_id, ErrorCode::kUnknownMemberId);
   if (!group) {
+    if (consumers) consumer::add_tombstones(*consumers, out.records);
     group = &groups_.emplace(std::string(request.group_id), ClassicGroup(std::string(request.group_id)))
                  .first->second;
     group->move_to(GroupState::kEmpty, now.wall_ms);

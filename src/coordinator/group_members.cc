@@ -1,6 +1,7 @@
 // What members of a generation do: SyncGroup, Heartbeat, LeaveGroup.
 #include <utility>
 
+#include "coordinator/consumer/classic_members.h"
 #include "coordinator/group_replies.h"
 #include "coordinator/group_shard.h"
 
@@ -13,13 +14,15 @@ bool contradicts(const std::optional<std::string_view>& said, const std::optiona
 
 }  // namespace
 
-Effects GroupShard::sync(const protocol::SyncGroupRequest& request, CallId call) {
+Effects GroupShard::sync(const protocol::SyncGroupRequest& request, CallId call, Moment now) {
   Effects out;
   const auto refuse = [&](ErrorCode error) {
     out.syncs.push_back(sync_error(call, error));
     return std::move(out);
   };
   if (request.group_id.empty()) return refuse(ErrorCode::kInvalidGroupId);
+  if (const auto* consumers = consumers_.find(request.group_id))
+    return sync_consumers(*consumers, request, call, now);
   ClassicGroup* group = find(request.group_id);
   if (!group || group->is(GroupState::kEmpty)) return refuse(ErrorCode::kUnknownMemberId);
   if (const ErrorCode error = group->validate(request.member_id, request.group_instance_id);
@@ -85,6 +88,8 @@ void GroupShard::answer_syncs(ClassicGroup& group, ErrorCode error, Moment now, 
 
 ErrorCode GroupShard::heartbeat(const protocol::HeartbeatRequest& request, Moment now) {
   if (request.group_id.empty()) return ErrorCode::kInvalidGroupId;
+  if (const auto* consumers = consumers_.find(request.group_id))
+    return consumer::classic_heartbeat(consumers_, *consumers, request, now.now);
   ClassicGroup* group = find(request.group_id);
   if (!group) return ErrorCode::kUnknownMemberId;
   if (const ErrorCode error = group->validate(request.member_id, request.group_instance_id);
@@ -100,6 +105,11 @@ Outcome<protocol::LeaveGroupResponse> GroupShard::leave(const protocol::LeaveGro
   Outcome<protocol::LeaveGroupResponse> out;
   if (request.group_id.empty()) {
     out.response.error_code = static_cast<int16_t>(ErrorCode::kInvalidGroupId);
+    return out;
+  }
+  if (const auto* consumers = consumers_.find(request.group_id)) {
+    if (const auto departure = consumer::classic_leave(*consumers, request, out.response))
+      remove_consumers(*departure, now, out.effects);
     return out;
   }
   ClassicGroup* group = find(request.group_id);

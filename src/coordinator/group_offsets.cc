@@ -38,41 +38,45 @@ void fill(const CommittedOffset& from, protocol::OffsetFetchResponse::OffsetFetc
 
 // ---- committing
 
-// Also keeps the session of a member that commits.
-ErrorCode GroupShard::check_commit(const protocol::OffsetCommitRequest& request, const GroupClient& client,
-                                   Moment now) {
-  const int32_t generation = request.generation_id_or_member_epoch;
-  ClassicGroup* group = find(request.group_id);
+Result<consumer::CommitPermit> GroupShard::permit_commit(const consumer::Committer& committer, Moment now) {
+  ClassicGroup* group = find(committer.group_id);
   if (!group) {
+    if (const auto* consumers = consumers_.find(committer.group_id))
+      return consumer::permit_commit(*consumers, committer);
     // A consumer without membership, or an administrator: a group is made for the offsets.
-    if (generation < 0) return ErrorCode::kNone;
-    return client.version >= kFirstCommitWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
-                                                             : ErrorCode::kIllegalGeneration;
+    if (committer.epoch < 0) return {};
+    return fail(committer.version >= kFirstCommitWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
+                                                                     : ErrorCode::kIllegalGeneration);
   }
-  if (generation < 0 && group->is(GroupState::kEmpty)) return ErrorCode::kNone;
-  if (generation >= 0 || !request.member_id.empty() || request.group_instance_id) {
-    if (const ErrorCode error = group->validate(request.member_id, request.group_instance_id);
+  if (committer.epoch < 0 && group->is(GroupState::kEmpty)) return {};
+  if (committer.epoch >= 0 || !committer.member_id.empty() || committer.instance_id) {
+    if (const ErrorCode error = group->validate(committer.member_id, committer.instance_id);
         error != ErrorCode::kNone)
-      return error;
-    if (generation != group->generation()) return ErrorCode::kIllegalGeneration;
+      return fail(error);
+    if (committer.epoch != group->generation()) return fail(ErrorCode::kIllegalGeneration);
   } else {
-    return ErrorCode::kUnknownMemberId;  // others are members
+    return fail(ErrorCode::kUnknownMemberId);  // others are members
   }
   // Its partitions may belong to another member by now.
-  if (group->is(GroupState::kCompletingRebalance)) return ErrorCode::kRebalanceInProgress;
-  if (const ClassicMember* member = group->member(request.member_id))
+  if (group->is(GroupState::kCompletingRebalance)) return fail(ErrorCode::kRebalanceInProgress);
+  if (const ClassicMember* member = group->member(committer.member_id))
     expect_heartbeat(*group, member->id, member->session_timeout_ms, now);
-  return ErrorCode::kNone;
+  return {};
 }
 
 Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::OffsetCommitRequest& request,
                                                            const GroupClient& client, Moment now,
                                                            const std::vector<Uuid>& deleted_topics) {
+  const auto refuse = [&](ErrorCode error) {
+    Outcome<protocol::OffsetCommitResponse> refused;
+    fail_all(request, error, refused.response);
+    return refused;
+  };
+  const auto permit = permit_commit({request.group_id, request.member_id, request.group_instance_id,
+                                     request.generation_id_or_member_epoch, client.version},
+                                    now);
+  if (!permit) return refuse(permit.error().code);
   Outcome<protocol::OffsetCommitResponse> out;
-  if (const ErrorCode error = check_commit(request, client, now); error != ErrorCode::kNone) {
-    fail_all(request, error, out.response);
-    return out;
-  }
   out.effects.replay = true;
   for (const auto& topic : request.topics) {
     auto& answered = out.response.topics.emplace_back();
@@ -84,7 +88,11 @@ Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::Offse
                             std::cmp_greater(java_length(metadata), options_.offset_metadata_max_length);
       const ErrorCode error = too_long ? ErrorCode::kOffsetMetadataTooLarge : ErrorCode::kNone;
       answered.partitions.push_back({p.partition_index, static_cast<int16_t>(error)});
-      if (too_long || std::ranges::binary_search(deleted_topics, topic.topic_id)) continue;
+      if (too_long) continue;
+      if (const ErrorCode stale = permit->check({topic.topic_id, PartitionId(p.partition_index)});
+          stale != ErrorCode::kNone)
+        return refuse(stale);
+      if (std::ranges::binary_search(deleted_topics, topic.topic_id)) continue;
       protocol::OffsetCommitValue value;
       value.offset = p.committed_offset;
       value.leader_epoch = p.committed_leader_epoch;
@@ -106,8 +114,12 @@ protocol::OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
     Arena& arena) const {
   protocol::OffsetFetchResponse::OffsetFetchResponseGroup out;
   out.group_id = request.group_id;
-  const OffsetStore::Topics* committed =
-      find(request.group_id) ? offsets_.of_group(request.group_id) : nullptr;
+  const AnyGroup group = find_any(request.group_id);
+  if (group.consumer)
+    out.error_code = static_cast<int16_t>(
+        consumer::check_offset_fetch(*group.consumer, request.member_id, request.member_epoch));
+  if (out.error_code != 0) return out;
+  const OffsetStore::Topics* committed = group ? offsets_.of_group(request.group_id) : nullptr;
   const auto answer = [&](std::string_view topic, int32_t partition, const CommittedOffset* offset,
                           auto& partitions) {
     auto& p = partitions.emplace_back();
@@ -152,16 +164,16 @@ Outcome<protocol::OffsetDeleteResponse> GroupShard::delete_offsets(
     return std::move(out);
   };
   if (request.group_id.empty()) return refuse(ErrorCode::kInvalidGroupId);
-  const ClassicGroup* group = find(request.group_id);
+  const AnyGroup group = find_any(request.group_id);
   if (!group) return refuse(ErrorCode::kGroupIdNotFound);
   // Of members that aren't consumers nobody knows what they read.
-  if (!group->is(GroupState::kEmpty) && !group->uses_consumer_protocol())
+  if (group.classic && !group.is_empty() && !group.classic->uses_consumer_protocol())
     return refuse(ErrorCode::kNonEmptyGroup);
   out.effects.replay = true;
   for (const auto& topic : request.topics) {
     auto& answered = out.response.topics.emplace_back();
     answered.name = topic.name;
-    const bool subscribed = group->is_subscribed_to(topic.name);
+    const bool subscribed = group.is_subscribed_to(topic.name);
     for (const auto& p : topic.partitions) {
       auto& answer = answered.partitions.emplace_back();
       answer.partition_index = p.partition_index;
@@ -197,15 +209,14 @@ Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
 // ---- expiry
 
 // True: nothing is left of the group's offsets.
-bool GroupShard::expire_group_offsets(const ClassicGroup& group, WallMs now,
-                                      std::vector<GroupRecord>& records) const {
+bool GroupShard::expire_group_offsets(AnyGroup group, WallMs now, std::vector<GroupRecord>& records) const {
   const OffsetStore::Topics* committed = offsets_.of_group(group.id());
   if (!committed) return !offsets_.has_pending(group.id());
-  const bool empty = group.is(GroupState::kEmpty);
+  const ClassicGroup* classic = group.classic;
   const bool since_commit =
-      !group.protocol_type() ||
-      (group.is(GroupState::kStable) && group.uses_consumer_protocol() && group.subscribed_topics());
-  if (!since_commit && !empty) return false;
+      !classic || !classic->protocol_type() ||
+      (classic->is(GroupState::kStable) && classic->uses_consumer_protocol() && classic->subscribed_topics());
+  if (!since_commit && !group.is_empty()) return false;
   bool all = true;
   for (const auto& [topic, partitions] : *committed) {
     if (group.is_subscribed_to(topic)) {
@@ -215,7 +226,7 @@ bool GroupShard::expire_group_offsets(const ClassicGroup& group, WallMs now,
     for (const auto& [partition, offset] : partitions) {
       // The retention begins when the last member has left, or with the commit where there are none to leave.
       const WallMs since =
-          since_commit ? offset.committed_ms : group.state_since().value_or(offset.committed_ms);
+          since_commit ? offset.committed_ms : classic->state_since().value_or(offset.committed_ms);
       const bool expired = offset.expires_ms != -1 ? now >= offset.expires_ms
                                                    : ms_between(since, now) >= options_.offsets_retention_ms;
       if (expired && !offsets_.is_pending(group.id(), topic, partition))
@@ -231,18 +242,16 @@ bool GroupShard::expire_group_offsets(const ClassicGroup& group, WallMs now,
 bool GroupShard::expire_some_offsets(Moment now, Effects& out) {
   out.atomic = false;
   out.replay = true;
-  auto at = groups_.lower_bound(expired_up_to_);
-  for (int looked_at = 0; at != groups_.end() && looked_at < kGroupsPerExpiry; ++at, ++looked_at) {
-    const ClassicGroup& group = at->second;
+  AnyGroup group = first_group(expired_up_to_);
+  for (int looked_at = 0; group && looked_at < kGroupsPerExpiry; group = next_group(group), ++looked_at) {
     const size_t before = out.records.size();
-    const bool removed =
-        expire_group_offsets(group, now.wall_ms, out.records) && group.is(GroupState::kEmpty);
+    const bool removed = expire_group_offsets(group, now.wall_ms, out.records) && group.is_empty();
     if (const size_t expired = out.records.size() - before; expired > 0 || removed)
       out.events.push_back(offsets_expired(group.id(), expired, removed));
-    if (removed) out.records.push_back(group_tombstone(group.id()));
+    if (removed) add_group_tombstones(group, out.records);
   }
-  expired_up_to_ = at == groups_.end() ? std::string() : at->first;
-  return at == groups_.end();
+  expired_up_to_ = group ? group.id() : std::string();
+  return !group;
 }
 
 }  // namespace moldau

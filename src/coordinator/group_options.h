@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "base/time.h"
+#include "coordinator/consumer/consumer_options.h"
 
 namespace moldau {
 
@@ -14,6 +15,7 @@ struct GroupOptions {
   int32_t offset_metadata_max_length = 4096;  // offset.metadata.max.bytes; in UTF-16 units, as in Kafka
   int64_t offsets_retention_ms = int64_t{10080} * 60'000;      // offsets.retention.minutes
   Duration offsets_check_interval = std::chrono::minutes(10);  // offsets.retention.check.interval.ms
+  consumer::Options consumer;
 };
 
 // How long a member that has no id yet may wait for its first join to be answered. It can't heartbeat, and its connection

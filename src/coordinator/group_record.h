@@ -35,7 +35,7 @@ struct GroupRecordView {
   protocol::GroupMetadataKey key;
   std::optional<protocol::GroupMetadataValue> value;
 };
-struct OtherRecord {  // of a kind that we don't use: other group types, or newer than we are
+struct OtherRecord {  // of another type of group; coordinator/consumer decodes those of consumer groups
   int16_t type;
 };
 using AnyGroupRecord = std::variant<OffsetRecordView, GroupRecordView, OtherRecord>;

@@ -7,12 +7,12 @@ namespace moldau {
 GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_t max_items) {
   GroupSamples out;
   size_t items = 0;
-  auto at = shard.groups().lower_bound(from);
-  for (; at != shard.groups().end() && items < max_items; ++at, ++items) {
+  AnyGroup at = shard.first_group(from);
+  for (; at && items < max_items; at = shard.next_group(at), ++items) {
     GroupSample& group = out.groups.emplace_back();
-    group.id = at->first;
-    group.members = static_cast<int64_t>(at->second.size());
-    const OffsetStore::Topics* topics = shard.offsets().of_group(at->first);
+    group.id = at.id();
+    group.members = static_cast<int64_t>(at.size());
+    const OffsetStore::Topics* topics = shard.offsets().of_group(at.id());
     if (!topics) continue;
     for (const auto& [name, partitions] : *topics) {
       GroupSample::Topic& topic = group.topics.emplace_back();
@@ -27,7 +27,7 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
       items += partitions.size();
     }
   }
-  if (at != shard.groups().end()) out.next = at->first;
+  if (at) out.next = at.id();
   return out;
 }
 

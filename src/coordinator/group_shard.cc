@@ -7,6 +7,11 @@
 
 namespace moldau {
 
+void add_group_tombstones(AnyGroup group, std::vector<GroupRecord>& records) {
+  if (group.consumer) return consumer::add_tombstones(*group.consumer, records);
+  records.push_back(group_tombstone(group.id()));
+}
+
 ClassicGroup* GroupShard::find(std::string_view group) {
   const auto at = groups_.find(group);
   return at == groups_.end() ? nullptr : &at->second;
@@ -17,6 +22,14 @@ const ClassicGroup* GroupShard::find(std::string_view group) const {
   return at == groups_.end() ? nullptr : &at->second;
 }
 
+AnyGroup GroupShard::first_group(std::string_view from) const {
+  const auto classic = groups_.lower_bound(from);
+  const auto consumer = consumers_.all().lower_bound(from);
+  if (consumer != consumers_.all().end() && (classic == groups_.end() || consumer->first < classic->first))
+    return {.consumer = &consumer->second};
+  return {.classic = classic == groups_.end() ? nullptr : &classic->second};
+}
+
 // ---- replay
 
 Status GroupShard::replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId producer) {
@@ -24,7 +37,7 @@ Status GroupShard::replay(Bytes key, std::optional<Bytes> value, Offset offset, 
   if (const auto* o = std::get_if<OffsetRecordView>(&record)) {
     if (o->value) {
       // Offsets without a group are those of a simple consumer, which has no membership: a group is made for it.
-      groups_.try_emplace(std::string(o->key.group), std::string(o->key.group));
+      if (!find_any(o->key.group)) groups_.try_emplace(std::string(o->key.group), std::string(o->key.group));
       offsets_.put(o->key, *o->value, offset, producer);
     } else {
       offsets_.remove(o->key);
@@ -32,9 +45,22 @@ Status GroupShard::replay(Bytes key, std::optional<Bytes> value, Offset offset, 
   } else if (const auto* g = std::get_if<GroupRecordView>(&record)) {
     const auto at = groups_.find(g->key.group);
     if (at != groups_.end()) groups_.erase(at);
+    consumers_.erase(g->key.group);
     if (g->value)
       groups_.emplace(std::string(g->key.group), ClassicGroup::from_record(g->key.group, *g->value));
+  } else {
+    return replay_consumer_record(std::get<OtherRecord>(record).type, key, value);
   }
+  return {};
+}
+
+Status GroupShard::replay_consumer_record(int16_t type, Bytes key, std::optional<Bytes> value) {
+  TRY_ASSIGN(const auto change, consumer::decode_record(type, key, value));
+  if (!change) return {};
+  // After compaction a group's offsets can come first, and have created a classic group.
+  if (const auto at = groups_.find(change->group); at != groups_.end() && change->creates_group)
+    groups_.erase(at);
+  consumers_.replay(*change);
   return {};
 }
 
@@ -47,6 +73,7 @@ Effects GroupShard::loaded(Moment now) {
     if (group.size() > static_cast<size_t>(options_.max_size))
       prepare_rebalance(group, "it has more members than group.max.size", now, out);
   }
+  for (const auto& [id, group] : consumers_.all()) consumers_.start_timers(group, now.now);
   deadlines_.set({Timer::kOffsets, {}, {}}, now.now + options_.offsets_check_interval);
   return out;
 }
@@ -70,7 +97,13 @@ void GroupShard::forget_heartbeat(const ClassicGroup& group, std::string_view me
   deadlines_.cancel({Timer::kHeartbeat, group.id(), std::string(member_id)});
 }
 
+std::optional<Instant> GroupShard::next_deadline() const {
+  const auto classic = deadlines_.next(), consumer = consumers_.next_deadline();
+  return classic && (!consumer || *classic <= *consumer) ? classic : consumer;
+}
+
 Effects GroupShard::expire(Moment now) {
+  if (next_deadline() != deadlines_.next()) return expire_consumers(now);
   Effects out;
   const std::optional<Deadline> due = deadlines_.take_due(now.now);
   if (!due) return out;
@@ -96,10 +129,14 @@ Effects GroupShard::stored(const Storing& what, ErrorCode error, Moment now) {
     return assignment_stored(*assignment, error, now);
   if (const auto* member = std::get_if<NewStaticMember>(&what))
     return static_member_stored(*member, error, now);
+  if (const auto* write = std::get_if<ConsumerGroupWrite>(&what))
+    return consumer_write_stored(*write, error, now);
   // A group whose first record isn't there doesn't exist; whoever made it begins anew.
   Effects out;
-  if (error != ErrorCode::kNone) {
-    const NewGroup& made = std::get<NewGroup>(what);
+  const NewGroup& made = std::get<NewGroup>(what);
+  if (error == ErrorCode::kNone) {
+    consumers_.erase(made.group);  // an empty consumer group that it replaces
+  } else {
     const auto at = groups_.find(made.group);
     ASSERT(at != groups_.end(), "it was made by the operation that has just failed");
     for (const auto& [id, member] : at->second.members()) forget_heartbeat(at->second, id);

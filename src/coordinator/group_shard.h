@@ -2,13 +2,15 @@
 // no socket.
 //
 // What has to survive is in records: an operation plans them, the owner appends them, and only then they count (effects.h).
-// Membership between two generations isn't recorded: it lives in ClassicGroup, and its loss costs a rebalance.
+// Membership between two generations isn't recorded: it lives in ClassicGroup, and its loss costs a rebalance. All of a consumer
+// group (KIP-848) is recorded; coordinator/consumer has its rules.
 //
 // Invariants
 //   GS1  a committed offset, a group's removal: changed by replay() only
 //   GS2  what a shard has after a replay of its log is what it had when that was written, membership aside
 //   GS3  every call that was parked is answered by exactly one reply, unless its shard goes first: then its owner answers it
 //   GS4  a member that isn't being waited for has a deadline for its next sign of life
+//   GS5  between operations, an id names a classic group or a consumer group, never both
 //
 // Owner: the lane of the partition; while it is loaded, whoever loads it.
 #pragma once
@@ -23,6 +25,10 @@
 #include "base/ids.h"
 #include "coordinator/classic_group.h"
 #include "coordinator/common/deadline_queue.h"
+#include "coordinator/consumer/commit_permit.h"
+#include "coordinator/consumer/consumer_description.h"
+#include "coordinator/consumer/consumer_groups.h"
+#include "coordinator/consumer/consumer_heartbeat.h"
 #include "coordinator/effects.h"
 #include "coordinator/group_options.h"
 #include "coordinator/offset_store.h"
@@ -45,14 +51,39 @@ struct GroupClient {
 // Whether the topic of a committed offset no longer exists. The id is zero if the offset's record has none.
 using IsTopicDeleted = std::function<bool(std::string_view name, const Uuid& id)>;
 
+// A group of either kind, or none.
+struct AnyGroup {
+  const ClassicGroup* classic = nullptr;
+  const consumer::ConsumerGroup* consumer = nullptr;
+
+  explicit operator bool() const { return classic || consumer; }
+  const std::string& id() const { return classic ? classic->id() : consumer->id(); }
+  size_t size() const { return classic ? classic->size() : consumer->size(); }
+  bool is_empty() const { return classic ? classic->is(GroupState::kEmpty) : consumer->size() == 0; }
+  bool is_subscribed_to(std::string_view topic) const {
+    return classic ? classic->is_subscribed_to(topic) : consumer->subscribed_topics().contains(topic);
+  }
+};
+
+void add_group_tombstones(AnyGroup group, std::vector<GroupRecord>& records);
+
+struct GroupTypes {
+  bool classic = true;
+  bool consumer = true;
+};
+
 class GroupShard {
  public:
-  explicit GroupShard(const GroupOptions& options) : options_(options) {}
+  explicit GroupShard(const GroupOptions& options) : options_(options), consumers_(options.consumer) {}
 
   // ---- loading, and replay of what was planned here. `producer`: kNoProducerId outside of transactions
   Status replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId producer = kNoProducerId);
   void replay_end_transaction(ProducerId producer, bool committed) {
     offsets_.end_transaction(producer, committed);
+  }
+  // Before loaded(), and for each later image.
+  void on_image(std::shared_ptr<const ClusterImage> image, const ClusterDelta& delta) {
+    consumers_.cluster().update(std::move(image), delta);
   }
   // All of the log is replayed: members' sessions begin.
   Effects loaded(Moment now);
@@ -60,9 +91,13 @@ class GroupShard {
   // ---- membership. JoinGroup and SyncGroup are answered by effects, now or later
   Effects join(const protocol::JoinGroupRequest& request, const GroupClient& client, CallId call,
                const Uuid& fresh, Moment now);
-  Effects sync(const protocol::SyncGroupRequest& request, CallId call);
+  Effects sync(const protocol::SyncGroupRequest& request, CallId call, Moment now);
   ErrorCode heartbeat(const protocol::HeartbeatRequest& request, Moment now);
   Outcome<protocol::LeaveGroupResponse> leave(const protocol::LeaveGroupRequest& request, Moment now);
+  // The request has passed consumer::check_heartbeat.
+  Result<Outcome<consumer::HeartbeatResponse>> consumer_heartbeat(const consumer::HeartbeatRequest& request,
+                                                                  const GroupClient& client,
+                                                                  const Uuid& fresh, Moment now);
 
   // ---- offsets. Topics are known to exist; commits have their names and ids filled in
   // `deleted_topics` (sorted) were deleted after the handler looked them up. Their commits succeed and store nothing, as if they had
@@ -80,23 +115,29 @@ class GroupShard {
 
   // ---- administration
   // States in lower case; empty: all.
-  Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>> list(
-      const std::vector<std::string>& states) const;
+  Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>> list(const std::vector<std::string>& states,
+                                                                       GroupTypes types = {}) const;
   // Dead, if there is no such group; GROUP_ID_NOT_FOUND to those who know that (KIP-1043).
   protocol::DescribeGroupsResponse::DescribedGroup describe(std::string_view group, int16_t version,
                                                             Arena& arena) const;
+  consumer::DescribedGroup describe_consumers(std::string_view group, Arena& arena) const;
   // Adds the tombstones to `out`, which may have those of other groups.
   protocol::DeleteGroupsResponse::DeletableGroupResult remove_group(std::string_view group, Effects& out,
                                                                     const GroupClient& client = {}) const;
 
   // ---- what happens by itself
-  std::optional<Instant> next_deadline() const { return deadlines_.next(); }
+  std::optional<Instant> next_deadline() const;
   // Deals with one deadline that has passed; call it until next_deadline() is in the future.
   Effects expire(Moment now);
   // How it went with Effects::storing.
   Effects stored(const Storing& what, ErrorCode error, Moment now);
 
   const std::map<std::string, ClassicGroup, std::less<>>& groups() const { return groups_; }
+  const consumer::ConsumerGroups& consumer_groups() const { return consumers_; }
+  AnyGroup find_any(std::string_view group) const { return {find(group), consumers_.find(group)}; }
+  // In the order of the ids: the first group that is not before `from`, and the one after `group`.
+  AnyGroup first_group(std::string_view from) const;
+  AnyGroup next_group(AnyGroup group) const { return first_group(group.id() + '\0'); }
   const OffsetStore& offsets() const { return offsets_; }
 
  private:
@@ -143,10 +184,22 @@ class GroupShard {
   Effects assignment_stored(const NewAssignment& what, ErrorCode error, Moment now);
   void answer_syncs(ClassicGroup& group, ErrorCode error, Moment now, Effects& out);
 
+  // consumer groups
+  Status replay_consumer_record(int16_t type, Bytes key, std::optional<Bytes> value);
+  Effects join_consumers(const consumer::ConsumerGroup& group, const JoinRequest& request,
+                         const GroupClient& client, CallId call, const Uuid& fresh, Moment now);
+  Effects sync_consumers(const consumer::ConsumerGroup& group, const protocol::SyncGroupRequest& request,
+                         CallId call, Moment now);
+  void remove_consumers(const consumer::Departure& departure, Moment now, Effects& out);
+  void release_waiting_members(ClassicGroup& group, Moment now, Effects& out);
+  Effects expire_consumers(Moment now);
+  Effects consumer_write_stored(const ConsumerGroupWrite& what, ErrorCode error, Moment now);
+
   // offsets
-  ErrorCode check_commit(const protocol::OffsetCommitRequest& request, const GroupClient& client, Moment now);
+  // For a group of either kind. It also extends the session of a classic group's member.
+  Result<consumer::CommitPermit> permit_commit(const consumer::Committer& committer, Moment now);
   bool expire_some_offsets(Moment now, Effects& out);
-  bool expire_group_offsets(const ClassicGroup& group, WallMs now, std::vector<GroupRecord>& records) const;
+  bool expire_group_offsets(AnyGroup group, WallMs now, std::vector<GroupRecord>& records) const;
 
   void expect(Timer timer, const ClassicGroup& group, int32_t within_ms, Moment now);
   void expect_heartbeat(const ClassicGroup& group, std::string_view member_id, int32_t within_ms, Moment now);
@@ -155,6 +208,7 @@ class GroupShard {
 
   const GroupOptions options_;
   std::map<std::string, ClassicGroup, std::less<>> groups_;
+  consumer::ConsumerGroups consumers_;
   OffsetStore offsets_;
   DeadlineQueue<Deadline> deadlines_;
   std::string expired_up_to_;  // the group at which the expiry under way goes on

@@ -180,7 +180,7 @@ class World {
       for (const auto& [id, m] : group()->members()) everyone.push_back(id);
     for (const std::string& id : everyone) request.assignments.push_back({id, as_bytes(id)});
     open_.insert(++next_call_);
-    perform(shard_->sync(request, next_call_));
+    perform(shard_->sync(request, next_call_, now_));
   }
   void commit() {
     const std::string member(someone());

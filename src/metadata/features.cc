@@ -46,6 +46,7 @@ static_assert(protocol::ClusterIdRecord::kType == protocol::MetadataRecordType{k
 constexpr SupportedFeature kSupportedFeatures[] = {
     {kMetadataVersionFeature, kLeastMetadataVersion, kMoldauMetadataVersion},
     {kEligibleLeaderReplicasFeature, 0, 1},
+    {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
     {kQuorumAcksFeature, 0, 1},
 };
@@ -53,6 +54,7 @@ constexpr SupportedFeature kSupportedFeatures[] = {
 constexpr SupportedFeature kRegisteredFeatures[] = {
     {kMetadataVersionFeature, kLeastMetadataVersion, kLatestKafkaMetadataVersion},
     {kEligibleLeaderReplicasFeature, 0, 1},
+    {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
     {kMoldauFeature, 0, kMoldauVersion},
     {kQuorumAcksFeature, 0, 1},

@@ -8,6 +8,8 @@
 
 #include "metadata/cluster_image.h"
 #include "ports/request_context.h"
+#include "protocol/messages/consumer_group_describe.h"
+#include "protocol/messages/consumer_group_heartbeat.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/heartbeat.h"
@@ -39,6 +41,10 @@ class GroupsPort {
   // `members` is filled in, whatever the version.
   virtual void leave(RequestContext, Kept<protocol::LeaveGroupRequest>,
                      Answer<protocol::LeaveGroupResponse>) = 0;
+  // Its errors have messages. It and describe_consumers fail with UNSUPPORTED_VERSION if the broker's configuration turns the
+  // protocol off; group.version is the caller's to check.
+  virtual void consumer_heartbeat(RequestContext, Kept<protocol::ConsumerGroupHeartbeatRequest>,
+                                  Answer<protocol::ConsumerGroupHeartbeatResponse>) = 0;
   // Topics are known to exist, and have names and ids.
   virtual void commit(RequestContext, Kept<protocol::OffsetCommitRequest>,
                       Answer<protocol::OffsetCommitResponse>) = 0;
@@ -51,9 +57,11 @@ class GroupsPort {
                      Answer<protocol::OffsetFetchResponse>) = 0;
   virtual void describe(RequestContext, Kept<protocol::DescribeGroupsRequest>,
                         Answer<protocol::DescribeGroupsResponse>) = 0;
+  virtual void describe_consumers(RequestContext, Kept<protocol::ConsumerGroupDescribeRequest>,
+                                  Answer<protocol::ConsumerGroupDescribeResponse>) = 0;
   virtual void remove(RequestContext, Kept<protocol::DeleteGroupsRequest>,
                       Answer<protocol::DeleteGroupsResponse>) = 0;
-  // All groups of this broker; states_filter counts, types_filter is the caller's to deal with.
+  // All groups of this broker that pass the request's filters.
   virtual void list(RequestContext, Kept<protocol::ListGroupsRequest>,
                     Answer<protocol::ListGroupsResponse>) = 0;
 };

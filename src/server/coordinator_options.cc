@@ -1,8 +1,57 @@
 #include "server/coordinator_options.h"
 
 #include <algorithm>
+#include <cctype>
+
+#include "config/value.h"
 
 namespace moldau::server {
+namespace {
+
+std::string in_lower_case(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return out;
+}
+
+consumer::Options consumer_options(const NodeOptions& options) {
+  const auto number = [&](const std::string& key) {
+    return static_cast<int32_t>(options.integer("group.consumer." + key));
+  };
+  const auto bounded = [&](const std::string& key) {
+    return consumer::BoundedMs{number(key), number("min." + key), number("max." + key)};
+  };
+  consumer::Options out;
+  const std::string protocols = in_lower_case(options.text("group.coordinator.rebalance.protocols"));
+  out.enabled = std::ranges::count(config::split_list(protocols), std::string_view("consumer")) > 0;
+  out.broker = options.node_id;
+  out.session_timeout = bounded("session.timeout.ms");
+  out.heartbeat_interval = bounded("heartbeat.interval.ms");
+  out.assignment_interval = bounded("assignment.interval.ms");
+  out.max_size = number("max.size");
+  out.regex_refresh_interval_ms = number("regex.refresh.interval.ms");
+  const std::string policy = in_lower_case(config::trim(options.text("group.consumer.migration.policy")));
+  out.upgrade = policy == "upgrade" || policy == "bidirectional";
+  out.downgrade = policy == "downgrade" || policy == "bidirectional";
+  const std::string names = options.text("group.consumer.assignors");
+  std::vector<const assignor::NamedAssignor*> assignors;
+  for (const std::string_view name : config::split_list(names))
+    if (const auto* known = assignor::find_assignor(name)) assignors.push_back(known);
+  if (!assignors.empty()) out.assignors = std::move(assignors);
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::string> assignor_warnings(const NodeOptions& options) {
+  std::vector<std::string> out;
+  const std::string names = options.text("group.consumer.assignors");
+  for (const std::string_view name : config::split_list(names))
+    if (!assignor::find_assignor(name))
+      out.push_back("group.consumer.assignors: ignoring " + std::string(name) +
+                    ", because Moldau cannot load Java classes. It has the assignors uniform and range");
+  return out;
+}
 
 CoordinatorOptions coordinator_options(const NodeOptions& options) {
   const auto number = [&](std::string_view key) { return static_cast<int32_t>(options.integer(key)); };
@@ -14,6 +63,7 @@ CoordinatorOptions coordinator_options(const NodeOptions& options) {
   out.groups.offset_metadata_max_length = number("offset.metadata.max.bytes");
   out.groups.offsets_retention_ms = options.integer("offsets.retention.minutes") * 60'000;
   out.groups.offsets_check_interval = from_ms(options.integer("offsets.retention.check.interval.ms"));
+  out.groups.consumer = consumer_options(options);
   out.commit_timeout = from_ms(options.integer("offsets.commit.timeout.ms"));
   out.load_buffer_bytes = number("offsets.load.buffer.size");
   const int32_t codec = number("offsets.topic.compression.codec");  // the key has no range

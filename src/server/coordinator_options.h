@@ -6,5 +6,7 @@
 namespace moldau::server {
 
 CoordinatorOptions coordinator_options(const NodeOptions& options);
+// One sentence for each configured assignor that this release lacks.
+std::vector<std::string> assignor_warnings(const NodeOptions& options);
 
 }  // namespace moldau::server

@@ -10,7 +10,7 @@ import itertools
 import threading
 import time
 
-from fake_brokers import PROPERTIES, SESSION_MS, Unsteady
+from fake_brokers import PROPERTIES, SESSION_MS, WITHOUT_OTHER_FEATURES, Unsteady
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
 from harness.processes import run
@@ -30,7 +30,7 @@ def controller_of(context, properties=PROPERTIES, **which):
     """Without eligible leader replicas: with them Apache Kafka's controller fails when a broker is unregistered that was eligible in
     a topic which is gone."""
     controller = context.new_controller(properties, **which)
-    controller.format_arguments = ("--feature", "eligible.leader.replicas.version=0")
+    controller.format_arguments = ("--feature", "eligible.leader.replicas.version=0", *WITHOUT_OTHER_FEATURES)
     return controller.start()
 
 
@@ -158,7 +158,9 @@ def controller_histories(context):
 
 @case(alone=True)
 def a_controller_starts_again_with_its_log(context):
-    controller = context.new_controller(PROPERTIES).start()
+    controller = context.new_controller(PROPERTIES)
+    controller.format_arguments = WITHOUT_OTHER_FEATURES
+    controller.start()
     Player(controller.port).play(["register 1 incarnation=1 dirs=1001", "heartbeat 1", "create kept assign=1;1", "heartbeat 1 shutdown"])
     for end in controller.stop, controller.kill9:
         end()

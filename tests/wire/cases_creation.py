@@ -11,7 +11,7 @@ import urllib.request
 
 from cases_controller import controller_of, side_by_side
 from creations import PROPERTIES, CreationHistory, CreationPlayer
-from fake_brokers import FakeBrokers
+from fake_brokers import WITHOUT_OTHER_FEATURES, FakeBrokers
 from harness.cases import case
 from harness.metadata_log import TOPIC
 from harness.waiting import wait_until
@@ -123,7 +123,9 @@ def quantiles(ms):
 @case(full=True, within=600, alone=True)
 def s10_a_hundred_thousand_vacancies_are_filled_and_no_heartbeat_is_missed(context):
     controller = context.new_controller({"enable.under.replicated.topic.creation": "true", "broker.session.timeout.ms": str(SESSION_MS),
-                                         "metadata.max.idle.interval.ms": "0"}, kind="moldau").start()
+                                         "metadata.max.idle.interval.ms": "0"}, kind="moldau")
+    controller.format_arguments = WITHOUT_OTHER_FEATURES
+    controller.start()
     admin = FakeBrokers(controller.port)
 
     def join(number):

@@ -7,7 +7,7 @@ import uuid
 
 from bodies import create, produce
 from bodies_admin import BROKER, GROUP, TOPIC, grow
-from fake_brokers import FEATURES
+from fake_brokers import ALL_FEATURES
 from harness.batches import batch
 from harness.broker import CLUSTER_ID
 from harness.cases import case
@@ -113,7 +113,7 @@ class Target:
             "entity_type": "user", "entity_name": "u", "match": "u", "ops.key": "producer_byte_rate", "ops.value": 1000.0,
             **dict.fromkeys(("resource_type_filter", "resource_pattern_type", "pattern_type_filter", "operation", "permission_type"), 3),
             "feature": "metadata.version", "max_version_level": 33, "upgrade_type": 1,
-            "features.name": "other.version", "features+": FEATURES, "max_supported_version": 33,
+            "features.name": "other.version", "features+": ALL_FEATURES, "max_supported_version": 33,
             "cluster_id": CLUSTER_ID, "broker_id": OTHER_NODE if registers else 1, "broker_epoch": self.broker_epoch if existing else -5,
             "controller_id": OTHER_NODE, "voter_id": 1, "leader_id": 1, "current_metadata_offset": 1 << 40,
             "listeners.name": "CONTROLLER", "leader_endpoints.name": "CONTROLLER", "host": "127.0.0.1", "port": self.node.controller_port,

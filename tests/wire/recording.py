@@ -26,7 +26,7 @@ OURS = {"enable.under.replicated.topic.creation", "moldau.admin.listener", "quor
 UNORDERED_ROWS = {"CreatePartitions": ("results", "name"), "DeleteRecords": ("topics", "name"),
                   "ElectLeaders": ("replica_election_results", "topic"), "AlterReplicaLogDirs": ("results", "topic_name")}
 UNORDERED = {"supported_features": "name", "finalized_features": "name", "configs": "name", "partition_responses": "index",
-             "groups": "group_id", "results": "group_id", "members": "member_id"}
+             "groups": "group_id", "results": "group_id", "members": "member_id", "topic_partitions": "topic_id"}
 MEMBER = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}")
 
 

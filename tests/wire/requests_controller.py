@@ -3,7 +3,7 @@ are registered once; their sessions last longer than the test."""
 import uuid
 
 from bodies_admin import SET, TOPIC, alter, elect, reassign
-from fake_brokers import FEATURES, directory
+from fake_brokers import ALL_FEATURES, directory
 from harness.metadata_log import TOPIC as METADATA, TOPIC_ID as METADATA_ID, MetadataLog
 from harness.waiting import wait_until
 from pair import Row
@@ -21,7 +21,7 @@ EPOCHS = {"broker_epoch"}
 def registration(side, number, incarnation=1):
     return {"broker_id": number, "cluster_id": side.known["cluster"], "incarnation_id": uuid.UUID(int=(number << 64) + incarnation),
             "listeners": [{"name": "PLAINTEXT", "host": "127.0.0.1", "port": 9000 + number, "security_protocol": 0}],
-            "features": FEATURES, "rack": None, "log_dirs": [directory(1000 + number), directory(2000 + number)], "previous_broker_epoch": -1}
+            "features": ALL_FEATURES, "rack": None, "log_dirs": [directory(1000 + number), directory(2000 + number)], "previous_broker_epoch": -1}
 
 
 def register(side, number):
@@ -79,7 +79,7 @@ def unregistration(side, name):
 
 
 def controller(side, _):
-    return {"controller_id": 3001, "incarnation_id": uuid.UUID(int=3001 << 64), "features": FEATURES, "zk_migration_ready": False,
+    return {"controller_id": 3001, "incarnation_id": uuid.UUID(int=3001 << 64), "features": ALL_FEATURES, "zk_migration_ready": False,
             "listeners": [{"name": "CONTROLLER", "host": "127.0.0.1", "port": 9393, "security_protocol": 0}]}
 
 

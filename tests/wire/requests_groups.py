@@ -1,5 +1,6 @@
 """Right requests of the groups' APIs. Each that changes a group has one of its own."""
 from pair import Row
+from scenarios_consumer_groups import joining
 from scenarios_groups import beat, commit, fetch, join, leave, ready, sync
 
 NO_NAMES = ("", None)  # other names would be the same group in later requests, with members that have to be waited for
@@ -67,7 +68,7 @@ ROWS = [
     Row("DeleteGroups", in_group(lambda group, member, _: {"groups_names": [group, group + "-none"]}), again=True),
     Row("OffsetDelete", lambda side, _: {"group_id": "sweep-simple", "topics": [{"name": "sweep-group", "partitions": [
         {"partition_index": 5}]}]}),
-    Row("ConsumerGroupHeartbeat", lambda side, _: {"group_id": "sweep", "member_id": "m", "member_epoch": 0, "rebalance_timeout_ms": 1000,
-                                                   "subscribed_topic_names": ["t"], "topic_partitions": []}),
+    Row("ConsumerGroupHeartbeat", lambda side, name: joining(name, "m", ["sweep-group"]), {"group_id": NO_NAMES, "member_id": (" ", "n")},
+        again=True),
     Row("ConsumerGroupDescribe", lambda side, _: {"group_ids": ["sweep"]}),
 ]

@@ -81,11 +81,6 @@ def find_coordinator(s):
             body = {"key": "found", "key_type": kind} if version < 4 else {"key_type": kind, "coordinator_keys": ["found", "", "héé"]}
             s.call(f"of kind {kind}", "FindCoordinator", version, body)
     s.call("of nobody", "FindCoordinator", 4, {"key_type": 0, "coordinator_keys": []})
-    for version in (0, 1):
-        s.call("of the new protocol", "ConsumerGroupHeartbeat", version, {
-            "group_id": "found", "member_id": "m", "member_epoch": 0, "rebalance_timeout_ms": 1000,
-            "subscribed_topic_names": ["t"], "topic_partitions": []})
-        s.call("of the new protocol", "ConsumerGroupDescribe", version, {"group_ids": ["found", "none"], "include_authorized_operations": True})
 
 
 @scenario()

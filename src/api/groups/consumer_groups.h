@@ -1,6 +1,5 @@
-// ConsumerGroupHeartbeat, ConsumerGroupDescribe (KIP-848): in every version that Apache Kafka has, and answered as it does in
-// a cluster whose group.version is 0: UNSUPPORTED_VERSION. Tools then ask DescribeGroups; consumers need
-// group.protocol=classic.
+// ConsumerGroupHeartbeat, ConsumerGroupDescribe (KIP-848). While group.version is 0 they return UNSUPPORTED_VERSION, as in Kafka:
+// tools then send DescribeGroups, and consumers need group.protocol=classic.
 #pragma once
 #include "api/call.h"
 

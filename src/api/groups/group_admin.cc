@@ -14,22 +14,12 @@ using protocol::DeleteGroupsRequest;
 using protocol::DescribeGroupsRequest;
 using protocol::DescribeGroupsResponse;
 using protocol::ListGroupsRequest;
-using protocol::ListGroupsResponse;
-
-bool same_ignoring_case(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](char x, char y) { return (x | 0x20) == (y | 0x20); });
-}
 
 }  // namespace
 
 void handle_list_groups(Services& services, Call call) {
   auto request = call.decode<ListGroupsRequest>();
   if (!request) return;
-  // All groups here are of one type.
-  const auto& types = request->types_filter;
-  if (!types.empty() &&
-      std::ranges::none_of(types, [](std::string_view t) { return same_ignoring_case(t, "classic"); }))
-    return call.reply(ListGroupsResponse{});
   submit_to_coordinator(services, &ports::GroupsPort::list, std::move(call), std::move(*request));
 }
 

@@ -278,12 +278,9 @@ TEST_F(GroupOffsetsTest, DeletionsOfWhatIsntThereAreAnsweredAtOnceUnlessTheGroup
   EXPECT_TRUE(got.topics.empty());
 }
 
-TEST(GroupAdministration, FiltersTypesAndNamesGroupsOnce) {
+TEST(GroupAdministration, PassesFiltersOnAndNamesGroupsOnce) {
   TestBench bench;
   protocol::ListGroupsRequest list;
-  list.types_filter = {"consumer"};
-  EXPECT_TRUE(bench.ask(list, 5).groups.empty());
-  EXPECT_TRUE(bench.groups.listings.empty());
   list.types_filter = {"share", "Classic"};
   bench.send(list, 5);
   EXPECT_EQ(bench.groups.listings.size(), 1u);

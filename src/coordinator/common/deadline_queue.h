@@ -22,6 +22,7 @@ class DeadlineQueue {
     by_time_.erase(at->second);
     by_key_.erase(at);
   }
+  bool contains(const Key& key) const { return by_key_.contains(key); }
   std::optional<Instant> next() const {
     return by_time_.empty() ? std::nullopt : std::optional(by_time_.begin()->first);
   }

@@ -26,7 +26,9 @@ std::string lower_case(std::string_view name) {
 bool is_state_name(std::string_view lower) {
   constexpr GroupState kStates[] = {GroupState::kEmpty, GroupState::kPreparingRebalance,
                                     GroupState::kCompletingRebalance, GroupState::kStable};
-  return std::ranges::any_of(kStates, [&](GroupState state) { return lower_case(name_of(state)) == lower; });
+  constexpr consumer::State kConsumerStates[] = {consumer::State::kAssigning, consumer::State::kReconciling};
+  const auto has_name = [&](auto state) { return lower_case(name_of(state)) == lower; };
+  return std::ranges::any_of(kStates, has_name) || std::ranges::any_of(kConsumerStates, has_name);
 }
 
 // The states of a ListGroups filter in lower case, each once. All names that are no state become "", which matches no group.
@@ -41,6 +43,14 @@ std::vector<std::string> wanted_states(const std::vector<std::string_view>& name
   return {out.begin(), out.end()};
 }
 
+GroupTypes wanted_types(const std::vector<std::string_view>& names) {
+  const auto wants = [&](std::string_view type) {
+    return names.empty() ||
+           std::ranges::any_of(names, [&](std::string_view name) { return lower_case(name) == type; });
+  };
+  return {wants("classic"), wants("consumer")};
+}
+
 GroupClient client_of(const ports::RequestContext& caller) {
   return {caller.client_id, caller.client_host(), caller.version};
 }
@@ -50,6 +60,7 @@ GroupClient client_of(const ports::RequestContext& caller) {
 GroupCoordinator::GroupCoordinator(io::Runtime& runtime, Partitions& partitions, BrokerId self,
                                    const CoordinatorOptions& options)
     : runtime_(runtime),
+      consumer_options_(options.groups.consumer),
       shards_({runtime, partitions, self, std::string(kOffsetsTopic),
                "After the restart most groups map to another partition and lose their committed offsets: "
                "save the offsets first, and restart all brokers together",
@@ -95,7 +106,8 @@ void GroupCoordinator::sync(ports::RequestContext caller, ports::Kept<protocol::
       *caller.lane, place,
       [request = std::move(request)](HostedGroups& groups, ShardOperation& operation,
                                      HostedGroups::SyncCallback reply) {
-        (void)groups.perform(operation, groups.shard().sync(request.message, groups.park(std::move(reply))));
+        (void)groups.perform(
+            operation, groups.shard().sync(request.message, groups.park(std::move(reply)), operation.now()));
       },
       std::move(answer));
 }
@@ -135,6 +147,29 @@ void GroupCoordinator::leave(ports::RequestContext caller, ports::Kept<protocol:
           [](HostedGroups& groups, const auto& message, const GroupClient&, Moment now) {
             return groups.shard().leave(message, now);
           });
+}
+
+void GroupCoordinator::consumer_heartbeat(ports::RequestContext caller,
+                                          ports::Kept<protocol::ConsumerGroupHeartbeatRequest> request,
+                                          ports::Answer<protocol::ConsumerGroupHeartbeatResponse> answer) {
+  if (!consumer_options_.enabled) return answer(fail(ErrorCode::kUnsupportedVersion));
+  if (const Status valid = consumer::check_heartbeat(request.message, caller.version, consumer_options_);
+      !valid)
+    return answer(std::unexpected(valid.error()));
+  io::Lane& from = *caller.lane;
+  const ShardPlace place = shards_.place_of(from, request.message.group_id);
+  shards_.run(
+      from, place,
+      [this, caller = std::move(caller), request = std::move(request)](
+          HostedGroups& groups,
+          ShardOperation& operation) -> Result<ports::Kept<protocol::ConsumerGroupHeartbeatResponse>> {
+        const Uuid fresh = request.message.member_id.empty() ? runtime_.random().uuid() : Uuid();
+        TRY_ASSIGN(auto outcome, groups.shard().consumer_heartbeat(request.message, client_of(caller), fresh,
+                                                                   operation.now()));
+        TRY(groups.perform(operation, std::move(outcome.effects)));
+        return ports::self_contained(std::move(outcome.response));
+      },
+      std::move(answer));
 }
 
 void GroupCoordinator::commit(ports::RequestContext caller,
@@ -191,7 +226,7 @@ void GroupCoordinator::each_group(io::Lane& from, const std::vector<std::string_
       });
 }
 
-// In the next three, `done` keeps the request alive for the plan.
+// In the next four, `done` keeps the request alive for the plan.
 void GroupCoordinator::fetch(ports::RequestContext caller, ports::Kept<protocol::OffsetFetchRequest> request,
                              ports::Answer<protocol::OffsetFetchResponse> answer) {
   using Piece = protocol::OffsetFetchResponse::OffsetFetchResponseGroup;
@@ -229,6 +264,27 @@ void GroupCoordinator::describe(ports::RequestContext caller,
       });
 }
 
+void GroupCoordinator::describe_consumers(ports::RequestContext caller,
+                                          ports::Kept<protocol::ConsumerGroupDescribeRequest> request,
+                                          ports::Answer<protocol::ConsumerGroupDescribeResponse> answer) {
+  if (!consumer_options_.enabled) return answer(fail(ErrorCode::kUnsupportedVersion));
+  using Piece = consumer::DescribedGroup;
+  auto kept = std::make_unique<decltype(request)>(std::move(request));
+  const auto& groups = kept->message.group_ids;
+  each_group<Piece>(
+      *caller.lane, groups,
+      [&groups](GroupShard& shard, size_t i, Arena& arena, Effects&) {
+        return shard.describe_consumers(groups[i], arena);
+      },
+      [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
+        // As in Kafka, whichever broker gets the request refuses the empty id, and lists it first.
+        for (Piece& piece : pieces)
+          if (piece.group_id.empty()) piece = {.error_code = code(ErrorCode::kInvalidGroupId)};
+        std::ranges::stable_partition(pieces, [](const Piece& piece) { return piece.group_id.empty(); });
+        answer(ports::self_contained(protocol::ConsumerGroupDescribeResponse{.groups = std::move(pieces)}));
+      });
+}
+
 void GroupCoordinator::remove(ports::RequestContext caller,
                               ports::Kept<protocol::DeleteGroupsRequest> request,
                               ports::Answer<protocol::DeleteGroupsResponse> answer) {
@@ -250,8 +306,9 @@ void GroupCoordinator::list(ports::RequestContext caller, ports::Kept<protocol::
   using Listed = Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>>;
   shards_.run_at_each<Listed>(
       *caller.lane, shards_.led_places(*caller.lane),
-      [states = wanted_states(request.message.states_filter)](HostedGroups& groups, ShardOperation&, size_t) {
-        return groups.shard().list(states);
+      [states = wanted_states(request.message.states_filter),
+       types = wanted_types(request.message.types_filter)](HostedGroups& groups, ShardOperation&, size_t) {
+        return groups.shard().list(states, types);
       },
       [answer = std::move(answer)](const std::vector<Result<Listed>>& shards) mutable {
         protocol::ListGroupsResponse response;

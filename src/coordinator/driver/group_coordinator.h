@@ -45,6 +45,8 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
                  ports::Answer<protocol::HeartbeatResponse>) override;
   void leave(ports::RequestContext, ports::Kept<protocol::LeaveGroupRequest>,
              ports::Answer<protocol::LeaveGroupResponse>) override;
+  void consumer_heartbeat(ports::RequestContext, ports::Kept<protocol::ConsumerGroupHeartbeatRequest>,
+                          ports::Answer<protocol::ConsumerGroupHeartbeatResponse>) override;
   void commit(ports::RequestContext, ports::Kept<protocol::OffsetCommitRequest>,
               ports::Answer<protocol::OffsetCommitResponse>) override;
   void delete_offsets(ports::RequestContext, ports::Kept<protocol::OffsetDeleteRequest>,
@@ -53,6 +55,8 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
              ports::Answer<protocol::OffsetFetchResponse>) override;
   void describe(ports::RequestContext, ports::Kept<protocol::DescribeGroupsRequest>,
                 ports::Answer<protocol::DescribeGroupsResponse>) override;
+  void describe_consumers(ports::RequestContext, ports::Kept<protocol::ConsumerGroupDescribeRequest>,
+                          ports::Answer<protocol::ConsumerGroupDescribeResponse>) override;
   void remove(ports::RequestContext, ports::Kept<protocol::DeleteGroupsRequest>,
               ports::Answer<protocol::DeleteGroupsResponse>) override;
   void list(ports::RequestContext, ports::Kept<protocol::ListGroupsRequest>,
@@ -73,6 +77,7 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   void sample_from(const std::shared_ptr<Sampling>& sampling, ShardPlace place, std::string from);
 
   io::Runtime& runtime_;
+  const consumer::Options consumer_options_;
   CoordinatorRuntime<HostedGroups> shards_;
   std::shared_ptr<const ClusterImage> image_;
 };

@@ -79,8 +79,9 @@ GroupSamples HostedGroups::sample(std::string_view from, size_t max_items) const
 }
 
 void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& change) {
-  if (!shard_.groups().empty())
-    logger_.info("coordinator", fmt::format("loaded {} groups and {} offsets from {}", shard_.groups().size(),
+  shard_.on_image(change.image, *change.delta);
+  if (const size_t groups = shard_.groups().size() + shard_.consumer_groups().all().size(); groups > 0)
+    logger_.info("coordinator", fmt::format("loaded {} groups and {} offsets from {}", groups,
                                             shard_.offsets().size(), identity_.name));
   (void)perform(operation, shard_.loaded(operation.now()));
   note_deleted_topics(*change.delta);
@@ -92,6 +93,7 @@ void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& chang
 }
 
 void HostedGroups::on_image(ShardOperation& operation, const ImageChange& change) {
+  shard_.on_image(change.image, *change.delta);
   if (!note_deleted_topics(*change.delta)) return;
   // The id decides where there is one: a previous coordinator may have stored offsets of a new topic with the same name.
   remove_offsets(operation, [&](std::string_view name, const Uuid& id) {

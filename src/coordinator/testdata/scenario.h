@@ -255,7 +255,7 @@ class GroupScenario {
     if (protocol) request.protocol_name = *protocol;
     if (type) request.protocol_type = *type;
     for (const auto& [m, a] : assigned) request.assignments.push_back({m, as_bytes(a)});
-    perform(shard_->sync(request, call()));
+    perform(shard_->sync(request, call(), now_));
   }
   void heartbeat() {
     const std::string name = group(), member = value("member").value_or("");

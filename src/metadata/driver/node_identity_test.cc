@@ -95,11 +95,12 @@ TEST_F(NodeIdentityTest, the_bootstrap_records_are_those_of_the_checkpoint) {
   ASSERT_TRUE(establish());
   const auto records = read_bootstrap_records(files_, "/disk1/data");
   ASSERT_TRUE(records);
-  ASSERT_EQ(records->size(), 2u);
+  ASSERT_EQ(records->size(), default_bootstrap_records().size());
   ImageReplay replay;
   ASSERT_TRUE(replay.replay((*records)[0], {Offset(0), LeaderEpoch(0)}));
   EXPECT_EQ(replay.image().metadata_version().level, 33);
-  EXPECT_EQ(read_bootstrap_records(files_, "/elsewhere")->size(), 2u) << "without one, this release's";
+  EXPECT_EQ(read_bootstrap_records(files_, "/elsewhere")->size(), default_bootstrap_records().size())
+      << "without one, this release's";
 }
 
 TEST_F(NodeIdentityTest, a_second_start_changes_nothing) {
@@ -331,7 +332,7 @@ TEST_F(NodeIdentityTest, formatting_gives_an_unformatted_directory_the_id_and_le
   EXPECT_EQ(formatted->directory_ids, identity->directory_ids);
   EXPECT_EQ(formatted->formatted.size(), 2u);
   EXPECT_EQ(parse_meta_properties(read("/disk1/data/meta.properties"))->version, 1);
-  EXPECT_EQ(read_bootstrap_records(files_, "/disk1/data")->size(), 2u);
+  EXPECT_EQ(read_bootstrap_records(files_, "/disk1/data")->size(), default_bootstrap_records().size());
 }
 
 TEST_F(NodeIdentityTest, S30_S32_what_was_never_formatted_begins_at_a_level_with_the_id) {
@@ -401,7 +402,7 @@ TEST(NodeIdentityCrash, whenever_it_crashes_the_next_start_completes_it) {
         const auto identity = establish_identity(after, dice, two_dirs(), kNow);
         ASSERT_TRUE(identity) << identity.error().message;
         const auto bootstrap = read_bootstrap_records(after, "/disk1/data");
-        ASSERT_TRUE(bootstrap && bootstrap->size() == 2u);
+        ASSERT_TRUE(bootstrap && bootstrap->size() == default_bootstrap_records().size());
         EXPECT_EQ(establish_identity(after, dice, two_dirs(), kNow)->cluster_id, identity->cluster_id);
       });
 }

@@ -1,4 +1,5 @@
 #include "server/format/format_storage.h"
+#include "metadata/bootstrap_records.h"
 
 #include <gtest/gtest.h>
 
@@ -118,7 +119,7 @@ TEST_F(FormatStorageTest, without_an_id_its_features_are_what_the_cluster_begins
   const auto storage = open_storage(node_.runtime(), options(false));
   ASSERT_TRUE(storage);
   EXPECT_EQ(storage->identity.cluster_id, "") << "it waits for the log";
-  EXPECT_EQ(storage->bootstrap.size(), 1u);
+  EXPECT_EQ(storage->bootstrap.size(), unformatted_bootstrap_records().size() - 2);
 }
 
 TEST_F(FormatStorageTest, without_an_id_twice_is_refused_as_with_one) {

@@ -12,11 +12,12 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ConsumerGroupState;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /** Java's consumer with its default settings: alone, two of them with each way to rebalance, static, and with the new protocol. */
 public class Groups {
@@ -152,12 +153,19 @@ public class Groups {
         }
     }
 
-    static void newProtocol() {
-        try (KafkaConsumer<String, String> c = new KafkaConsumer<>(settings("new", Map.of("group.protocol", "consumer")))) {
-            c.subscribe(List.of(prefix + "static"));
-            for (int i = 0; i < 100; ++i) c.poll(Duration.ofMillis(100));
-            check(false, "the new protocol was taken");
-        } catch (UnsupportedVersionException expected) {
+    static void newProtocol() throws Exception {
+        two("uniform", Map.of("group.protocol", "consumer"));
+        two("range", Map.of("group.protocol", "consumer", "group.remote.assignor", "range"));
+        fill(prefix + "matched", 2, 10);
+        try (KafkaConsumer<String, String> c = new KafkaConsumer<>(settings("new", Map.of("group.protocol", "consumer")));
+             Admin admin = Admin.create(settings("none", Map.of()))) {
+            c.subscribe(new SubscriptionPattern(prefix + "match.*"));
+            read(c, 10);
+            c.commitSync();
+            var described = admin.describeConsumerGroups(List.of(prefix + "new")).all().get().get(prefix + "new");
+            check(described.type() == GroupType.CONSUMER && described.members().size() == 1, "described " + described);
+            var offsets = admin.listConsumerGroupOffsets(prefix + "new").partitionsToOffsetAndMetadata().get();
+            check(offsets.values().stream().mapToLong(OffsetAndMetadata::offset).sum() == 10, "offsets " + offsets);
         }
     }
 
