@@ -42,8 +42,12 @@ func (f franz) Produce(topic string, count int, codec string) {
 }
 
 func (f franz) Consume(topic, group string, count int) {
-	client := f.client(kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	options := []kgo.Opt{kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())}
+	if os.Getenv("GROUP_PROTOCOL") == "consumer" {
+		options = append(options, kgo.ServerSideBalancer())
+	}
+	client := f.client(options...)
 	defer client.Close()
 	for count > 0 {
 		fetches := client.PollRecords(context.Background(), count)
