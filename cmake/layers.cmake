@@ -8,6 +8,7 @@ set(EXTERNAL_io_posix Threads::Threads Boost::headers)
 set(EXTERNAL_io_process Threads::Threads)
 set(EXTERNAL_record isal z zstd lz4 snappy)
 set(EXTERNAL_coordinator_consumer -l:libre2.a)  # xxHash is used as a header
+set(EXTERNAL_transaction_driver -l:libre2.a)
 
 function(moldau_target_name folder out)
   string(REPLACE "/" "_" name ${folder})

@@ -7,6 +7,7 @@
 #include "admin/raft_metrics.h"
 #include "admin/request_times.h"
 #include "admin/topic_metrics.h"
+#include "admin/transaction_metrics.h"
 #include "io/transport.h"
 #include "metrics/prometheus_text.h"
 #include "protocol/api_info.h"
@@ -203,6 +204,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
   if (sample.image) {
     write_topics(out, sample);
     write_quorum_acks(out, sample);
+    write_transactions(out, sample);
   }
   return out.take();
 }

@@ -14,6 +14,7 @@
 #include "metrics/raft_sample.h"
 #include "metrics/request_metrics.h"
 #include "metrics/traffic.h"
+#include "metrics/transaction_counts.h"
 
 namespace moldau::admin {
 
@@ -25,6 +26,8 @@ struct PartitionSample {  // of a replica on this node
   int64_t waiting_acks = 0;
   // Where it leads with quorum.required.acks: the log ends of the followers that have fetched.
   std::vector<std::pair<BrokerId, Offset>> followers = {};
+  int64_t unstable = 0;  // offsets from the last stable offset to the high watermark
+  bool has_late_transaction = false;
 };
 
 struct LaneSample {
@@ -35,6 +38,7 @@ struct LaneSample {
   metrics::FetchTraffic fetched;
   absl::flat_hash_map<Uuid, metrics::FetchTraffic> fetched_by_topic;
   std::vector<PartitionSample> partitions;
+  metrics::TransactionCounts transactions;
 };
 
 struct VacancySample {  // what only the active controller has

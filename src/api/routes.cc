@@ -32,6 +32,7 @@
 #include "api/groups/offset_commit.h"
 #include "api/groups/offset_delete.h"
 #include "api/groups/offset_fetch.h"
+#include "api/transactions/transactions.h"
 
 namespace moldau::api {
 namespace {
@@ -89,6 +90,17 @@ constexpr auto broker_routes() {
        AccessRule::each({{kWrite, kTransactionalId}, {kIdempotentWrite, kCluster}})},
       {ApiKey::kOffsetForLeaderEpoch, handle_offset_for_leader_epoch,
        AccessRule::each({{kDescribe, kTopic}}).or_cluster(kClusterAction)},
+      // From version 4 on, the sender is a broker and needs ClusterAction.
+      {ApiKey::kAddPartitionsToTxn, handle_add_partitions_to_txn,
+       AccessRule::each({{kWrite, kTransactionalId}, {kWrite, kTopic}}).or_cluster(kClusterAction)},
+      {ApiKey::kAddOffsetsToTxn, handle_add_offsets_to_txn,
+       AccessRule::each({{kWrite, kTransactionalId}, {kRead, kGroup}})},
+      {ApiKey::kEndTxn, handle_end_txn, AccessRule::each({{kWrite, kTransactionalId}})},
+      // Alter is for administrators who abort a hanging transaction.
+      {ApiKey::kWriteTxnMarkers, handle_write_txn_markers,
+       AccessRule::each({{kAlter, kCluster}}).or_cluster(kClusterAction)},
+      {ApiKey::kTxnOffsetCommit, handle_txn_offset_commit,
+       AccessRule::each({{kWrite, kTransactionalId}, {kRead, kGroup}, {kRead, kTopic}})},
       {ApiKey::kDescribeAcls, handle_describe_acls, kDescribesCluster},
       {ApiKey::kCreateAcls, handle_create_acls, kAltersCluster},
       {ApiKey::kDeleteAcls, handle_delete_acls, kAltersCluster},
@@ -111,6 +123,10 @@ constexpr auto broker_routes() {
       {ApiKey::kDescribeCluster, handle_broker_describe_cluster, AccessRule::anyone()},
       {ApiKey::kDescribeProducers, handle_describe_producers, AccessRule::each({{kRead, kTopic}})},
       {ApiKey::kUnregisterBroker, handle_controller_command, kAltersCluster},
+      {ApiKey::kDescribeTransactions, handle_describe_transactions,
+       AccessRule::each({{kDescribe, kTransactionalId}, {kDescribe, kTopic}})},
+      {ApiKey::kListTransactions, handle_list_transactions,
+       AccessRule::each({{kDescribe, kTransactionalId}})},
       {ApiKey::kConsumerGroupHeartbeat, handle_consumer_group_heartbeat,
        AccessRule::each({{kRead, kGroup}, {kDescribe, kTopic}})},
       {ApiKey::kConsumerGroupDescribe, handle_consumer_group_describe,

@@ -21,6 +21,7 @@
 #include "ports/partitions.h"
 #include "ports/producer_ids.h"
 #include "ports/quorum.h"
+#include "ports/transactions.h"
 #include "ports/voting.h"
 #include "protocol/api_info.h"
 
@@ -45,6 +46,7 @@ struct BrokerPorts {
   ports::ProducerIdsPort& producer_ids;
   ports::GroupsPort& groups;
   ports::LogDirsPort& log_dirs;
+  ports::TransactionsPort& transactions;
 };
 
 // Requests of a lane that came before the cluster's id was known.

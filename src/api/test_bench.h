@@ -12,6 +12,7 @@
 #include "api/test_image.h"
 #include "api/test_ports.h"
 #include "api/test_runtime.h"
+#include "api/test_transactions.h"
 #include "protocol/codec.h"
 
 namespace moldau::api::testing {
@@ -74,7 +75,7 @@ class TestBench {
                  .quorum = quorum,
                  .metadata_log = metadata_log,
                  .voting = voting,
-                 .broker = BrokerPorts{partitions, producer_ids, groups, log_dirs}},
+                 .broker = BrokerPorts{partitions, producer_ids, groups, log_dirs, transactions}},
         dispatcher(services, kind) {
     services.fetch_counters.resize(static_cast<size_t>(lanes));
     services.being_created.resize(static_cast<size_t>(lanes));
@@ -145,6 +146,7 @@ class TestBench {
   TestMetadataLog metadata_log;
   TestVoting voting;
   TestLogDirs log_dirs;
+  TestTransactions transactions;
   Services services;
   Dispatcher dispatcher;
   std::string client_id = "client";

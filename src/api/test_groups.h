@@ -35,6 +35,12 @@ class TestGroups final : public ports::GroupsPort {
   MOLDAU_TEST_GROUP_CALL(consumer_heartbeat, ConsumerGroupHeartbeat, consumer_heartbeats)
   MOLDAU_TEST_GROUP_CALL(describe_consumers, ConsumerGroupDescribe, consumer_descriptions)
 #undef MOLDAU_TEST_GROUP_CALL
+
+  void commit_in_transaction(ports::RequestContext context, TransactionalWriter,
+                             ports::Kept<protocol::OffsetCommitRequest> request,
+                             ports::Answer<protocol::OffsetCommitResponse> answer) override {
+    commit(std::move(context), std::move(request), std::move(answer));
+  }
 };
 
 }  // namespace moldau::api::testing

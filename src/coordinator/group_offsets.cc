@@ -54,9 +54,10 @@ Result<consumer::CommitPermit> GroupShard::permit_commit(const consumer::Committ
         error != ErrorCode::kNone)
       return fail(error);
     if (committer.epoch != group->generation()) return fail(ErrorCode::kIllegalGeneration);
-  } else {
+  } else if (!committer.transactional) {
     return fail(ErrorCode::kUnknownMemberId);  // others are members
   }
+  if (committer.transactional) return {};
   // Its partitions may belong to another member by now.
   if (group->is(GroupState::kCompletingRebalance)) return fail(ErrorCode::kRebalanceInProgress);
   if (const ClassicMember* member = group->member(committer.member_id))
@@ -69,12 +70,16 @@ Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::Offse
                                                            const std::vector<Uuid>& deleted_topics) {
   const auto refuse = [&](ErrorCode error) {
     Outcome<protocol::OffsetCommitResponse> refused;
+    // Only a producer gets here with a version that lacks this code.
+    if (error == ErrorCode::kStaleMemberEpoch && client.version < kFirstCommitWithGroupIdNotFound)
+      error = ErrorCode::kIllegalGeneration;
     fail_all(request, error, refused.response);
     return refused;
   };
-  const auto permit = permit_commit({request.group_id, request.member_id, request.group_instance_id,
-                                     request.generation_id_or_member_epoch, client.version},
-                                    now);
+  const auto permit =
+      permit_commit({request.group_id, request.member_id, request.group_instance_id,
+                     request.generation_id_or_member_epoch, client.version, client.transactional},
+                    now);
   if (!permit) return refuse(permit.error().code);
   Outcome<protocol::OffsetCommitResponse> out;
   out.effects.replay = true;
@@ -203,6 +208,12 @@ Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
     if (out.records.size() > before)
       out.events.push_back(offsets_of_deleted_topics_removed(group, out.records.size() - before));
   }
+  // A tombstone removes the committed offset too, which may belong to a new topic with the same name.
+  offsets_.each_pending_offset(
+      [&](std::string_view group, std::string_view topic, int32_t partition, const CommittedOffset& offset) {
+        if (is_deleted(topic, offset.topic_id) && !offsets_.find(group, topic, partition))
+          out.records.push_back(offset_tombstone(group, topic, partition));
+      });
   return out;
 }
 

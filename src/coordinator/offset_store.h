@@ -1,7 +1,7 @@
 // OffsetStore: the offsets that groups have committed. Changed by replay only.
 //
 // Offsets that were committed within a transaction wait, by producer, for the transaction's end: a commit makes them count,
-// an abort forgets them. We don't write such records yet; a directory of Apache Kafka's may have them.
+// an abort forgets them.
 #pragma once
 #include <map>
 #include <set>
@@ -51,6 +51,14 @@ class OffsetStore {
           if (seen.emplace(topic, partition).second) visit(std::string_view(topic), partition);
       }
     }
+  }
+  // Calls visit(group, topic, partition, offset) for each offset of each open transaction.
+  template <class Visit>
+  void each_pending_offset(Visit&& visit) const {
+    for (const auto& [producer, groups] : pending_)
+      for (const auto& [group, topics] : groups)
+        for (const auto& [topic, partitions] : topics)
+          for (const auto& [partition, offset] : partitions) visit(group, topic, partition, offset);
   }
   size_t size() const { return size_; }  // committed offsets
 

@@ -12,6 +12,7 @@ namespace {
 // Of which on a new cluster has eligible leader replicas by itself, as Apache Kafka's.
 constexpr std::string_view kEligibleLeadersFrom = "4.1-IV0";
 constexpr std::string_view kConsumerGroupsFrom = "4.0-IV0";
+constexpr std::string_view kTransactionVersionFrom = "4.0-IV2";
 
 Status check(const std::string& name, int16_t level) {
   if (is_supported(name, level) || (level == 0 && is_feature(name) && name != kMetadataVersionFeature))
@@ -20,8 +21,8 @@ Status check(const std::string& name, int16_t level) {
               name + "=" + std::to_string(level) +
                   ": not supported for a new cluster. This release supports metadata.version " +
                   known_metadata_versions() +
-                  ", eligible.leader.replicas.version, group.version and quorum.acks.version at 0 and 1, and "
-                  "other features at 0");
+                  ", eligible.leader.replicas.version, group.version and quorum.acks.version at 0 and 1, "
+                  "transaction.version at 0 to 2, and other features at 0");
 }
 
 int16_t default_level(const SupportedFeature& feature, const MetadataVersion& version,
@@ -33,6 +34,8 @@ int16_t default_level(const SupportedFeature& feature, const MetadataVersion& ve
                                                    : int16_t{0};
   // Rows are in the order of the levels; a later one has what an earlier one has.
   if (feature.name == kGroupFeature && &version < find_metadata_version(kConsumerGroupsFrom)) return 0;
+  if (feature.name == kTransactionFeature && &version < find_metadata_version(kTransactionVersionFrom))
+    return 0;
   const bool of_its_time = &version >= find_metadata_version(kEligibleLeadersFrom);
   return feature.name == kEligibleLeaderReplicasFeature && !of_its_time ? int16_t{0} : feature.max_level;
 }

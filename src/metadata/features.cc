@@ -49,6 +49,7 @@ constexpr SupportedFeature kSupportedFeatures[] = {
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
     {kQuorumAcksFeature, 0, 1},
+    {kTransactionFeature, 0, 2},
 };
 
 constexpr SupportedFeature kRegisteredFeatures[] = {
@@ -58,6 +59,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kKraftFeature, 0, 1},
     {kMoldauFeature, 0, kMoldauVersion},
     {kQuorumAcksFeature, 0, 1},
+    {kTransactionFeature, 0, 2},
 };
 
 SupportedFeature supported(std::string_view name) {

@@ -6,6 +6,7 @@
 #pragma once
 #include <string>
 
+#include "base/transaction.h"
 #include "metadata/cluster_image.h"
 #include "ports/request_context.h"
 #include "protocol/messages/consumer_group_describe.h"
@@ -48,6 +49,9 @@ class GroupsPort {
   // Topics are known to exist, and have names and ids.
   virtual void commit(RequestContext, Kept<protocol::OffsetCommitRequest>,
                       Answer<protocol::OffsetCommitResponse>) = 0;
+  // Like commit(), for TxnOffsetCommit. The context has the OffsetCommit version with the same error codes.
+  virtual void commit_in_transaction(RequestContext, TransactionalWriter, Kept<protocol::OffsetCommitRequest>,
+                                     Answer<protocol::OffsetCommitResponse>) = 0;
   virtual void delete_offsets(RequestContext, Kept<protocol::OffsetDeleteRequest>,
                               Answer<protocol::OffsetDeleteResponse>) = 0;
 

@@ -41,6 +41,7 @@ struct AppendRequest {
   int16_t copies = 0;  // with acks=-1: in-sync replicas that must have it too, or kWholeIsr; 0: no number
   int32_t timeout_ms = 0;
   int16_t produce_version = 0;  // what the client could know: codecs, error codes
+  std::optional<std::string> transactional_id = std::nullopt;
 };
 
 struct RecordProblem {

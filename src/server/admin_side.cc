@@ -16,6 +16,7 @@ namespace moldau::server {
 namespace {
 
 constexpr Duration kLiveWithin = std::chrono::seconds(5);
+constexpr int64_t kLateTransactionMarginMs = 300'000;  // as in Kafka
 
 }  // namespace
 
@@ -236,6 +237,7 @@ void AdminSide::sample_lane(const std::shared_ptr<Collection>& collection, size_
   if (parts_->broker) {
     PartitionLane& partitions = parts_->broker->partitions().lane(lane);
     sample.produced = partitions.host()->traffic;
+    sample.transactions = parts_->broker->transactions().counts(lane);
     list.reserve(partitions.size());
     partitions.for_each([&](const std::shared_ptr<Partition>& partition) { list.push_back(partition); });
   }
@@ -248,12 +250,17 @@ void AdminSide::slice(const std::shared_ptr<Collection>& collection, size_t lane
   auto& list = collection->partitions[lane];
   auto& samples = collection->sample.lanes[lane].partitions;
   const size_t to = std::min(list.size(), from + kSlice);
+  const WallMs late_before = runtime_.lanes()[lane]->clock().wall_ms() -
+                             options_.integer("transaction.max.timeout.ms") - kLateTransactionMarginMs;
   for (size_t i = from; i < to; ++i) {
     Partition& partition = *list[i];
     if (!partition.has_log()) continue;  // it went meanwhile
     const Log& log = partition.log();
     samples.push_back({partition.identity().id, log.log_start(), log.log_end(), partition.high_watermark(),
                        log.size(), partition.traffic(), static_cast<int64_t>(partition.waiting_acks())});
+    samples.back().unstable = partition.high_watermark() - log.last_stable_offset(partition.high_watermark());
+    samples.back().has_late_transaction =
+        partition.leads() && log.producers().oldest_transaction_seen_ms().value_or(late_before) < late_before;
     if (!partition.leader() || !partition.leader()->uses_quorum()) continue;
     for (const FollowerState& follower : partition.leader()->followers())
       if (follower.verified) samples.back().followers.emplace_back(follower.id, follower.log_end);

@@ -138,6 +138,9 @@ void BrokerSide::build_partitions() {
                                                coordinator_options(options_));
   group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
       runtime_, *groups_, *partitions_, parts_.peers, options_.node_id, options_.inter_broker_listener_name});
+  transactions_ = std::make_unique<TransactionCoordinator>(
+      TransactionCoordinator::Parts{runtime_, *partitions_, groups_->shards(), parts_.peers, producer_ids_,
+                                    options_.node_id, transaction_options(options_)});
   std::vector<LogDirReader::Dir> dirs;
   for (const std::string& dir : options_.log_dirs) {
     auto& [path, root] = dirs.emplace_back(absolute_path(dir));
@@ -286,6 +289,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     report_directories(*change.image, *change.delta);
     if (ready_ && assignment_->log_ends().has_unsent()) lifecycle_->heartbeat_soon();
     drain_->on_image(*change.image);
+    transactions_->apply(change);
     groups_->apply(change, [this, image = change.image, done = std::move(done)]() mutable {
       done();
       if (!std::exchange(ready_, true)) get_ready(*image);
@@ -337,10 +341,12 @@ void BrokerSide::stop_upkeep() {
 
 void BrokerSide::close(std::function<void()> done) {
   group_lag_->close();
-  groups_->close([this, done = std::move(done)] {
-    assignment_->close(lifecycle_->epoch().value, [this, done](Status closed) {
-      if (!closed) runtime_.logger().error("log", closed.error().message);
-      done();
+  transactions_->close([this, done = std::move(done)] {
+    groups_->close([this, done] {
+      assignment_->close(lifecycle_->epoch().value, [this, done](Status closed) {
+        if (!closed) runtime_.logger().error("log", closed.error().message);
+        done();
+      });
     });
   });
 }

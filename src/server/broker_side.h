@@ -24,6 +24,7 @@
 #include "replication/partition/slack_drain.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
+#include "transaction/driver/transaction_coordinator.h"
 
 namespace moldau::server {
 
@@ -55,7 +56,8 @@ class BrokerSide final : public ImageSubscriber {
   }
   // From on_running on: what runs beside requests.
   void start_upkeep();
-  api::BrokerPorts ports() { return {*partitions_, producer_ids_, *groups_, *log_dirs_}; }
+  api::BrokerPorts ports() { return {*partitions_, producer_ids_, *groups_, *log_dirs_, *transactions_}; }
+  const TransactionCoordinator& transactions() const { return *transactions_; }
   GroupLag& group_lag() { return *group_lag_; }
   Partitions& partitions() { return *partitions_; }
   const DataDirectories& directories() const { return *directories_; }
@@ -94,6 +96,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<GroupLag> group_lag_;
+  std::unique_ptr<TransactionCoordinator> transactions_;
   std::unique_ptr<BrokerLifecycleDriver> lifecycle_;
   std::unique_ptr<DirectoryReports> reports_;
   api::ProducerIdBlocks producer_ids_;

@@ -71,4 +71,19 @@ CoordinatorOptions coordinator_options(const NodeOptions& options) {
   return out;
 }
 
+TransactionOptions transaction_options(const NodeOptions& options) {
+  const auto duration = [&](std::string_view key) { return from_ms(options.integer(key)); };
+  TransactionOptions out;
+  out.max_timeout_ms = static_cast<int32_t>(options.integer("transaction.max.timeout.ms"));
+  out.load_buffer_bytes = static_cast<int32_t>(options.integer("transaction.state.log.load.buffer.size"));
+  out.request_timeout = duration("request.timeout.ms");
+  out.intervals = {duration("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
+                   duration("transaction.remove.expired.transaction.cleanup.interval.ms"),
+                   options.integer("transactional.id.expiration.ms")};
+  out.add_backoff = {duration("add.partitions.to.txn.retry.backoff.ms"),
+                     std::min(duration("add.partitions.to.txn.retry.backoff.max.ms"), out.request_timeout)};
+  out.listener = options.inter_broker_listener_name;
+  return out;
+}
+
 }  // namespace moldau::server

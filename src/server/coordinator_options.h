@@ -2,11 +2,14 @@
 #pragma once
 #include "coordinator/driver/group_coordinator.h"
 #include "server/node_options.h"
+#include "transaction/driver/transaction_coordinator.h"
 
 namespace moldau::server {
 
 CoordinatorOptions coordinator_options(const NodeOptions& options);
 // One sentence for each configured assignor that this release lacks.
 std::vector<std::string> assignor_warnings(const NodeOptions& options);
+
+TransactionOptions transaction_options(const NodeOptions& options);
 
 }  // namespace moldau::server

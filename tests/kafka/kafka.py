@@ -139,7 +139,7 @@ def tool_command(name, arguments):
 
 # Features that Moldau doesn't have yet: it refuses a cluster that has them. So it is compared with clusters, and given
 # directories, without them.
-ABSENT = ("share.version", "streams.version", "transaction.version")
+ABSENT = ("share.version", "streams.version")
 
 
 def format_storage(properties, cluster_id, *how):

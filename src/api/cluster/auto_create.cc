@@ -39,7 +39,9 @@ std::string advice_for(std::string_view topic, ErrorCode error) {
   if (error != ErrorCode::kInvalidReplicationFactor) return {};
   return fmt::format(" Start more brokers, or set {} to at most the number of brokers.{}",
                      replication_factor_key(topic),
-                     topic == kConsumerOffsetsTopic ? " Consumer groups do not work until then." : "");
+                     topic == kConsumerOffsetsTopic    ? " Consumer groups do not work until then."
+                     : topic == kTransactionStateTopic ? " Transactions do not work until then."
+                                                       : "");
 }
 
 void log_outcome(io::Logger& logger, const Result<ports::Kept<CreateTopicsResponse>>& answer) {

@@ -1,6 +1,7 @@
 #include "api/data/init_producer_id.h"
 
 #include "api/services.h"
+#include "api/transactions/transactions.h"
 #include "protocol/messages/init_producer_id.h"
 
 namespace moldau::api {
@@ -9,11 +10,33 @@ namespace {
 using protocol::InitProducerIdRequest;
 using protocol::InitProducerIdResponse;
 
+constexpr int16_t kFirstInitWithProducerFenced = 4;
+
 // Id and epoch are given both or not at all.
 ErrorCode check(const InitProducerIdRequest& request) {
   if ((request.producer_id == -1) != (request.producer_epoch == -1)) return ErrorCode::kInvalidRequest;
   if (!request.transactional_id) return ErrorCode::kNone;
-  return request.transactional_id->empty() ? ErrorCode::kInvalidRequest : ErrorCode::kCoordinatorNotAvailable;
+  if (request.transactional_id->empty()) return ErrorCode::kInvalidRequest;
+  // As Kafka without transaction.two.phase.commit.enable.
+  if (request.enable2_pc) return ErrorCode::kTransactionalIdAuthorizationFailed;
+  return request.keep_prepared_txn ? ErrorCode::kUnsupportedVersion : ErrorCode::kNone;
+}
+
+void init_transactional(Services& services, Call call, const InitProducerIdRequest& request) {
+  InitProducer init{std::string(*request.transactional_id), request.transaction_timeout_ms};
+  if (request.producer_id != -1)
+    init.expected =
+        ProducerIdAndEpoch{ProducerId(request.producer_id), ProducerEpoch(request.producer_epoch)};
+  call.take_frame();
+  io::Lane& lane = call.lane();
+  services.broker->transactions.init_producer(
+      lane, std::move(init), [call = std::move(call)](const Result<ProducerIdAndEpoch>& producer) mutable {
+        if (!producer)
+          return call.refuse_whole(
+              {fenced_as_known(producer.error().code, call.version() >= kFirstInitWithProducerFenced)});
+        call.reply(InitProducerIdResponse{.producer_id = producer->id.value,
+                                          .producer_epoch = producer->epoch.value});
+      });
 }
 
 void answer(Call& call, const Result<ProducerId>& id) {
@@ -30,6 +53,7 @@ void handle_init_producer_id(Services& services, Call call) {
   const auto request = call.decode<InitProducerIdRequest>();
   if (!request) return;
   if (const ErrorCode error = check(*request); error != ErrorCode::kNone) return answer(call, fail(error));
+  if (request->transactional_id) return init_transactional(services, std::move(call), *request);
   call.take_frame();
   io::Lane& lane = call.lane();
   services.broker->producer_ids.next(

@@ -118,6 +118,7 @@ ports::AppendRequest plan(const ClusterImage& image, const Call& call, const Pro
   append.copies = acks.copies();
   append.timeout_ms = request.timeout_ms;
   append.produce_version = call.version();
+  if (request.transactional_id) append.transactional_id.emplace(*request.transactional_id);
   const bool by_id = call.version() >= 13;
   pending.topics.reserve(request.topic_data.size());
   for (const auto& topic : request.topic_data) {
@@ -149,15 +150,21 @@ bool is_transactional(const protocol::Records& records) {
   return batch.magic() == kMagic2 && batch.is_transactional();
 }
 
-// Records of a transaction need its id. Kafka looks at all of the request before anything else.
-bool lacks_transactional_id(const ProduceRequest& request) {
-  if (request.transactional_id) return false;
+// Records of a transaction need its id, and have one producer. Kafka looks at all of the request before anything else.
+ErrorCode check_transaction(const ProduceRequest& request) {
+  std::optional<ProducerIdAndEpoch> first;
   for (const auto& topic : request.topic_data) {
     for (const auto& data : topic.partition_data) {
-      if (data.records && is_transactional(*data.records)) return true;
+      if (!data.records || !is_transactional(*data.records)) continue;
+      if (!request.transactional_id) return ErrorCode::kTransactionalIdAuthorizationFailed;
+      const BatchHeader batch(data.records->bytes().data());
+      if (!batch.has_producer_id()) continue;
+      const ProducerIdAndEpoch producer{batch.producer_id(), batch.producer_epoch()};
+      if (first && *first != producer) return ErrorCode::kInvalidProducerIdMapping;
+      first = producer;
     }
   }
-  return false;
+  return ErrorCode::kNone;
 }
 
 // Acks 0 can't be told of an error; closing the connection makes the client look again for the leader, as in
@@ -190,11 +197,10 @@ void handle_produce(Services& services, Call call) {
   take_repeated_once(request->topic_data);
   auto pending = std::make_unique<PendingProduce>();
   ports::AppendRequest append = plan(services.image(call.lane()), call, *request, *pending);
-  if (lacks_transactional_id(*request)) {
+  if (const ErrorCode error = check_transaction(*request); error != ErrorCode::kNone) {
     append.parts.clear();
     for (auto& topic : pending->topics) {
-      for (auto& partition : topic.partitions)
-        refuse(partition, ErrorCode::kTransactionalIdAuthorizationFailed);
+      for (auto& partition : topic.partitions) refuse(partition, error);
     }
   }
   append.frame = call.take_frame();

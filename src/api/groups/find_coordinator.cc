@@ -2,6 +2,7 @@
 
 #include "api/services.h"
 #include "api/waiting_call.h"
+#include "metadata/topic_names.h"
 #include "protocol/messages/find_coordinator.h"
 
 namespace moldau::api {
@@ -13,7 +14,6 @@ using protocol::FindCoordinatorResponse;
 enum class KeyType : int8_t { kGroup = 0, kTransaction = 1, kShare = 2 };
 
 constexpr int16_t kFirstWithSeveralKeys = 4;  // KIP-699
-constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
 constexpr Duration kCreationWait = std::chrono::seconds(5);
 
 struct Found {
@@ -22,12 +22,22 @@ struct Found {
   const RegisteredListener* at = nullptr;
 };
 
-Found find_group(const Services& services, const Call& call, std::string_view group) {
+// Empty: this type of key has no coordinator now.
+std::string_view coordinator_topic(const Services& services, const io::Lane& lane, int8_t type) {
+  if (type == static_cast<int8_t>(KeyType::kGroup)) return kConsumerOffsetsTopic;
+  if (type == static_cast<int8_t>(KeyType::kTransaction) && services.broker->transactions.available(lane))
+    return kTransactionStateTopic;
+  return {};
+}
+
+Found find_leader(const Services& services, const Call& call, int8_t type, std::string_view key) {
   const Found unavailable{ErrorCode::kCoordinatorNotAvailable};
   const ClusterImage& image = services.image(call.lane());
-  const TopicImage* topic = image.topic(kOffsetsTopic);
+  const TopicImage* topic = image.topic(coordinator_topic(services, call.lane(), type));
   if (!topic || topic->partitions.empty()) return unavailable;
-  const PartitionId index = services.broker->groups.partition_for(call.lane(), *topic, group);
+  const PartitionId index = type == static_cast<int8_t>(KeyType::kGroup)
+                                ? services.broker->groups.partition_for(call.lane(), *topic, key)
+                                : services.broker->transactions.partition_for(call.lane(), *topic, key);
   const PartitionRegistration* partition = topic->partition(index);
   const BrokerRegistration* broker = partition ? image.broker(partition->leader) : nullptr;
   if (!broker || broker->fenced) return unavailable;
@@ -37,8 +47,8 @@ Found find_group(const Services& services, const Call& call, std::string_view gr
 
 Found find(const Services& services, const Call& call, int8_t type, std::string_view key) {
   switch (static_cast<KeyType>(type)) {
-    case KeyType::kGroup: return find_group(services, call, key);
-    case KeyType::kTransaction: return {ErrorCode::kCoordinatorNotAvailable};
+    case KeyType::kGroup:
+    case KeyType::kTransaction: return find_leader(services, call, type, key);
     default: return {ErrorCode::kInvalidRequest};
   }
 }
@@ -81,15 +91,15 @@ void handle_find_coordinator(Services& services, Call call) {
     keys.assign(request->coordinator_keys.begin(), request->coordinator_keys.end());
   const int8_t type = request->key_type;
   io::Lane& lane = call.lane();
-  if (type != static_cast<int8_t>(KeyType::kGroup) || keys.empty() ||
-      services.image(lane).topic(kOffsetsTopic))
+  const std::string_view topic = coordinator_topic(services, lane, type);
+  if (topic.empty() || keys.empty() || services.image(lane).topic(topic))
     return answer(services, call, type, keys);
 
   auto respond = [&services, type, keys = std::move(keys)](Call& open) {
     answer(services, open, type, keys);
   };
   auto waiting = WaitingCall::start(std::move(call), kCreationWait, respond);
-  create_missing_topics(services, {.lane = &lane}, {kOffsetsTopic}, [waiting, respond = std::move(respond)] {
+  create_missing_topics(services, {.lane = &lane}, {topic}, [waiting, respond = std::move(respond)] {
     if (Call* open = waiting->settle()) respond(*open);
   });
 }

@@ -5,8 +5,8 @@
 namespace moldau::api {
 
 struct Services;
-// Creates __consumer_offsets if it isn't there, and answers when it is; COORDINATOR_NOT_AVAILABLE if that fails or takes too
-// long, and always for transactions, which this broker doesn't coordinate.
+// Creates __consumer_offsets or __transaction_state if it is missing, and responds when it exists. COORDINATOR_NOT_AVAILABLE if
+// that fails or takes too long.
 void handle_find_coordinator(Services& services, Call call);
 
 }  // namespace moldau::api

@@ -44,7 +44,8 @@ TEST(FindCoordinator, NamesTheLeaderOfTheGroupsPartition) {
     }
   }
   FindCoordinatorRequest other{.key = "t", .key_type = 1};
-  EXPECT_EQ(bench.ask(other, 3).error_code, 15);
+  bench.images.image = TestImage().broker(1).topic("__transaction_state", 1).take();
+  EXPECT_EQ(bench.ask(other, 3).node_id, 1);
   other.key_type = 7;
   EXPECT_EQ(bench.ask(other, 3).error_code, 42);
 }

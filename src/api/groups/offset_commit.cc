@@ -4,6 +4,7 @@
 
 #include "api/groups/group_call.h"
 #include "protocol/error_response.h"
+#include "protocol/messages/txn_offset_commit.h"
 
 namespace moldau::api {
 namespace {
@@ -93,7 +94,90 @@ void refuse_commit(const Services& services, Call& call, const Error& error) {
   call.reply(results.response());
 }
 
+// ---- in a transaction: TxnOffsetCommit is handled as the OffsetCommit with the same content
+
+constexpr int16_t kFirstTxnCommitWithLoading = 2;  // older clients fail at COORDINATOR_LOAD_IN_PROGRESS
+constexpr int16_t kFirstTxnCommitWithAbortable = 4;
+constexpr int16_t kFirstTxnCommitWithImplicitAdd = 5;
+constexpr int16_t kFirstTxnCommitWithTopicIds =
+    6;  // also with GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319)
+constexpr int16_t kLastCommitWithClassicErrors = 8;
+
+int16_t equivalent_commit_version(int16_t version) {
+  return version >= kFirstTxnCommitWithTopicIds ? kFirstCommitWithTopicIds : kLastCommitWithClassicErrors;
+}
+
+OffsetCommitRequest as_commit(const protocol::TxnOffsetCommitRequest& request) {
+  OffsetCommitRequest out;
+  out.group_id = request.group_id;
+  out.generation_id_or_member_epoch = request.generation_id_or_member_epoch;
+  out.member_id = request.member_id;
+  out.group_instance_id = request.group_instance_id;
+  for (const auto& topic : request.topics) {
+    auto& partitions = out.topics.emplace_back(OffsetCommitTopic{topic.name, topic.topic_id, {}}).partitions;
+    for (const auto& p : topic.partitions)
+      partitions.push_back(
+          {p.partition_index, p.committed_offset, p.committed_leader_epoch, p.committed_metadata});
+  }
+  return out;
+}
+
+ErrorCode txn_commit_error(ErrorCode error, int16_t version) {
+  if (error == ErrorCode::kTransactionAbortable && version < kFirstTxnCommitWithAbortable)
+    return ErrorCode::kInvalidTxnState;
+  // The client retries this code without looking for the group's coordinator again.
+  if (error == ErrorCode::kNetworkException) error = ErrorCode::kCoordinatorLoadInProgress;
+  if (error == ErrorCode::kCoordinatorLoadInProgress && version < kFirstTxnCommitWithLoading)
+    return ErrorCode::kCoordinatorNotAvailable;
+  return error == ErrorCode::kUnknownTopicOrPartition ? ErrorCode::kCoordinatorNotAvailable : error;
+}
+
+void reply_to_txn_commit(Call& call, const OffsetCommitResponse& from) {
+  protocol::TxnOffsetCommitResponse response;
+  for (const auto& topic : from.topics) {
+    auto& row = response.topics.emplace_back();
+    row.name = topic.name;
+    row.topic_id = topic.topic_id;
+    for (const auto& p : topic.partitions) row.partitions.push_back({p.partition_index, p.error_code});
+  }
+  call.reply(response);
+}
+
+void refuse_txn_commit(const Services& services, Call& call, ErrorCode error) {
+  const auto request = call.decode<protocol::TxnOffsetCommitRequest>();
+  if (!request) return;
+  const int16_t version = equivalent_commit_version(call.version());
+  ports::Kept<OffsetCommitRequest> kept{as_commit(*request), {}, {}};
+  CommitResults results = split(services.image(call.lane()), version, kept);
+  results.merge(protocol::error_response(kept.message, version, {txn_commit_error(error, call.version())}));
+  reply_to_txn_commit(call, results.response());
+}
+
 }  // namespace
+
+void handle_txn_offset_commit(Services& services, Call call) {
+  const auto request = call.decode<protocol::TxnOffsetCommitRequest>();
+  if (!request) return;
+  ports::RequestContext context = call.context();
+  context.version = equivalent_commit_version(call.version());
+  ports::Kept<OffsetCommitRequest> kept{as_commit(*request), call.frame(), {}};
+  CommitResults results = split(services.image(call.lane()), context.version, kept);
+  if (kept.message.topics.empty()) return reply_to_txn_commit(call, results.response());
+  if (request->group_id.empty()) return refuse_txn_commit(services, call, ErrorCode::kInvalidGroupId);
+
+  TransactionalWriter writer{
+      std::string(request->transactional_id),
+      {ProducerId(request->producer_id), ProducerEpoch(request->producer_epoch)},
+      call.version() >= kFirstTxnCommitWithImplicitAdd ? AddMode::kImplicit : AddMode::kVerify};
+  services.broker->groups.commit_in_transaction(
+      std::move(context), std::move(writer), std::move(kept),
+      [&services, call = std::move(call),
+       results = std::move(results)](Result<ports::Kept<OffsetCommitResponse>> answer) mutable {
+        if (!answer) return refuse_txn_commit(services, call, answer.error().code);
+        results.merge(std::move(answer->message));
+        reply_to_txn_commit(call, results.response());
+      });
+}
 
 void handle_offset_commit(Services& services, Call call) {
   auto request = call.decode<OffsetCommitRequest>();

@@ -6,5 +6,7 @@ namespace moldau::api {
 
 struct Services;
 void handle_offset_commit(Services& services, Call call);
+// The offsets count once the transaction commits (KIP-447).
+void handle_txn_offset_commit(Services& services, Call call);
 
 }  // namespace moldau::api

@@ -13,9 +13,11 @@ ErrorCode wrong_epoch(const Member& member) {
 
 Result<CommitPermit> permit_commit(const ConsumerGroup& group, const Committer& committer) {
   if (committer.epoch < 0 && group.size() == 0) return CommitPermit();
+  if (committer.is_unnamed_producer()) return CommitPermit();
   const Member* member = group.member(committer.member_id);
   if (!member) return fail(ErrorCode::kUnknownMemberId);
-  if (!member->metadata->classic && committer.version < kFirstCommitWithMemberEpoch)
+  if (!committer.transactional && !member->metadata->classic &&
+      committer.version < kFirstCommitWithMemberEpoch)
     return fail(ErrorCode::kUnsupportedVersion);
   if (committer.epoch == member->current->epoch) return CommitPermit();
   if (committer.epoch > member->current->epoch) return fail(wrong_epoch(*member));

@@ -14,7 +14,13 @@ struct Committer {
   std::string_view member_id;
   std::optional<std::string_view> instance_id;
   int32_t epoch = -1;   // the generation or the member epoch
-  int16_t version = 0;  // of the request
+  int16_t version = 0;  // of OffsetCommit
+  bool transactional = false;
+
+  // A producer from before KIP-447 does not say whose offsets it commits.
+  bool is_unnamed_producer() const {
+    return transactional && epoch == -1 && member_id.empty() && !instance_id;
+  }
 };
 
 // The partitions that a committer may commit offsets for. Valid until the group changes.

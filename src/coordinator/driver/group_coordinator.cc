@@ -181,6 +181,26 @@ void GroupCoordinator::commit(ports::RequestContext caller,
           });
 }
 
+void GroupCoordinator::commit_in_transaction(ports::RequestContext caller, TransactionalWriter writer,
+                                             ports::Kept<protocol::OffsetCommitRequest> request,
+                                             ports::Answer<protocol::OffsetCommitResponse> answer) {
+  io::Lane& from = *caller.lane;
+  const ShardPlace place = shards_.place_of(from, request.message.group_id);
+  shards_.run_in_transaction(
+      from, place, std::move(writer),
+      [caller = std::move(caller), request = std::move(request)](
+          HostedGroups& groups,
+          ShardOperation& operation) -> Result<ports::Kept<protocol::OffsetCommitResponse>> {
+        GroupClient client = client_of(caller);
+        client.transactional = true;
+        auto outcome =
+            groups.shard().commit(request.message, client, operation.now(), groups.deleted_topics());
+        TRY(groups.perform(operation, std::move(outcome.effects)));
+        return ports::self_contained(std::move(outcome.response));
+      },
+      std::move(answer));
+}
+
 void GroupCoordinator::delete_offsets(ports::RequestContext caller,
                                       ports::Kept<protocol::OffsetDeleteRequest> request,
                                       ports::Answer<protocol::OffsetDeleteResponse> answer) {

@@ -34,6 +34,9 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   // The newest image, on the control lane; null before the first.
   const std::shared_ptr<const ClusterImage>& image() const { return image_; }
 
+  // For the transaction coordinator's markers.
+  ShardTable& shards() { return shards_; }
+
   // ports::GroupsPort
   PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
                             std::string_view group) const override;
@@ -49,6 +52,9 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
                           ports::Answer<protocol::ConsumerGroupHeartbeatResponse>) override;
   void commit(ports::RequestContext, ports::Kept<protocol::OffsetCommitRequest>,
               ports::Answer<protocol::OffsetCommitResponse>) override;
+  void commit_in_transaction(ports::RequestContext, TransactionalWriter,
+                             ports::Kept<protocol::OffsetCommitRequest>,
+                             ports::Answer<protocol::OffsetCommitResponse>) override;
   void delete_offsets(ports::RequestContext, ports::Kept<protocol::OffsetDeleteRequest>,
                       ports::Answer<protocol::OffsetDeleteResponse>) override;
   void fetch(ports::RequestContext, ports::Kept<protocol::OffsetFetchRequest>,

@@ -32,21 +32,37 @@ class CoordinatorRuntime : public ShardTable {
         std::move(done));
   }
 
+  // Like run(), but the plan's records belong to the writer's transaction. The errors of its verification come on top.
+  template <class Value, class Plan>
+  void run_in_transaction(io::Lane& from, ShardPlace place, TransactionalWriter writer, Plan plan,
+                          ShardReply<Value> done) {
+    with_host<Value>(
+        from, place,
+        [writer = std::move(writer), plan = std::move(plan)](ShardHost& host,
+                                                             ShardReply<Value> reply) mutable {
+          host.operate_in_transaction(
+              std::move(writer), [plan = std::move(plan), reply = std::move(reply)](
+                                     const std::expected<ShardHost::Active, ErrorCode>& active) mutable {
+                if (!active) return reply(fail(active.error()));
+                active->operation.respond<Value>(std::move(reply),
+                                                 plan(static_cast<S&>(active->shard), active->operation));
+              });
+        },
+        std::move(done));
+  }
+
   // For a request that a later operation may complete. `begin(S&, ShardOperation&, ShardReply<Value>)` keeps the reply in the
   // shard, which passes it to ShardOperation::respond() or fails it in on_unloaded().
   template <class Value, class Begin>
   void start(io::Lane& from, ShardPlace place, Begin begin, ShardReply<Value> done) {
-    ASSERT(from.inside(), "operations start on the caller's lane");
-    place.lane->run([this, &from, place, begin = std::move(begin), done = std::move(done)]() mutable {
-      ShardReply<Value> reply = [&from, done = std::move(done)](Result<Value> result) mutable {
-        from.run([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
-      };
-      const auto host = active_host(place);
-      if (!host) return reply(std::unexpected(host.error()));
-      (*host)->operate([&](Shard& shard, ShardOperation& operation) {
-        begin(static_cast<S&>(shard), operation, std::move(reply));
-      });
-    });
+    with_host<Value>(
+        from, place,
+        [begin = std::move(begin)](ShardHost& host, ShardReply<Value> reply) mutable {
+          host.operate([&](Shard& shard, ShardOperation& operation) {
+            begin(static_cast<S&>(shard), operation, std::move(reply));
+          });
+        },
+        std::move(done));
   }
 
   // One operation at each place: `plan(S&, ShardOperation&, index of the place)`, which lanes call concurrently. `done` gets a
@@ -101,6 +117,21 @@ class CoordinatorRuntime : public ShardTable {
             out.push_back({std::move((*indexes)[i]), std::move(results[i])});
           done(std::move(out));
         });
+  }
+
+ private:
+  // Calls `use(ShardHost&, ShardReply<Value>)` on the shard's lane, if the shard is active.
+  template <class Value, class Use>
+  void with_host(io::Lane& from, ShardPlace place, Use use, ShardReply<Value> done) {
+    ASSERT(from.inside(), "operations start on the caller's lane");
+    place.lane->run([this, &from, place, use = std::move(use), done = std::move(done)]() mutable {
+      ShardReply<Value> reply = [&from, done = std::move(done)](Result<Value> result) mutable {
+        from.run([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
+      };
+      const auto host = active_host(place);
+      if (!host) return reply(std::unexpected(host.error()));
+      use(**host, std::move(reply));
+    });
   }
 };
 

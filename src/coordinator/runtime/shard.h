@@ -19,6 +19,12 @@ namespace moldau {
 template <class Value>
 using ShardReply = std::move_only_function<void(Result<Value>)>;
 
+class ShardOperation;
+
+// Runs a later operation of one shard, in a task of its own. Call it on the shard's lane. Once the shard is unloaded it does
+// nothing, so a callback from one leader epoch never reaches the shard of another.
+using ShardScheduler = std::function<void(std::move_only_function<void(ShardOperation&)>)>;
+
 // What a shard can do during one operation. Do not keep it beyond the call that received it.
 class ShardOperation {
  public:
@@ -28,6 +34,8 @@ class ShardOperation {
   // Calls `done` after this operation, once everything appended so far is committed. Errors: COORDINATOR_NOT_AVAILABLE after the
   // commit timeout, NOT_COORDINATOR if the shard is unloaded first.
   virtual void when_committed(std::move_only_function<void(ErrorCode)> done) = 0;
+  // The result may be kept.
+  virtual ShardScheduler scheduler() = 0;
 
   // Replies with `result` at that time, or with that error.
   template <class Value>
@@ -65,7 +73,9 @@ class Shard {
 struct ShardIdentity {
   std::string name;  // for the log: topic-partition
   PartitionId partition;
-  int32_t partitions = 0;  // keys are hashed over this many
+  int32_t partitions = 0;              // keys are hashed over this many
+  LeaderEpoch epoch = kNoLeaderEpoch;  // Kafka's coordinator epoch
+  size_t lane = 0;                     // the index of the data lane that runs the shard
 };
 
 }  // namespace moldau

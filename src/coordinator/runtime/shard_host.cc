@@ -96,6 +96,7 @@ void ShardHost::unload() {
   ASSERT(lane_.inside() && !operating_, "SH1");
   if (load_) std::exchange(load_, nullptr)->cancel();
   deadline_timer_.cancel();
+  lifetime_.end();
   const std::unique_ptr<Shard> shard = std::move(shard_);
   commits_->close();
   if (shard) shard->on_unloaded();
@@ -115,14 +116,22 @@ ErrorCode ShardHost::append(const ShardWrite& write) {
 }
 
 ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, bool replay) {
-  BatchBuilder builder({.codec = options_.codec});
+  const Transaction transaction = transaction_.value_or(Transaction{});
+  BatchBuilder builder({.codec = options_.codec,
+                        .producer_id = transaction.producer.id,
+                        .producer_epoch = transaction.producer.epoch,
+                        .base_sequence = transaction_ ? 0 : kNoSequence,
+                        .transactional = transaction_.has_value()});
   const WallMs timestamp = lane_.clock().wall_ms();
   for (const CoordinatorRecord& record : records)
     builder.add(timestamp, as_bytes(record.key), value_bytes(record));
   std::string batch = builder.build();
-  const auto end = partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()});
+  const auto end =
+      partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, transaction.guard);
   if (!end) {
-    if (end.error().code != ErrorCode::kNotLeaderOrFollower) {
+    const ErrorCode error = end.error().code;
+    if (error != ErrorCode::kNotLeaderOrFollower && error != ErrorCode::kInvalidProducerEpoch &&
+        error != ErrorCode::kInvalidTxnState) {
       runtime_.logger().limited(
           io::Level::kWarn, "coordinator",
           fmt::format("failed to append {} records to {}: {} {}", records.size(),
@@ -134,7 +143,8 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, bo
   if (!replay) return ErrorCode::kNone;
   Offset offset = *end - std::ssize(records);
   for (const CoordinatorRecord& record : records) {
-    const Status replayed = shard_->replay(as_bytes(record.key), value_bytes(record), offset, kNoProducerId);
+    const Status replayed =
+        shard_->replay(as_bytes(record.key), value_bytes(record), offset, transaction.producer.id);
     ASSERT(replayed, "a shard can replay the records that it planned");
     ++offset;
   }
@@ -144,6 +154,47 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, bo
 void ShardHost::when_committed(std::move_only_function<void(ErrorCode)> done) {
   ASSERT(operating_, "a ShardOperation is valid during its operation only");
   commits_->add(appended_end_, std::move(done));
+}
+
+ShardScheduler ShardHost::scheduler() {
+  return
+      [this, &lane = lane_, watch = lifetime_.watch()](std::move_only_function<void(ShardOperation&)> later) {
+        lane.post([this, watch, later = std::move(later)]() mutable {
+          if (watch.alive()) operate([&](Shard& /*shard*/, ShardOperation& operation) { later(operation); });
+        });
+      };
+}
+
+void ShardHost::operate_in_transaction(
+    TransactionalWriter writer, std::move_only_function<void(std::expected<Active, ErrorCode>)> operation) {
+  if (writer.producer.id.value < 0) return operation(std::unexpected(ErrorCode::kInvalidProducerIdMapping));
+  if (writer.producer.epoch.value < 0) return operation(std::unexpected(ErrorCode::kInvalidProducerEpoch));
+  auto verified = [this, watch = lifetime_.watch(), producer = writer.producer,
+                   operation = std::move(operation)](ErrorCode error, VerificationGuard guard) mutable {
+    if (!watch.alive()) error = ErrorCode::kNotCoordinator;
+    if (error != ErrorCode::kNone) return operation(std::unexpected(error));
+    operate([&](Shard& shard, ShardOperation& running) {
+      transaction_ = Transaction{producer, guard};
+      operation(Active{shard, running});
+      transaction_.reset();
+    });
+  };
+  if (!partition_->needs_verification(writer.producer, writer.mode))
+    return verified(ErrorCode::kNone, kNoVerificationGuard);
+  partition_->verify(std::move(writer), kNoSequence, std::move(verified));
+}
+
+void ShardHost::end_transaction(const TransactionMarker& marker,
+                                std::move_only_function<void(ErrorCode)> done) {
+  std::string batch = build_marker_batch(marker, lane_.clock().wall_ms());
+  const auto end = partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
+                                          kNoVerificationGuard, marker.transaction_version);
+  if (!end) return done(storing_error(end.error().code));
+  appended_end_ = *end;
+  operate([&](Shard& shard, ShardOperation& operation) {
+    shard.replay_end_transaction(marker.producer.id, marker.commit);
+    operation.when_committed(std::move(done));
+  });
 }
 
 void ShardHost::after_operation() {

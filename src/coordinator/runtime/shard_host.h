@@ -17,7 +17,9 @@
 #include <vector>
 
 #include "base/assert.h"
+#include "base/transaction.h"
 #include "coordinator/runtime/shard.h"
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "record/batch_header.h"
 
@@ -58,10 +60,27 @@ class ShardHost final : private ShardOperation {
     after_operation();
   }
 
+  // Like operate(), but the operation's records belong to the writer's transaction (KIP-447). It waits until the transaction's
+  // coordinator has confirmed the partition. If that fails, or the shard is unloaded meanwhile, `operation` gets the error.
+  struct Active {
+    Shard& shard;
+    ShardOperation& operation;
+  };
+  void operate_in_transaction(TransactionalWriter writer,
+                              std::move_only_function<void(std::expected<Active, ErrorCode>)> operation);
+  // Appends the marker to the active shard's log and replays it. `done` runs once it is committed, or with storing_error().
+  void end_transaction(const TransactionMarker& marker, std::move_only_function<void(ErrorCode)> done);
+
  private:
+  struct Transaction {
+    ProducerIdAndEpoch producer;
+    uint64_t guard = 0;  // a VerificationGuard
+  };
+
   Moment now() const override { return {lane_.clock().now(), lane_.clock().wall_ms()}; }
   ErrorCode append(const ShardWrite& write) override;
   void when_committed(std::move_only_function<void(ErrorCode)> done) override;
+  ShardScheduler scheduler() override;
 
   void on_loaded(Result<std::unique_ptr<Shard>> loaded);
   ErrorCode append_batch(std::span<const CoordinatorRecord> records, bool replay);
@@ -78,8 +97,10 @@ class ShardHost final : private ShardOperation {
   std::shared_ptr<CommitQueue> commits_;
   Offset appended_end_{0};
   bool operating_ = false;
+  std::optional<Transaction> transaction_;  // of the running operation
   io::Timer deadline_timer_;
   std::optional<Instant> timer_set_for_;
+  io::Lifetime lifetime_;  // ends with unload()
 };
 
 }  // namespace moldau

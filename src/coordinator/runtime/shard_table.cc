@@ -64,6 +64,19 @@ Result<std::shared_ptr<ShardHost>> ShardTable::active_host(const ShardPlace& pla
   return at->second.host;
 }
 
+void ShardTable::write_marker(io::Lane& from, PartitionId partition, const TransactionMarker& marker,
+                              std::move_only_function<void(ErrorCode)> done) {
+  const ShardPlace at = place(placement(from), partition);
+  at.lane->run([this, &from, at, marker, done = std::move(done)]() mutable {
+    auto reply = [&from, done = std::move(done)](ErrorCode error) mutable {
+      from.run([done = std::move(done), error]() mutable { done(error); });
+    };
+    const auto host = active_host(at);
+    if (!host) return reply(host.error().code);
+    (*host)->end_transaction(marker, std::move(reply));
+  });
+}
+
 // ---- on the control lane
 
 void ShardTable::apply(const ImageChange& change) {
@@ -151,8 +164,9 @@ void ShardTable::load(size_t lane, PartitionId partition) {
     return;
   }
   slot.host = std::make_shared<ShardHost>(p_.runtime, own, hosted, p_.options);
-  slot.host->load(factory_({hosted->identity().text(), partition, state.placement->partitions}),
-                  state.newest);
+  slot.host->load(
+      factory_({hosted->identity().text(), partition, state.placement->partitions, slot.epoch, lane}),
+      state.newest);
 }
 
 }  // namespace moldau

@@ -45,6 +45,9 @@ class ShardTable {
   PartitionId partition_for(const io::Lane& from, const TopicImage& topic, std::string_view key) const;
   ShardPlace place_of(io::Lane& from, std::string_view key) const;
   std::vector<ShardPlace> led_places(const io::Lane& from) const;
+  // Ends a transaction in one shard. `done` runs on `from`, once the marker is committed.
+  void write_marker(io::Lane& from, PartitionId partition, const TransactionMarker& marker,
+                    std::move_only_function<void(ErrorCode)> done);
 
  protected:
   // On the place's lane. Errors: COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR.

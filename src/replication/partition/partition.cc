@@ -82,6 +82,8 @@ void Partition::stop_leading() {
 
 void Partition::abandon_waits() {
   appends_.abandon(known_leader());
+  for (auto& [producer, queue] : unverified_) queue.abandon(known_leader());
+  unverified_.clear();
   ack_waits_.abandon(known_leader());
   follower_deletions_.abandon();
 }

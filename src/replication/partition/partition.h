@@ -65,6 +65,9 @@ class LaterCallback final : public Later<Outcome> {
   std::move_only_function<void(Outcome)> done_;
 };
 
+// The control batch of a marker, without its offset.
+std::string build_marker_batch(const TransactionMarker& marker, WallMs now_ms);
+
 class Partition : public std::enable_shared_from_this<Partition> {
  public:
   struct Identity {
@@ -103,11 +106,25 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // in-sync replicas have it, or it is queued (append_queue.h). REQUEST_TIMED_OUT: whether it will be committed isn't known.
   using AppendLater = Later<ports::AppendOutcome>;
   std::optional<ports::AppendOutcome> append(const AppendCall& call, AppendLater& later);
+  // As append(), for a request with a transactional id. The first batch of a transaction waits for verify().
+  std::optional<ports::AppendOutcome> append_transactional(const AppendCall& call,
+                                                           const std::string& transactional_id,
+                                                           AppendLater& later);
+  // As append() with acks=-1. The log refuses a marker with an outdated producer epoch or coordinator epoch.
+  std::optional<ports::AppendOutcome> append_marker(const TransactionMarker& marker, int32_t timeout_ms,
+                                                    AppendLater& later);
 
-  // A batch that this node itself has made: a coordinator's records. Written as it is but for offset and epoch; nothing is
-  // known of its producer. The end of it: committed once high_watermark() has reached that. Errors:
+  // Whether the coordinator has to confirm the transaction before the producer may write here.
+  bool needs_verification(ProducerIdAndEpoch producer, AddMode mode) const;
+  // Only if it needs_verification(). `done` runs in a later task, with the guard that the append has to present.
+  using VerifyDone = std::move_only_function<void(ErrorCode, VerificationGuard)>;
+  void verify(TransactionalWriter writer, int32_t sequence, VerifyDone done);
+
+  // A batch that this node itself has made: a coordinator's records or a marker. It is written as it is but for offset and
+  // epoch, and has no sequence. Returns its end: it is committed once high_watermark() has reached that. Errors:
   // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, MESSAGE_TOO_LARGE, and the log's.
-  Result<Offset> append_own(MutableBytes batch);
+  Result<Offset> append_own(MutableBytes batch, VerificationGuard guard = kNoVerificationGuard,
+                            int16_t transaction_version = 0);
 
   struct Read {
     ports::FetchOutcome outcome;
@@ -269,13 +286,17 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::optional<ports::AppendOutcome> queue_append(QueuedAppend append, AppendLater& later);
   void drain_appends();
   void finish_queued(Written written);
-  std::optional<Written> write(MutableBytes batches, ProduceVerdict& verdict, OpenFiles open_files);
+  std::optional<Written> write(const AppendCall& call, ProduceVerdict& verdict, OpenFiles open_files);
   void note_append(const Result<AppendResult>& appended);
   void append_failed(const Error& error);
   std::optional<ports::AppendOutcome> acknowledge(const AppendCall& call, Written written,
                                                   AppendLater& later);
   bool is_decided(const Ack& ack, ports::AppendOutcome& outcome) const;
   void count(const metrics::ProduceTraffic& more);
+
+  // partition_transactions.cc
+  void drain_unverified(ProducerId producer);
+  void release_unverified(AppendQueue& queue, ErrorCode verification);
 
   // partition_read.cc
   ErrorCode check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const;
@@ -321,6 +342,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   metrics::ProduceTraffic traffic_;
 
   AppendQueue appends_{host_->lane, host_->queued_append_bytes};
+  std::map<ProducerId, AppendQueue>
+      unverified_;  // batches that wait for their coordinator; no queue is empty
   AckWaits ack_waits_{host_->lane};
   DeleteWaits follower_deletions_{host_->lane, [this] { return low_watermark(); }};
   DeleteWaits checkpoint_deletions_{host_->lane, [this] { return checkpoint_.log_start; }};  // P8

@@ -28,7 +28,7 @@ std::optional<ports::AppendOutcome> Partition::append_or_queue(const AppendCall&
   if (!appends_.empty() || paused()) return queue_append({.call = call}, later);
   auto verdict = host_->validator.validate_if_cheap(call.batches, rules_for(call));
   if (!verdict) return queue_append({.call = call, .costly = true}, later);
-  auto written = write(call.batches, *verdict, OpenFiles::kInPool);
+  auto written = write(call, *verdict, OpenFiles::kInPool);
   if (!written) return queue_append({.call = call, .verdict = std::move(verdict)}, later);
   return acknowledge(call, std::move(*written), later);
 }
@@ -101,8 +101,7 @@ void Partition::drain_appends() {
           }));
     }
     // If the file cache has closed the files again, a second attempt in the pool could end the same way.
-    auto written =
-        write(next->call.batches, *next->verdict, next->opened ? OpenFiles::kOnLane : OpenFiles::kInPool);
+    auto written = write(next->call, *next->verdict, next->opened ? OpenFiles::kOnLane : OpenFiles::kInPool);
     if (written) {
       finish_queued(std::move(*written));
       continue;
@@ -130,7 +129,7 @@ void Partition::finish_queued(Written written) {
 // ---- writing
 
 // Empty: the pool is opening files, and nothing was written.
-std::optional<Partition::Written> Partition::write(MutableBytes batches, ProduceVerdict& verdict,
+std::optional<Partition::Written> Partition::write(const AppendCall& call, ProduceVerdict& verdict,
                                                    OpenFiles open_files) {
   if (!verdict) {
     ProduceRefusal& refusal = verdict.error();
@@ -141,15 +140,19 @@ std::optional<Partition::Written> Partition::write(MutableBytes batches, Produce
     return Written{.outcome = std::move(outcome)};
   }
   ValidBatch& valid = *verdict;
+  MutableBytes batches = call.batches;
   // Only a recompressed batch is elsewhere; all others are written from where they are.
   if (valid.rebuilt)
     batches = {reinterpret_cast<uint8_t*>(valid.rebuilt->data()), valid.rebuilt->size()};
   else
     batches = batches.first(valid.size);
   stamp_timestamps(batches, valid.timestamp_type, valid.max_timestamp);
-  auto appended = log().append_as_leader(
-      batches,
-      {.leader_epoch = leader_->epoch(), .now_ms = host_->lane.clock().wall_ms(), .open_files = open_files});
+  auto appended = log().append_as_leader(batches, {.origin = call.origin,
+                                                   .leader_epoch = leader_->epoch(),
+                                                   .now_ms = host_->lane.clock().wall_ms(),
+                                                   .guard = call.guard,
+                                                   .transaction_version = call.transaction_version,
+                                                   .open_files = open_files});
   note_append(appended);
   if (!appended) return Written{.outcome = failed_append(std::move(appended).error())};
   if (appended->needs_open) return std::nullopt;
@@ -184,7 +187,8 @@ void Partition::append_failed(const Error& error) {
   if (host_->on_no_room) host_->on_no_room(identity_.id, error);
 }
 
-Result<Offset> Partition::append_own(MutableBytes batch) {
+Result<Offset> Partition::append_own(MutableBytes batch, VerificationGuard guard,
+                                     int16_t transaction_version) {
   ASSERT(host_->lane.inside());
   if (!leader_ || !owner_.available()) return fail(ErrorCode::kNotLeaderOrFollower);
   if (!leader_->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
@@ -195,7 +199,9 @@ Result<Offset> Partition::append_own(MutableBytes batch) {
   if (log().pending_open()) return fail(ErrorCode::kNotEnoughReplicas, "a segment is being opened");
   const auto appended = log().append_as_leader(batch, {.origin = AppendOrigin::kCoordinator,
                                                        .leader_epoch = leader_->epoch(),
-                                                       .now_ms = host_->lane.clock().wall_ms()});
+                                                       .now_ms = host_->lane.clock().wall_ms(),
+                                                       .guard = guard,
+                                                       .transaction_version = transaction_version});
   note_append(appended);
   if (!appended) return std::unexpected(appended.error());
   const Offset end = appended->last_offset + int64_t{1};

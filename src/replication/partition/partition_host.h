@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/transaction.h"
 #include "io/blocking_pool.h"
 #include "log/log.h"
 #include "metrics/traffic.h"
@@ -58,6 +59,9 @@ struct PartitionHost {
   std::shared_ptr<ReplicationQuota> leader_quota{};  // of what followers fetch; null: none
   // Tries to write all checkpoint files; `done` on the lane, after Partition::on_checkpoint has reported the outcome.
   std::function<void(io::Task done)> checkpoint{};
+  // Asks the transaction's coordinator to confirm or add the partition. The callback runs on the lane, in a later task.
+  std::function<void(TransactionalWriter, NamedPartition, std::move_only_function<void(ErrorCode)>)>
+      verify_transaction{};
 };
 
 }  // namespace moldau

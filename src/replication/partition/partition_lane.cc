@@ -129,8 +129,23 @@ void PartitionLane::append(const ports::AppendRequest& request, const Indexes& p
                               request.produce_version,
                               request.timeout_ms,
                               {request.copies}};
+        if (request.transactional_id)
+          return partition->append_transactional(call, *request.transactional_id, later);
         return partition->append(call, later);
       });
+}
+
+void PartitionLane::write_markers(const std::vector<MarkerPart>& markers, const Indexes& parts,
+                                  int32_t timeout_ms, ports::AppendDone done) {
+  ASSERT(lane().inside());
+  collect<ports::AppendOutcome>(parts.size(), std::move(done),
+                                [&](size_t i, auto& later) -> std::optional<ports::AppendOutcome> {
+                                  const MarkerPart& part = markers[parts[i]];
+                                  const auto partition = find(part.partition);
+                                  if (!partition)
+                                    return ports::AppendOutcome{.error = error_of_missing(part.partition)};
+                                  return partition->append_marker(part.marker, timeout_ms, later);
+                                });
 }
 
 void PartitionLane::fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,

@@ -11,6 +11,11 @@
 
 namespace moldau {
 
+struct MarkerPart {
+  TopicPartition partition;
+  TransactionMarker marker;
+};
+
 class PartitionLane {
   using Table =
       absl::btree_map<TopicPartition, std::shared_ptr<Partition>>;  // in an order that a seed replays
@@ -63,6 +68,8 @@ class PartitionLane {
   // `parts` are indexes into request.parts.
   using Indexes = std::vector<uint32_t>;
   void append(const ports::AppendRequest& request, const Indexes& parts, ports::AppendDone done);
+  void write_markers(const std::vector<MarkerPart>& markers, const Indexes& parts, int32_t timeout_ms,
+                     ports::AppendDone done);
   // `first`: not one that has waited, and looks again.
   void fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
              ports::FetchDone done);

@@ -30,6 +30,18 @@ void Partitions::append(io::Lane& from, ports::AppendRequest request, ports::App
       });
 }
 
+void Partitions::write_markers(io::Lane& from, std::vector<MarkerPart> markers, int32_t timeout_ms,
+                               ports::AppendDone done) {
+  auto by_lane = split(markers, *this);
+  const size_t count = markers.size();
+  scatter<ports::AppendOutcome>(
+      from, *this, std::move(by_lane), count, std::move(done),
+      [markers = std::move(markers), timeout_ms](PartitionLane& lane, const PartitionLane::Indexes& parts,
+                                                 ports::AppendDone lane_done) {
+        lane.write_markers(markers, parts, timeout_ms, std::move(lane_done));
+      });
+}
+
 void Partitions::fetch(io::Lane& from, std::shared_ptr<const ports::FetchRequest> request,
                        ports::FetchDone done) {
   FetchWait::start(*this, from, std::move(request), std::move(done));

@@ -18,6 +18,10 @@ class Partitions final : public ports::PartitionsPort {
   PartitionLane& lane(size_t index) { return *lanes_[index]; }
   size_t lanes() const { return lanes_.size(); }
 
+  // Waits for the replicas as acks=-1 does.
+  void write_markers(io::Lane& from, std::vector<MarkerPart> markers, int32_t timeout_ms,
+                     ports::AppendDone done);
+
   void append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done) override;
   void fetch(io::Lane& from, std::shared_ptr<const ports::FetchRequest> request,
              ports::FetchDone done) override;

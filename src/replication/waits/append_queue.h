@@ -14,6 +14,7 @@
 
 #include "io/blocking_pool.h"
 #include "io/lifetime.h"
+#include "log/state/append_origin.h"
 #include "ports/partitions.h"
 #include "record/produce_validator.h"
 #include "replication/ack_policy.h"
@@ -53,6 +54,9 @@ struct AppendCall {
   int16_t produce_version;
   int32_t timeout_ms = 0;
   AckPolicy policy{};  // with acks=-1
+  AppendOrigin origin = AppendOrigin::kClient;
+  int16_t transaction_version = 0;  // of a marker
+  uint64_t guard = 0;               // the VerificationGuard of a transaction's first batch
 };
 
 struct QueuedAppend {
@@ -62,6 +66,7 @@ struct QueuedAppend {
   bool costly = false;  // validate_if_cheap() has declined it
   bool opened = false;  // the pool has opened files for it
   std::move_only_function<void(ports::AppendOutcome)> done = {};
+  std::string transactional_id = {};  // while it waits for verification
 };
 
 // One for each partition.

@@ -1,0 +1,221 @@
+#include "api/transactions/transactions.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "api/repeats.h"
+#include "api/services.h"
+#include "base/java_text.h"
+#include "metadata/topic_names.h"
+#include "protocol/messages/add_offsets_to_txn.h"
+#include "protocol/messages/add_partitions_to_txn.h"
+#include "protocol/messages/end_txn.h"
+#include "protocol/messages/write_txn_markers.h"
+
+namespace moldau::api {
+namespace {
+
+using protocol::AddPartitionsToTxnRequest;
+using protocol::AddPartitionsToTxnResponse;
+using TransactionToAdd = AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
+
+constexpr int16_t kFirstWithProducerFenced = 2;
+constexpr int16_t kFirstAddFromBrokers = 4;
+constexpr int16_t kFirstEndWithEpochBump = 5;
+
+template <class Message>
+ProducerIdAndEpoch producer_in(const Message& message) {
+  return {ProducerId(message.producer_id), ProducerEpoch(message.producer_epoch)};
+}
+
+// One AddPartitionsToTxn request, whose transactions may belong to different shards.
+class PendingAdd {
+ public:
+  PendingAdd(Call call, std::vector<TransactionToAdd> transactions)
+      : call_(std::move(call)), transactions_(std::move(transactions)), missing_(transactions_.size() + 1) {
+    response_.results_by_transaction.resize(transactions_.size());
+  }
+
+  const Call& call() const { return call_; }
+  const std::vector<TransactionToAdd>& transactions() const { return transactions_; }
+
+  // `errors` has a code for each partition of the transaction.
+  void finish(size_t index, const std::vector<ErrorCode>& errors) {
+    auto& result = response_.results_by_transaction[index];
+    result.transactional_id = transactions_[index].transactional_id;
+    size_t next = 0;
+    for (const auto& topic : transactions_[index].topics) {
+      auto& topic_result = result.topic_results.emplace_back();
+      topic_result.name = topic.name;
+      for (const int32_t partition : topic.partitions) {
+        const ErrorCode error = fenced_as_known(errors[next++], call_.version() >= kFirstWithProducerFenced);
+        topic_result.results_by_partition.push_back({partition, static_cast<int16_t>(error)});
+      }
+    }
+    finish_one();
+  }
+
+  // The handler calls it once too, when it has started all.
+  void finish_one() {
+    if (--missing_ > 0) return;
+    if (call_.version() < kFirstAddFromBrokers) {
+      response_.results_by_topic_v3_and_below =
+          std::move(response_.results_by_transaction.front().topic_results);
+      response_.results_by_transaction.clear();
+    }
+    call_.reply(response_);
+  }
+
+ private:
+  Call call_;  // its frame holds the names
+  std::vector<TransactionToAdd> transactions_;
+  AddPartitionsToTxnResponse response_;
+  size_t missing_;
+};
+
+// If one partition is unknown, none is added.
+void add_to_transaction(Services& services, const std::shared_ptr<PendingAdd>& pending, size_t index) {
+  const TransactionToAdd& transaction = pending->transactions()[index];
+  io::Lane& lane = pending->call().lane();
+  const AddMode mode = pending->call().version() < kFirstAddFromBrokers ? AddMode::kExplicit
+                       : transaction.verify_only                        ? AddMode::kVerify
+                                                                        : AddMode::kImplicit;
+  AddPartitions request{{std::string(transaction.transactional_id), producer_in(transaction), mode}, {}};
+  std::vector<ErrorCode> refusals;
+  bool all_known = true;
+  for (const auto& topic : transaction.topics) {
+    const TopicImage* found = services.image(lane).topic(topic.name);
+    for (const int32_t partition : topic.partitions) {
+      const bool known = found && found->partition(PartitionId(partition));
+      all_known = all_known && known;
+      refusals.push_back(known ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition);
+      if (all_known) request.partitions.push_back({std::string(topic.name), partition});
+    }
+  }
+  if (!all_known) return pending->finish(index, refusals);
+  services.broker->transactions.add_partitions(
+      lane, std::move(request),
+      [pending, index](const std::vector<ErrorCode>& errors) { pending->finish(index, errors); });
+}
+
+// A producer may add a group before __consumer_offsets exists.
+int32_t offsets_partition_of(const Services& services, const io::Lane& lane, std::string_view group) {
+  const TopicImage* topic = services.image(lane).topic(kConsumerOffsetsTopic);
+  if (topic && !topic->partitions.empty())
+    return services.broker->groups.partition_for(lane, *topic, group).value;
+  const auto& internal = services.auto_create.of_internal_topics;
+  const auto configured = internal.find(kConsumerOffsetsTopic);
+  return coordinator_partition(group, configured == internal.end() ? 1 : configured->second.num_partitions);
+}
+
+template <class Response>
+ports::Answer<Response> reply_or_refuse(Call call) {
+  return [call = std::move(call)](Result<ports::Kept<Response>> response) mutable {
+    if (response) return call.reply(response->message);
+    call.refuse_whole(response.error());
+  };
+}
+
+}  // namespace
+
+void handle_add_partitions_to_txn(Services& services, Call call) {
+  auto request = call.decode<AddPartitionsToTxnRequest>();
+  if (!request) return;
+  if (call.version() < kFirstAddFromBrokers) {
+    request->transactions = {{request->v3_and_below_transactional_id, request->v3_and_below_producer_id,
+                              request->v3_and_below_producer_epoch, false,
+                              std::move(request->v3_and_below_topics)}};
+  }
+  const auto pending = std::make_shared<PendingAdd>(std::move(call), std::move(request->transactions));
+  for (size_t i = 0; i < pending->transactions().size(); ++i) add_to_transaction(services, pending, i);
+  pending->finish_one();
+}
+
+void handle_add_offsets_to_txn(Services& services, Call call) {
+  const auto request = call.decode<protocol::AddOffsetsToTxnRequest>();
+  if (!request) return;
+  io::Lane& lane = call.lane();
+  AddPartitions add{
+      {std::string(request->transactional_id), producer_in(*request), AddMode::kExplicit},
+      {{std::string(kConsumerOffsetsTopic), offsets_partition_of(services, lane, request->group_id)}}};
+  call.take_frame();
+  services.broker->transactions.add_partitions(
+      lane, std::move(add), [call = std::move(call)](const std::vector<ErrorCode>& errors) mutable {
+        call.refuse_whole({fenced_as_known(errors.front(), call.version() >= kFirstWithProducerFenced)});
+      });
+}
+
+void handle_end_txn(Services& services, Call call) {
+  const auto request = call.decode<protocol::EndTxnRequest>();
+  if (!request) return;
+  EndTransaction end{std::string(request->transactional_id), producer_in(*request), request->committed,
+                     call.version() >= kFirstEndWithEpochBump};
+  call.take_frame();
+  io::Lane& lane = call.lane();
+  services.broker->transactions.end_transaction(
+      lane, std::move(end), [call = std::move(call)](const Result<ProducerIdAndEpoch>& next) mutable {
+        if (!next)
+          return call.refuse_whole(
+              {fenced_as_known(next.error().code, call.version() >= kFirstWithProducerFenced)});
+        call.reply(
+            protocol::EndTxnResponse{.producer_id = next->id.value, .producer_epoch = next->epoch.value});
+      });
+}
+
+void handle_write_txn_markers(Services& services, Call call) {
+  const auto request = call.decode<protocol::WriteTxnMarkersRequest>();
+  if (!request) return;
+  std::vector<ports::PartitionMarker> markers;
+  protocol::WriteTxnMarkersResponse response;
+  for (const auto& entry : request->markers) {
+    const TransactionMarker marker{producer_in(entry), entry.transaction_result, entry.coordinator_epoch,
+                                   entry.transaction_version};
+    if (entry.producer_id < 0 || entry.producer_epoch < 0)
+      return call.refuse(*request,
+                         {ErrorCode::kUnknownServerError, "a marker needs a producer id and an epoch"});
+    auto& result = response.markers.emplace_back();
+    result.producer_id = entry.producer_id;
+    for (const auto& topic : entry.topics) {
+      auto& topic_result = result.topics.emplace_back();
+      topic_result.name = topic.name;
+      for (const int32_t partition : topic.partition_indexes) {
+        topic_result.partitions.push_back({partition, 0});
+        markers.push_back({{std::string(topic.name), partition}, marker});
+      }
+    }
+  }
+  io::Lane& lane = call.lane();
+  services.broker->transactions.write_markers(
+      lane, std::move(markers),
+      [call = std::move(call), response = std::move(response)](const std::vector<ErrorCode>& errors) mutable {
+        size_t next = 0;
+        for (auto& marker : response.markers) {
+          for (auto& topic : marker.topics)
+            for (auto& partition : topic.partitions)
+              partition.error_code = static_cast<int16_t>(errors[next++]);
+        }
+        call.reply(response);
+      });
+}
+
+void handle_describe_transactions(Services& services, Call call) {
+  auto request = call.decode<protocol::DescribeTransactionsRequest>();
+  if (!request) return;
+  drop_excess_repeats<std::string_view>(
+      [&](const auto& drop) { std::erase_if(request->transactional_ids, drop); });
+  ports::Kept<protocol::DescribeTransactionsRequest> kept{std::move(*request), call.take_frame(), {}};
+  io::Lane& lane = call.lane();
+  services.broker->transactions.describe(
+      lane, std::move(kept), reply_or_refuse<protocol::DescribeTransactionsResponse>(std::move(call)));
+}
+
+void handle_list_transactions(Services& services, Call call) {
+  auto request = call.decode<protocol::ListTransactionsRequest>();
+  if (!request) return;
+  ports::Kept<protocol::ListTransactionsRequest> kept{std::move(*request), call.take_frame(), {}};
+  io::Lane& lane = call.lane();
+  services.broker->transactions.list(lane, std::move(kept),
+                                     reply_or_refuse<protocol::ListTransactionsResponse>(std::move(call)));
+}
+
+}  // namespace moldau::api
