@@ -35,7 +35,7 @@ RECORDS = batch([b"v"], 1_700_000_000_000)
 
 
 def is_about_groups(api):
-    return "Group" in api.name or api.name in ("FindCoordinator", "OffsetCommit", "OffsetFetch", "OffsetDelete")
+    return "Group" in api.name or api.name in ("FindCoordinator", "OffsetCommit", "OffsetFetch", "OffsetDelete", "TxnOffsetCommit")
 
 
 class OverLimit(Exception):
@@ -102,6 +102,7 @@ class Target:
             "topic_id": uuid.UUID(int=0) if api.name in ("Metadata", "DeleteTopics") else topic_id,
             **dict.fromkeys(("partitions", "partition_indexes"), 0),
             **dict.fromkeys(("group_id", "group_ids", "groups", "groups_names", "key", "coordinator_keys"), group),
+            "transactional_id": group, "transactional_ids": group, "transaction_timeout_ms": 60_000,
             "member_id": member, "generation_id": 1, "protocol_type": "consumer", "protocol_name": "range", "protocols.name": "range",
             "session_timeout_ms": 600_000, "rebalance_timeout_ms": 1000, "states_filter": "Stable", "types_filter": "classic",
             "acks": 1, "records": RECORDS, "timeout_ms": 600_000, "partition_max_bytes": 1 << 20, "timestamp": 0,
