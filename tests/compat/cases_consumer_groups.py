@@ -233,3 +233,14 @@ def remove_classic_group(broker, group):
     members = call(broker.port, "DescribeGroups", 5, {"groups": [group]})["groups"][0]["members"]
     call(broker.port, "LeaveGroup", 4, {"group_id": group, "members": [{"member_id": m["member_id"]} for m in members]})
     assert call(broker.port, "DeleteGroups", 2, {"groups_names": [group]})["results"][0]["error_code"] == 0
+
+
+@case()
+def moldau_consume_joins_a_consumer_group(context):
+    broker = context.new_broker(QUICK).start()
+    rdkafka.create(broker, "t", 1)
+    rdkafka.produce_all(broker, "t", [{"value": b"one"}])
+    heartbeat(broker, joining("g", "other", ["absent"]))
+    assert moldau(broker, "consume", "t", "--group", "g", "--max-messages", "1").stdout == "one\n"
+    assert committed(broker, "g", "t", 1) == {0: 1}
+    assert group_types(broker) == {"g": "consumer"}

@@ -19,7 +19,7 @@ TEST(ControllerDriver, an_empty_directory_becomes_a_running_broker) {
   const Duration took = w.world().now() - begin;
   const ClusterImage& image = *w.process().image();
   EXPECT_EQ(image.metadata_version().level, 33);
-  EXPECT_EQ(image.features().size(), 2u);
+  EXPECT_EQ(image.features().size(), 4u);
   EXPECT_EQ(image.feature_level(kEligibleLeaderReplicasFeature), 1) << "as Kafka's new clusters have it";
   EXPECT_TRUE(image.is_active(BrokerId(1)));
   EXPECT_EQ(image.controllers().size(), 1u);
