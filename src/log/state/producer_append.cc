@@ -115,7 +115,9 @@ Status ProducerAppend::check_sequence(const Pending& p, const BatchHeader& batch
   if (auto running = state_.verifications_.find(p.id); running != state_.verifications_.end()) {
     if (running->second.supports_epoch_bump && first != 0 && entry.batch_count == 0)
       return out_of_order("but a transaction of version 2 begins with sequence 0");
-    if (first > running->second.lowest_sequence)
+    // The lowest sequence may be that of a late retry, which was refused. The last appended batch decides, if there is one.
+    const bool knows_sequence = p.existed && entry.batch_count > 0 && entry.epoch == batch.producer_epoch();
+    if (!knows_sequence && first > running->second.lowest_sequence)
       return out_of_order("but sequence " + std::to_string(running->second.lowest_sequence) +
                           " was sent earlier and is pending");
   }

@@ -183,6 +183,16 @@ TEST(ProducerState, VerificationGuardsTheFirstTransactionalBatch) {
   EXPECT_EQ(send(guard, 2).error, ErrorCode::kInvalidTxnState);  // the guard of the transaction before
 }
 
+TEST(ProducerState, LateRetryDoesNotFailTheNextTransaction) {
+  Producers p;
+  ASSERT_EQ(p.data(1, 0, 0, 1, true).error, ErrorCode::kNone);
+  ASSERT_EQ(p.marker(1, 0, true).error, ErrorCode::kNone);
+  p.state.start_verification(ProducerId(1), 0, ProducerEpoch(0), false, p.now);  // the coordinator refuses it
+  p.state.start_verification(ProducerId(1), 1, ProducerEpoch(0), false, p.now);
+  EXPECT_EQ(p.data(1, 0, 2, 1, true).error, ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(p.data(1, 0, 1, 1, true).error, ErrorCode::kNone);
+}
+
 TEST(ProducerState, ExpiresOnTheBrokersClock) {
   Producers p;
   p.now = 1000;
