@@ -21,6 +21,11 @@ size_t queued_bytes(const AppendCall& call) {
   return call.batches.size() + kQueuedAppendOverhead;
 }
 
+// A request has its transactional id once, but each of its batches keeps a copy, and so does the batch's verification.
+size_t queued_bytes(const QueuedAppend& append) {
+  return queued_bytes(append.call) + (2 * append.transactional_id.size());
+}
+
 }  // namespace
 
 std::optional<ProduceVerdict> BatchValidator::validate_if_cheap(Bytes batch, const ProduceRules& rules) {
@@ -67,14 +72,14 @@ bool AppendQueue::has_room_for(const AppendCall& call) const {
 void AppendQueue::push(QueuedAppend append) {
   append.batch = Buffer::copy_of(append.call.batches);
   append.call.batches = append.batch.span();
-  lane_bytes_ += queued_bytes(append.call);
+  lane_bytes_ += queued_bytes(append);
   appends_.push_back(std::make_shared<QueuedAppend>(std::move(append)));
 }
 
 std::shared_ptr<QueuedAppend> AppendQueue::pop() {
   std::shared_ptr<QueuedAppend> first = std::move(appends_.front());
   appends_.pop_front();
-  lane_bytes_ -= queued_bytes(first->call);
+  lane_bytes_ -= queued_bytes(*first);
   waiting_ = false;
   return first;
 }
