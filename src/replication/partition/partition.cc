@@ -135,9 +135,13 @@ void Partition::show(Offset end) {
 
 // The high watermark has risen.
 void Partition::grown() {
-  const int64_t bytes = uncommitted_.commit(high_watermark(), log().log_end());
+  int64_t bytes = uncommitted_.commit(high_watermark(), log().log_end());
   ++host_->news;
+  const std::optional<Offset> unstable = log().producers().first_unstable(Offset(0));
   log().on_high_watermark(high_watermark());
+  // A marker of a few bytes can release any number of records to read_committed fetches.
+  if (unstable && unstable != log().producers().first_unstable(high_watermark()))
+    bytes = UncommittedBytes::kUnknown;
   if (leader_) ack_waits_.release(*leader_);
   listeners_.notify_growth(bytes);
 }
