@@ -5,7 +5,8 @@
 //   3  `storing`, if set, is told how it went: GroupShard::stored() gives the next effects
 //   4  answers leave when everything that was appended by now is committed
 //
-// If the append fails, the error takes the place of the operation's own answer; with NewGroup also of `joins`.
+// If the append fails, the error takes the place of the operation's own answer; with NewGroup also of `joins`. But if the next
+// effects have `replay`, their records replace the refused ones, and their append decides.
 #pragma once
 #include <map>
 #include <optional>
@@ -65,7 +66,9 @@ struct ConsumerGroupWrite {
   std::string group;
   std::optional<Join> join;
   bool downgrades = false;
-  std::string rebalance_cause;  // empty: the classic group is stable
+  std::string rebalance_cause;         // empty: the classic group is stable
+  std::vector<std::string> departing;  // the members whose removal causes the downgrade
+  std::string departure_action;
 };
 using Storing = std::variant<NewGroup, NewAssignment, NewStaticMember, ConsumerGroupWrite>;
 

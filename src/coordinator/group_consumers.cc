@@ -37,6 +37,13 @@ void add_draft(consumer::GroupDraft& draft, const consumer::ClusterView& cluster
     out.events.push_back(rebalance_completed(group, cluster.assignor_of(group).name));
 }
 
+void add_removal(const consumer::ConsumerGroup& group, std::span<const std::string> members,
+                 const std::string& action, consumer::ClusterView& cluster, Effects& out) {
+  consumer::GroupDraft draft(group);
+  consumer::remove_members(draft, cluster, members, action);
+  add_draft(draft, cluster, out);
+}
+
 }  // namespace
 
 // ---- the consumer protocol
@@ -113,12 +120,12 @@ void GroupShard::remove_consumers(const consumer::Departure& departure, Moment n
     out.storing = ConsumerGroupWrite{
         .group = group.id(),
         .downgrades = true,
-        .rebalance_cause = cause_text({departure.action, first, group.member(first)->metadata})};
+        .rebalance_cause = cause_text({departure.action, first, group.member(first)->metadata}),
+        .departing = departure.members,
+        .departure_action = departure.action};
     return;
   }
-  consumer::GroupDraft draft(group);
-  consumer::remove_members(draft, consumers_.cluster(), departure.members, departure.action);
-  add_draft(draft, consumers_.cluster(), out);
+  add_removal(group, departure.members, departure.action, consumers_.cluster(), out);
 }
 
 Effects GroupShard::expire_consumers(Moment now) {
@@ -200,6 +207,11 @@ Effects GroupShard::consumer_write_stored(const ConsumerGroupWrite& what, ErrorC
   Effects out;
   if (error != ErrorCode::kNone) {
     if (what.join) out.joins.push_back(join_error(what.join->call, "", storing_error(error)));
+    // A retry would be refused too, and the departed members would keep their partitions. The group stays a consumer group.
+    const bool too_large = error == ErrorCode::kMessageTooLarge || error == ErrorCode::kRecordListTooLarge;
+    if (too_large && !what.departing.empty())
+      add_removal(*consumers_.find(what.group), what.departing, what.departure_action, consumers_.cluster(),
+                  out);
     return out;
   }
   if (what.join) {

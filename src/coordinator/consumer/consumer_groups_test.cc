@@ -206,6 +206,30 @@ TEST(Conversion, RebalancesEvenIfTheCoordinatorMovesRightAfterADowngrade) {
   EXPECT_EQ(bench.classic_heartbeat(joined.member_id, joined.generation), ErrorCode::kRebalanceInProgress);
 }
 
+TEST(Conversion, RemovesDepartingMembersEvenIfTheDowngradeIsTooLarge) {
+  Bench bench;
+  bench.append_error = ErrorCode::kMessageTooLarge;
+  bench.topic("a", 2);
+  bench.heartbeat(Bench::joining("m", {"a"}));
+  bench.classic_join("", {"a"});  // it sends no SyncGroup
+  const JoinResult alive = bench.joins.at(bench.classic_join("", {"a"}));
+  bench.classic_sync(alive.member_id, alive.generation);
+
+  bench.fail_next_append = true;
+  EXPECT_EQ(bench.heartbeat(Bench::owning("m", kLeaveEpoch, {})).error_code, 0);
+  ASSERT_TRUE(bench.group());
+  EXPECT_FALSE(bench.group()->member("m"));
+
+  bench.fail_next_append = true;
+  bench.wait_ms(20'000);
+  ASSERT_TRUE(bench.group());
+  EXPECT_EQ(bench.group()->size(), 1u);
+  EXPECT_EQ(bench.classic_heartbeat(alive.member_id, alive.generation), ErrorCode::kNone);
+  bench.wait_ms(1);
+  const int32_t generation = bench.joins.at(bench.classic_join(alive.member_id, {"a"})).generation;
+  EXPECT_EQ(bench.syncs.at(bench.classic_sync(alive.member_id, generation)).assignment.size(), 2u);
+}
+
 TEST(Conversion, FollowsTheMigrationPolicy) {
   GroupOptions options;
   options.consumer.upgrade = options.consumer.downgrade = false;

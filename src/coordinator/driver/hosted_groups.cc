@@ -54,6 +54,8 @@ Status HostedGroups::perform(ShardOperation& operation, Effects effects) {
     respond_to_parked(operation, syncs_, effects.syncs);
     if (!effects.storing) break;
     effects = shard_.stored(*std::exchange(effects.storing, std::nullopt), stored, operation.now());
+    if (stored != ErrorCode::kNone && effects.replay)
+      first.reset();  // other records replace the refused ones
   }
   if (*first != ErrorCode::kNone) return fail(storing_error(*first));
   return {};

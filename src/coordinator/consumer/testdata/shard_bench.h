@@ -87,7 +87,7 @@ class ShardBench {
     std::optional<ErrorCode> first;
     for (;;) {
       const bool fails = !effects.records.empty() && std::exchange(fail_next_append, false);
-      const ErrorCode stored = fails ? ErrorCode::kNotEnoughReplicas : ErrorCode::kNone;
+      const ErrorCode stored = fails ? append_error : ErrorCode::kNone;
       if (!first) first = stored;
       for (size_t i = 0; !fails && i < effects.records.size(); ++i) {
         log.push_back(effects.records[i]);
@@ -100,6 +100,7 @@ class ShardBench {
       keep_replies(effects);
       if (!effects.storing) return storing_error(*first);
       effects = shard_->stored(*std::exchange(effects.storing, std::nullopt), stored, now_);
+      if (fails && effects.replay) first.reset();
     }
   }
   void wait_ms(int64_t ms) {
@@ -167,6 +168,7 @@ class ShardBench {
 
   std::vector<CoordinatorRecord> log;
   bool fail_next_append = false;
+  ErrorCode append_error = ErrorCode::kNotEnoughReplicas;
   std::vector<std::string> events;
   std::map<CallId, JoinResult> joins;
   std::map<CallId, SyncResult> syncs;
