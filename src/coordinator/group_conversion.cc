@@ -5,6 +5,7 @@
 
 #include "coordinator/consumer/consumer_records.h"
 #include "coordinator/consumer/embedded_protocol.h"
+#include "protocol/decoder.h"
 
 namespace moldau {
 namespace {
@@ -23,6 +24,8 @@ struct UpgradedMember {
 
 Result<UpgradedMember> upgraded_member(const ClassicGroup& group, const ClassicMember& member,
                                        const ClusterImage& image) {
+  // The id is a client's id with a suffix. Cut short in a record, it would name a member that has no session deadline.
+  if (member.id.size() > protocol::kMaxStringBytes) return cannot_upgrade("a member's id is too long");
   const ClassicProtocol* chosen = group.protocol_name() ? member.protocol(*group.protocol_name()) : nullptr;
   auto subscription =
       consumer::read_subscription(as_bytes((chosen ? *chosen : member.protocols.front()).metadata), image);

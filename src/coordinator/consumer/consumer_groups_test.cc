@@ -230,6 +230,13 @@ TEST(Conversion, RemovesDepartingMembersEvenIfTheDowngradeIsTooLarge) {
   EXPECT_EQ(bench.syncs.at(bench.classic_sync(alive.member_id, generation)).assignment.size(), 2u);
 }
 
+TEST(Conversion, IsRefusedIfAMemberIdDoesNotFitIntoARecord) {
+  Bench bench;
+  bench.classic_join("", {"a"}, std::string(protocol::kMaxStringBytes, 'i'));
+  EXPECT_EQ(bench.heartbeat(Bench::joining("m", {"a"})).error_code,
+            static_cast<int16_t>(ErrorCode::kGroupIdNotFound));
+}
+
 TEST(Conversion, FollowsTheMigrationPolicy) {
   GroupOptions options;
   options.consumer.upgrade = options.consumer.downgrade = false;
