@@ -32,10 +32,11 @@ class HashInput {
   std::string bytes_;
 };
 
-// The bounds may have changed since the value was set.
+// The bounds may have changed since the value was set. A broker also starts if they contradict each other, which std::clamp forbids.
 int32_t bounded(const std::string* configured, const BoundedMs& broker) {
   const auto value = configured ? config::parse_integer(config::trim(*configured)) : std::nullopt;
-  return value ? static_cast<int32_t>(std::clamp<int64_t>(*value, broker.min, broker.max)) : broker.value;
+  if (!value) return broker.value;
+  return static_cast<int32_t>(std::min<int64_t>(std::max<int64_t>(*value, broker.min), broker.max));
 }
 
 }  // namespace

@@ -85,6 +85,15 @@ TEST(ConsumerGroups, RemoveAMemberThatKeepsItsPartitionsAlsoAfterAReload) {
   EXPECT_EQ(assigned(bench.heartbeat(Bench::owning("n", 3, {}))), both);
 }
 
+TEST(ConsumerGroups, UseTheUpperBoundIfTheBoundsContradictEachOther) {
+  GroupOptions options;
+  options.consumer.heartbeat_interval = {5000, 9000, 7000};
+  Bench bench(options);
+  bench.add(protocol::ConfigRecord{32, "g", "consumer.heartbeat.interval.ms", "6000"}, 0);
+  bench.topic("a", 1);
+  EXPECT_EQ(bench.heartbeat(Bench::joining("m", {"a"})).heartbeat_interval_ms, 7000);
+}
+
 TEST(ConsumerGroups, WriteNothingWhileNothingChanges) {
   Bench bench;
   bench.topic("a", 2);
