@@ -132,8 +132,6 @@ void BrokerSide::build_partitions() {
     };
     host.on_room = [this](const TopicPartition& id) { home_.post([this, id] { assignment_->on_room(id); }); };
   }
-  for (const std::string& warning : assignor_warnings(options_))
-    runtime_.logger().warn("coordinator", warning);
   groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, options_.node_id,
                                                coordinator_options(options_));
   group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{

@@ -43,16 +43,6 @@ consumer::Options consumer_options(const NodeOptions& options) {
 
 }  // namespace
 
-std::vector<std::string> assignor_warnings(const NodeOptions& options) {
-  std::vector<std::string> out;
-  const std::string names = options.text("group.consumer.assignors");
-  for (const std::string_view name : config::split_list(names))
-    if (!assignor::find_assignor(name))
-      out.push_back("group.consumer.assignors: ignoring " + std::string(name) +
-                    ", because Moldau cannot load Java classes. It has the assignors uniform and range");
-  return out;
-}
-
 CoordinatorOptions coordinator_options(const NodeOptions& options) {
   const auto number = [&](std::string_view key) { return static_cast<int32_t>(options.integer(key)); };
   CoordinatorOptions out;

@@ -7,8 +7,6 @@
 namespace moldau::server {
 
 CoordinatorOptions coordinator_options(const NodeOptions& options);
-// One sentence for each configured assignor that this release lacks.
-std::vector<std::string> assignor_warnings(const NodeOptions& options);
 
 TransactionOptions transaction_options(const NodeOptions& options);
 

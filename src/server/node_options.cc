@@ -12,6 +12,7 @@
 #include "config/providers.h"
 #include "config/resolution.h"
 #include "config/value.h"
+#include "coordinator/assignor/assignor.h"
 #include "server/checked_options.h"
 
 namespace moldau::server {
@@ -393,6 +394,16 @@ void warn_of_default_replication_factor(NodeOptions& options) {
       factor));
 }
 
+void warn_of_custom_assignors(NodeOptions& options) {
+  for (const std::string& name : strings(options.text("group.consumer.assignors")))
+    if (!assignor::find_assignor(name))
+      options.warnings.push_back(fmt::format(
+          "{} in group.consumer.assignors has no effect: Moldau cannot load Java classes, and has only "
+          "uniform and range. "
+          "Consumers that name another assignor in group.remote.assignor get UNSUPPORTED_ASSIGNOR",
+          name));
+}
+
 // Kafka's table has no range for it; its start fails on others as well.
 Status check_offsets_codec(const NodeOptions& options) {
   const int64_t codec = options.integer("offsets.topic.compression.codec");
@@ -426,6 +437,7 @@ class OptionsChecker {
     run(read_directories, {"log.dirs", "log.dir"});
     warn_of_rare_heartbeats(out_.options);
     warn_of_default_replication_factor(out_.options);
+    warn_of_custom_assignors(out_.options);
     run(check_offsets_codec);
     run(refuse_what_is_missing);
     return std::move(out_);

@@ -80,6 +80,15 @@ TEST(NodeOptions, AKeyWithoutEffectIsOneWarningWithTheReason) {
   EXPECT_EQ(options->warnings[1].find("secret"), std::string::npos);
 }
 
+TEST(NodeOptions, ACustomAssignorIsAWarning) {
+  const auto options = parse_node_options(
+      with({{"group.consumer.assignors",
+             "uniform, com.example.Mine, org.apache.kafka.coordinator.group.assignor.RangeAssignor"}}));
+  ASSERT_TRUE(options);
+  ASSERT_EQ(options->warnings.size(), 1u);
+  EXPECT_TRUE(options->warnings[0].starts_with("com.example.Mine in group.consumer.assignors has no effect"));
+}
+
 TEST(NodeOptions, ListenersOfEveryShape) {
   const auto options = parse_node_options(
       with({{"listeners", "PLAINTEXT://:9092,tc-0://[::1]:9094,CONTROLLER://localhost:9093"},
