@@ -41,15 +41,11 @@ std::string acl_selector(const AclResource& resource) {
 }
 
 struct GroupKind {
-  std::string_view type, feature, if_active, if_empty;
+  std::string_view type, if_active, if_empty;
 };
 constexpr GroupKind kGroupKinds[] = {
-    {"consumer", kGroupFeature, "Restart their consumers with group.protocol=classic",
-     "Their consumers need group.protocol=classic"},
-    {"share", kShareFeature, "Stop their consumers, or move them to consumer groups",
-     "Their consumers will not work"},
-    {"streams", kStreamsFeature,
-     "Stop all instances of each application, then start them with group.protocol=classic",
+    {"share", "Stop their consumers, or move them to consumer groups", "Their consumers will not work"},
+    {"streams", "Stop all instances of each application, then start them with group.protocol=classic",
      "Their applications need group.protocol=classic"},
 };
 
@@ -127,7 +123,6 @@ class Judge {
   }
 
   void check_groups(const GroupKind& kind) {
-    if (max_supported_level(kind.feature) > 0) return;
     std::vector<std::string> active, empty;
     for (const GroupFacts& group : facts_.groups)
       if (config::equal_any_case(group.type, kind.type))

@@ -73,7 +73,10 @@ TEST(MigrationFindingsTest, AFailedLookupBlocks) {
 
 TEST(MigrationFindingsTest, GroupsOfMissingTypesBlockOnlyWithMembers) {
   MigrationFacts facts = ready_cluster();
-  facts.groups = {{"a", "classic", "Stable"}, {"b", "share", "Empty"}, {"c", "Streams", "NotReady"}};
+  facts.groups = {{"a", "classic", "Stable"},
+                  {"b", "share", "Empty"},
+                  {"c", "Streams", "NotReady"},
+                  {"d", "consumer", "Stable"}};
   const Findings found = judge_migration(facts);
   EXPECT_EQ(checks_of(found.blockers), Texts{"streams_groups"});
   EXPECT_EQ(checks_of(found.warnings), Texts{"share_groups"});
