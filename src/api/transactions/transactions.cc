@@ -1,7 +1,9 @@
 #include "api/transactions/transactions.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <tuple>
 
 #include "api/repeats.h"
 #include "api/services.h"
@@ -73,7 +75,7 @@ class PendingAdd {
   size_t missing_;
 };
 
-// If one partition is unknown, none is added.
+// If one partition is refused, none is added. Only brokers add partitions of internal topics.
 void add_to_transaction(Services& services, const std::shared_ptr<PendingAdd>& pending, size_t index) {
   const TransactionToAdd& transaction = pending->transactions()[index];
   io::Lane& lane = pending->call().lane();
@@ -82,17 +84,20 @@ void add_to_transaction(Services& services, const std::shared_ptr<PendingAdd>& p
                                                                         : AddMode::kImplicit;
   AddPartitions request{{std::string(transaction.transactional_id), producer_in(transaction), mode}, {}};
   std::vector<ErrorCode> refusals;
-  bool all_known = true;
+  bool all_valid = true;
   for (const auto& topic : transaction.topics) {
     const TopicImage* found = services.image(lane).topic(topic.name);
+    const bool forbidden = mode == AddMode::kExplicit && is_internal_topic(topic.name);
     for (const int32_t partition : topic.partitions) {
       const bool known = found && found->partition(PartitionId(partition));
-      all_known = all_known && known;
-      refusals.push_back(known ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition);
-      if (all_known) request.partitions.push_back({std::string(topic.name), partition});
+      all_valid = all_valid && known && !forbidden;
+      refusals.push_back(forbidden ? ErrorCode::kTopicAuthorizationFailed
+                         : known   ? ErrorCode::kOperationNotAttempted
+                                   : ErrorCode::kUnknownTopicOrPartition);
+      if (all_valid) request.partitions.push_back({std::string(topic.name), partition});
     }
   }
-  if (!all_known) return pending->finish(index, refusals);
+  if (!all_valid) return pending->finish(index, refusals);
   services.broker->transactions.add_partitions(
       lane, std::move(request),
       [pending, index](const std::vector<ErrorCode>& errors) { pending->finish(index, errors); });
@@ -106,6 +111,34 @@ int32_t offsets_partition_of(const Services& services, const io::Lane& lane, std
   const auto& internal = services.auto_create.of_internal_topics;
   const auto configured = internal.find(kConsumerOffsetsTopic);
   return coordinator_partition(group, configured == internal.end() ? 1 : configured->second.num_partitions);
+}
+
+// `errors` has a code for each partition of the request. Kafka's coordinator may send several markers of one producer, but reads
+// only the last result with that producer id. So each producer gets one result, in which an error wins.
+protocol::WriteTxnMarkersResponse markers_response(const protocol::WriteTxnMarkersRequest& request,
+                                                   const std::vector<ErrorCode>& errors) {
+  std::map<std::tuple<int64_t, std::string_view, int32_t>, ErrorCode> results;
+  size_t next = 0;
+  for (const auto& marker : request.markers) {
+    for (const auto& topic : marker.topics) {
+      for (const int32_t partition : topic.partition_indexes) {
+        const ErrorCode error = errors[next++];
+        ErrorCode& result =
+            results.try_emplace({marker.producer_id, topic.name, partition}, error).first->second;
+        if (result == ErrorCode::kNone) result = error;
+      }
+    }
+  }
+  protocol::WriteTxnMarkersResponse response;
+  for (const auto& [key, error] : results) {
+    const auto& [producer_id, topic, partition] = key;
+    if (response.markers.empty() || response.markers.back().producer_id != producer_id)
+      response.markers.emplace_back().producer_id = producer_id;
+    auto& topics = response.markers.back().topics;
+    if (topics.empty() || topics.back().name != topic) topics.emplace_back().name = topic;
+    topics.back().partitions.push_back({partition, static_cast<int16_t>(error)});
+  }
+  return response;
 }
 
 template <class Response>
@@ -163,38 +196,25 @@ void handle_end_txn(Services& services, Call call) {
 }
 
 void handle_write_txn_markers(Services& services, Call call) {
-  const auto request = call.decode<protocol::WriteTxnMarkersRequest>();
+  auto request = call.decode<protocol::WriteTxnMarkersRequest>();
   if (!request) return;
   std::vector<ports::PartitionMarker> markers;
-  protocol::WriteTxnMarkersResponse response;
   for (const auto& entry : request->markers) {
     const TransactionMarker marker{producer_in(entry), entry.transaction_result, entry.coordinator_epoch,
                                    entry.transaction_version};
     if (entry.producer_id < 0 || entry.producer_epoch < 0)
       return call.refuse(*request,
                          {ErrorCode::kUnknownServerError, "a marker needs a producer id and an epoch"});
-    auto& result = response.markers.emplace_back();
-    result.producer_id = entry.producer_id;
     for (const auto& topic : entry.topics) {
-      auto& topic_result = result.topics.emplace_back();
-      topic_result.name = topic.name;
-      for (const int32_t partition : topic.partition_indexes) {
-        topic_result.partitions.push_back({partition, 0});
+      for (const int32_t partition : topic.partition_indexes)
         markers.push_back({{std::string(topic.name), partition}, marker});
-      }
     }
   }
   io::Lane& lane = call.lane();
   services.broker->transactions.write_markers(
       lane, std::move(markers),
-      [call = std::move(call), response = std::move(response)](const std::vector<ErrorCode>& errors) mutable {
-        size_t next = 0;
-        for (auto& marker : response.markers) {
-          for (auto& topic : marker.topics)
-            for (auto& partition : topic.partitions)
-              partition.error_code = static_cast<int16_t>(errors[next++]);
-        }
-        call.reply(response);
+      [call = std::move(call), request = std::move(*request)](const std::vector<ErrorCode>& errors) mutable {
+        call.reply(markers_response(request, errors));
       });
 }
 
