@@ -17,6 +17,12 @@ bool take_numbered(std::string_view& text, std::string_view prefix) {
   return end > prefix.size();
 }
 
+bool is_of_broker(std::string_view id) {
+  if (!id.starts_with("broker-")) return take_numbered(id, "AddPartitionsManager-client-") && id.empty();
+  if (!take_numbered(id, "broker-")) return false;
+  return id == "-txn-marker-sender" || (take_numbered(id, "-fetcher-") && id.empty());
+}
+
 }  // namespace
 
 bool is_from_node(Bytes frame, protocol::ListenerKind kind) {
@@ -26,8 +32,7 @@ bool is_from_node(Bytes frame, protocol::ListenerKind kind) {
   in.string(false, true, client_id);
   if (!in.ok() || !client_id) return false;
   std::string_view id = *client_id;
-  if (kind == protocol::ListenerKind::kBroker)
-    return take_numbered(id, "broker-") && take_numbered(id, "-fetcher-") && id.empty();
+  if (kind == protocol::ListenerKind::kBroker) return is_of_broker(id);
   return take_numbered(id, id.starts_with('r') ? "raft-client-" : "") && id.empty();
 }
 

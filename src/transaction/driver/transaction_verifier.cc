@@ -79,7 +79,8 @@ ErrorCode code_for_writer(ErrorCode error) {
 }  // namespace
 
 TransactionVerifier::TransactionVerifier(const ChannelParts& parts, Backoff backoff)
-    : LeaderChannel(parts, fmt::format("broker-{}-txn-verifier", parts.self.value)), backoff_(backoff) {}
+    : LeaderChannel(parts, fmt::format("AddPartitionsManager-client-{}", parts.self.value)),
+      backoff_(backoff) {}
 
 void TransactionVerifier::verify(TransactionalWriter writer, NamedPartition partition,
                                  std::move_only_function<void(ErrorCode)> done) {
