@@ -181,3 +181,8 @@ def txn_command_works_against_kafka(context):
     ours = [[str(value) for value in row.values()] for row in txn(scene.cluster, f"find-hanging --topic {TOPIC}")[0]]
     assert sorted(line.split()[:-1] for line in theirs) == [row[:-1] for row in ours]  # without the minutes, which grow
     check_all_actions(scene)
+
+
+@case(within=180)
+def txn_command_lists_describes_finds_and_aborts(context):
+    check_all_actions(Transactions(context, context.options.broker))
