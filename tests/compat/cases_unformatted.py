@@ -23,7 +23,7 @@ from kafka.kafka import ABSENT
 
 OWN_LEVEL = 1000
 KILLED = -signal.SIGKILL
-RECORDS = ("BeginTransaction", "FeatureLevel", "FeatureLevel", "FeatureLevel", "ClusterId", "Config", "EndTransaction")
+RECORDS = ("BeginTransaction", *["FeatureLevel"] * 5, "ClusterId", "Config", "EndTransaction")
 
 
 def meta_properties(directory):
@@ -79,7 +79,7 @@ def s24_three_nodes_with_empty_directories_make_one_cluster(context):
     first = records(active(cluster).controller_port)[:len(RECORDS)]
     assert tuple(r.name for r in first) == RECORDS, first
     assert first[1].fields == {"name": "metadata.version", "feature_level": 1000}, first[1].fields
-    assert first[4].fields == {"cluster_id": id}, first[4].fields
+    assert first[RECORDS.index("ClusterId")].fields == {"cluster_id": id}, first
     with Connection(cluster.brokers[1].port) as connection:
         made = connection.call("CreateTopics", 7, {"timeout_ms": 30000, "topics": [{"name": "t", "num_partitions": 3, "replication_factor": 3}]})
     assert made["topics"][0]["error_code"] == 0, made
@@ -451,7 +451,8 @@ def s31_formatting_without_an_id_leaves_it_to_the_first_leader(context):
     node.start()
     assert told_ids(node) == {meta_properties(node.data)["cluster.id"]}
     levels = [r.fields for r in records(node.controller_port) if r.name == "FeatureLevel"]
-    assert levels == [{"name": "metadata.version", "feature_level": OWN_LEVEL}], levels
+    assert levels == [{"name": "metadata.version", "feature_level": OWN_LEVEL}, {"name": "group.version", "feature_level": 1},
+                      {"name": "transaction.version", "feature_level": 2}], levels
 
 
 @case(within=120)
