@@ -80,9 +80,13 @@ def java(version):
     return ready
 
 
-def _jars(version):
-    pom = HERE / "java" / "pom.xml"
-    return install_once(f"kafka-clients-{version}", [pom], lambda folder: run(
+def streams_jars():
+    return _jars(kafka.VERSION, "kafka-streams", "streams-pom.xml")
+
+
+def _jars(version, name="kafka-clients", pom_name="pom.xml"):
+    pom = HERE / "java" / pom_name
+    return install_once(f"{name}-{version}", [pom], lambda folder: run(
         ["mvn", "-q", "-B", "-f", pom, f"-Dclients.version={version}", "dependency:copy-dependencies", f"-DoutputDirectory={folder}"],
         within=900, check=True))
 

@@ -4,7 +4,7 @@ import pathlib
 import sys
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parent.parent)
-from clients.clients import CLIENTS  # noqa: E402
+from clients.clients import CLIENTS, streams_jars  # noqa: E402
 from harness import released  # noqa: E402
 from kafka import kafka  # noqa: E402
 
@@ -13,4 +13,5 @@ if __name__ == "__main__":
     kafka.class_archive()
     for client in CLIENTS:
         client.ready()
+    streams_jars()
     released.program()
