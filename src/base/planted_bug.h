@@ -38,6 +38,12 @@ enum class PlantedBug : int {
   kSlackIgnoresBrokerEpoch = 49,        // B49 WORLD=scenario
   kElectsFromIsrWithSlack = 50,         // B50 WORLD=scenario
   kDropsMemberLeavingIsr = 51,          // B51 WORLD=scenario
+  kMarkersBeforeCommit = 61,            // B61
+  kLoadSkipsMarkers = 62,               // B62
+  kSkipsVerification = 63,              // B63
+  kReadsPastStableOffset = 64,          // B64
+  kDropsFailedMarker = 65,              // B65
+  kAbortKeepsOffsets = 66,              // B66
 };
 
 #ifdef MOLDAU_PLANTED_BUGS

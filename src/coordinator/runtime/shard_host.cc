@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "coordinator/runtime/commit_queue.h"
 #include "coordinator/runtime/shard_load.h"
 #include "record/batch_builder.h"
@@ -192,7 +193,8 @@ void ShardHost::end_transaction(const TransactionMarker& marker,
   if (!end) return done(storing_error(end.error().code));
   appended_end_ = *end;
   operate([&](Shard& shard, ShardOperation& operation) {
-    shard.replay_end_transaction(marker.producer.id, marker.commit);
+    shard.replay_end_transaction(marker.producer.id,
+                                 marker.commit || is_planted(PlantedBug::kAbortKeepsOffsets));
     operation.when_committed(std::move(done));
   });
 }

@@ -12,6 +12,7 @@ namespace moldau {
 Offset Partition::readable_end(const ports::FetchRequest& request) const {
   if (request.replica) return leader_ ? leader_->log_end() : log().log_end();
   const Offset committed = high_watermark();
+  if (is_planted(PlantedBug::kReadsPastStableOffset)) return committed;
   return request.read_committed ? log().last_stable_offset(committed) : committed;
 }
 

@@ -7,6 +7,7 @@
 
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "record/control_record.h"
 #include "replication/partition/partition.h"
 
@@ -69,6 +70,8 @@ void Partition::verify(TransactionalWriter writer, int32_t sequence, VerifyDone 
   const VerificationGuard guard =
       log().producers().start_verification(writer.producer.id, sequence, writer.producer.epoch,
                                            writer.mode == AddMode::kImplicit, host_->lane.clock().wall_ms());
+  if (is_planted(PlantedBug::kSkipsVerification) && writer.mode == AddMode::kVerify)
+    return host_->lane.post([guard, done = std::move(done)]() mutable { done(ErrorCode::kNone, guard); });
   host_->verify_transaction(std::move(writer), {identity_.topic, identity_.id.partition.value},
                             [guard, done = std::move(done)](ErrorCode error) mutable { done(error, guard); });
 }

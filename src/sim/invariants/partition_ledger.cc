@@ -174,7 +174,12 @@ void PartitionLedger::check_producers(BrokerId broker, const ReplicaShadow& shad
   };
   std::map<int64_t, Last> expected;
   for (const ShadowBatch& batch : shadow.batches()) {
-    if (batch.producer < 0 || batch.control) continue;
+    if (batch.producer < 0) continue;
+    if (batch.control) {  // a marker with a new epoch starts the sequences again
+      const auto last = expected.find(batch.producer);
+      if (last != expected.end() && last->second.epoch != batch.producer_epoch) expected.erase(last);
+      continue;
+    }
     expected[batch.producer] = {batch.producer_epoch, batch.last_sequence, batch.last};
   }
   for (const auto& [id, last] : expected) {

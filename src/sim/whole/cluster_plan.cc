@@ -40,6 +40,7 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
     plan.k = 2 + static_cast<int>(prng.below(2));
   }
   plan.disk_stalls = prng.chance(30);
+  plan.transactions = prng.chance(30);
   return plan;
 }
 

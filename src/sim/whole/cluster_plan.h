@@ -39,6 +39,7 @@ struct ClusterPlan {
   int producer_pause_ms = 100;      // of those, at most
   bool fragmented_writes = true;    // without them, a fault that looks for a request always finds it
   int members = 0;                  // of a group
+  bool transactions = false;
   bool administration = false;
   bool clock_faults = false;
   bool disk_full = false;

@@ -8,6 +8,7 @@
 #include "protocol/messages/create_topics.h"
 #include "sim/cluster/group_member.h"
 #include "sim/history/history_checker.h"
+#include "sim/transactions/transaction_workload.h"
 #include "sim/whole/cluster_admin.h"
 #include "sim/whole/cluster_consumer.h"
 #include "sim/whole/cluster_faults.h"
@@ -21,10 +22,11 @@ using namespace std::chrono_literals;
 
 std::string text_of(const ClusterPlan& plan) {
   const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy"};
-  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}",
+  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}",
                      plan.first_broker() + plan.brokers - 1, perils[static_cast<size_t>(plan.peril)],
                      plan.topics, plan.partitions, plan.min_isr, plan.eligible_leaders ? ", ELR" : "",
                      plan.administration ? ", administration" : "", plan.clock_faults ? ", clocks" : "",
+                     plan.transactions ? ", transactions" : "",
                      plan.quorum_acks ? fmt::format(", quorum acks {} of {}", plan.k, plan.replicas) : "");
 }
 
@@ -50,6 +52,7 @@ class ClusterRun {
     for (const auto& producer : producers_) producer->end();
     for (const auto& consumer : consumers_) consumer->end();
     for (const auto& member : members_) member->end();
+    transactions_.reset();
     cluster_.world().crash(cluster_.client(), Crash::kProcessKill);
   }
 
@@ -63,6 +66,8 @@ class ClusterRun {
   bool begin();
   void add_producers(const PartitionTarget& target, int32_t& client);
   void start_clients();
+  void start_transactions();
+  void finish_transactions();
   void stall_disks();
   void be_unsafe();
   std::set<int> choose_core();
@@ -81,6 +86,7 @@ class ClusterRun {
   std::vector<std::shared_ptr<ClusterConsumer>> consumers_;
   GroupHistory group_;
   std::vector<std::shared_ptr<GroupMember>> members_;
+  std::optional<TransactionWorkload> transactions_;
 };
 
 bool ClusterRun::begin() {
@@ -152,6 +158,23 @@ void ClusterRun::start_clients() {
       return least;
     });
   });
+}
+
+void ClusterRun::start_transactions() {
+  TransactionWorkload::Options options{static_cast<int16_t>(plan().replicas), plan().topic_configs,
+                                       !plan().clock_faults};
+  if (plan().quorum_acks) options.topic_configs["quorum.required.acks"] = std::to_string(plan().k);
+  transactions_.emplace(
+      ClientMachine{clients_.runtime, clients_.lane, clients_.prng, clients_.rare, clients_.brokers},
+      std::move(options));
+  cluster_.client().post([this] { transactions_->start(); });
+  cluster_.world().run_for(1s);  // for the coordinators' topics
+}
+
+void ClusterRun::finish_transactions() {
+  transactions_->finish(
+      [this](const std::function<bool()>& condition) { return cluster_.until(condition, 60s); },
+      cluster_.report());
 }
 
 void ClusterRun::stall_disks() {
@@ -359,6 +382,7 @@ void ClusterRun::check_history_of_clients() {
 ClusterRunResult ClusterRun::run(const ClusterScript& script) {
   if (begin()) {
     start_clients();
+    if (plan().transactions) start_transactions();
     if (script) {
       script(cluster_, producers_);
     } else {
@@ -367,6 +391,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
       if (cluster_.report().clean()) live();
     }
     if (cluster_.report().clean()) settle();
+    if (cluster_.report().clean() && transactions_) finish_transactions();
     if (cluster_.report().clean()) read_all();
     if (cluster_.report().clean()) check_history_of_clients();
   }

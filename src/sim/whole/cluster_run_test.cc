@@ -40,6 +40,8 @@ constexpr const char* kMustBeMet[] = {
     "a reassignment began",
     "a reassignment ended",
     "a topic was deleted",
+    "a transaction was aborted",
+    "a transaction was committed",
     "a vacancy was filled",
     "fault: works of the pool hang",
     "an ISR grew",

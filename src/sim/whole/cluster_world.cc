@@ -44,6 +44,10 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   properties["leader.imbalance.check.interval.seconds"] = "5";
   properties["offsets.topic.num.partitions"] = "2";
   properties["offsets.topic.replication.factor"] = "3";
+  properties["transaction.state.log.num.partitions"] = "2";
+  properties["transaction.state.log.replication.factor"] = "3";
+  properties["transaction.state.log.min.isr"] = std::to_string(plan.min_isr);
+  properties["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "1000";
   properties["group.initial.rebalance.delay.ms"] = "300";
   properties["log.message.timestamp.after.max.ms"] = std::to_string(INT64_MAX);  // clocks differ by hours
   properties["min.insync.replicas"] = std::to_string(plan.min_isr);

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "base/quote.h"
 
 namespace moldau {
@@ -89,13 +90,15 @@ void HostedTransactions::begin_ending(ShardOperation& operation, const std::stri
 }
 
 void HostedTransactions::send_markers_when_committed(ShardOperation& operation, const std::string& id) {
-  operation.when_committed([this, id](ErrorCode error) {
+  auto on_committed = [this, id](ErrorCode error) {
     if (error != ErrorCode::kNone)  // after NOT_COORDINATOR, nothing is scheduled any more
       return schedule_([this, id](ShardOperation& later) { send_markers_when_committed(later, id); });
     const TransactionMetadata& metadata = *shard_.find(id);
     p_.markers.deliver(marker_of(metadata, p_.identity.epoch), metadata.partitions, loaded_.watch(),
                        [this, id] { schedule_([this, id](ShardOperation& later) { complete(later, id); }); });
-  });
+  };
+  if (is_planted(PlantedBug::kMarkersBeforeCommit)) return on_committed(ErrorCode::kNone);
+  operation.when_committed(std::move(on_committed));
 }
 
 void HostedTransactions::complete(ShardOperation& operation, const std::string& id) {
@@ -116,8 +119,13 @@ void HostedTransactions::complete(ShardOperation& operation, const std::string& 
 void HostedTransactions::on_loaded(ShardOperation& operation, const ImageChange& change) {
   schedule_ = operation.scheduler();
   on_image(operation, change);
-  for (const auto& [id, metadata] : shard_.ids())
-    if (metadata.is_ending()) begin_ending(operation, id);
+  for (const auto& [id, metadata] : shard_.ids()) {
+    if (!metadata.is_ending()) continue;
+    if (is_planted(PlantedBug::kLoadSkipsMarkers))
+      shard_.apply(id, *shard_.plan_completion(id, {}).next);
+    else
+      begin_ending(operation, id);
+  }
   if (!shard_.ids().empty()) {
     p_.logger.info(
         "coordinator",

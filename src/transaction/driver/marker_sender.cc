@@ -4,6 +4,7 @@
 
 #include <tuple>
 
+#include "base/planted_bug.h"
 #include "protocol/messages/write_txn_markers.h"
 
 namespace moldau {
@@ -116,7 +117,7 @@ void MarkerSender::send(ports::Peer* peer, const std::vector<PendingMarker>& ite
 void MarkerSender::on_result(PendingMarker item, ErrorCode error) {
   PendingMarker::Transaction& transaction = *item.transaction;
   if (!transaction.sender.alive()) return;
-  if (error == ErrorCode::kNone) {
+  if (error == ErrorCode::kNone || is_planted(PlantedBug::kDropsFailedMarker)) {
     if (--transaction.missing == 0) transaction.done();
     return;
   }

@@ -1,0 +1,50 @@
+// TransactionLedger: what the transactional clients of a run have requested and read, and the rules for it.
+//
+//   aborted read         a record was read although no commit of its transaction had been requested
+//   duplicate read       a partition returned a producer's transactions twice or out of order
+//   lost commit          a commit was acknowledged, and no partition has its records
+//   torn transaction     only some of a transaction's records, or its records without its offset, are visible
+//
+// Each producer numbers its transactions from 1, and writes one record of each to every partition. Pure.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace moldau::sim {
+
+inline constexpr int32_t kTransactionPartitions = 2;
+
+struct TransactionNumber {
+  int32_t producer = 0;
+  int32_t number = 0;
+  auto operator<=>(const TransactionNumber&) const = default;
+};
+
+class TransactionLedger {
+ public:
+  struct Fault {
+    std::string rule;
+    std::string text;
+  };
+
+  void on_commit_requested(TransactionNumber transaction) { requested_.insert(transaction); }
+  void on_commit_acknowledged(TransactionNumber transaction) { acknowledged_.insert(transaction); }
+  // By a read_committed consumer.
+  void on_read(int32_t partition, TransactionNumber transaction);
+  // After all transactions have ended and all partitions were read. `offsets` has the group's offset for each producer, which
+  // commits the number of its transaction there, or -1.
+  void check_end(const std::map<int32_t, int64_t>& offsets);
+
+  const std::vector<Fault>& faults() const { return faults_; }
+
+ private:
+  std::set<TransactionNumber> requested_, acknowledged_;
+  std::map<TransactionNumber, int32_t> reads_;                  // in how many partitions
+  std::map<std::pair<int32_t, int32_t>, int32_t> last_number_;  // by partition and producer
+  std::vector<Fault> faults_;
+};
+
+}  // namespace moldau::sim

@@ -1,0 +1,103 @@
+#include "sim/transactions/routing_client.h"
+
+#include "protocol/messages/find_coordinator.h"
+#include "protocol/messages/metadata.h"
+
+namespace moldau::sim {
+namespace {
+
+constexpr Duration kAttemptTimeout = std::chrono::milliseconds(1500);
+
+}  // namespace
+
+RoutingClient::~RoutingClient() {
+  end_attempt();
+  for (const auto& [host, connection] : connections_) connection->close();
+}
+
+void RoutingClient::pause(int64_t max_ms, std::function<void()> next) {
+  timer_ = world_.lane.after(from_ms(world_.prng.between(1, max_ms)), std::move(next));
+}
+
+void RoutingClient::back_off(std::function<void()> next) {
+  known_.clear();
+  pause(150, std::move(next));
+}
+
+void RoutingClient::end_attempt() {
+  attempt_.reset();
+  timer_.cancel();
+}
+
+void RoutingClient::connect(const io::Endpoint& at, const std::function<void()>& failed,
+                            const std::function<void(KafkaConnection&)>& connected) {
+  attempt_ = std::make_shared<char>();
+  timer_ = world_.lane.after(kAttemptTimeout, [this, host = at.host, failed] {
+    attempt_.reset();
+    if (auto entry = connections_.extract(host)) entry.mapped()->close();
+    failed();
+  });
+  if (const auto open = connections_.find(at.host); open != connections_.end() && open->second->open())
+    return connected(*open->second);
+  KafkaConnection::open(world_.runtime, world_.lane, at,
+                        [this, attempt = std::weak_ptr(attempt_), host = at.host, failed,
+                         connected](const std::shared_ptr<KafkaConnection>& connection) {
+                          if (attempt.expired()) {
+                            if (connection) connection->close();
+                            return;
+                          }
+                          if (connection) return connected(*(connections_[host] = connection));
+                          end_attempt();
+                          failed();
+                        });
+}
+
+const io::Endpoint& RoutingClient::any_broker() const {
+  return world_.brokers[world_.prng.below(world_.brokers.size())];
+}
+
+void RoutingClient::locate(const Destination& to, const Located& located) {
+  if (to.kind == Destination::Kind::kAnyBroker) return located(&any_broker());
+  if (const auto at = known_.find(to); at != known_.end()) {
+    const io::Endpoint endpoint = at->second;
+    return located(&endpoint);
+  }
+  const Located found = [this, to, located](const io::Endpoint* at) {
+    if (at) known_[to] = *at;
+    located(at);
+  };
+  to.kind == Destination::Kind::kPartition ? find_leader(to, found) : find_coordinator(to, found);
+}
+
+void RoutingClient::find_leader(const Destination& to, const Located& found) {
+  const auto topic = std::make_shared<std::string>(to.name);
+  protocol::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.emplace().emplace_back().name = *topic;
+  send_to(any_broker(), request, 12,
+          [topic, index = to.partition, found](const protocol::MetadataResponse* response) {
+            if (!response || response->topics.empty()) return found(nullptr);
+            for (const auto& partition : response->topics[0].partitions) {
+              for (const auto& broker : response->brokers) {
+                if (partition.partition_index != index || broker.node_id != partition.leader_id) continue;
+                const io::Endpoint at{std::string(broker.host), static_cast<uint16_t>(broker.port)};
+                return found(&at);
+              }
+            }
+            found(nullptr);
+          });
+}
+
+void RoutingClient::find_coordinator(const Destination& to, const Located& found) {
+  const auto key = std::make_shared<std::string>(to.name);
+  protocol::FindCoordinatorRequest request;
+  request.key = *key;
+  request.key_type = to.kind == Destination::Kind::kGroup ? 0 : 1;
+  send_to(any_broker(), request, 3, [key, found](const protocol::FindCoordinatorResponse* response) {
+    if (!response || response->error_code != 0) return found(nullptr);
+    const io::Endpoint at{std::string(response->host), static_cast<uint16_t>(response->port)};
+    found(&at);
+  });
+}
+
+}  // namespace moldau::sim

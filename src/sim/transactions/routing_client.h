@@ -1,0 +1,87 @@
+// RoutingClient: a client that sends one request at a time, each to the leader or coordinator that it is meant for. A request
+// that times out may still arrive later.
+// Owner: one lane of a client node.
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "sim/cluster/kafka_connection.h"
+#include "sim/invariants/rare_events.h"
+#include "sim/prng.h"
+
+namespace moldau::sim {
+
+// What the clients share.
+struct ClientMachine {
+  io::Runtime& runtime;
+  io::Lane& lane;
+  Prng& prng;
+  RareEvents& rare;
+  std::vector<io::Endpoint> brokers;
+};
+
+struct Destination {
+  enum class Kind : uint8_t { kAnyBroker, kGroup, kTransaction, kPartition };
+  Kind kind = Kind::kAnyBroker;
+  std::string name = {};  // of the group, the transactional id or the topic
+  int32_t partition = 0;
+  auto operator<=>(const Destination&) const = default;
+};
+
+class RoutingClient {
+ public:
+  explicit RoutingClient(const ClientMachine& world) : world_(world) {}
+  ~RoutingClient();
+  RoutingClient(const RoutingClient&) = delete;
+  RoutingClient& operator=(const RoutingClient&) = delete;
+
+  // `done` gets null if there is no response. The request's views stay valid until then.
+  template <class Request>
+  void send(const Destination& to, Request request, int16_t version,
+            std::function<void(const typename Request::Response*)> done) {
+    locate(to, [this, request = std::move(request), version, done = std::move(done)](const io::Endpoint* at) {
+      if (!at) return done(nullptr);
+      send_to(*at, request, version, done);
+    });
+  }
+  // Runs `next` after a random pause.
+  void pause(int64_t max_ms, std::function<void()> next);
+  // After an error: looks up all destinations again, then pauses.
+  void back_off(std::function<void()> next);
+
+ private:
+  using Located = std::function<void(const io::Endpoint*)>;
+
+  template <class Request>
+  void send_to(const io::Endpoint& at, const Request& request, int16_t version,
+               const std::function<void(const typename Request::Response*)>& done) {
+    connect(
+        at, [done] { done(nullptr); },
+        [this, request, version, done](KafkaConnection& connection) {
+          connection.call(request, version, [this, attempt = std::weak_ptr(attempt_), done](auto reply) {
+            if (attempt.expired()) return;
+            end_attempt();
+            done(reply ? &reply->message : nullptr);
+          });
+        });
+  }
+  // Starts an attempt, which ends with end_attempt() or with `failed`.
+  void connect(const io::Endpoint& at, const std::function<void()>& failed,
+               const std::function<void(KafkaConnection&)>& connected);
+  void end_attempt();
+  void locate(const Destination& to, const Located& located);
+  void find_leader(const Destination& to, const Located& found);
+  void find_coordinator(const Destination& to, const Located& found);
+  const io::Endpoint& any_broker() const;
+
+  const ClientMachine& world_;
+  std::map<Destination, io::Endpoint> known_;
+  std::map<std::string, std::shared_ptr<KafkaConnection>> connections_;  // by host
+  std::shared_ptr<char> attempt_;  // callbacks of other attempts do nothing
+  io::Timer timer_;
+};
+
+}  // namespace moldau::sim

@@ -1,0 +1,125 @@
+#include "sim/transactions/transaction_workload.h"
+
+#include <algorithm>
+
+#include "protocol/messages/create_topics.h"
+#include "protocol/messages/offset_fetch.h"
+#include "record/batch_walk.h"
+
+namespace moldau::sim {
+
+TransactionWorkload::TransactionWorkload(ClientMachine clients, Options options)
+    : clients_(std::move(clients)), options_(std::move(options)), admin_(clients_) {
+  for (int32_t i = 0; i < kTransactionPartitions; ++i) {
+    producers_.emplace_back(clients_, ledger_,
+                            TransactionalProducerOptions{i, clients_.prng.chance(60),
+                                                         options_.clocks_agree && clients_.prng.chance(30)});
+    readers_.emplace_back(clients_, i);
+  }
+}
+
+void TransactionWorkload::create_topic() {
+  protocol::CreateTopicsRequest request;
+  request.timeout_ms = 1000;
+  auto& topic = request.topics.emplace_back();
+  topic.name = kTransactionTopic;
+  topic.num_partitions = kTransactionPartitions;
+  topic.replication_factor = options_.replicas;
+  for (const auto& [key, value] : options_.topic_configs) topic.configs.push_back({key, value});
+  admin_.send({}, request, 7, [this](const protocol::CreateTopicsResponse* response) {
+    const auto error =
+        response ? static_cast<ErrorCode>(response->topics.at(0).error_code) : ErrorCode::kRequestTimedOut;
+    if (error != ErrorCode::kNone && error != ErrorCode::kTopicAlreadyExists)
+      return admin_.back_off([this] { create_topic(); });
+    for (TransactionalProducer& producer : producers_) producer.start();
+    for (Reader& reader : readers_) poll(reader);
+  });
+}
+
+void TransactionWorkload::poll(Reader& reader) {
+  protocol::FetchRequest request;
+  request.max_wait_ms = 300;
+  request.min_bytes = 1;
+  request.isolation_level = 1;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = kTransactionTopic;
+  auto& partition = topic.partitions.emplace_back();
+  partition.partition = reader.partition;
+  partition.fetch_offset = reader.position;
+  partition.partition_max_bytes = static_cast<int32_t>(clients_.prng.between(100, 2000));
+  reader.client.send({Destination::Kind::kPartition, std::string(kTransactionTopic), reader.partition},
+                     request, 12, [this, &reader](const protocol::FetchResponse* response) {
+                       if (!response || response->responses.empty() ||
+                           response->responses[0].partitions.at(0).error_code != 0)
+                         return reader.client.back_off([this, &reader] { poll(reader); });
+                       read(reader, response->responses[0].partitions[0]);
+                       reader.client.pause(200, [this, &reader] { poll(reader); });
+                     });
+}
+
+// As in Kafka's consumer, a producer's batches are skipped from the first offset of an aborted transaction up to its marker.
+void TransactionWorkload::read(Reader& reader, const protocol::FetchResponse::PartitionData& fetched) {
+  std::multimap<int64_t, int64_t> aborts;  // first offset and producer id
+  if (fetched.aborted_transactions)
+    for (const auto& aborted : *fetched.aborted_transactions)
+      aborts.emplace(aborted.first_offset, aborted.producer_id);
+  std::set<int64_t> aborting;
+  BatchWalk walk(fetched.records ? fetched.records->bytes() : Bytes());
+  for (NextBatch next = walk.next(); next.whole(); next = walk.next()) {
+    const BatchHeader batch = next.header();
+    while (!aborts.empty() && aborts.begin()->first <= batch.last_offset().value)
+      aborting.insert(aborts.extract(aborts.begin()).mapped());
+    reader.position = batch.next_offset().value;
+    if (batch.is_control()) aborting.erase(batch.producer_id().value);
+    if (batch.is_control() || aborting.contains(batch.producer_id().value)) continue;
+    records_.for_each(batch, [&](const RecordView& record) {
+      const TransactionNumber transaction{load_be<int32_t>(record.value->data()),
+                                          load_be<int32_t>(record.value->data() + 4)};
+      if (transaction.number > 0) ledger_.on_read(reader.partition, transaction);
+      return Visit::kNext;
+    });
+  }
+  reader.polls_at_end = reader.position == fetched.high_watermark ? reader.polls_at_end + 1 : 0;
+}
+
+void TransactionWorkload::fetch_stable_offsets() {
+  protocol::OffsetFetchRequest request;
+  request.group_id = kTransactionGroup;
+  request.require_stable = true;
+  auto& topic = request.topics.emplace().emplace_back();
+  topic.name = kTransactionTopic;
+  for (int32_t i = 0; i < kTransactionPartitions; ++i) topic.partition_indexes.push_back(i);
+  admin_.send({Destination::Kind::kGroup, std::string(kTransactionGroup)}, request, 7,
+              [this](const protocol::OffsetFetchResponse* response) {
+                if (!response || response->error_code != 0 ||
+                    std::ranges::any_of(response->topics.at(0).partitions,
+                                        [](const auto& p) { return p.error_code != 0; }))
+                  return admin_.back_off([this] { fetch_stable_offsets(); });
+                for (const auto& p : response->topics[0].partitions)
+                  offsets_[p.partition_index] = p.committed_offset;
+              });
+}
+
+void TransactionWorkload::finish(const RunUntil& run_until, InvariantReport& report) {
+  const auto await = [&](const std::string& problem, const std::function<bool()>& condition) {
+    if (run_until(condition)) return true;
+    if (report.clean()) report.violate("hanging transaction", "all has healed, and " + problem);
+    return false;
+  };
+  for (TransactionalProducer& producer : producers_) producer.stop();
+  if (!await("a transactional producer makes no progress",
+             [this] { return std::ranges::all_of(producers_, &TransactionalProducer::stopped); }))
+    return;
+  clients_.lane.post([this] { fetch_stable_offsets(); });
+  if (!await("an offset stays pending", [this] { return !offsets_.empty(); })) return;
+  // The first response may be on its way already.
+  for (Reader& reader : readers_) reader.polls_at_end = 0;
+  if (!await("the last stable offset stays below the high watermark", [this] {
+        return std::ranges::all_of(readers_, [](const Reader& reader) { return reader.polls_at_end >= 3; });
+      }))
+    return;
+  ledger_.check_end(offsets_);
+  for (const auto& [rule, text] : ledger_.faults()) report.violate(rule, text);
+}
+
+}  // namespace moldau::sim
