@@ -53,7 +53,8 @@ TransactionPlan decide(const TransactionMetadata& current, bool commit, bool bum
     next.last_epoch = current.producer.epoch;
     next.producer.epoch = bumped(current.producer.epoch);
   }
-  return {.result = {ErrorCode::kNone, producer_after_completion(next)}, .next = std::move(next)};
+  const ProducerIdAndEpoch producer = producer_after_completion(next);
+  return {.result = {ErrorCode::kNone, producer}, .next = std::move(next)};
 }
 
 // The markers of an abort by the coordinator have a higher epoch, so the partitions refuse the producer from then on.
@@ -95,7 +96,8 @@ TransactionPlan renew_producer(const TransactionMetadata& current, const InitPro
   } else if (!is_retry) {
     next.producer.epoch = bumped(epoch);
   }
-  return {.result = {ErrorCode::kNone, next.producer}, .next = std::move(next)};
+  const ProducerIdAndEpoch producer = next.producer;
+  return {.result = {ErrorCode::kNone, producer}, .next = std::move(next)};
 }
 
 ErrorCode check_producer(const TransactionMetadata& current, ProducerIdAndEpoch producer) {
