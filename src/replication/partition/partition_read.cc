@@ -232,8 +232,7 @@ Offset Partition::low_watermark() const {
 
 ports::ProducersAnswer Partition::describe_producers() const {
   ports::ProducersAnswer answer;
-  answer.error = check_leader(kNoLeaderEpoch);
-  if (answer.error != ErrorCode::kNone) return answer;
+  if (!has_log() || owner_.retiring()) return {ErrorCode::kNotLeaderOrFollower, {}};
   for (const auto& [id, entry] : log().producers().entries()) {
     const ProducerBatch* last = entry.last_batch();
     answer.producers.push_back({id, entry.epoch, entry.last_sequence(),
