@@ -168,6 +168,16 @@ TEST(RegularExpressions, HaveABoundedCost) {
   std::string large;
   for (int i = 0; i < 30; ++i) large += "[a-z]{1000}";
   EXPECT_EQ(check_regex(large).error().code, ErrorCode::kInvalidRegularExpression);
+  const auto repeated = [](std::string_view part, int count) {
+    std::string text;
+    for (int i = 0; i < count; ++i) text += part;
+    return text;
+  };
+  // These compile to few enough instructions, but slowly.
+  EXPECT_FALSE(check_regex(repeated("\\pL|", 100)));
+  EXPECT_FALSE(check_regex(repeated("a?", 5000)));
+  EXPECT_FALSE(check_regex("(a?a?a?a?a?){1000}"));
+  EXPECT_TRUE(check_regex(repeated("t-[0-9]{4}.*|", 500) + "\\pL+(-x){1,3}"));
   EXPECT_EQ(check_regex("(?=a)").error().code, ErrorCode::kInvalidRegularExpression);
 
   Bench bench;

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "coordinator/common/regex_cost.h"
 #include "metadata/cluster_image.h"
 
 namespace moldau::consumer {
@@ -22,13 +23,16 @@ Result<std::unique_ptr<RE2>> compile_regex(std::string_view regex) {
   options.set_log_errors(false);
   options.set_never_capture(true);
   options.set_max_mem(kMaxRegexBytes);
-  auto compiled = std::make_unique<RE2>(re2::StringPiece(regex.data(), regex.size()), options);
-  if (compiled->ok() && compiled->ProgramSize() <= kMaxRegexInstructions) return compiled;
   constexpr size_t kMaxQuoted = 1000;  // the message must fit into a protocol string
+  std::string reason = "pattern too large";
+  if (is_cheap_to_compile(regex)) {
+    auto compiled = std::make_unique<RE2>(re2::StringPiece(regex.data(), regex.size()), options);
+    if (compiled->ok() && compiled->ProgramSize() <= kMaxRegexInstructions) return compiled;
+    if (!compiled->ok()) reason = compiled->error().substr(0, kMaxQuoted);
+  }
   return fail(ErrorCode::kInvalidRegularExpression,
               fmt::format("SubscribedTopicRegex `{}` is not a valid regular expression: {}.",
-                          regex.substr(0, kMaxQuoted),
-                          compiled->ok() ? "pattern too large" : compiled->error().substr(0, kMaxQuoted)));
+                          regex.substr(0, kMaxQuoted), reason));
 }
 
 bool is_outdated(const ResolvedRegex& result, const ClusterView& cluster, WallMs now) {

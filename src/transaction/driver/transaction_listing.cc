@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "coordinator/common/regex_cost.h"
 #include "ports/self_contained.h"
 #include "transaction/driver/transaction_coordinator.h"
 
@@ -49,7 +50,7 @@ class ListFilter {
     producer_ids_.insert(message.producer_id_filters.begin(), message.producer_id_filters.end());
     const std::string_view pattern = message.transactional_id_pattern.value_or("");
     if (pattern.empty()) return;
-    valid_ = pattern.size() <= kMaxPatternBytes;
+    valid_ = pattern.size() <= kMaxPatternBytes && is_cheap_to_compile(pattern);
     if (!valid_) return;
     re2::RE2::Options options;
     options.set_log_errors(false);
