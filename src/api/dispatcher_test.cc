@@ -48,8 +48,8 @@ TEST_F(DispatcherTest, AnythingThatIsNoRequestEndsTheConnection) {
 }
 
 TEST_F(DispatcherTest, OnlyWhatStandsInTheTableIsServed) {
-  EXPECT_EQ(kind_of(frame(26, 0)), Kind::kClosed);
-  EXPECT_EQ(last_reason, "a request with API key 26 (EndTxn), which this listener does not support");
+  EXPECT_EQ(kind_of(frame(52, 0)), Kind::kClosed);
+  EXPECT_EQ(last_reason, "a request with API key 52 (Vote), which this listener does not support");
   TestBench controller(protocol::ListenerKind::kController);
   const uint64_t ticket = controller.send(protocol::MetadataRequest{}, 9);
   EXPECT_EQ(controller.outcome(ticket).kind, Kind::kClosed);
@@ -85,9 +85,9 @@ TEST_F(DispatcherTest, TheTablesHoldWhatIsServed) {
     return keys;
   };
   EXPECT_EQ(keys(protocol::ListenerKind::kBroker),
-            (std::set<int16_t>{0,  1,  2,  3,  8,  9,  10, 11, 12, 13, 14, 15, 16, 18, 19, 20,
-                               21, 22, 23, 29, 30, 31, 32, 33, 34, 35, 37, 42, 43, 44, 45, 46,
-                               47, 48, 49, 50, 55, 57, 60, 61, 64, 68, 69, 74, 75, 80, 81, 94}));
+            (std::set<int16_t>{0,  1,  2,  3,  8,  9,  10, 11, 12, 13, 14, 15, 16, 18, 19, 20, 21, 22, 23,
+                               24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 37, 42, 43, 44, 45, 46, 47,
+                               48, 49, 50, 55, 57, 60, 61, 64, 65, 66, 68, 69, 74, 75, 80, 81, 94}));
   EXPECT_EQ(keys(protocol::ListenerKind::kController),
             (std::set<int16_t>{1,  18, 19, 20, 29, 30, 31, 32, 33, 37, 43, 44, 45, 46, 49, 52, 53,
                                54, 55, 56, 57, 58, 59, 60, 62, 63, 64, 67, 70, 73, 80, 81, 82, 94}));

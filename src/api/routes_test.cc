@@ -53,7 +53,8 @@ std::optional<int32_t> sent_throttle_time(const protocol::ApiInfo& api,
 
 TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
   // In these, Kafka's handlers check something else than its own marks say.
-  const std::set marked_but_for_operators{ApiKey::kDescribeQuorum, ApiKey::kUpdateFeatures};
+  const std::set marked_but_for_operators{ApiKey::kDescribeQuorum, ApiKey::kUpdateFeatures,
+                                          ApiKey::kWriteTxnMarkers};
   const std::set unmarked_but_between_nodes{ApiKey::kFetch, ApiKey::kFetchSnapshot,
                                             ApiKey::kControllerRegistration, ApiKey::kAssignReplicasToDirs,
                                             ApiKey::kUpdateRaftVoter};

@@ -103,6 +103,7 @@ class Target:
             **dict.fromkeys(("partitions", "partition_indexes"), 0),
             **dict.fromkeys(("group_id", "group_ids", "groups", "groups_names", "key", "coordinator_keys"), group),
             "transactional_id": group, "transactional_ids": group, "transaction_timeout_ms": 60_000,
+            "state_filters": "Ongoing", "producer_id_filters": 1,
             "member_id": member, "generation_id": 1, "protocol_type": "consumer", "protocol_name": "range", "protocols.name": "range",
             "session_timeout_ms": 600_000, "rebalance_timeout_ms": 1000, "states_filter": "Stable", "types_filter": "classic",
             "acks": 1, "records": RECORDS, "timeout_ms": 600_000, "partition_max_bytes": 1 << 20, "timestamp": 0,
