@@ -39,8 +39,11 @@ void Call::respond(const protocol::MessageInfo& info, void* message, int16_t ver
   // the wiser. So out.ok() isn't asked.
   protocol::Encoded encoded = out.take();
   Response response;
-  response.not_controller =
-      request_.from_envelope && protocol::has_error(*info.root, message, ErrorCode::kNotController);
+  // Only NOT_CONTROLLER in the Envelope's own response makes a Kafka broker look for the new controller.
+  const ErrorCode not_active = api_->key == protocol::ApiKey::kDescribeQuorum
+                                   ? ErrorCode::kNotLeaderOrFollower
+                                   : ErrorCode::kNotController;
+  response.not_controller = request_.from_envelope && protocol::has_error(*info.root, message, not_active);
   response.bytes = std::move(encoded.bytes);
   response.splices.reserve(encoded.splices.size());
   for (const protocol::Splice& splice : encoded.splices) {

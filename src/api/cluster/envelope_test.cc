@@ -100,6 +100,13 @@ TEST_F(EnvelopeTest, ThatThisIsNotTheActiveControllerIsForTheBrokerToKnow) {
             static_cast<int16_t>(ErrorCode::kNotController));
 }
 
+TEST_F(EnvelopeTest, DescribeQuorumAtAFollowerSendsTheBrokerToTheNewController) {
+  bench.quorum.state.leader = BrokerId(2);
+  protocol::DescribeQuorumRequest request;
+  request.topics.push_back({"__cluster_metadata", {{0}}});
+  EXPECT_EQ(error_of(send(inner(request, 2))), ErrorCode::kNotController);
+}
+
 TEST_F(EnvelopeTest, WhatIsWrongWithTheEnvelope) {
   const std::string good = inner(creation(), 6);
   EXPECT_EQ(error_of(send(good, "nobody", "\x0a\x01\x02\x03")), ErrorCode::kPrincipalDeserializationFailure);
