@@ -42,8 +42,13 @@ def streams_counts_exactly_once_while_brokers_and_the_application_are_killed(con
     command = ["java", *kafka.TOOL_JVM, "-cp", f"{clients.streams_jars()}/*", pathlib.Path(__file__).parent / "java" / "StreamsCount.java",
                cluster.bootstrap, "in", "out", context.folder / "state"]
 
+    reader, counts = rdkafka.consumer(cluster, isolation_level="read_committed", log_level=0), []
+    reader.assign([rdkafka.library().TopicPartition("out", partition, 0) for partition in range(PARTITIONS)])
+
     def output():
-        return [line for partition in range(PARTITIONS) for line in values(cluster, partition)]
+        """What has arrived so far. While the application writes, a reader may never see a partition's end."""
+        counts.extend(message.value().decode() for message in reader.consume(10_000, 0.2) if not message.error())
+        return counts
 
     def catches_up():
         wanted = (feeder.rounds + 1) * len(KEYS)
@@ -66,7 +71,8 @@ def streams_counts_exactly_once_while_brokers_and_the_application_are_killed(con
     finally:
         feeder.stopping.set()
         application.kill9()
-    found = output()
+        reader.close()
+    found = [line for partition in range(PARTITIONS) for line in values(cluster, partition)]
     for key in KEYS:
         assert [line for line in found if line.startswith(key)] == [f"{key} {n}" for n in range(1, feeder.rounds + 1)]
     cluster.stop()
