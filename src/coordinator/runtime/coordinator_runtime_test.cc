@@ -230,6 +230,22 @@ TEST_P(CoordinatorRuntimeTest, ANewEpochReloadsTheShardAndKeepsChangesThatArrive
   EXPECT_EQ(result(get("t")), "none");
 }
 
+TEST_P(CoordinatorRuntimeTest, LoadingOutlastsAShortageOfFileDescriptors) {
+  create(1);
+  EXPECT_EQ(result(put("a", "1")), "stored");
+  leases_.reset();
+  bench_.restart(sim::Crash::kProcessKill);
+  make_runtime();
+  bench_.apply();
+  bench_.node().disk().set_out_of_descriptors("no such path");
+  runtime().control_lane().post([&] { leases_->apply(bench_.change()); });
+  settle();
+  EXPECT_EQ(result(get("a")), "COORDINATOR_LOAD_IN_PROGRESS");
+  bench_.node().disk().clear_faults();
+  settle();
+  EXPECT_EQ(result(get("a")), "1");
+}
+
 TEST_P(CoordinatorRuntimeTest, DeadlinesWriteRecords) {
   create(1);
   ShardWrite many{.atomic = false, .replay = true};

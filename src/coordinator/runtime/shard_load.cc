@@ -12,6 +12,8 @@ namespace moldau {
 
 namespace {
 
+constexpr Duration kRetryBackoff = std::chrono::milliseconds(500);
+
 // The entry of log.dirs that holds the log.
 std::string_view root_directory(const Log& log) {
   return std::string_view(log.directory()).substr(0, log.directory().rfind('/'));
@@ -46,6 +48,7 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
   request.min_one_message = true;
   request.upper_bound = end_;
   auto read = partition_->log().read(request, completed);
+  if (!read && read.error().code == ErrorCode::kKafkaStorageError) return retry_later(read.error());
   if (!read) return finish(std::unexpected(read.error()));
   const auto self = shared_from_this();
   if (read->cold) {
@@ -56,6 +59,15 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
   pool_.call(
       lane_, [self, range = std::move(read->range)] { return self->replay(range); },
       [self](const Status& replayed) { replayed ? self->read_next(nullptr) : self->finish(replayed); });
+}
+
+// The node may have run out of file descriptors. After a lasting I/O error, the leadership ends.
+void ShardLoad::retry_later(const Error& error) {
+  logger_.limited(io::Level::kWarn, "coordinator",
+                  fmt::format("loading is delayed: {}; will try again", error.message));
+  retry_ = lane_.after(kRetryBackoff, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->read_next(nullptr);
+  });
 }
 
 Status ShardLoad::replay(const io::FileRange& range) {

@@ -25,6 +25,7 @@ class ShardLoad : public std::enable_shared_from_this<ShardLoad> {
 
  private:
   void read_next(const std::shared_ptr<ColdRead>& completed);
+  void retry_later(const Error& error);
   Status replay(const io::FileRange& range);  // in the pool
   Status replay_batch(const NextBatch& stored);
   void replay_marker(const BatchHeader& batch, const RecordView& record);
@@ -37,6 +38,7 @@ class ShardLoad : public std::enable_shared_from_this<ShardLoad> {
   std::unique_ptr<Shard> shard_;
   const int32_t buffer_bytes_;
   Done done_;
+  io::Timer retry_;
   RecordReader reader_{RecordLimits::stored()};
   std::string buffer_;
   Offset next_;
