@@ -59,7 +59,19 @@ class Cluster:
             broker.launch()
         for broker in first:
             broker.start_waiting()
+        self._wait_until_listed(first)
         return self
+
+    @staticmethod
+    def _wait_until_listed(brokers):
+        """A broker is ready before the others have heard of it, and librdkafka drops a broker that a Metadata response lacks."""
+        ids = {int(broker.properties["node.id"]) for broker in brokers}
+
+        def lists_all(broker):
+            return ids <= {listed["node_id"] for listed in call(broker.port, "Metadata", 1, {"topics": []})["brokers"]}
+        for broker in brokers:
+            if broker.properties["listeners"].startswith(f"PLAINTEXT://127.0.0.1:{broker.port}"):  # a case may have moved it
+                wait_until(lambda b=broker: lists_all(b), 60, f"brokers {sorted(ids)} in the metadata of each")
 
     def stop(self):
         if self.controller:
