@@ -33,10 +33,12 @@ class TestTransactions final : public ports::TransactionsPort {
   }
   void write_markers(io::Lane& /*from*/, std::vector<ports::PartitionMarker> markers,
                      ports::ErrorsDone done) override {
+    markers_written += markers.size();
     done(std::vector(markers.size(), error));
   }
 
   ErrorCode error = ErrorCode::kCoordinatorNotAvailable;
+  size_t markers_written = 0;
 };
 
 }  // namespace moldau::api::testing

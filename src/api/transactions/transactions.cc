@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <set>
 #include <tuple>
 
 #include "api/repeats.h"
@@ -199,13 +200,16 @@ void handle_write_txn_markers(Services& services, Call call) {
   auto request = call.decode<protocol::WriteTxnMarkersRequest>();
   if (!request) return;
   std::vector<ports::PartitionMarker> markers;
-  for (const auto& entry : request->markers) {
+  for (auto& entry : request->markers) {
     const TransactionMarker marker{producer_in(entry), entry.transaction_result, entry.coordinator_epoch,
                                    entry.transaction_version};
     if (entry.producer_id < 0 || entry.producer_epoch < 0)
       return call.refuse(*request,
                          {ErrorCode::kUnknownServerError, "a marker needs a producer id and an epoch"});
-    for (const auto& topic : entry.topics) {
+    std::set<std::pair<std::string_view, int32_t>> seen;  // a repeated partition gets one marker
+    for (auto& topic : entry.topics) {
+      std::erase_if(topic.partition_indexes,
+                    [&](int32_t partition) { return !seen.emplace(topic.name, partition).second; });
       for (const int32_t partition : topic.partition_indexes)
         markers.push_back({{std::string(topic.name), partition}, marker});
     }

@@ -24,6 +24,14 @@ TEST(WriteTxnMarkers, EachProducerHasOneResult) {
   EXPECT_EQ(static_cast<ErrorCode>(partitions[1].error_code), ErrorCode::kNotLeaderOrFollower);
 }
 
+TEST(WriteTxnMarkers, ARepeatedPartitionGetsOneMarker) {
+  TestBench bench;
+  protocol::WriteTxnMarkersRequest request;
+  request.markers = {{.producer_id = 7, .topics = {{"t", {0, 0}}, {"t", {0, 1}}}}};
+  EXPECT_EQ(bench.ask(request, 1).markers.at(0).topics.at(0).partitions.size(), 2U);
+  EXPECT_EQ(bench.transactions.markers_written, 2U);
+}
+
 TEST(AddPartitionsToTxn, OnlyBrokersAddInternalTopics) {
   TestBench bench;
   bench.images.image = TestImage().broker(1).topic("t", 1).topic(kConsumerOffsetsTopic, 2).take();
