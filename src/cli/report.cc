@@ -11,6 +11,9 @@
 namespace moldau::cli {
 namespace {
 
+// A longer cell shifts the rest of its own line, so that one huge id does not pad every row.
+constexpr size_t kMaxColumnWidth = 500;
+
 // Columns as people read them; whole lines have no blanks at their end.
 std::string title(std::string_view name) {
   std::string out(name);
@@ -27,7 +30,7 @@ void print_line(std::ostream& out, const std::vector<std::pair<std::string_view,
                 const std::vector<size_t>& widths) {
   std::string line;
   for (size_t i = 0; i < cells.size(); ++i) {
-    const std::string blanks(widths[i] - width(cells[i].first), ' ');
+    const std::string blanks(widths[i] - std::min(widths[i], width(cells[i].first)), ' ');
     if (cells[i].second) line += blanks;
     line += cells[i].first;
     if (!cells[i].second) line += blanks;
@@ -44,7 +47,9 @@ void print_text(std::ostream& out, const Table& table) {
   for (size_t c = 0; c < table.columns.size(); ++c) {
     titles.push_back(title(table.columns[c]));
     widths.push_back(titles[c].size());
-    for (const auto& row : table.rows) widths[c] = std::max(widths[c], width(row[c].text));
+    for (const auto& row : table.rows)
+      if (const size_t needed = width(row[c].text); needed <= kMaxColumnWidth)
+        widths[c] = std::max(widths[c], needed);
   }
   for (size_t c = 0; c < titles.size(); ++c)
     cells.emplace_back(titles[c], !table.rows.empty() && table.rows.front()[c].to_the_right);

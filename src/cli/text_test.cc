@@ -32,6 +32,12 @@ TEST(Report, ATableHasAlignedColumns) {
             "bücher           3  -    r\"1\n");
 }
 
+TEST(Report, AHugeCellDoesNotPadOtherRows) {
+  const std::string huge(30'000, 'x');
+  const Table table{"groups", {"id", "state"}, {{huge, "Empty"}, {"g", "Stable"}}};
+  EXPECT_EQ(printed(Format::kTable, table), "ID  STATE\n" + huge + "  Empty\ng   Stable\n");
+}
+
 TEST(Report, JsonHasTheSame) {
   EXPECT_EQ(printed(Format::kJson, kTable), R"([{"topic":"orders","end_offset":12,"isr":[1,2],"rack":null},)"
                                             R"({"topic":"bücher","end_offset":3,"isr":[],"rack":"r\"1"}])"
