@@ -7,6 +7,7 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "controller/admin/config_validation.h"
+#include "controller/state/topic_configs.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/clear_elr_record.h"
 #include "protocol/metadata/config_record.h"
@@ -113,8 +114,8 @@ class Resource {
     TRY(check_sizes());
     TRY(validate_configs(view_, which_, after_));
     TRY(check_quorum_acks());
-    const auto changes_min_isr = [](const Change& c) {
-      return c.first == kMinIsr || c.first == kQuorumRequiredAcks;
+    const auto changes_min_isr = [this](const Change& c) {
+      return c.first == kMinIsr || (c.first == kQuorumRequiredAcks && lowers_min_isr(c.second));
     };
     const auto clears = elr ? static_cast<size_t>(std::ranges::count_if(changes_, changes_min_isr)) : 0;
     if (records.size() + changes_.size() + clears > kMaxRecordsPerPlan) return too_many_records();
@@ -131,6 +132,16 @@ class Resource {
   }
 
  private:
+  // Whether this quorum.required.acks may let a leader commit with a smaller ISR. Otherwise the ELR stays true, and it may
+  // hold the only complete log.
+  bool lowers_min_isr(const std::optional<std::string>& acks) const {
+    if (which_.type == ConfigType::kTopic)
+      return min_isr_in_force(which_.name, after_, view_.image, view_.options) <
+             min_isr_in_force(view_.image, which_.name, view_.options);
+    const std::string* before = now(kQuorumRequiredAcks);
+    return before && config::parse_integer(acks.value_or("-1")) < config::parse_integer(*before);
+  }
+
   // APPEND can make a value longer than a record's string.
   Status check_sizes() const {
     for (const auto& [key, value] : changes_)
