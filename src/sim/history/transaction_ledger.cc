@@ -25,6 +25,16 @@ void TransactionLedger::on_read(int32_t partition, TransactionNumber transaction
 void TransactionLedger::check_end(const std::map<int32_t, int64_t>& offsets) {
   for (const TransactionNumber& transaction : acknowledged_)
     if (!reads_.contains(transaction)) faults_.push_back({"lost commit", transaction_text(transaction)});
+  for (const TransactionNumber& transaction : refused_) {
+    if (reads_.contains(transaction))
+      faults_.push_back(
+          {"aborted read", transaction_text(transaction) + " was read, and its commit was refused"});
+  }
+  for (const TransactionNumber& transaction : fetched_) {
+    if (!reads_.contains(transaction))
+      faults_.push_back(
+          {"torn transaction", transaction_text(transaction) + " has an offset and no records"});
+  }
   for (const auto& [transaction, partitions] : reads_) {
     if (partitions < kTransactionPartitions)
       faults_.push_back({"torn transaction", transaction_text(transaction) + " is missing in a partition"});

@@ -29,5 +29,27 @@ TEST(TransactionLedgerTest, FindsEachKindOfFault) {
   EXPECT_EQ(first_fault({{0, 1}, {1, 1}}, 2), "torn transaction");
 }
 
+TEST(TransactionLedgerTest, ARefusedCommitIsInvisible) {
+  TransactionLedger ledger;
+  ledger.on_commit_requested({0, 1});
+  ledger.on_read(0, {0, 1});
+  ledger.on_read(1, {0, 1});
+  ledger.on_commit_refused({0, 1});
+  ledger.check_end({{0, 1}});
+  ASSERT_EQ(ledger.faults().size(), 1U);
+  EXPECT_EQ(ledger.faults()[0].rule, "aborted read");
+}
+
+TEST(TransactionLedgerTest, AnOffsetThatWasReplacedLaterNeedsItsRecordsToo) {
+  TransactionLedger ledger;
+  ledger.on_offset_fetched({0, 1});
+  ledger.on_commit_requested({0, 2});
+  ledger.on_read(0, {0, 2});
+  ledger.on_read(1, {0, 2});
+  ledger.check_end({{0, 2}});
+  ASSERT_EQ(ledger.faults().size(), 1U);
+  EXPECT_EQ(ledger.faults()[0].rule, "torn transaction");
+}
+
 }  // namespace
 }  // namespace moldau::sim

@@ -33,6 +33,7 @@ void TransactionWorkload::create_topic() {
       return admin_.back_off([this] { create_topic(); });
     for (TransactionalProducer& producer : producers_) producer.start();
     for (Reader& reader : readers_) poll(reader);
+    watch_offsets();
   });
 }
 
@@ -82,21 +83,27 @@ void TransactionWorkload::read(Reader& reader, const protocol::FetchResponse::Pa
   reader.polls_at_end = reader.position == fetched.high_watermark ? reader.polls_at_end + 1 : 0;
 }
 
-void TransactionWorkload::fetch_stable_offsets() {
+// Ends with the stable offsets, once the producers have stopped.
+void TransactionWorkload::watch_offsets() {
+  const bool is_last = producers_stopped_;
   protocol::OffsetFetchRequest request;
   request.group_id = kTransactionGroup;
-  request.require_stable = true;
+  request.require_stable = is_last;
   auto& topic = request.topics.emplace().emplace_back();
   topic.name = kTransactionTopic;
   for (int32_t i = 0; i < kTransactionPartitions; ++i) topic.partition_indexes.push_back(i);
   admin_.send({Destination::Kind::kGroup, std::string(kTransactionGroup)}, request, 7,
-              [this](const protocol::OffsetFetchResponse* response) {
+              [this, is_last](const protocol::OffsetFetchResponse* response) {
                 if (!response || response->error_code != 0 ||
                     std::ranges::any_of(response->topics.at(0).partitions,
                                         [](const auto& p) { return p.error_code != 0; }))
-                  return admin_.back_off([this] { fetch_stable_offsets(); });
-                for (const auto& p : response->topics[0].partitions)
-                  offsets_[p.partition_index] = p.committed_offset;
+                  return admin_.back_off([this] { watch_offsets(); });
+                for (const auto& p : response->topics[0].partitions) {
+                  if (is_last) offsets_[p.partition_index] = p.committed_offset;
+                  if (p.committed_offset != -1)
+                    ledger_.on_offset_fetched({p.partition_index, static_cast<int32_t>(p.committed_offset)});
+                }
+                if (!is_last) admin_.pause(800, [this] { watch_offsets(); });
               });
 }
 
@@ -110,7 +117,7 @@ void TransactionWorkload::finish(const RunUntil& run_until, InvariantReport& rep
   if (!await("a transactional producer makes no progress",
              [this] { return std::ranges::all_of(producers_, &TransactionalProducer::stopped); }))
     return;
-  clients_.lane.post([this] { fetch_stable_offsets(); });
+  producers_stopped_ = true;
   if (!await("an offset stays pending", [this] { return !offsets_.empty(); })) return;
   // The first response may be on its way already.
   for (Reader& reader : readers_) reader.polls_at_end = 0;

@@ -41,7 +41,7 @@ class TransactionWorkload {
   void create_topic();
   void poll(Reader& reader);
   void read(Reader& reader, const protocol::FetchResponse::PartitionData& fetched);
-  void fetch_stable_offsets();
+  void watch_offsets();
 
   const ClientMachine clients_;
   const Options options_;
@@ -50,6 +50,7 @@ class TransactionWorkload {
   std::list<TransactionalProducer> producers_;
   std::list<Reader> readers_;
   RecordReader records_;
+  bool producers_stopped_ = false;
   std::map<int32_t, int64_t> offsets_;  // at the end
 };
 

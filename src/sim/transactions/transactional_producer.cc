@@ -152,17 +152,27 @@ void TransactionalProducer::decide() {
   if (world_.prng.chance(5)) return init();
   commits_ = world_.prng.chance(75);
   if (commits_) ledger_.on_commit_requested({options_.index, number_});
+  end_attempts_ = 0;
   end();
 }
 
+void TransactionalProducer::on_end_failed(std::optional<int16_t> error) {
+  const auto code = static_cast<ErrorCode>(error.value_or(0));
+  const bool aborted = code == ErrorCode::kProducerFenced || code == ErrorCode::kInvalidProducerEpoch ||
+                       code == ErrorCode::kInvalidTxnState;
+  if (aborted && end_attempts_ == 1) ledger_.on_commit_refused({options_.index, number_});
+  proceed(error, &TransactionalProducer::end, nullptr);
+}
+
 void TransactionalProducer::end() {
+  ++end_attempts_;
   const protocol::EndTxnRequest request{id_, producer_.id.value, producer_.epoch.value, commits_};
   client_.send(coordinator_, request, options_.bumps_epoch ? int16_t{5} : int16_t{4},
                [this](const protocol::EndTxnResponse* response) {
-                 if (top_level_error(response) != 0)
-                   return proceed(top_level_error(response), &TransactionalProducer::end, nullptr);
+                 if (top_level_error(response) != 0) return on_end_failed(top_level_error(response));
                  world_.rare.met(commits_ ? "a transaction was committed" : "a transaction was aborted");
                  if (commits_) ledger_.on_commit_acknowledged({options_.index, number_});
+                 stopping_ = stopping_ || (commits_ && asked_to_stop_);
                  const ProducerIdAndEpoch ended = producer_;
                  const int32_t next_sequence = ++sequence_;
                  if (options_.bumps_epoch) {

@@ -24,7 +24,8 @@ class TransactionalProducer {
                         TransactionalProducerOptions options);
 
   void start() { init(); }
-  void stop() { stopping_ = true; }
+  // It first has to commit one more transaction.
+  void stop() { asked_to_stop_ = true; }
   bool stopped() const { return stopped_; }
 
  private:
@@ -38,6 +39,7 @@ class TransactionalProducer {
   void commit_offset();
   void decide();
   void end();
+  void on_end_failed(std::optional<int16_t> error);
   void send_late_batch(ProducerIdAndEpoch ended, int32_t sequence);
   void send_batch(int32_t partition, std::function<void(std::optional<int16_t>)> done);
   // Continues with `next` after a success, repeats `again` after a retriable error, and otherwise starts again with init().
@@ -56,6 +58,8 @@ class TransactionalProducer {
   int32_t partition_ = 0;  // that gets the next batch
   std::string batch_;
   bool commits_ = false;
+  int end_attempts_ = 0;
+  bool asked_to_stop_ = false;
   bool stopping_ = false;
   bool stopped_ = false;
 };
