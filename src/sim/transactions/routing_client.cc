@@ -4,11 +4,6 @@
 #include "protocol/messages/metadata.h"
 
 namespace moldau::sim {
-namespace {
-
-constexpr Duration kAttemptTimeout = std::chrono::milliseconds(1500);
-
-}  // namespace
 
 RoutingClient::~RoutingClient() {
   end_attempt();
@@ -29,10 +24,10 @@ void RoutingClient::end_attempt() {
   timer_.cancel();
 }
 
-void RoutingClient::connect(const io::Endpoint& at, const std::function<void()>& failed,
+void RoutingClient::connect(const io::Endpoint& at, Duration timeout, const std::function<void()>& failed,
                             const std::function<void(KafkaConnection&)>& connected) {
   attempt_ = std::make_shared<char>();
-  timer_ = world_.lane.after(kAttemptTimeout, [this, host = at.host, failed] {
+  timer_ = world_.lane.after(timeout, [this, host = at.host, failed] {
     attempt_.reset();
     if (auto entry = connections_.extract(host)) entry.mapped()->close();
     failed();

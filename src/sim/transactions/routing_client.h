@@ -33,6 +33,8 @@ struct Destination {
 
 class RoutingClient {
  public:
+  static constexpr Duration kAttemptTimeout = std::chrono::milliseconds(1500);
+
   explicit RoutingClient(const ClientMachine& world) : world_(world) {}
   ~RoutingClient();
   RoutingClient(const RoutingClient&) = delete;
@@ -41,10 +43,11 @@ class RoutingClient {
   // `done` gets null if there is no response. The request's views stay valid until then.
   template <class Request>
   void send(const Destination& to, Request request, int16_t version,
-            std::function<void(const typename Request::Response*)> done) {
-    locate(to, [this, request = std::move(request), version, done = std::move(done)](const io::Endpoint* at) {
+            std::function<void(const typename Request::Response*)> done, Duration timeout = kAttemptTimeout) {
+    locate(to, [this, request = std::move(request), version, done = std::move(done),
+                timeout](const io::Endpoint* at) {
       if (!at) return done(nullptr);
-      send_to(*at, request, version, done);
+      send_to(*at, request, version, done, timeout);
     });
   }
   // Runs `next` after a random pause.
@@ -57,9 +60,10 @@ class RoutingClient {
 
   template <class Request>
   void send_to(const io::Endpoint& at, const Request& request, int16_t version,
-               const std::function<void(const typename Request::Response*)>& done) {
+               const std::function<void(const typename Request::Response*)>& done,
+               Duration timeout = kAttemptTimeout) {
     connect(
-        at, [done] { done(nullptr); },
+        at, timeout, [done] { done(nullptr); },
         [this, request, version, done](KafkaConnection& connection) {
           connection.call(request, version, [this, attempt = std::weak_ptr(attempt_), done](auto reply) {
             if (attempt.expired()) return;
@@ -69,7 +73,7 @@ class RoutingClient {
         });
   }
   // Starts an attempt, which ends with end_attempt() or with `failed`.
-  void connect(const io::Endpoint& at, const std::function<void()>& failed,
+  void connect(const io::Endpoint& at, Duration timeout, const std::function<void()>& failed,
                const std::function<void(KafkaConnection&)>& connected);
   void end_attempt();
   void locate(const Destination& to, const Located& located);

@@ -1,5 +1,7 @@
 #include "sim/whole/cluster_plan.h"
 
+#include "sim/groups/group_workload.h"
+
 namespace moldau::sim {
 
 ClusterPlan draw_cluster_plan(Prng& prng) {
@@ -41,6 +43,8 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
   }
   plan.disk_stalls = prng.chance(30);
   plan.transactions = prng.chance(30);
+  plan.groups = prng.chance(25);
+  if (plan.groups) plan.node_configs = GroupWorkload::broker_configs();
   return plan;
 }
 

@@ -40,6 +40,7 @@ struct ClusterPlan {
   bool fragmented_writes = true;    // without them, a fault that looks for a request always finds it
   int members = 0;                  // of a group
   bool transactions = false;
+  bool groups = false;  // another group, whose members use both protocols (sim/groups)
   bool administration = false;
   bool clock_faults = false;
   bool disk_full = false;

@@ -7,6 +7,7 @@
 
 #include "protocol/messages/create_topics.h"
 #include "sim/cluster/group_member.h"
+#include "sim/groups/group_workload.h"
 #include "sim/history/history_checker.h"
 #include "sim/transactions/transaction_workload.h"
 #include "sim/whole/cluster_admin.h"
@@ -22,11 +23,11 @@ using namespace std::chrono_literals;
 
 std::string text_of(const ClusterPlan& plan) {
   const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy"};
-  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}",
+  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}{}",
                      plan.first_broker() + plan.brokers - 1, perils[static_cast<size_t>(plan.peril)],
                      plan.topics, plan.partitions, plan.min_isr, plan.eligible_leaders ? ", ELR" : "",
                      plan.administration ? ", administration" : "", plan.clock_faults ? ", clocks" : "",
-                     plan.transactions ? ", transactions" : "",
+                     plan.transactions ? ", transactions" : "", plan.groups ? ", groups" : "",
                      plan.quorum_acks ? fmt::format(", quorum acks {} of {}", plan.k, plan.replicas) : "");
 }
 
@@ -53,6 +54,7 @@ class ClusterRun {
     for (const auto& consumer : consumers_) consumer->end();
     for (const auto& member : members_) member->end();
     transactions_.reset();
+    groups_.reset();
     cluster_.world().crash(cluster_.client(), Crash::kProcessKill);
   }
 
@@ -68,6 +70,8 @@ class ClusterRun {
   void start_clients();
   void start_transactions();
   void finish_transactions();
+  void start_groups();
+  void finish_groups();
   void stall_disks();
   void be_unsafe();
   std::set<int> choose_core();
@@ -87,6 +91,7 @@ class ClusterRun {
   GroupHistory group_;
   std::vector<std::shared_ptr<GroupMember>> members_;
   std::optional<TransactionWorkload> transactions_;
+  std::optional<GroupWorkload> groups_;
 };
 
 bool ClusterRun::begin() {
@@ -175,6 +180,18 @@ void ClusterRun::finish_transactions() {
   transactions_->finish(
       [this](const std::function<bool()>& condition) { return cluster_.until(condition, 60s); },
       cluster_.report());
+}
+
+void ClusterRun::start_groups() {
+  groups_.emplace(
+      ClientMachine{clients_.runtime, clients_.lane, clients_.prng, clients_.rare, clients_.brokers},
+      cluster_.report(), GroupWorkload::Options{plan().topic_configs, plan().transactions});
+  cluster_.client().post([this] { groups_->start(); });
+  cluster_.world().run_for(1s);  // for the topics and the first members
+}
+
+void ClusterRun::finish_groups() {
+  groups_->finish([this](const std::function<bool()>& condition) { return cluster_.until(condition, 60s); });
 }
 
 void ClusterRun::stall_disks() {
@@ -383,6 +400,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
   if (begin()) {
     start_clients();
     if (plan().transactions) start_transactions();
+    if (plan().groups) start_groups();
     if (script) {
       script(cluster_, producers_);
     } else {
@@ -392,6 +410,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     }
     if (cluster_.report().clean()) settle();
     if (cluster_.report().clean() && transactions_) finish_transactions();
+    if (cluster_.report().clean() && groups_) finish_groups();
     if (cluster_.report().clean()) read_all();
     if (cluster_.report().clean()) check_history_of_clients();
   }

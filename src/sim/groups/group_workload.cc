@@ -1,0 +1,101 @@
+#include "sim/groups/group_workload.h"
+
+#include <fmt/format.h>
+
+#include "protocol/messages/consumer_group_describe.h"
+#include "protocol/messages/describe_groups.h"
+
+namespace moldau::sim {
+
+std::map<std::string, std::string> GroupWorkload::broker_configs() {
+  const std::string session = std::to_string(kGroupSessionTimeoutMs);
+  return {{"group.min.session.timeout.ms", session},
+          {"group.consumer.min.session.timeout.ms", session},
+          {"group.consumer.session.timeout.ms", session},
+          {"group.consumer.min.heartbeat.interval.ms", "500"},
+          {"group.consumer.heartbeat.interval.ms", "500"}};
+}
+
+GroupWorkload::GroupWorkload(ClientMachine clients, InvariantReport& report, Options options)
+    : group_{std::move(clients), report},
+      topics_(group_, std::move(options.topic_configs)),
+      observer_(group_.machine) {
+  Prng& prng = group_.machine.prng;
+  constexpr std::array<uint64_t, 8> kClassicPercents{0, 0, 0, 40, 60, 70, 80, 100};
+  const uint64_t classic_percent = kClassicPercents.at(prng.below(kClassicPercents.size()));
+  const bool cooperative = prng.chance(50);
+  for (int64_t i = prng.between(2, 4); i > 0; --i)
+    consumers_.emplace_back(group_, GroupConsumerOptions{.name = fmt::format("consumer-{}", i),
+                                                         .is_static = prng.chance(30),
+                                                         .transactional = options.transactions,
+                                                         .classic_percent = classic_percent,
+                                                         .cooperative = cooperative});
+}
+
+void GroupWorkload::start() {
+  topics_.start([this] {
+    for (GroupConsumer& consumer : consumers_) consumer.start();
+  });
+}
+
+void GroupWorkload::describe() {
+  const protocol::ConsumerGroupDescribeRequest request{{kGroupId}};
+  observer_.send(group_.coordinator, request, 1,
+                 [this](const protocol::ConsumerGroupDescribeResponse* response) {
+                   if (!response) return observer_.back_off([this] { describe(); });
+                   if (error_in(&response->groups.at(0)) == ErrorCode::kGroupIdNotFound)
+                     return describe_classic_group();
+                   on_described(response->groups[0]);
+                 });
+}
+
+void GroupWorkload::describe_classic_group() {
+  const protocol::DescribeGroupsRequest request{{kGroupId}};
+  observer_.send(group_.coordinator, request, 5, [this](const protocol::DescribeGroupsResponse* response) {
+    if (!response) return observer_.back_off([this] { describe(); });
+    on_described(response->groups.at(0));
+  });
+}
+
+template <class Group>
+void GroupWorkload::on_described(const Group& described) {
+  if (described.error_code != 0) return observer_.back_off([this] { describe(); });
+  std::set<std::string_view> member_ids;
+  for (const auto& member : described.members) member_ids.insert(member.member_id);
+  instability_ = find_instability(described.group_state, member_ids);
+  if (!instability_.empty()) observer_.pause(400, [this] { describe(); });
+}
+
+std::string GroupWorkload::find_instability(std::string_view state,
+                                            const std::set<std::string_view>& member_ids) const {
+  if (!topics_.is_done()) return "its topics cannot be created or grown";
+  if (state != "Stable") return fmt::format("the group is {}", state);
+  if (member_ids.size() != consumers_.size())
+    return fmt::format("the group has {} members for {} consumers", member_ids.size(), consumers_.size());
+  std::set<GroupPartition> subscribed, owned;
+  for (const GroupConsumer& consumer : consumers_) {
+    const Membership* member = consumer.membership();
+    if (!member || !member_ids.contains(member->claim().id)) return "a consumer is not a member";
+    const MemberClaim& claim = member->claim();
+    if (!member->is_reconciled()) return claim.id + " is still rebalancing";
+    if (!group_.ledger.is_proved(claim.holdings)) return claim.id + " cannot commit";
+    subscribed.merge(group_.partitions_of(member->subscription()));
+    for (const auto& [partition, ownership] : claim.holdings) {
+      if (!member->subscription().contains(partition.topic)) return claim.id + " owns an unsubscribed topic";
+      if (!owned.insert(partition).second) return claim.id + " shares a partition";
+    }
+  }
+  if (owned == subscribed) return "";
+  return fmt::format("{} of {} partitions have an owner", owned.size(), subscribed.size());
+}
+
+void GroupWorkload::finish(const RunUntil& run_until) {
+  group_.calm = true;
+  group_.machine.lane.post([this] { describe(); });
+  const bool ended = run_until([this] { return instability_.empty() || !group_.ledger.faults().empty(); });
+  if (!ended && group_.report.clean())
+    group_.report.violate("unstable group", "all has healed, and " + instability_);
+  for (const auto& [rule, text] : group_.ledger.faults()) group_.report.violate(rule, text);
+}
+
+}  // namespace moldau::sim

@@ -1,0 +1,45 @@
+// GroupWorkload: one group of consumers in a simulated cluster, with the consumer protocol, the classic one, or both in turn. It
+// reports what GroupLedger finds, and a group that does not become stable.
+// Owner: one lane of a client node; finish() runs between two events of the world.
+#pragma once
+#include <list>
+
+#include "sim/groups/group_consumer.h"
+#include "sim/groups/group_topics.h"
+
+namespace moldau::sim {
+
+class GroupWorkload {
+ public:
+  struct Options {
+    std::map<std::string, std::string> topic_configs;
+    bool transactions = false;
+  };
+  // Runs the world until the condition holds. False if it does not within a minute.
+  using RunUntil = std::function<bool(const std::function<bool()>&)>;
+
+  // What the brokers need for these members' timeouts.
+  static std::map<std::string, std::string> broker_configs();
+
+  GroupWorkload(ClientMachine clients, InvariantReport& report, Options options);
+
+  void start();
+  // After all faults have healed. Waits until the group is stable, and reports the ledger's faults.
+  void finish(const RunUntil& run_until);
+
+ private:
+  void describe();
+  void describe_classic_group();
+  template <class Group>
+  void on_described(const Group& described);
+  // Empty if the members agree with the coordinator, and each subscribed partition has one owner that has committed for it.
+  std::string find_instability(std::string_view state, const std::set<std::string_view>& member_ids) const;
+
+  GroupContext group_;
+  GroupTopics topics_;
+  RoutingClient observer_;
+  std::list<GroupConsumer> consumers_;
+  std::string instability_ = "the coordinator does not describe the group";
+};
+
+}  // namespace moldau::sim

@@ -1,0 +1,85 @@
+// GroupLedger: what the members of one group were assigned, have committed and have fetched, and the rules for it.
+//
+//   two owners       two members owned a partition at the same time
+//   fenced commit    a commit was accepted from a member that had left, or a refused or aborted commit was fetched
+//   lost offset      a fetch returned an offset that an acknowledged commit had replaced
+//
+// A member may be fenced without knowing it, and a deposed coordinator still accepts heartbeats. So only a commit, which is a
+// write, proves ownership: the member owned the partition from when it received the assignment until it sent that commit.
+//
+// Commits are numbered from 0, and the number is the committed offset. The order of the calls is the time. Pure.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace moldau::sim {
+
+struct GroupPartition {
+  int32_t topic = 0;
+  int32_t index = 0;
+  auto operator<=>(const GroupPartition&) const = default;
+};
+
+class GroupLedger {
+ public:
+  struct Fault {
+    std::string rule;
+    std::string text;
+  };
+  // A member's partitions, each with the result of on_assigned(). It drops one before it tells the coordinator.
+  using Holdings = std::map<GroupPartition, size_t>;
+
+  size_t on_assigned(const std::string& member, GroupPartition partition);
+  // The member's removal is stored, and no request can add it again.
+  void on_left(const std::string& member) { left_.insert(member); }
+
+  // Returns the commit's number. A commit without a response may take effect at any later time.
+  int64_t on_commit_sent(const std::string& member, const Holdings& holdings, bool transactional);
+  void on_commit_accepted(int64_t number);
+  void on_commit_refused(int64_t number) { commit(number).may_be_visible = false; }
+  void on_transaction_commit_requested(int64_t number) { commit(number).may_be_visible = true; }
+  void on_transaction_committed(int64_t number) { commit(number).durable = ++now_; }
+
+  // The response came from the broker that had accepted the commit `after`, so it knows all that was durable before that.
+  void on_fetched(int64_t after, GroupPartition partition, int64_t offset);
+
+  // Whether an accepted commit has proved the ownership of each of these.
+  bool is_proved(const Holdings& holdings) const;
+  std::vector<GroupPartition> committed_partitions() const;
+  const std::vector<Fault>& faults() const { return faults_; }
+
+ private:
+  static constexpr int64_t kNever = INT64_MAX;
+  struct Ownership {
+    std::string member;
+    GroupPartition partition;
+    int64_t from = 0;
+    std::optional<int64_t> until = {};
+  };
+  struct Commit {
+    std::string member;
+    Holdings holdings;
+    bool transactional = false;
+    bool after_leaving = false;
+    bool may_be_visible = false;
+    int64_t sent = 0;
+    int64_t accepted = kNever;
+    int64_t durable = kNever;
+  };
+
+  Commit& commit(int64_t number) { return commits_.at(static_cast<size_t>(number)); }
+  void prove(Ownership& ownership, int64_t until);
+
+  int64_t now_ = 0;
+  std::vector<Ownership> ownerships_;
+  std::vector<Commit> commits_;
+  std::map<GroupPartition, std::set<int64_t>> accepted_;  // numbers of commits
+  std::set<std::string> left_;
+  std::vector<Fault> faults_;
+};
+
+}  // namespace moldau::sim
