@@ -44,6 +44,8 @@ enum class PlantedBug : int {
   kReadsPastStableOffset = 64,          // B64
   kDropsFailedMarker = 65,              // B65
   kAbortKeepsOffsets = 66,              // B66
+  kAssignsBeforeRevocation = 71,        // B71
+  kRemovedMemberCommits = 72,           // B72
 };
 
 #ifdef MOLDAU_PLANTED_BUGS

@@ -1,5 +1,7 @@
 #include "coordinator/consumer/commit_permit.h"
 
+#include "base/planted_bug.h"
+
 namespace moldau::consumer {
 namespace {
 
@@ -15,6 +17,7 @@ Result<CommitPermit> permit_commit(const ConsumerGroup& group, const Committer& 
   if (committer.epoch < 0 && group.size() == 0) return CommitPermit();
   if (committer.is_unnamed_producer()) return CommitPermit();
   const Member* member = group.member(committer.member_id);
+  if (!member && is_planted(PlantedBug::kRemovedMemberCommits)) return CommitPermit();
   if (!member) return fail(ErrorCode::kUnknownMemberId);
   if (!committer.transactional && !member->metadata->classic &&
       committer.version < kFirstCommitWithMemberEpoch)

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "metadata/cluster_image.h"
 
 namespace moldau::consumer {
@@ -89,7 +90,8 @@ class Reconciliation {
     next.state = MemberState::kStable;
     for (const TopicPartition& partition : target_) {
       if (find_partition(current_.assigned, partition) || !is_subscribed(partition)) continue;
-      if (group_.is_owned(partition) && !find_partition(current_.revoking, partition))
+      if (group_.is_owned(partition) && !find_partition(current_.revoking, partition) &&
+          !is_planted(PlantedBug::kAssignsBeforeRevocation))
         next.state = MemberState::kUnreleasedPartitions;
       else
         next.assigned.push_back({partition, next.epoch});
