@@ -19,7 +19,7 @@ def format_at_default_levels(node):
     """Formats a Kafka node as its users do: with every feature on."""
     path = node.folder / "server.properties"
     path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
-    run(kafka.tool_command("storage", ["format", "-t", CLUSTER_ID, "-c", path]), check=True)
+    run(kafka.tool_command("storage", ["format", "-t", CLUSTER_ID, "-c", path], node.version or kafka.VERSION), check=True)
 
 
 def replacement_for(context, node, kind):

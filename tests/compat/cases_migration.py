@@ -25,11 +25,11 @@ def operate(cluster, line):
 class Load:
     """The clients of MigrationLoad.java, and a producer of librdkafka whose transaction stays open while a node is replaced."""
 
-    def __init__(self, context, cluster):
-        self.cluster, self.round = cluster, 0
+    def __init__(self, context, cluster, groups=GROUPS):
+        self.cluster, self.groups, self.round = cluster, groups, 0
         self.file = context.folder / "events"
         self.file.touch()
-        self.java = Process(kafka.java(str(MIGRATION_LOAD), [cluster.bootstrap, self.file, TOPIC, PARTITIONS]), context.folder / "java.log")
+        self.java = Process(kafka.java(str(MIGRATION_LOAD), [cluster.bootstrap, self.file, TOPIC, PARTITIONS, *groups]), context.folder / "java.log")
         self.holder = rdkafka.producer(cluster, transactional_id="holder", transaction_timeout_ms=600_000, log_level=0)
         self.holder.init_transactions(120)
         self.held_and_committed = []
@@ -46,7 +46,7 @@ class Load:
             events = [fields for fields in self.events("committed", "aborted", "read") if fields[1] == str(self.round)]
             new = {fields[2] for fields in events if fields[0] == "committed"}
             seen = {fields[0] for fields in events} | {(f[2], int(f[3])) for f in events if f[0] == "read" and f[5] in new}
-            return {"committed", "aborted", *((group, p) for group in GROUPS for p in range(PARTITIONS))} - seen
+            return {"committed", "aborted", *((group, p) for group in self.groups for p in range(PARTITIONS))} - seen
         wait_until(lambda: not missing(), 180, lambda: f"round {self.round} lacks {missing()}: {self.java.output()[-2000:]}")
 
     def open_transaction(self):
@@ -72,7 +72,7 @@ class Load:
     def _wait_until_read(self, value):
         def readers():
             return {(fields[2], fields[3]) for fields in self.events("read") if fields[5] == value}
-        wait_until(lambda: len(readers()) == len(GROUPS) * PARTITIONS, 180, lambda: f"{value} was read only by {readers()}")
+        wait_until(lambda: len(readers()) == len(self.groups) * PARTITIONS, 180, lambda: f"{value} was read only by {readers()}")
 
     def stop(self):
         pathlib.Path(f"{self.file}.stop").touch()
@@ -85,7 +85,7 @@ class Load:
             values = list(log.values())
             assert [value for value in values if value.isdigit()] == committed, f"partition {partition}"
             assert [value for value in values if not value.isdigit()] == self.held_and_committed, f"partition {partition}"
-            for group in GROUPS:
+            for group in self.groups:
                 self._check_group(group, partition, log)
         reader = rdkafka.library().Consumer(rdkafka.settings(self.cluster, group_id="progress", isolation_level="read_committed"))
         progress = reader.committed([rdkafka.library().TopicPartition(TOPIC, 0)], 60)[0].offset
@@ -113,12 +113,13 @@ class Load:
         assert read == {offset: value for offset, value in log.items() if offset <= max(read)}, f"{group}, partition {partition}"
 
 
-def start_kafka(context):
+def start_kafka(context, version=None):
     cluster = Cluster(context, ["kafka"] * 3, controller=None, properties={
         "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2", "transaction.state.log.num.partitions": "3",
         "offsets.topic.num.partitions": "3", "group.initial.rebalance.delay.ms": "0"})
     for node in cluster.brokers.values():
         node.properties.update({"broker.session.timeout.ms": "9000", "replica.lag.time.max.ms": "30000"})
+        node.version = version
         format_at_default_levels(node)
     cluster.start()
     operate(cluster, "cluster health --wait")
@@ -145,22 +146,31 @@ def lower_features(cluster):
         wait_for_blockers(node, set())
 
 
-def replace_nodes(context, cluster, load, kind):
+def replace_nodes(context, cluster, load, kind, version=None):
     for number, node in list(cluster.brokers.items()):
         load.open_transaction()
         operate(cluster, f"broker safe-to-stop {number} --wait")
         node.stop()
-        cluster.brokers[number] = replacement_for(context, node, kind).start()
+        cluster.brokers[number] = replacement_for(context, node, kind)
+        cluster.brokers[number].version = version
+        cluster.brokers[number].start()
         operate(cluster, "cluster health --wait")
         load.end_transaction(commit=number != 2)
     operate(cluster, "elect preferred --all")
-    wait_until(lambda: group_types(cluster).items() >= {group: group for group in GROUPS}.items(), 60,
+    wait_until(lambda: group_types(cluster).items() >= {group: group for group in load.groups}.items(), 60,
                lambda: f"the groups to keep their types: {group_types(cluster)}")
 
 
 def group_types(cluster):
     responses = [call(node.port, "ListGroups", 5, {}) for node in cluster.brokers.values()]
     return {group["group_id"]: group["group_type"].lower() for response in responses for group in response["groups"]}
+
+
+def check_nothing_is_lost(cluster, load):
+    load.stop()
+    load.check()
+    for number in cluster.brokers:
+        assert txn(cluster, f"find-hanging --broker-id {number} --max-transaction-timeout 0")[0] == []
 
 
 @case(full=True, within=900)
@@ -173,7 +183,32 @@ def kafka_at_default_levels_moves_to_moldau_and_back(context):
     replace_nodes(context, cluster, load, context.options.broker)
     replace_nodes(context, cluster, load, "kafka")
     raise_features(cluster, defaults)
-    load.stop()
-    load.check()
-    for number in cluster.brokers:
-        assert txn(cluster, f"find-hanging --broker-id {number} --max-transaction-timeout 0")[0] == []
+    check_nothing_is_lost(cluster, load)
+
+
+def move_older_release(context, version, groups):
+    """No feature has to be lowered. The Java clients are those of the newest release."""
+    cluster = start_kafka(context, version)
+    load = Load(context, cluster, groups)
+    defaults = feature_levels(cluster)
+    for node in cluster.brokers.values():
+        wait_for_blockers(node, set())
+    replace_nodes(context, cluster, load, context.options.broker)
+    replace_nodes(context, cluster, load, "kafka", version)
+    assert feature_levels(cluster) == defaults
+    check_nothing_is_lost(cluster, load)
+
+
+@case(full=True, within=900)
+def kafka_3_9_moves_to_moldau_and_back(context):
+    move_older_release(context, "3.9.2", ("classic",))  # it has no consumer groups of KIP-848 by default
+
+
+@case(full=True, within=900)
+def kafka_4_0_moves_to_moldau_and_back(context):
+    move_older_release(context, "4.0.2", GROUPS)
+
+
+@case(full=True, within=900)
+def kafka_4_1_moves_to_moldau_and_back(context):
+    move_older_release(context, "4.1.2", GROUPS)

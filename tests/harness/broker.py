@@ -123,6 +123,7 @@ class MoldauBroker(Broker):
 class KafkaBroker(Broker):
     kind = "kafka"
     clean_exit_codes = (0, 143)  # a JVM that SIGTERM ends
+    version = None  # an older release; the case formats its directory
 
     def __init__(self, folder, *arguments, heap="1G", **named):
         super().__init__(folder, *arguments, **named)
@@ -133,7 +134,7 @@ class KafkaBroker(Broker):
         from kafka import kafka
         if not (self.data / "meta.properties").exists():
             kafka.format_storage(path, CLUSTER_ID, *self.format_arguments)
-        return kafka.node_command(path, self.heap)
+        return kafka.node_command(path, self.heap, self.version or kafka.VERSION)
 
 
 class Controller:

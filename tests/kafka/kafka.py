@@ -67,19 +67,20 @@ as_shipped = False  # for who measures Kafka; tests want JVMs that start quickly
 _listing = None     # the folder into which JVMs list their classes, while the archive is made
 
 
-def cache():
-    return CACHE / f"kafka-{VERSION}"
+def cache(version=VERSION):
+    return CACHE / f"kafka-{version}"
 
 
-def fetch():
+def fetch(version=VERSION):
     """The folder with the jars. It appears in one step, when it is complete."""
-    jars, logging = cache() / "libs", cache() / "log4j2.properties"
+    jars, logging = cache(version) / "libs", cache(version) / "log4j2.properties"
     with locked("kafka-jars"):
         if not jars.exists():
-            cache().mkdir(parents=True, exist_ok=True)
-            with tempfile.TemporaryDirectory(dir=cache()) as temporary:
+            cache(version).mkdir(parents=True, exist_ok=True)
+            with tempfile.TemporaryDirectory(dir=cache(version)) as temporary:
                 fresh = pathlib.Path(temporary) / "libs"
-                run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", f"-Dkafka.version={VERSION}", "dependency:copy-dependencies",
+                run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", f"-Dkafka.version={version}", "dependency:copy-dependencies",
+                     "-DexcludeArtifactIds=slf4j-reload4j",  # Kafka 3 would log through it, and ignore LOGGING
                      f"-DoutputDirectory={fresh}"], within=900, check=True)
                 fresh.rename(jars)
         if not logging.exists() or logging.read_text() != LOGGING:
@@ -120,21 +121,22 @@ def _make_class_archive(archive):
         made.rename(archive)
 
 
-def java(main, arguments=(), jvm=TOOL_JVM, classpath=()):
+def java(main, arguments=(), jvm=TOOL_JVM, classpath=(), version=VERSION):
     """The command line that runs a class with Kafka's jars."""
-    jars = fetch()
+    jars = fetch(version)
     paths = ":".join([f"{jars}/*", *map(str, classpath)])
-    return [JAVA, *jvm, *class_archive(), f"-Dlog4j2.configurationFile={cache() / 'log4j2.properties'}",
+    archive = class_archive() if version == VERSION else []
+    return [JAVA, *jvm, *archive, f"-Dlog4j2.configurationFile={cache(version) / 'log4j2.properties'}",
             f"-Dkafka.logs.dir={tempfile.gettempdir()}", "-cp", paths, main, *map(str, arguments)]
 
 
-def node_command(properties, heap="1G"):
+def node_command(properties, heap="1G", version=VERSION):
     jvm = [f"-Xms{heap}", *BROKER_JVM] if as_shipped else TEST_NODE_JVM
-    return java("kafka.Kafka", [properties], [*jvm, f"-Xmx{heap}"])
+    return java("kafka.Kafka", [properties], [*jvm, f"-Xmx{heap}"], version=version)
 
 
-def tool_command(name, arguments):
-    return java(TOOLS[name], arguments)
+def tool_command(name, arguments, version=VERSION):
+    return java(TOOLS[name], arguments, version=version)
 
 
 # Features that Moldau doesn't have yet: it refuses a cluster that has them. So it is compared with clusters, and given

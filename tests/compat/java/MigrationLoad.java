@@ -20,8 +20,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * A transactional producer, and a read-committed member of each of the groups "classic" and "consumer", until FILE.stop exists.
- * Arguments: BOOTSTRAP FILE TOPIC PARTITIONS
+ * A transactional producer, and a read-committed member of a group for each protocol, until FILE.stop exists.
+ * Arguments: BOOTSTRAP FILE TOPIC PARTITIONS PROTOCOL... Each group is named after its protocol.
  *
  * <p>Transaction N writes the value N to each partition, and the offset N for partition 0 to the group "progress". The size of
  * FILE.round is the round. In each round, new consumers replace the old ones. Each line of FILE is an event: "committed ROUND N",
@@ -42,7 +42,7 @@ public class MigrationLoad {
             error.printStackTrace();
             Runtime.getRuntime().halt(1);
         });
-        for (String protocol : List.of("classic", "consumer")) {
+        for (String protocol : List.of(arguments).subList(4, arguments.length)) {
             new Thread(() -> {
                 while (!stop.exists()) consume(protocol, round.length());
             }).start();
