@@ -21,11 +21,13 @@ import tempfile
 
 import figures
 import figures_cluster
+import figures_coordinators
 import figures_node
 import figures_quorum
 from subjects import ROOT
 
-FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES]
+FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
+           *figures_coordinators.FIGURES]
 
 
 def parse():

@@ -49,13 +49,13 @@ def _created(port, name):
 class ClusterSubject:
     """Three nodes; what harness.Cluster asks of a case's context, too."""
 
-    def __init__(self, name, folder, formatted=True):
+    def __init__(self, name, folder, formatted=True, properties=None):
         self.name, self.folder, self._topics = name, folder, 0
         # Kafka's own defaults for what the tests' clusters have shorter.
         times = {"broker.session.timeout.ms": "9000", "broker.heartbeat.interval.ms": "2000", "replica.lag.time.max.ms": "30000"}
         self.cluster = Cluster(self, [name] * NODES, controller=None, formatted=formatted)
         for broker in self.cluster.brokers.values():
-            broker.properties.update(times)
+            broker.properties.update({**times, **(properties or {})})
 
     def new_broker(self, properties=None, kind=None, folder="broker"):
         make = MoldauBroker if kind == "moldau" else KafkaBroker
@@ -141,9 +141,9 @@ class ClusterSubject:
         wait_until(served, within, f"all brokers to serve {name}")
 
 
-def _in_turn(setting, warm, measure):
+def _in_turn(setting, warm, measure, properties=None):
     """Starts both clusters and warms each; then what `measure(subject)` gives, run by run, the clusters in turn."""
-    subjects = [ClusterSubject(name, setting.folder / name) for name in setting.brokers()]
+    subjects = [ClusterSubject(name, setting.folder / name, properties=properties) for name in setting.brokers()]
     out = {s.name: [] for s in subjects}
     try:
         for subject in subjects:
