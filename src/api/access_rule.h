@@ -10,7 +10,14 @@
 
 namespace moldau::api {
 
-enum class ResourceType : int8_t { kTopic = 2, kGroup = 3, kCluster = 4, kTransactionalId = 5 };
+enum class ResourceType : int8_t {
+  kTopic = 2,
+  kGroup = 3,
+  kCluster = 4,
+  kTransactionalId = 5,
+  kDelegationToken = 6,
+  kUser = 7,
+};
 
 struct Permission {
   AclOperation operation;

@@ -17,6 +17,9 @@ enum class AclOperation : int8_t {
   kDescribeConfigs = 10,
   kAlterConfigs = 11,
   kIdempotentWrite = 12,
+  kCreateTokens = 13,
+  kDescribeTokens = 14,
+  kTwoPhaseCommit = 15,
 };
 
 constexpr int32_t bits(std::initializer_list<AclOperation> operations) {
