@@ -7,6 +7,7 @@ set(EXTERNAL_json -l:libboost_json.a)
 set(EXTERNAL_io_posix Threads::Threads Boost::headers)
 set(EXTERNAL_io_process Threads::Threads)
 set(EXTERNAL_record isal z zstd lz4 snappy)
+set(EXTERNAL_sasl -l:libcrypto.a -l:libre2.a)
 set(EXTERNAL_coordinator_consumer -l:libre2.a)  # xxHash is used as a header
 set(EXTERNAL_transaction_driver -l:libre2.a)
 
