@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <utility>
+#include <vector>
 
 namespace moldau {
 
@@ -85,7 +86,56 @@ class PersistentMap {
     walk_from(root_.get(), from, visit);
   }
 
+  // In constant time. True: one is an unchanged copy of the other. False: they may still have equal entries.
+  bool same_as(const PersistentMap& other) const { return root_ == other.root_; }
+
+  // In key order, `visit(key, const Value* before, const Value* after)` for each key whose values differ; nullptr: that map lacks
+  // the key. Skips what the maps share, so the time depends on the number of changes since one was copied from the other.
+  template <class Visit>
+  static void for_each_difference(const PersistentMap& before, const PersistentMap& after, Visit&& visit) {
+    if (before.same_as(after)) return;
+    Cursor a(before.root_.get()), b(after.root_.get());
+    while (!a.done() || !b.done()) {
+      if (a.subtree() && a.subtree() == b.subtree()) {
+        a.skip_subtree(), b.skip_subtree();
+      } else if (a.subtree() || b.subtree()) {
+        (a.subtree_size() >= b.subtree_size() ? a : b).descend();
+      } else if (b.done() || (!a.done() && Less{}(a.entry().key, b.entry().key))) {
+        const Node& removed = a.take_entry();
+        visit(removed.key, &removed.value, static_cast<const Value*>(nullptr));
+      } else if (a.done() || Less{}(b.entry().key, a.entry().key)) {
+        const Node& added = b.take_entry();
+        visit(added.key, static_cast<const Value*>(nullptr), &added.value);
+      } else {
+        const Node &old = a.take_entry(), &now = b.take_entry();
+        if (&old != &now && !(old.value == now.value)) visit(now.key, &old.value, &now.value);
+      }
+    }
+  }
+
  private:
+  // What remains of a walk in key order: a whole subtree, if any, then each ancestor's entry and right subtree.
+  class Cursor {
+   public:
+    explicit Cursor(const Node* root) : subtree_(root) {}
+    bool done() const { return !subtree_ && ancestors_.empty(); }
+    const Node* subtree() const { return subtree_; }
+    uint32_t subtree_size() const { return subtree_ ? subtree_->size : 0; }
+    void skip_subtree() { subtree_ = nullptr; }
+    void descend() { ancestors_.push_back(std::exchange(subtree_, subtree_->left.get())); }
+    const Node& entry() const { return *ancestors_.back(); }
+    const Node& take_entry() {
+      const Node& node = entry();
+      ancestors_.pop_back();
+      subtree_ = node.right.get();
+      return node;
+    }
+
+   private:
+    const Node* subtree_;
+    std::vector<const Node*> ancestors_;
+  };
+
   static int32_t height_of(const Link& n) { return n ? n->height : 0; }
   static uint32_t size_of(const Link& n) { return n ? n->size : 0; }
   static void measure(Node& n) {

@@ -24,6 +24,51 @@ Model contents(const Map& map) {
   return out;
 }
 
+TEST(PersistentMap, DifferencesTurnOneCopyIntoAnother) {
+  std::mt19937_64 random(11);
+  Map after;
+  for (int round = 0; round < 300; ++round) {
+    const Map before = after;
+    EXPECT_TRUE(before.same_as(after));
+    for (uint64_t changes = random() % 20; changes > 0; --changes) {
+      const int key = static_cast<int>(random() % 200);
+      if (random() % 3 == 0)
+        after.erase(key);
+      else
+        after.set(key, std::to_string(random() % 3));
+    }
+    Model model = contents(before);
+    int last = -1;
+    Map::for_each_difference(before, after, [&](int key, const std::string* old, const std::string* now) {
+      EXPECT_LT(std::exchange(last, key), key);
+      EXPECT_EQ(old, before.find(key));
+      EXPECT_FALSE(old && now && *old == *now);
+      if (now)
+        model[key] = *now;
+      else
+        model.erase(key);
+    });
+    ASSERT_EQ(model, contents(after));
+  }
+}
+
+TEST(PersistentMap, DifferencesSkipSharedEntries) {
+  static int comparisons;
+  struct CountingLess {
+    bool operator()(int a, int b) const { return ++comparisons, a < b; }
+  };
+  PersistentMap<int, int, CountingLess> before;
+  for (int key = 0; key < 20'000; ++key) before.set(2 * key, 0);
+  auto after = before;
+  after.set(777, 0);
+  after.erase(30'000);
+  comparisons = 0;
+  std::vector<int> changed;
+  decltype(after)::for_each_difference(before, after, [&](int key, auto*, auto*) { changed.push_back(key); });
+  EXPECT_EQ(changed, (std::vector{777, 30'000}));
+  EXPECT_LT(comparisons, 500);
+}
+
 TEST(PersistentMap, BehavesAsAMapAndOldCopiesNeverChange) {
   std::mt19937_64 random(7);
   Map map;
