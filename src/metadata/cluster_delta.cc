@@ -38,7 +38,7 @@ void compare_topics(ClusterDelta& delta, const ClusterImage& before, const Clust
 
 bool ClusterDelta::empty() const {
   return topics.empty() && brokers.empty() && controllers.empty() && configs.empty() && features.empty() &&
-         !cluster_id && !client_quotas && !producer_ids;
+         !cluster_id && !client_quotas && !security && !producer_ids;
 }
 
 ClusterDelta ClusterDelta::between(std::shared_ptr<const ClusterImage> before, const ClusterImage& after) {
@@ -60,6 +60,11 @@ ClusterDelta ClusterDelta::between(std::shared_ptr<const ClusterImage> before, c
                   [&](const ConfigResource& r) { delta.configs.insert(r); });
   each_difference(old.client_quotas(), after.client_quotas(), other_values,
                   [&](const QuotaEntity&) { delta.client_quotas = true; });
+  const auto security_changed = [&](const auto&) { delta.security = true; };
+  each_difference(old.security().acls, after.security().acls, kDifferent, security_changed);
+  each_difference(old.security().scram_credentials, after.security().scram_credentials, kDifferent,
+                  security_changed);
+  each_difference(old.security().tokens, after.security().tokens, kDifferent, security_changed);
   delta.cluster_id = old.cluster_id() != after.cluster_id();
   delta.producer_ids = old.next_producer_id() != after.next_producer_id();
   return delta;

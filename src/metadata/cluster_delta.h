@@ -30,6 +30,7 @@ struct ClusterDelta {
   std::set<std::string> features;
   bool cluster_id = false;
   bool client_quotas = false;
+  bool security = false;  // ACLs, SCRAM credentials or delegation tokens
   bool producer_ids = false;
 
   bool empty() const;

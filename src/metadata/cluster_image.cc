@@ -71,6 +71,9 @@ bool ClusterImage::same_content(const ClusterImage& other) const {
          same_entries(topic_ids_, other.topic_ids_, kEqual) &&
          same_entries(configs_, other.configs_, same_values) &&
          same_entries(client_quotas_, other.client_quotas_, same_values) &&
+         same_entries(security_.acls, other.security_.acls, kEqual) &&
+         same_entries(security_.scram_credentials, other.security_.scram_credentials, kEqual) &&
+         same_entries(security_.tokens, other.security_.tokens, kEqual) &&
          partition_count_ == other.partition_count_ && next_producer_id_ == other.next_producer_id_;
 }
 

@@ -21,6 +21,7 @@
 #include "metadata/features.h"
 #include "metadata/partition_registration.h"
 #include "metadata/registrations.h"
+#include "metadata/security_image.h"
 
 namespace moldau {
 
@@ -90,6 +91,7 @@ class ClusterImage {
   const std::string* config(ConfigType type, std::string_view name, std::string_view key) const;
 
   const PersistentMap<QuotaEntity, QuotaValues>& client_quotas() const { return client_quotas_; }
+  const SecurityImage& security() const { return security_; }
 
   // The first producer id that no block contains; nullopt: no block was ever handed out.
   std::optional<int64_t> next_producer_id() const { return next_producer_id_; }
@@ -113,6 +115,7 @@ class ClusterImage {
   int64_t partition_count_ = 0;
   PersistentMap<ConfigResource, ConfigValues, ConfigResourceLess> configs_;
   PersistentMap<QuotaEntity, QuotaValues> client_quotas_;
+  SecurityImage security_;
   std::optional<int64_t> next_producer_id_;
 };
 

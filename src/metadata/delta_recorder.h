@@ -34,6 +34,7 @@ class DeltaRecorder final : public ImageObserver {
   void on_feature(const std::string& name) override { delta_.features.insert(name); }
   void on_cluster_id() override { delta_.cluster_id = true; }
   void on_client_quotas() override { delta_.client_quotas = true; }
+  void on_security() override { delta_.security = true; }
   void on_producer_ids() override { delta_.producer_ids = true; }
 
  private:

@@ -57,7 +57,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersion},
+    {kMoldauFeature, 0, kMoldauVersionWithSecurity},
     {kQuorumAcksFeature, 0, 1},
     {kTransactionFeature, 0, 2},
 };

@@ -48,6 +48,8 @@ inline constexpr int16_t kLatestKafkaMetadataVersion = 33;  // 4.4-IV2
 inline constexpr int16_t kMoldauMetadataVersion = 1000;  // moldau-1.0-IV0
 inline constexpr int16_t kClusterIdRecordType = 1000;
 inline constexpr int16_t kMoldauVersion = 1;  // of moldau.version: can run at kMoldauMetadataVersion
+// Of moldau.version: can replay ACLs, SCRAM credentials and delegation tokens. Apache Kafka's nodes can, too.
+inline constexpr int16_t kMoldauVersionWithSecurity = 2;
 
 // Rows by level.
 std::span<const MetadataVersion> metadata_versions();

@@ -26,6 +26,7 @@ class ImageObserver {
   virtual void on_feature(const std::string&) {}
   virtual void on_cluster_id() {}
   virtual void on_client_quotas() {}
+  virtual void on_security() {}
   virtual void on_producer_ids() {}
   // Everything may be another one: a transaction was aborted.
   virtual void on_replaced(const ClusterImage&) {}

@@ -146,8 +146,8 @@ Status one(ImageReplay& r, const Record& record, int16_t version = 0) {
 
 TEST(ImageReplayFaults, name_the_record_and_its_offset) {
   const std::pair<std::string, std::function<Status(ImageReplay&)>> cases[] = {
-      {"ACCESS_CONTROL_ENTRY_RECORD: this release does not support the record's content",
-       [](ImageReplay& r) { return one(r, protocol::AccessControlEntryRecord{}); }},
+      {"REMOVE_ACCESS_CONTROL_ENTRY_RECORD: there is no ACL",
+       [](ImageReplay& r) { return one(r, protocol::RemoveAccessControlEntryRecord{}); }},
       {"UNREGISTER_BROKER_RECORD: broker 5 isn't registered",
        [](ImageReplay& r) { return one(r, protocol::UnregisterBrokerRecord{.broker_id = 5}); }},
       {"PARTITION_RECORD: there is no topic",

@@ -1,11 +1,14 @@
 #include "metadata/image_writer.h"
 
+#include "protocol/metadata/access_control_entry_record.h"
 #include "protocol/metadata/client_quota_record.h"
 #include "protocol/metadata/cluster_id_record.h"
 #include "protocol/metadata/config_record.h"
+#include "protocol/metadata/delegation_token_record.h"
 #include "protocol/metadata/feature_level_record.h"
 #include "protocol/metadata/producer_ids_record.h"
 #include "protocol/metadata/topic_record.h"
+#include "protocol/metadata/user_scram_credential_record.h"
 
 namespace moldau {
 namespace {
@@ -74,6 +77,37 @@ void write_client_quotas(Writing& out, const ClusterImage& image) {
   });
 }
 
+void write_security(Writing& out, const SecurityImage& security) {
+  security.acls.for_each([&](const Uuid& id, const StandardAcl& acl) {
+    out.add(protocol::AccessControlEntryRecord{.id = id,
+                                               .resource_type = acl.resource_type,
+                                               .resource_name = acl.resource_name,
+                                               .pattern_type = acl.pattern_type,
+                                               .principal = acl.principal,
+                                               .host = acl.host,
+                                               .operation = acl.operation,
+                                               .permission_type = acl.permission_type});
+  });
+  security.scram_credentials.for_each([&](const ScramKey& key, const StoredScramCredential& credential) {
+    out.add(protocol::UserScramCredentialRecord{.name = key.first,
+                                                .mechanism = key.second,
+                                                .salt = as_bytes(credential.salt),
+                                                .stored_key = as_bytes(credential.stored_key),
+                                                .server_key = as_bytes(credential.server_key),
+                                                .iterations = credential.iterations});
+  });
+  security.tokens.for_each([&](const std::string& id, const DelegationToken& token) {
+    out.add(protocol::DelegationTokenRecord{
+        .owner = token.owner,
+        .requester = token.requester,
+        .renewers = std::vector<std::string_view>(token.renewers.begin(), token.renewers.end()),
+        .issue_timestamp = token.issue_timestamp,
+        .max_timestamp = token.max_timestamp,
+        .expiration_timestamp = token.expiry_timestamp,
+        .token_id = id});
+  });
+}
+
 }  // namespace
 
 void write_image(const ClusterImage& image, const std::function<void(const RecordBuffer&)>& take) {
@@ -92,6 +126,7 @@ void write_image(const ClusterImage& image, const std::function<void(const Recor
   if (image.next_producer_id())
     out.add(protocol::ProducerIdsRecord{
         .broker_id = -1, .broker_epoch = -1, .next_producer_id = *image.next_producer_id()});
+  write_security(out, image.security());
   out.flush();
 }
 

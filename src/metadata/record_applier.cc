@@ -184,6 +184,62 @@ Status RecordApplier::on(const protocol::ClearElrRecord& record) {
   return {};
 }
 
+// ---- ACLs, SCRAM credentials and delegation tokens
+
+Status RecordApplier::on(const protocol::AccessControlEntryRecord& record) {
+  if (image_.security_.acls.contains(record.id)) return fault("ACL " + record.id.text() + " exists already");
+  image_.security_.acls.set(record.id, {.resource_type = record.resource_type,
+                                        .resource_name = std::string(record.resource_name),
+                                        .pattern_type = record.pattern_type,
+                                        .principal = std::string(record.principal),
+                                        .host = std::string(record.host),
+                                        .operation = record.operation,
+                                        .permission_type = record.permission_type});
+  observer_.on_security();
+  return {};
+}
+
+Status RecordApplier::on(const protocol::RemoveAccessControlEntryRecord& record) {
+  if (!image_.security_.acls.erase(record.id)) return fault("there is no ACL " + record.id.text());
+  observer_.on_security();
+  return {};
+}
+
+Status RecordApplier::on(const protocol::UserScramCredentialRecord& record) {
+  image_.security_.scram_credentials.set({std::string(record.name), record.mechanism},
+                                         {.salt = std::string(as_text(record.salt)),
+                                          .stored_key = std::string(as_text(record.stored_key)),
+                                          .server_key = std::string(as_text(record.server_key)),
+                                          .iterations = record.iterations});
+  observer_.on_security();
+  return {};
+}
+
+// Kafka's brokers also accept the removal of a credential or token that doesn't exist.
+Status RecordApplier::on(const protocol::RemoveUserScramCredentialRecord& record) {
+  if (image_.security_.scram_credentials.erase(ScramKeyView{record.name, record.mechanism}))
+    observer_.on_security();
+  return {};
+}
+
+Status RecordApplier::on(const protocol::DelegationTokenRecord& record) {
+  image_.security_.tokens.set(
+      std::string(record.token_id),
+      {.owner = std::string(record.owner),
+       .requester = std::string(record.requester),
+       .renewers = std::vector<std::string>(record.renewers.begin(), record.renewers.end()),
+       .issue_timestamp = record.issue_timestamp,
+       .max_timestamp = record.max_timestamp,
+       .expiry_timestamp = record.expiration_timestamp});
+  observer_.on_security();
+  return {};
+}
+
+Status RecordApplier::on(const protocol::RemoveDelegationTokenRecord& record) {
+  if (image_.security_.tokens.erase(record.token_id)) observer_.on_security();
+  return {};
+}
+
 // ---- the rest
 
 Status RecordApplier::on(const protocol::ConfigRecord& record) {

@@ -43,6 +43,12 @@ class RecordApplier {
   Status on(const protocol::FeatureLevelRecord&);
   Status on(const protocol::ClusterIdRecord&);
   Status on(const protocol::ClientQuotaRecord&);
+  Status on(const protocol::AccessControlEntryRecord&);
+  Status on(const protocol::RemoveAccessControlEntryRecord&);
+  Status on(const protocol::UserScramCredentialRecord&);
+  Status on(const protocol::RemoveUserScramCredentialRecord&);
+  Status on(const protocol::DelegationTokenRecord&);
+  Status on(const protocol::RemoveDelegationTokenRecord&);
   Status on(const protocol::ProducerIdsRecord&);
   Status on(const protocol::NoOpRecord&) { return {}; }
   Status on(const protocol::ZkMigrationStateRecord&) { return {}; }  // of a former life with ZooKeeper
