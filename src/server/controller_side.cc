@@ -19,6 +19,11 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
   out.leader_imbalance_interval =
       from_seconds(static_cast<double>(options.integer("leader.imbalance.check.interval.seconds")));
   out.unclean_election_interval = from_ms(options.integer("unclean.leader.election.interval.ms"));
+  out.tokens = {
+      .secret_key = options.text("delegation.token.secret.key"),
+      .max_lifetime_ms = options.integer("delegation.token.max.lifetime.ms"),
+      .expiry_time_ms = options.integer("delegation.token.expiry.time.ms"),
+      .expiry_check_interval = from_ms(options.integer("delegation.token.expiry.check.interval.ms"))};
   out.broker_configs = options.given;
   for (const Voter& voter : options.voters) out.quorum.push_back(voter.id);
   out.incarnation = runtime.random().uuid();

@@ -8,7 +8,9 @@
 #include "base/quote.h"
 #include "config/keys.h"
 #include "config/resolution.h"
+#include "metadata/security/acl_filter.h"
 #include "protocol/metadata_record.h"
+#include "sasl/scram_keys.h"
 
 namespace moldau {
 namespace {
@@ -87,6 +89,31 @@ std::string broker_text(BrokerId id, const BrokerRegistration* before, const Bro
     return fmt::format("marked {} of the {} log directories of broker {} as failed",
                        before->log_dirs.size() - after->log_dirs.size(), before->log_dirs.size(), id.value);
   return {};
+}
+
+std::string credential_text(std::string_view user, int8_t type) {
+  const auto mechanism = sasl::scram_mechanism_of_type(type);
+  return fmt::format("the {} credential of user {}", mechanism ? sasl::name_of(*mechanism) : "SCRAM",
+                     quote(user));
+}
+
+std::string security_text(Bytes record) {
+  if (const auto r = decode_as<protocol::AccessControlEntryRecord>(record))
+    return fmt::format(
+        "created ACL {}: {}", r->id.text(),
+        acl_text({r->resource_type, std::string(r->resource_name), r->pattern_type, std::string(r->principal),
+                  std::string(r->host), r->operation, r->permission_type}));
+  if (const auto r = decode_as<protocol::RemoveAccessControlEntryRecord>(record))
+    return "deleted ACL " + r->id.text();
+  if (const auto r = decode_as<protocol::UserScramCredentialRecord>(record))
+    return "set " + credential_text(r->name, r->mechanism);
+  if (const auto r = decode_as<protocol::RemoveUserScramCredentialRecord>(record))
+    return "deleted " + credential_text(r->name, r->mechanism);
+  if (const auto r = decode_as<protocol::DelegationTokenRecord>(record))
+    return fmt::format("set delegation token {} of {} to expire at timestamp {}", quote(r->token_id),
+                       quote(r->owner), r->expiration_timestamp);
+  const auto r = decode_as<protocol::RemoveDelegationTokenRecord>(record);
+  return "deleted delegation token " + quote(r ? r->token_id : "");
 }
 
 }  // namespace
@@ -192,10 +219,18 @@ void ChangeSummary::on_client_quotas() {
   }
 }
 
+void ChangeSummary::on_security() {
+  security_.add(kMaxLinesPerKind, [&] { return security_text(record_); });
+}
+
 std::vector<std::string> ChangeSummary::take_lines() {
   std::vector<std::string> lines = std::move(brokers_.first);
   if (brokers_.count > kMaxLinesPerKind)
     lines.push_back("changed " + counted(brokers_.count - kMaxLinesPerKind, "more broker"));
+  lines.insert(lines.end(), security_.first.begin(), security_.first.end());
+  if (security_.count > kMaxLinesPerKind)
+    lines.push_back(
+        fmt::format("changed {} more ACLs, credentials or tokens", security_.count - kMaxLinesPerKind));
   const auto add = [&](const Resources& all, std::string_view verb, std::string_view noun,
                        const auto& text_of) {
     for (const Resource& resource : all.first) lines.push_back(text_of(resource));

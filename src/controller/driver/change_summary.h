@@ -3,7 +3,7 @@
 //
 // Invariants
 //   L1  a plan of any size gives a bounded number of lines, each of bounded length
-//   L2  the value of a password, or of an unknown key, is never in a line
+//   L2  the value of a password, or of an unknown key, is never in a line; nor is a SCRAM salt or key
 // Owner: the controller's lane.
 #pragma once
 #include <array>
@@ -36,6 +36,7 @@ class ChangeSummary final : public ImageObserver {
   void on_config(const ConfigResource& resource) override;
   void on_feature(const std::string& name) override;
   void on_client_quotas() override;
+  void on_security() override;
 
  private:
   // Items of which only the first are kept.
@@ -81,7 +82,7 @@ class ChangeSummary final : public ImageObserver {
                                            const PartitionRegistration& after);
 
   Bytes record_;
-  Sample brokers_;
+  Sample brokers_, security_;
   Resources created_, deleted_, grown_, configured_;
   std::array<Sample, kPartitionChangeKinds> partitions_;
 };

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include "controller/activation.h"
+#include "controller/admin/acl_planner.h"
 #include "controller/admin/config_planner.h"
 #include "controller/admin/feature_planner.h"
 #include "controller/admin/partition_creation.h"
 #include "controller/admin/quota_planner.h"
+#include "controller/admin/scram_planner.h"
 #include "controller/admin/topic_deletion.h"
 #include "controller/broker_planner.h"
 #include "controller/directory_planner.h"
@@ -15,6 +17,7 @@
 #include "controller/producer_id_planner.h"
 #include "controller/reassignment_planner.h"
 #include "controller/topic_planner.h"
+#include "metadata/security/token_principals.h"
 #include "ports/self_contained.h"
 
 namespace moldau {
@@ -65,10 +68,20 @@ auto plan_heartbeat_in_term(ControllerTerm& term, const protocol::BrokerHeartbea
   return plan;
 }
 
-Result<Plan<protocol::UpdateFeaturesResponse>> plan_features_in_term(
-    ControllerTerm& term, RaftDriver& raft, const protocol::UpdateFeaturesRequest& request, int16_t version) {
+ControllerView view_with_voters(ControllerTerm& term, RaftDriver& raft) {
   ControllerView view = term.view();
   if (raft.quorum().is_dynamic()) view.voters = raft.quorum().voters().ids();
+  return view;
+}
+
+TokenCaller token_caller(const ControllerTerm& term, const ports::ControllerCommand& command) {
+  const ports::Principal& principal = command.context.client->principal;  // only clients send these requests
+  return {join_principal(principal.type, principal.name), term.wall_ms()};
+}
+
+Result<Plan<protocol::UpdateFeaturesResponse>> plan_features_in_term(
+    ControllerTerm& term, RaftDriver& raft, const protocol::UpdateFeaturesRequest& request, int16_t version) {
+  const ControllerView view = view_with_voters(term, raft);
   auto plan = plan_update_features(view, request, version);
   const auto kraft_version = wanted_kraft_version(view, request);
   if (!plan || plan->response.error_code != 0 || !kraft_version) return plan;
@@ -126,6 +139,30 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
     case ApiKey::kAlterClientQuotas:
       return plan_as<protocol::AlterClientQuotasRequest>(
           command, [&](const auto& request) { return plan_client_quotas(view, request); });
+    case ApiKey::kCreateAcls:
+      return plan_as<protocol::CreateAclsRequest>(command, [&](const auto& request) {
+        return plan_create_acls(view_with_voters(term, raft), request, term.random());
+      });
+    case ApiKey::kDeleteAcls:
+      return plan_as<protocol::DeleteAclsRequest>(
+          command, [&](const auto& request) { return plan_delete_acls(view, request); });
+    case ApiKey::kAlterUserScramCredentials:
+      return plan_as<protocol::AlterUserScramCredentialsRequest>(command, [&](const auto& request) {
+        return plan_scram_credentials(view_with_voters(term, raft), request);
+      });
+    case ApiKey::kCreateDelegationToken:
+      return plan_as<protocol::CreateDelegationTokenRequest>(command, [&](const auto& request) {
+        return plan_create_token(view_with_voters(term, raft), request, token_caller(term, command),
+                                 term.random());
+      });
+    case ApiKey::kRenewDelegationToken:
+      return plan_as<protocol::RenewDelegationTokenRequest>(command, [&](const auto& request) {
+        return plan_renew_token(view, request, token_caller(term, command), term.token_index());
+      });
+    case ApiKey::kExpireDelegationToken:
+      return plan_as<protocol::ExpireDelegationTokenRequest>(command, [&](const auto& request) {
+        return plan_expire_token(view, request, token_caller(term, command), term.token_index());
+      });
     case ApiKey::kAllocateProducerIds:
       return plan_as<protocol::AllocateProducerIdsRequest>(
           command, [&](const auto& request) { return plan_producer_ids(view, request); });

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 
+#include "controller/admin/token_planner.h"
 #include "controller/driver/change_summary.h"
 #include "controller/driver/periodic_work.h"
 #include "controller/state/controller_view.h"
@@ -41,9 +42,11 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   // Keeps the heartbeat's reports, and tries their elections after it.
   void report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat);
   RandomStream& random() { return random_; }
+  TokenIndex& token_index() { return token_index_; }
   LeaderEpoch epoch() const { return epoch_; }
   Offset next_offset() const { return raft_.next_offset(); }
   Instant now() const { return lane_.clock().now(); }
+  WallMs wall_ms() const { return runtime_.clock().wall_ms(); }
 
   // Appends and replays. After an error nothing has changed, or with !atomic what came before it has.
   // The changes are logged with `why` when they are committed; an empty `why` logs nothing.
@@ -99,6 +102,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
     }
     void on_feature(const std::string& name) override { changes.on_feature(name); }
     void on_client_quotas() override { changes.on_client_quotas(); }
+    void on_security() override { changes.on_security(); }
 
     ChangeSummary changes;
     std::map<BrokerId, int64_t> only_replica_elections;  // unclean ones, not logged yet
@@ -133,6 +137,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   ImageReplay replay_;  // nobody else sees its image, so that changes are made in place
   BrokerSessions sessions_;
   RandomStream random_;
+  TokenIndex token_index_;
   Offset applied_end_;
   Offset committed_end_;
   std::deque<Waiting> waiting_;  // to be shown, by end

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/admin/token_planner.h"
 #include "controller/driver/controller_term.h"
 #include "controller/election/awaited_reports.h"
 #include "controller/election_planner.h"
@@ -34,11 +35,12 @@ void PeriodicWork::start() {
   if (options_.auto_leader_rebalance)
     balance_timer_ = lane_.after(options_.leader_imbalance_interval, [this] { balance(); });
   unclean_timer_ = lane_.after(unclean_interval(options_), [this] { elect_uncleanly(); });
+  if (!options_.tokens.secret_key.empty()) go_on(&PeriodicWork::remove_expired_tokens);
 }
 
 void PeriodicWork::stop() {
   running_ = false;
-  for (io::Timer* timer : {&balance_timer_, &unclean_timer_, &sweep_timer_}) timer->cancel();
+  for (io::Timer* timer : {&balance_timer_, &unclean_timer_, &sweep_timer_, &token_timer_}) timer->cancel();
 }
 
 void PeriodicWork::note(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) {
@@ -129,6 +131,17 @@ void PeriodicWork::sweep() {
   if (std::exchange(completion_failed_, false)) review_reassignments();
   tell_of_lost_leaders();
   sweep_timer_ = lane_.after(kSweepInterval, [this] { sweep(); });
+}
+
+void PeriodicWork::remove_expired_tokens() {
+  const OwnPlan pass = plan_token_removal(term_.view().image, term_.wall_ms());
+  if (term_.apply_own(pass, {Operation::kSecurity}, "periodic check for expired delegation tokens") &&
+      pass.more)
+    return go_on(&PeriodicWork::remove_expired_tokens);
+  // Each check walks over all tokens, and the key may be as low as 1 ms.
+  const Duration interval =
+      std::max<Duration>(options_.tokens.expiry_check_interval, std::chrono::milliseconds(100));
+  token_timer_ = lane_.after(interval, [this] { remove_expired_tokens(); });
 }
 
 void PeriodicWork::tell_of_lost_leaders() {

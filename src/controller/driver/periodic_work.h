@@ -1,5 +1,5 @@
 // PeriodicWork: what the active controller does unasked: elections of preferred leaders, unclean elections of
-// topics that allow them, placeholders that are filled; and what it tells of: partitions whose election a person has to ask for. A pass that has ended at its limit is followed by another
+// topics that allow them, placeholders that are filled, expired delegation tokens that are removed; and what it tells of: partitions whose election a person has to ask for. A pass that has ended at its limit is followed by another
 // one, with other operations in between. Ends with the term. Owner: the control lane.
 #pragma once
 #include <optional>
@@ -37,6 +37,7 @@ class PeriodicWork {
   void balance();
   void elect_uncleanly();
   void sweep();
+  void remove_expired_tokens();
   void tell_of_lost_leaders();
   void fill_next();
   // The next pass: behind what waits by now, heartbeats above all. A timer that is due at once would come before them.
@@ -55,7 +56,7 @@ class PeriodicWork {
   bool review_again_ = false;                    // a configuration has changed since its first pass
   bool completion_failed_ = false;               // the next sweep tries again
   std::optional<TopicPartition> last_reviewed_;  // by its previous pass
-  io::Timer balance_timer_, unclean_timer_, sweep_timer_;
+  io::Timer balance_timer_, unclean_timer_, sweep_timer_, token_timer_;
 };
 
 }  // namespace moldau

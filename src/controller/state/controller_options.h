@@ -10,6 +10,13 @@
 
 namespace moldau {
 
+struct TokenOptions {
+  std::string secret_key;                 // delegation.token.secret.key; empty: tokens are disabled
+  int64_t max_lifetime_ms = 604'800'000;  // delegation.token.max.lifetime.ms
+  int64_t expiry_time_ms = 86'400'000;    // delegation.token.expiry.time.ms
+  Duration expiry_check_interval = std::chrono::hours(1);  // delegation.token.expiry.check.interval.ms
+};
+
 struct ControllerOptions {
   BrokerId node_id;
   Uuid incarnation;                           // of this process, for its registration as a controller
@@ -27,6 +34,7 @@ struct ControllerOptions {
       std::chrono::seconds(60);  // in sync for so long before it is elected unasked
   // Of one pass of an operation on a broker with more partitions than that: some tens of milliseconds.
   size_t changes_per_pass = 5000;
+  TokenOptions tokens;
   // What server.properties sets, by key: the fallback of a topic's configuration.
   std::map<std::string, std::string, std::less<>> broker_configs;
 };

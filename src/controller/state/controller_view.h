@@ -20,7 +20,7 @@ struct ControllerView {
   const BrokerSessions& sessions;
   const ControllerOptions& options;
   int16_t kraft_version = 0;                // of the quorum
-  std::vector<BrokerId> voters = {};        // of a dynamic quorum; only UpdateFeatures is told
+  std::vector<BrokerId> voters = {};        // of a dynamic quorum; only for features and security records
   const LogEndReports* log_ends = nullptr;  // null: there are none
 
   // As the log has it; where metadata.version has no record for it, as this node was formatted with. Empty: nobody knows yet.

@@ -9,15 +9,21 @@
 #include "protocol/messages/alter_configs.h"
 #include "protocol/messages/alter_partition.h"
 #include "protocol/messages/alter_partition_reassignments.h"
+#include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/assign_replicas_to_dirs.h"
 #include "protocol/messages/broker_heartbeat.h"
 #include "protocol/messages/broker_registration.h"
 #include "protocol/messages/controller_registration.h"
+#include "protocol/messages/create_acls.h"
+#include "protocol/messages/create_delegation_token.h"
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
+#include "protocol/messages/delete_acls.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/elect_leaders.h"
+#include "protocol/messages/expire_delegation_token.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "protocol/messages/renew_delegation_token.h"
 #include "protocol/messages/unregister_broker.h"
 #include "protocol/messages/unregister_controller.h"
 #include "protocol/messages/update_features.h"
@@ -49,6 +55,7 @@ enum class Operation : uint8_t {
   kProducerIds,
   kControllerRegistration,
   kLogEndElection,
+  kSecurity,  // ACLs, SCRAM credentials and delegation tokens
 };
 
 constexpr std::string_view name_of(Operation operation) {
@@ -75,7 +82,8 @@ constexpr std::string_view name_of(Operation operation) {
                                          "feature levels",
                                          "producer ids",
                                          "controller registration",
-                                         "election from log ends"};
+                                         "election from log ends",
+                                         "ACLs and credentials"};
   return kNames[static_cast<int>(operation)];
 }
 
@@ -110,6 +118,24 @@ inline Cause cause_of(const protocol::AlterPartitionReassignmentsRequest&) {
 }
 inline Cause cause_of(const protocol::AlterClientQuotasRequest&) {
   return {Operation::kQuotas};
+}
+inline Cause cause_of(const protocol::CreateAclsRequest&) {
+  return {Operation::kSecurity};
+}
+inline Cause cause_of(const protocol::DeleteAclsRequest&) {
+  return {Operation::kSecurity};
+}
+inline Cause cause_of(const protocol::AlterUserScramCredentialsRequest&) {
+  return {Operation::kSecurity};
+}
+inline Cause cause_of(const protocol::CreateDelegationTokenRequest&) {
+  return {Operation::kSecurity};
+}
+inline Cause cause_of(const protocol::RenewDelegationTokenRequest&) {
+  return {Operation::kSecurity};
+}
+inline Cause cause_of(const protocol::ExpireDelegationTokenRequest&) {
+  return {Operation::kSecurity};
 }
 inline Cause cause_of(const protocol::UpdateFeaturesRequest&) {
   return {Operation::kFeatures};
