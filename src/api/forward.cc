@@ -16,6 +16,10 @@ bool may_forward(const Services& services, const Call& call) {
          call.api().key != protocol::ApiKey::kIncrementalAlterConfigs;
 }
 
+bool is_for_another_node(const Services& services, const Call& call) {
+  return may_forward(services, call) && !services.forwarding->is_here(call.lane());
+}
+
 void reply_unchanged(Call& call, Result<ports::KeptAny> response) {
   if (!response) return call.refuse(response.error());
   call.reply(response->message);
@@ -24,7 +28,10 @@ void reply_unchanged(Call& call, Result<ports::KeptAny> response) {
 }  // namespace
 
 bool must_forward(const Services& services, const Call& call) {
-  return may_forward(services, call) && !services.forwarding->is_here(call.lane());
+  using enum protocol::ApiKey;
+  const protocol::ApiKey key = call.api().key;
+  return is_for_another_node(services, call) && key != kCreateDelegationToken &&
+         key != kRenewDelegationToken && key != kExpireDelegationToken;
 }
 
 void forward(Services& services, Call call) {
@@ -60,6 +67,11 @@ void handle_controller_command(Services& services, Call call) {
   if (!message) return;
   ports::KeptAny request{std::move(*message), call.frame(), {}};
   submit_to_controller(services, std::move(call), std::move(request), kForwardTimeoutMs, reply_unchanged);
+}
+
+void forward_or_submit(Services& services, Call call) {
+  if (is_for_another_node(services, call)) return forward(services, std::move(call));
+  handle_controller_command(services, std::move(call));
 }
 
 void handle_timed_controller_command(Services& services, Call call) {

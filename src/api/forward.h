@@ -10,7 +10,7 @@ namespace moldau::api {
 // How long a request without a timeout of its own may wait for the controller.
 inline constexpr int32_t kForwardTimeoutMs = 60'000;
 
-// False for changes of configurations, because the broker does its part of them first.
+// False for changes of configurations and delegation tokens, because the broker does its part of them first.
 bool must_forward(const Services& services, const Call& call);
 // The call has its frame.
 void forward(Services& services, Call call);
@@ -24,5 +24,7 @@ void submit_to_controller(Services& services, Call call, ports::KeptAny request,
 // The handlers of all requests that are commands as they are. The second uses the request's timeout_ms.
 void handle_controller_command(Services& services, Call call);
 void handle_timed_controller_command(Services& services, Call call);
+// For a handler that has made the broker's checks of a request. The call has its frame.
+void forward_or_submit(Services& services, Call call);
 
 }  // namespace moldau::api

@@ -1,14 +1,12 @@
 #include <algorithm>
 #include <array>
 
-#include "api/admin/acls.h"
 #include "api/admin/alter_configs.h"
 #include "api/admin/client_quotas.h"
 #include "api/admin/delete_records.h"
 #include "api/admin/describe_configs.h"
 #include "api/admin/describe_log_dirs.h"
 #include "api/admin/describe_producers.h"
-#include "api/admin/describe_scram.h"
 #include "api/admin/list_config_resources.h"
 #include "api/admin/reassignments.h"
 #include "api/cluster/api_versions.h"
@@ -32,6 +30,9 @@
 #include "api/groups/offset_commit.h"
 #include "api/groups/offset_delete.h"
 #include "api/groups/offset_fetch.h"
+#include "api/security/acls.h"
+#include "api/security/describe_scram.h"
+#include "api/security/tokens.h"
 #include "api/transactions/transactions.h"
 
 namespace moldau::api {
@@ -56,6 +57,9 @@ constexpr AccessRule kCreatesTopics = on_topics_or_cluster(AclOperation::kCreate
 constexpr AccessRule kDeletesTopics = on_topics_or_cluster(AclOperation::kDelete);
 constexpr AccessRule kDescribesConfigs = on_config_resources(AclOperation::kDescribeConfigs);
 constexpr AccessRule kAltersConfigs = on_config_resources(AclOperation::kAlterConfigs);
+
+// The handler, or the controller, checks the owner and the renewers.
+constexpr AccessRule kUsesTokens = AccessRule::each({{AclOperation::kCreateTokens, ResourceType::kUser}});
 
 constexpr auto broker_routes() {
   using enum AclOperation;
@@ -109,6 +113,10 @@ constexpr auto broker_routes() {
       {ApiKey::kAlterReplicaLogDirs, handle_alter_replica_log_dirs, kAltersCluster},
       {ApiKey::kDescribeLogDirs, handle_describe_log_dirs, kDescribesCluster},
       {ApiKey::kCreatePartitions, handle_timed_controller_command, AccessRule::each({{kAlter, kTopic}})},
+      {ApiKey::kCreateDelegationToken, handle_create_delegation_token, kUsesTokens},
+      {ApiKey::kRenewDelegationToken, handle_renew_delegation_token, kUsesTokens},
+      {ApiKey::kExpireDelegationToken, handle_expire_delegation_token, kUsesTokens},
+      {ApiKey::kDescribeDelegationToken, handle_describe_delegation_token, kUsesTokens},
       {ApiKey::kDeleteGroups, handle_delete_groups, AccessRule::each({{kDelete, kGroup}})},
       {ApiKey::kElectLeaders, handle_timed_controller_command, kAltersCluster},
       {ApiKey::kIncrementalAlterConfigs, handle_incremental_alter_configs, kAltersConfigs},
@@ -118,6 +126,7 @@ constexpr auto broker_routes() {
       {ApiKey::kDescribeClientQuotas, handle_describe_client_quotas, AccessRule::cluster(kDescribeConfigs)},
       {ApiKey::kAlterClientQuotas, handle_controller_command, AccessRule::cluster(kAlterConfigs)},
       {ApiKey::kDescribeUserScramCredentials, handle_describe_user_scram_credentials, kDescribesCluster},
+      {ApiKey::kAlterUserScramCredentials, handle_controller_command, kAltersCluster},
       {ApiKey::kDescribeQuorum, handle_describe_quorum, kDescribesCluster},
       {ApiKey::kUpdateFeatures, handle_controller_command, kAltersCluster},
       {ApiKey::kDescribeCluster, handle_broker_describe_cluster, AccessRule::anyone()},
@@ -154,12 +163,16 @@ constexpr auto controller_routes() {
       {ApiKey::kDescribeConfigs, handle_describe_configs, kDescribesConfigs},
       {ApiKey::kAlterConfigs, handle_alter_configs, kAltersConfigs},
       {ApiKey::kCreatePartitions, handle_timed_controller_command, AccessRule::each({{kAlter, kTopic}})},
+      {ApiKey::kCreateDelegationToken, handle_create_delegation_token, kUsesTokens},
+      {ApiKey::kRenewDelegationToken, handle_renew_delegation_token, kUsesTokens},
+      {ApiKey::kExpireDelegationToken, handle_expire_delegation_token, kUsesTokens},
       {ApiKey::kElectLeaders, handle_timed_controller_command, kAltersCluster},
       // A controller's loggers need ClusterAction instead.
       {ApiKey::kIncrementalAlterConfigs, handle_incremental_alter_configs, kAltersConfigs},
       {ApiKey::kAlterPartitionReassignments, handle_timed_controller_command, kAltersCluster},
       {ApiKey::kListPartitionReassignments, handle_list_partition_reassignments, kDescribesCluster},
       {ApiKey::kAlterClientQuotas, handle_controller_command, AccessRule::cluster(kAlterConfigs)},
+      {ApiKey::kAlterUserScramCredentials, handle_controller_command, kAltersCluster},
       {ApiKey::kVote, handle_vote, kBetweenNodes},
       {ApiKey::kBeginQuorumEpoch, handle_begin_quorum_epoch, kBetweenNodes},
       {ApiKey::kEndQuorumEpoch, handle_end_quorum_epoch, kBetweenNodes},

@@ -1,4 +1,4 @@
-// DescribeAcls, CreateAcls, DeleteAcls (versions 1-3). There is no authorizer yet: all are SECURITY_DISABLED.
+// DescribeAcls, CreateAcls, DeleteAcls (versions 1-3). Without an authorizer they are SECURITY_DISABLED.
 #pragma once
 #include "api/call.h"
 

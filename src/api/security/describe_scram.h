@@ -1,4 +1,4 @@
-// DescribeUserScramCredentials (version 0): nobody has SCRAM credentials yet, so there is nobody to describe (KIP-554).
+// DescribeUserScramCredentials (version 0): the mechanisms and iterations of users, never their salts or keys (KIP-554).
 #pragma once
 #include "api/call.h"
 

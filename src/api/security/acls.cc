@@ -1,0 +1,73 @@
+#include "api/security/acls.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "api/access.h"
+#include "api/forward.h"
+#include "metadata/security/acl_filter.h"
+#include "protocol/messages/create_acls.h"
+#include "protocol/messages/delete_acls.h"
+#include "protocol/messages/describe_acls.h"
+
+namespace moldau::api {
+namespace {
+
+Error no_authorizer() {
+  return {ErrorCode::kSecurityDisabled, "No Authorizer is configured."};
+}
+
+template <class Filter>
+bool has_unknown(const Filter& f) {
+  return f.resource_type_filter == 0 || f.pattern_type_filter == 0 || f.operation == 0 ||
+         f.permission_type == 0;
+}
+
+// The response points into the image.
+protocol::DescribeAclsResponse describe_acls(const SecurityImage& security, const AclFilter& filter) {
+  protocol::DescribeAclsResponse response;
+  std::map<std::tuple<int8_t, std::string_view, int8_t>, size_t> positions;  // of the response's resources
+  security.acls.for_each([&](const Uuid&, const StandardAcl& acl) {
+    if (!filter.matches(acl)) return;
+    const auto [position, is_new] =
+        positions.try_emplace({acl.resource_type, acl.resource_name, acl.pattern_type}, positions.size());
+    if (is_new) response.resources.push_back({acl.resource_type, acl.resource_name, acl.pattern_type});
+    response.resources[position->second].acls.push_back(
+        {acl.principal, acl.host, acl.operation, acl.permission_type});
+  });
+  return response;
+}
+
+}  // namespace
+
+void handle_describe_acls(Services& services, Call call) {
+  const auto request = call.decode<protocol::DescribeAclsRequest>();
+  if (!request) return;
+  if (has_unknown(*request)) return call.close("a DescribeAcls request with an unknown element");
+  if (!Access(services, call).has_authorizer()) return call.refuse(*request, no_authorizer());
+  call.reply(describe_acls(services.image(call.lane()).security(), AclFilter::of(*request)));
+}
+
+void handle_create_acls(Services& services, Call call) {
+  const auto request = call.decode<protocol::CreateAclsRequest>();
+  if (!request) return;
+  if (std::ranges::any_of(request->creations, [](const auto& c) {
+        return c.resource_type == 0 || c.resource_pattern_type == 0 || c.operation == 0 ||
+               c.permission_type == 0;
+      }))
+    return call.close("a CreateAcls request with an unknown element");
+  if (!Access(services, call).has_authorizer()) return call.refuse(*request, no_authorizer());
+  handle_controller_command(services, std::move(call));
+}
+
+void handle_delete_acls(Services& services, Call call) {
+  const auto request = call.decode<protocol::DeleteAclsRequest>();
+  if (!request) return;
+  if (std::ranges::any_of(request->filters, [](const auto& f) { return has_unknown(f); }))
+    return call.close("a DeleteAcls request with an unknown element");
+  if (!Access(services, call).has_authorizer()) return call.refuse(*request, no_authorizer());
+  handle_controller_command(services, std::move(call));
+}
+
+}  // namespace moldau::api
