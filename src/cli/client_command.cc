@@ -28,7 +28,17 @@ constexpr ClientCommand kCommands[] = {
 
 struct Addresses {
   std::vector<io::Endpoint> brokers, admin;
+  std::string command_config;  // the path; empty: none
 };
+
+Result<std::unique_ptr<Wire>> connect_with_config(const std::string& path, const Surroundings& with) {
+  if (path.empty()) return with.connect({});
+  TRY_ASSIGN(const std::string bytes, with.read_file(path));
+  const auto file = config::read_properties_file(bytes);
+  auto wire = file ? with.connect(file->properties) : std::unexpected(file.error());
+  if (!wire) return invalid_config(fmt::format("{}: {}", path, wire.error().message));
+  return wire;
+}
 
 // Flags win over the context. An address flag without --context names another cluster, so no context applies.
 Result<Addresses> choose_addresses(const CommandLine::Chosen& chosen, const Surroundings& with) {
@@ -37,6 +47,8 @@ Result<Addresses> choose_addresses(const CommandLine::Chosen& chosen, const Surr
     TRY_ASSIGN(context, with.select_context(chosen.context));
   }
   Addresses addresses;
+  addresses.command_config =
+      context && chosen.command_config.empty() ? context->command_config : chosen.command_config;
   const bool from_context = context && !chosen.has_bootstrap_server;
   TRY_ASSIGN(addresses.brokers,
              parse_endpoints("--bootstrap-server",
@@ -104,9 +116,13 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
     with.err << chosen->command << ": " << escape_controls(addresses.error().message) << '\n';
     return kWrongUse;
   }
-  const std::unique_ptr<Wire> wire = with.connect();
+  const auto wire = connect_with_config(addresses->command_config, with);
+  if (!wire) {
+    with.err << chosen->command << ": " << escape_controls(wire.error().message) << '\n';
+    return kWrongUse;
+  }
   const auto timeout = from_seconds(chosen->timeout_s);
-  Cluster cluster(*wire, {std::move(addresses->brokers), timeout, with.version});
+  Cluster cluster(**wire, {std::move(addresses->brokers), timeout, with.version});
   Session session{.cluster = cluster,
                   .admin = std::move(addresses->admin),
                   .format = format,

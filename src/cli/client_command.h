@@ -13,6 +13,7 @@
 #include "base/time.h"
 #include "cli/client/wire.h"
 #include "cli/context/context_file.h"
+#include "config/properties.h"
 
 namespace moldau::cli {
 
@@ -28,7 +29,8 @@ const ClientCommand* find_client_command(std::string_view name);  // null: none
 CommandSyntax syntax_of(const ClientCommand& command);
 
 struct Surroundings {
-  std::function<std::unique_ptr<Wire>()> connect;  // asked once, and only when a broker is needed
+  // Called once, and only when a broker is needed, with the properties of --command-config.
+  std::function<Result<std::unique_ptr<Wire>>(const config::Properties&)> connect;
   std::function<WallMs()> wall_ms;
   std::function<Result<std::string>(const std::string& path)> read_file;  // whole
   std::string version;                                                    // of this program; brokers are told

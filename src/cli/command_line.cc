@@ -80,6 +80,9 @@ void CommandLine::add_brokers(CLI::App& app) {
   app.add_option("--context", chosen_.context,
                  "use this saved context; default: $MOLDAU_CONTEXT, or the current context")
       ->check([](const std::string& name) { return std::string(name.empty() ? "must not be empty" : ""); });
+  app.add_option("--command-config", chosen_.command_config,
+                 "a file with Java client properties for TLS and SASL; default: that of the context")
+      ->check([](const std::string& name) { return std::string(name.empty() ? "must not be empty" : ""); });
 }
 
 void CommandLine::add_format(CLI::App& app) {

@@ -60,7 +60,7 @@ class CommandLine {
     LocalAction run_local;  // if set, instead of `run`
     std::string command, bootstrap_server = "localhost:9092", admin = "localhost:9404", format = "table";
     double timeout_s = 15;
-    std::string context;
+    std::string context, command_config;
     bool has_bootstrap_server = false, has_admin = false;  // given as flags
   };
   // nullptr after --help or a wrong use; the exit code is in `code` then.

@@ -43,10 +43,11 @@ class Commands : public ::testing::Test {
     const ClientCommand* command = find_client_command(name);
     EXPECT_NE(command, nullptr) << name;
     const Surroundings surroundings{
-        .connect = [this]() -> std::unique_ptr<Wire> {
-          return std::make_unique<SocketWire>(client_->runtime(), [this](const std::function<bool()>& done) {
-            ASSERT_TRUE(world_.run_until(done, std::chrono::minutes(10)));
-          });
+        .connect = [this](const config::Properties&) -> Result<std::unique_ptr<Wire>> {
+          return std::make_unique<SocketWire>(client_->runtime(), ClientSecurity(client_->runtime()),
+                                              [this](const std::function<bool()>& done) {
+                                                ASSERT_TRUE(world_.run_until(done, std::chrono::minutes(10)));
+                                              });
         },
         .wall_ms = [this] { return client_->runtime().clock().wall_ms(); },
         .read_file = [this](const std::string& path) -> Result<std::string> {

@@ -9,9 +9,25 @@
 #include "cmd/read_file.h"
 #include "cmd/stop_signal.h"
 #include "cmd/version.h"
+#include "config/providers.h"
 #include "io/posix/posix_runtime.h"
 
 namespace moldau::cmd {
+namespace {
+
+Result<cli::ClientSecurity> load_client_security(io::Runtime& runtime, const config::Properties& given) {
+  std::vector<std::string_view> environment;
+  for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
+  TRY_ASSIGN(const auto resolved, config::resolve_providers(given, {environment, real_path, read_file}));
+  auto security = cli::ClientSecurity::load(runtime, resolved.properties);
+  if (security) return security;
+  std::string message = config::hide_provided_values(security.error().message, resolved.provided);
+  for (const std::string& warning : resolved.warnings) message += "; note: " + warning;
+  return invalid_config(std::move(message));
+}
+
+}  // namespace
+
 int run_client(const cli::ClientCommand& command, std::span<const std::string> args) {
   std::cin.tie(nullptr);
   std::unique_ptr<io::PosixRuntime> runtime;  // outlives what `connect` makes
@@ -26,9 +42,11 @@ int run_client(const cli::ClientCommand& command, std::span<const std::string> a
     return *runtime;
   };
   const cli::Surroundings surroundings{
-      .connect = [&world]() -> std::unique_ptr<cli::Wire> {
+      .connect = [&world](const config::Properties& properties) -> Result<std::unique_ptr<cli::Wire>> {
+        TRY_ASSIGN(cli::ClientSecurity security, load_client_security(world(), properties));
         return std::make_unique<cli::SocketWire>(
-            world(), [&world](const std::function<bool()>& done) { world().run_until(done); });
+            world(), std::move(security),
+            [&world](const std::function<bool()>& done) { world().run_until(done); });
       },
       .wall_ms = [&world] { return world().clock().wall_ms(); },
       .read_file = read_file,

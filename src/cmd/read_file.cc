@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 
 namespace moldau::cmd {
@@ -21,6 +22,12 @@ Result<std::string> read_file(const std::string& path) {
     bytes.append(piece.data(), count);
   }
   return bytes;
+}
+
+std::optional<std::string> real_path(const std::string& path) {
+  std::error_code error;
+  const auto real = std::filesystem::canonical(path, error);
+  return error ? std::nullopt : std::optional(real.string());
 }
 
 }  // namespace moldau::cmd

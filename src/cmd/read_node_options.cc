@@ -20,12 +20,6 @@
 namespace moldau::cmd {
 namespace {
 
-std::optional<std::string> real_path(const std::string& path) {
-  std::error_code error;
-  const auto real = std::filesystem::canonical(path, error);
-  return error ? std::nullopt : std::optional(real.string());
-}
-
 // Earlier releases used the bytes of a Latin-1 path undecoded. Such a node must not start empty next to its data.
 Status check_latin1_directory(const std::string& path) {
   std::string latin1;

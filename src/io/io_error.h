@@ -16,7 +16,7 @@ struct IoError {
     kRefused,   // nobody listens there, or the peer isn't reachable
     kClosed,    // the peer closed or reset the connection
     kTooMany,   // out of descriptors
-    kDenied,    // no permission, or a directory where a file is meant
+    kDenied,    // no permission, or a directory where a file is meant; TLS or authentication failed
     kFailed,    // anything else: treat the device as broken
   };
   Kind kind = Kind::kFailed;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/bytes.h"
@@ -28,6 +29,7 @@ class Socket {
   virtual ~Socket() = default;  // closes, and drops what was asked of when_readable and when_writable
   // Bytes moved; 0: it would block. kClosed once the peer has closed and everything was read.
   virtual IoResult<size_t> read_some(std::span<const MutableBytes> into) = 0;
+  // After a write that took less than it was offered, the next write must begin with the rest: TLS may have encrypted it.
   // `more_follows`: another write comes right behind, so a small piece may wait for it (MSG_MORE).
   virtual IoResult<size_t> write_some(std::span<const Bytes> parts, bool more_follows = false) = 0;
   // kFailed if the file ends at `position`, so that 0 means the same as above.
@@ -38,6 +40,8 @@ class Socket {
   virtual void when_writable(Task task) = 0;
   virtual Endpoint peer() const = 0;
   virtual Endpoint local() const = 0;
+  // The name that the client's TLS certificate maps to, once a read has returned bytes. Empty if there is none.
+  virtual std::string_view peer_principal() const { return {}; }
 
   IoResult<size_t> read_some(MutableBytes into) { return read_some(std::span<const MutableBytes>(&into, 1)); }
 };

@@ -100,8 +100,11 @@ bool Connection::read_once() {
   const auto count = socket_->read_some(std::span(space.data(), parts));
   reader_.received(count.value_or(0));
   take_frames();
-  if (socket_ && !slots_.empty() && !std::exchange(has_requested_, true))
+  if (socket_ && !slots_.empty() && !std::exchange(has_requested_, true)) {
+    if (const std::string_view name = socket_->peer_principal(); !name.empty())
+      client_->principal.name = name;
     host_.first_request(*this, slots_.front().frame);
+  }
   if (!socket_) return false;
   if (!count) {
     client_->gone->store(true, std::memory_order_relaxed);

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.h"
 #include "config/resolution.h"
 #include "metadata/cluster_image.h"
 
@@ -31,6 +32,9 @@ class ConfigsPort {
   virtual std::vector<LoggerLevel> loggers() const = 0;
   // nullopt: as the root's. False if there is no such logger or level. Callable on any lane.
   virtual bool set_logger(std::string_view name, std::optional<std::string_view> level) = 0;
+  // Whether the TLS listeners could work with `own` as this node's dynamic configuration. It may read their stores.
+  // Callable on any lane.
+  virtual Status validate_stores(const config::Properties& /*own*/) const { return {}; }
 };
 
 }  // namespace moldau::ports

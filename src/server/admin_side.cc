@@ -41,9 +41,9 @@ AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t de
 
 AdminSide::~AdminSide() = default;
 
-Status AdminSide::listen() {
+Status AdminSide::listen(io::Transport& transport) {
   if (!options_.admin_listener) return {};
-  auto bound = server_.listen(runtime_.transport(), *options_.admin_listener);
+  auto bound = server_.listen(transport, *options_.admin_listener);
   if (bound) {
     bound_ = *bound;
     return {};

@@ -41,7 +41,7 @@ class AdminSide final : public admin::HttpHandler {
   ~AdminSide() override;
 
   // An address that was asked for and can't be had is an error; the default one is done without.
-  Status listen();
+  Status listen(io::Transport& transport);
   std::optional<io::Endpoint> bound() const { return bound_; }
   // Until then: what the start waits for, as a part of a sentence.
   void say_while_starting(std::function<std::string()> what) { starting_ = std::move(what); }

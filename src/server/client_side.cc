@@ -98,16 +98,17 @@ ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options,
 
 ClientSide::~ClientSide() = default;
 
-Status ClientSide::listen() {
+Status ClientSide::listen(const NodeSecurity& security) {
   settings_ = settings_of({options_.given});
   use_overrides(settings_.overrides, look_up_overrides(runtime_.transport(), settings_.overrides));
   apply_limits();
   for (size_t i = 0; i < options_.listeners.size(); ++i) {
     const Listener& listener = options_.listeners[i];
-    auto bound = runtime_.transport().listen(listener.address, lanes_of(is_of_controllers(i)),
-                                             [this, i](io::Lane& lane, std::unique_ptr<io::Socket> socket) {
-                                               accepted(lane, i, std::move(socket));
-                                             });
+    auto bound =
+        security.of_listener(i).listen(listener.address, lanes_of(is_of_controllers(i)),
+                                       [this, i](io::Lane& lane, std::unique_ptr<io::Socket> socket) {
+                                         accepted(lane, i, std::move(socket));
+                                       });
     if (!bound) {
       const bool taken = bound.error().kind == io::IoError::Kind::kBusy;
       return fail(ErrorCode::kInvalidConfig,

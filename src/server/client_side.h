@@ -15,6 +15,7 @@
 #include "net/address_overrides.h"
 #include "net/connection_table.h"
 #include "server/node_options.h"
+#include "server/node_security.h"
 
 namespace moldau::server {
 
@@ -24,7 +25,7 @@ class ClientSide {
   ~ClientSide();
 
   // Binds every listener. A refusal names the address and the way out.
-  Status listen();
+  Status listen(const NodeSecurity& security);
   std::vector<io::Endpoint> bound() const;
   // From now on requests are handled. Services outlive this.
   void open_controllers(api::Services& services);

@@ -41,8 +41,8 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
             net::DescriptorShares::of({options_.descriptor_limit, open_files, runtime.all_lanes().size(),
                                        options_.is_broker, options_.is_controller})),
         events_(std::move(events)),
+        security_(runtime, options_),
         clients_(runtime, options_, descriptors_),
-        peers_(runtime, options_.version),
         admin_(runtime, options_, static_cast<size_t>(descriptors_.admin)) {}
 
   void start();
@@ -84,8 +84,9 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
   const size_t open_files_;
   const net::DescriptorShares descriptors_;
   NodeEvents events_;
+  NodeSecurity security_;
   ClientSide clients_;
-  net::Peers peers_;
+  std::optional<net::Peers> controller_peers_, broker_peers_;
   AdminSide admin_;
   std::unique_ptr<FeatureProbe> probe_;
   std::optional<Storage> storage_;
@@ -106,11 +107,14 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
 
 void Node::Core::start() {
   ASSERT(home_.inside());
-  configs_ = std::make_unique<NodeConfigs>(options_, runtime_.logger().levels());
+  configs_ = std::make_unique<NodeConfigs>(options_, runtime_.logger().levels(), security_);
   for (const auto& [logger, level] : options_.log_levels) configs_->set_logger(logger, level);
   for (const std::string& warning : options_.warnings) runtime_.logger().warn("server", warning);
-  if (auto bound = clients_.listen(); !bound) return fail(bound.error());
-  if (auto bound = admin_.listen(); !bound) return fail(bound.error());
+  if (auto loaded = security_.load(); !loaded) return fail(loaded.error());
+  controller_peers_.emplace(runtime_, security_.to_controllers(), options_.version);
+  if (options_.is_broker) broker_peers_.emplace(runtime_, security_.to_brokers(), options_.version);
+  if (auto bound = clients_.listen(security_); !bound) return fail(bound.error());
+  if (auto bound = admin_.listen(security_.of_admin_port()); !bound) return fail(bound.error());
   limit_start();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
   runtime_.metadata_pool().call(
@@ -126,10 +130,11 @@ void Node::Core::on_checked(const Status& checked) {
   if (!others.empty())
     error.message +=
         ". If the levels were lowered while this node was down, start it while the controllers are running";
-  probe_ = std::make_unique<FeatureProbe>(home_, peers_, others, kProbeTimeout, [this, error](bool lowered) {
-    probe_.reset();
-    lowered ? open() : fail(error);
-  });
+  probe_ = std::make_unique<FeatureProbe>(home_, *controller_peers_, others, kProbeTimeout,
+                                          [this, error](bool lowered) {
+                                            probe_.reset();
+                                            lowered ? open() : fail(error);
+                                          });
 }
 
 void Node::Core::open() {
@@ -137,7 +142,7 @@ void Node::Core::open() {
   for (const RegisteredListener& at : controller_listeners(options_, clients_.bound()))
     own.push_back({at.name, at.host, at.port});
   runtime_.metadata_pool().call(
-      home_, [this, own] { return open_storage(runtime_, options_, own, &peers_); },
+      home_, [this, own] { return open_storage(runtime_, options_, own, &*controller_peers_); },
       [self = shared_from_this()](Result<Storage> opened) { self->on_storage(std::move(opened)); });
 }
 
@@ -160,7 +165,7 @@ void Node::Core::on_storage(Result<Storage> opened) {
                                   options_.integer("metadata.log.max.snapshot.interval.ms")};
   snapshots_ = std::make_unique<SnapshotMaker>(runtime_, *storage_->raft, *follower_, snapshots);
   controllers_ = std::make_unique<ControllerSide>(
-      ControllerSide::Parts{runtime_, options_, *storage_, *follower_, peers_, clients_.bound(),
+      ControllerSide::Parts{runtime_, options_, *storage_, *follower_, *controller_peers_, clients_.bound(),
                             [this](const Error& error) { fail(error); }});
   log_server_ = std::make_unique<MetadataLogServer>(runtime_, *storage_->raft);
   voting_ = std::make_unique<VotingServer>(runtime_, *storage_->raft);
@@ -201,7 +206,7 @@ void Node::Core::build_broker() {
   events.on_failed = [this](const Error& error) { fail(error); };
   broker_ = std::make_unique<BrokerSide>(
       BrokerSide::Parts{runtime_, options_, *storage_, *follower_, controllers_->active(), clients_.bound(),
-                        open_files_, peers_},
+                        open_files_, *broker_peers_},
       std::move(events));
   broker_->attach(*storage_->raft);
 }
@@ -211,7 +216,11 @@ void Node::Core::apply(ImageChange change, io::Task done) {
   const bool changed = std::ranges::any_of(change.delta->configs, [](const ConfigResource& resource) {
     return resource.type == ConfigType::kBroker;
   });
-  if (changed) clients_.set_limits(ports::broker_values(options_.given, *change.image, options_.node_id));
+  if (changed) {
+    const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
+    clients_.set_limits(values);
+    security_.reconfigure(values);
+  }
   done();
 }
 
@@ -230,7 +239,7 @@ void Node::Core::running() {
   start_limit_.cancel();
   discovery_->stop();
   admin_.serve({clients_, broker_.get(), controllers_->own(), follower_->images(), *quorum_,
-                services_->fetch_counters, cluster_id(), *storage_->raft, peers_});
+                services_->fetch_counters, cluster_id(), *storage_->raft, *controller_peers_});
   if (broker_) broker_->start_upkeep();
   if (events_.on_running) events_.on_running();
 }
@@ -262,6 +271,7 @@ void Node::Core::shut_down() {
 
 void Node::Core::close_clients() {
   admin_.close();
+  security_.close();
   clients_.close([self = shared_from_this()] { self->close_logs(); });
 }
 

@@ -3,19 +3,23 @@
 #include "io/logger.h"
 #include "ports/configs.h"
 #include "server/node_options.h"
+#include "server/node_security.h"
 
 namespace moldau::server {
 
 class NodeConfigs final : public ports::ConfigsPort {
  public:
-  NodeConfigs(const NodeOptions& options, io::LogLevels& levels) : options_(options), levels_(levels) {}
+  NodeConfigs(const NodeOptions& options, io::LogLevels& levels, const NodeSecurity& security)
+      : options_(options), levels_(levels), security_(security) {}
   const config::Properties& given() const override { return options_.given; }
   std::vector<ports::LoggerLevel> loggers() const override;
   bool set_logger(std::string_view name, std::optional<std::string_view> level) override;
+  Status validate_stores(const config::Properties& own) const override { return security_.validate(own); }
 
  private:
   const NodeOptions& options_;
   io::LogLevels& levels_;
+  const NodeSecurity& security_;
 };
 
 }  // namespace moldau::server

@@ -14,6 +14,7 @@
 #include "config/value.h"
 #include "coordinator/assignor/assignor.h"
 #include "server/checked_options.h"
+#include "server/security_options.h"
 
 namespace moldau::server {
 namespace {
@@ -93,7 +94,8 @@ Status check_value(NodeOptions& options, const std::string& name, const std::str
   }
   if (without_listener_prefix(name) != name) {
     if (!config::find_broker_key(name)) warn_unknown(options, name);
-  } else if (name != kAdminListenerKey && !config::is_provider_key(name, options.given)) {
+  } else if (name != kAdminListenerKey && !is_admin_security_key(name) &&
+             !config::is_provider_key(name, options.given)) {
     warn_unknown(options, name);
   }
   return {};
@@ -247,8 +249,14 @@ Status read_listeners(NodeOptions& options) {
   options.controller_listener_names = strings(options.text("controller.listener.names"));
   for (std::string& name : options.controller_listener_names) name = upper(name);
   ProtocolMap map = map_given;
-  if (!options.is_set(
-          "listener.security.protocol.map")) {  // Kafka: controller listeners are plain text by default
+  // As in Kafka, controller listeners are plain text by default, unless another listener is secured.
+  const auto is_secured = [&](std::string_view entry) {
+    const auto known = map.find(upper(std::string(entry.substr(0, entry.find("://")))));
+    return known != map.end() && known->second != SecurityProtocol::kPlaintext;
+  };
+  if (!options.is_set("listener.security.protocol.map") &&
+      std::ranges::none_of(strings(options.text("listeners")), is_secured) &&
+      std::ranges::none_of(options.controller_listener_names, is_secured)) {
     for (const std::string& name : options.controller_listener_names)
       map.try_emplace(name, SecurityProtocol::kPlaintext);
   }
@@ -264,6 +272,7 @@ Status read_listeners(NodeOptions& options) {
     return contains(options.controller_listener_names, l.name);
   };
   TRY(check_controller_listeners(options, map, std::ranges::any_of(options.listeners, is_controllers)));
+  options.controller_protocol = map.at(options.controller_listener_names.front());
   if (!options.is_broker && !std::ranges::all_of(options.listeners, is_controllers)) {
     return invalid_config(fmt::format(
         "listeners={} names a listener that isn't in controller.listener.names={}, but process.roles "
@@ -349,18 +358,6 @@ Status check_admin_port(NodeOptions& options) {
   return {};
 }
 
-Status refuse_what_is_missing(const NodeOptions& options) {
-  for (const Listener& l : options.listeners) {
-    if (l.protocol != SecurityProtocol::kPlaintext) {
-      return invalid_config(
-          fmt::format("the listener {} asks for {}, which is not supported yet. To run it without security, "
-                      "map it to PLAINTEXT in listener.security.protocol.map.",
-                      l.name, protocol_name(l.protocol)));
-    }
-  }
-  return {};
-}
-
 Status read_directories(NodeOptions& options) {
   options.log_dirs = strings(options.is_set("log.dirs") ? options.text("log.dirs") : options.text("log.dir"));
   if (options.log_dirs.empty()) return invalid_config("log.dirs is empty. Name a directory for the data.");
@@ -425,21 +422,22 @@ class OptionsChecker {
   CheckedOptions check() && {
     const bool is_kraft = run(refuse_zookeeper_mode);
     check_values();
+    bool has_listeners = false;
     if (is_kraft && run(read_identity, {"process.roles", "node.id", "broker.id"})) {
       run(read_voters, {"controller.quorum.voters", "controller.quorum.bootstrap.servers"});
       if (run(read_listeners, {"listeners", "advertised.listeners", "listener.security.protocol.map",
                                "controller.listener.names"})) {
         run(read_inter_broker_listener, {"security.inter.broker.protocol"});
-        run(check_listener_keys);
+        has_listeners = run(check_listener_keys);
       }
     }
     if (run(read_admin_listener)) run(check_admin_port);
+    if (has_listeners) run(check_security_options);
     run(read_directories, {"log.dirs", "log.dir"});
     warn_of_rare_heartbeats(out_.options);
     warn_of_default_replication_factor(out_.options);
     warn_of_custom_assignors(out_.options);
     run(check_offsets_codec);
-    run(refuse_what_is_missing);
     return std::move(out_);
   }
 

@@ -29,6 +29,7 @@ struct NodeOptions {
   std::vector<Listener> advertised;              // what clients are told; the brokers' only
   std::vector<Listener> advertised_controllers;  // what other nodes are told; the controllers' only
   std::vector<std::string> controller_listener_names;
+  SecurityProtocol controller_protocol = SecurityProtocol::kPlaintext;  // of the first of them
   std::string inter_broker_listener_name;
   std::vector<Voter> voters;                        // controller.quorum.voters
   std::vector<io::Endpoint> bootstrap_controllers;  // controller.quorum.bootstrap.servers

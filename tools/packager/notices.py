@@ -5,7 +5,7 @@ import re
 from packager.programs import installed_source
 
 LIBRARIES = ("libabsl-dev", "libcli11-dev", "libfmt-dev", "libisal-dev", "liblz4-dev", "libmimalloc-dev", "libre2-dev", "libsnappy-dev",
-             "libxxhash-dev", "libzstd-dev", "zlib1g-dev")
+             "libssl-dev", "libxxhash-dev", "libzstd-dev", "zlib1g-dev")
 INTRODUCTION = """\
 The moldau program contains the libraries below, as Debian builds or distributes them.
 It also contains parts of Boost (Boost Software License 1.0) and of GCC's runtime

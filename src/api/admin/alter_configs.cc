@@ -131,8 +131,11 @@ class Preparation {
     }
     TRY_ASSIGN(const DynamicValues values,
                Kind<Request>::broker_values(resource, image_.configs(ConfigType::kBroker, name)));
-    return config::validate_broker_change(
-        {values, !name.empty()}, ports::broker_values(services_.configs.given(), image_, services_.node.id));
+    TRY(config::validate_broker_change(
+        {values, !name.empty()}, ports::broker_values(services_.configs.given(), image_, services_.node.id)));
+    const bool changes_tls =
+        std::ranges::any_of(resource.configs, [](const auto& entry) { return entry.name.contains("ssl."); });
+    return changes_tls && !name.empty() ? services_.configs.validate_stores(values) : Status();
   }
 
   Services& services_;

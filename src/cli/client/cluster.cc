@@ -52,9 +52,11 @@ std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::Io
   switch (why.kind) {
     case io::IoError::Kind::kClosed:
       what_to_do =
-          "The listener may require TLS or SASL, which this command does not support; use a PLAINTEXT "
-          "listener. "
+          "The listener may require TLS or SASL: give its security.protocol in the file of --command-config. "
           "The broker may also have reached a connection limit";
+      break;
+    case io::IoError::Kind::kDenied:
+      what_to_do = "Check the client properties that --command-config names";
       break;
     default:
       what_to_do =

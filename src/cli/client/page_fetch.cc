@@ -44,6 +44,8 @@ void PageFetch::read() {
   while (socket_) {
     std::array<uint8_t, 16384> space;
     const auto count = socket_->read_some(MutableBytes(space));
+    if (!count && count.error().kind == io::IoError::Kind::kDenied)
+      return fail("cannot be reached: " + count.error().message);
     if (!count) return take();
     answer_ += as_text(Bytes(space).first(*count));
     if (answer_.size() > http::kMaxResponseBytes) return fail("sends too large a response");
@@ -55,6 +57,8 @@ void PageFetch::read() {
 }
 
 void PageFetch::take() {
+  if (answer_.starts_with("\x15\x03"))
+    return fail("speaks TLS: set moldau.admin.security.protocol=SSL in the file of --command-config");
   auto response = http::parse_response(answer_);
   if (!response)
     return fail(response.error().code == ErrorCode::kNetworkException

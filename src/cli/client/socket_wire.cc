@@ -27,8 +27,11 @@ struct SocketWire::Exchange {
   }
 };
 
-SocketWire::SocketWire(io::Runtime& runtime, Pump pump)
-    : runtime_(runtime), lane_(*runtime.lanes().front()), pump_(std::move(pump)) {}
+SocketWire::SocketWire(io::Runtime& runtime, ClientSecurity security, Pump pump)
+    : runtime_(runtime),
+      lane_(*runtime.lanes().front()),
+      security_(std::move(security)),
+      pump_(std::move(pump)) {}
 
 SocketWire::~SocketWire() {
   inside([this] { links_.clear(); });
@@ -56,7 +59,7 @@ io::IoResult<http::Response> SocketWire::get(const io::Endpoint& at, const std::
   io::Timer timer;
   lane_.post([this, fetch, limit, &timer] {
     timer = lane_.after(limit, [fetch] { fetch->give_up(); });
-    fetch->start(runtime_.transport(), lane_);
+    fetch->start(security_.to_admin_ports(), lane_);
   });
   pump_([fetch] { return fetch->result().has_value(); });
   inside([&timer, fetch] { timer.cancel(), fetch->close(); });
@@ -75,7 +78,7 @@ void SocketWire::start(const std::shared_ptr<Exchange>& exchange, size_t index) 
   if (link && !link->connection) return link->queued.push_back(index);
   link = std::make_shared<Link>();
   link->queued.push_back(index);
-  net::ClientConnection::open(runtime_.transport(), lane_, out.to, net::ClientConnection::kLongestFrame,
+  net::ClientConnection::open(security_.to_brokers(), lane_, out.to, net::ClientConnection::kLongestFrame,
                               [link = std::weak_ptr(link), exchange,
                                send](io::IoResult<std::shared_ptr<net::ClientConnection>> opened) {
                                 const auto alive = link.lock();

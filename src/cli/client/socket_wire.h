@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "cli/client/client_security.h"
 #include "cli/client/wire.h"
 #include "net/client/client_connection.h"
 
@@ -16,7 +17,7 @@ class SocketWire final : public Wire {
   // Runs the runtime until `done`, which is asked on the lane's thread.
   using Pump = std::function<void(const std::function<bool()>& done)>;
 
-  SocketWire(io::Runtime& runtime, Pump pump);
+  SocketWire(io::Runtime& runtime, ClientSecurity security, Pump pump);
   ~SocketWire() override;
 
   std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) override;
@@ -38,6 +39,7 @@ class SocketWire final : public Wire {
 
   io::Runtime& runtime_;
   io::Lane& lane_;
+  ClientSecurity security_;
   Pump pump_;
   std::function<bool()> cancelled_;
   std::map<std::string, std::shared_ptr<Link>> links_;  // by endpoint

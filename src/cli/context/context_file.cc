@@ -12,6 +12,7 @@ namespace moldau::cli {
 namespace {
 
 constexpr std::string_view kCurrentKey = "current", kBootstrapKey = "bootstrap.servers", kAdminKey = "admin";
+constexpr std::string_view kCommandConfigKey = "command.config";
 constexpr size_t kMaxContexts = 1000;
 
 bool is_comment(std::string_view line) {
@@ -69,12 +70,14 @@ Result<Context> read_context(const std::vector<std::string>& lines, size_t heade
       context.bootstrap_servers = value;
     else if (key == kAdminKey)
       context.admin = value;
+    else if (key == kCommandConfigKey)
+      context.command_config = value;
     else if (key == kCurrentKey)
       return invalid_config(
           fmt::format("[{}]: the key {} belongs above the first section", context.name, key));
     else
-      return invalid_config(fmt::format("[{}]: unknown key '{}'; a context has {} and {}", context.name, key,
-                                        kBootstrapKey, kAdminKey));
+      return invalid_config(fmt::format("[{}]: unknown key '{}'; a context has {}, {} and {}", context.name,
+                                        key, kBootstrapKey, kAdminKey, kCommandConfigKey));
   }
   if (context.bootstrap_servers.empty())
     return invalid_config(fmt::format("[{}]: {} is missing", context.name, kBootstrapKey));
@@ -151,6 +154,10 @@ Status ContextFile::add(const Context& context) {
         "context {0} already exists; to replace it, first run `moldau context remove {0}`", context.name));
   std::string section = fmt::format("[{}]\n{}={}\n", context.name, kBootstrapKey, context.bootstrap_servers);
   if (!context.admin.empty()) section += fmt::format("{}={}\n", kAdminKey, context.admin);
+  if (context.command_config.find_first_of("\\\r\n") != std::string::npos)
+    return invalid_request("the path of --command-config may contain no backslash or line break");
+  if (!context.command_config.empty())
+    section += fmt::format("{}={}\n", kCommandConfigKey, context.command_config);
   sections_.push_back({context, std::move(section)});
   return {};
 }

@@ -5,6 +5,7 @@
 //   [prod]
 //   bootstrap.servers=a:9092,b:9092
 //   admin=a:9404,b:9404
+//   command.config=/etc/moldau/admin.properties
 //
 // The lines of a section have the syntax of a Kafka properties file. An edit keeps the comments of the other sections.
 #pragma once
@@ -21,7 +22,8 @@ inline constexpr std::string_view kNoContext = "none";  // a reserved name that 
 struct Context {
   std::string name;
   std::string bootstrap_servers;
-  std::string admin;  // empty: not set
+  std::string admin;           // empty: not set
+  std::string command_config;  // the path of a file with client properties; empty: plain text
 };
 
 class ContextFile {

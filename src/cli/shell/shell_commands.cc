@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <filesystem>
 #include <ostream>
 
 #include "base/escape.h"
@@ -32,6 +33,9 @@ class ContextCommand {
                    "brokers to connect to first, as host:port,host:port")
         ->required();
     add.add_option("--admin", given_.admin, "admin ports of the controllers, for `moldau controller`");
+    add.add_option("--command-config", given_.command_config,
+                   "a file with Java client properties for TLS and SASL; the context stores its path")
+        ->check(CLI::ExistingFile.description(""));
     app_.add_subcommand("use", "make a context the default of all commands")
         ->add_option("NAME", given_.name, "the context's name, or `none`")
         ->required();
@@ -65,6 +69,9 @@ class ContextCommand {
     if (!given_.admin.empty()) {
       TRY_ASSIGN(given_.admin, normalize_addresses("--admin", given_.admin, 9404));
     }
+    std::error_code ignored;
+    if (!given_.command_config.empty())
+      given_.command_config = std::filesystem::absolute(given_.command_config, ignored).string();
     TRY(edit_contexts([this](ContextFile& file) { return file.add(given_); }));
     out << fmt::format("Added context {0}. Select it with `moldau context use {0}` or --context {0}.\n",
                        given_.name);

@@ -60,10 +60,11 @@ io::IoResult<size_t> ClientConnection::read_some() {
   return socket_->read_some(into);
 }
 
-std::string ClientConnection::oddity() const {
+io::IoError ClientConnection::oddity() const {
   if (length_[0] == 0x15 && length_[1] == 0x03)
-    return to_.text() + " speaks TLS, which isn't supported here; name a plain text listener";
-  return to_.text() + " responded with something that isn't the Kafka protocol";
+    return {io::IoError::Kind::kDenied,
+            to_.text() + " speaks TLS, but security.protocol is not SSL or SASL_SSL"};
+  return {io::IoError::Kind::kFailed, to_.text() + " responded with something that isn't the Kafka protocol"};
 }
 
 bool ClientConnection::take() {
@@ -87,7 +88,7 @@ void ClientConnection::read() {
     const auto count = read_some();
     if (!count) return close(count.error());
     have_ += *count;
-    if (*count > 0 && !take()) return close({io::IoError::Kind::kFailed, oddity()});
+    if (*count > 0 && !take()) return close(oddity());
     if (!socket_ || *count > 0) continue;
     return socket_->when_readable([weak = weak_from_this()] {
       if (auto alive = weak.lock()) alive->read();

@@ -36,7 +36,7 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   io::IoResult<size_t> read_some();
   bool take();  // what read_some has got; false: it can't be the Kafka protocol
   void write();
-  std::string oddity() const;  // what the other end seems to be
+  io::IoError oddity() const;  // what the other end seems to be
 
   const io::Endpoint to_;
   const int32_t longest_frame_;

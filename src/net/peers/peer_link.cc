@@ -12,9 +12,10 @@ namespace moldau::net {
 
 using protocol::ApiInfo;
 
-PeerLink::PeerLink(io::Runtime& runtime, io::Lane& lane, io::Endpoint at, ports::PeerOptions options,
-                   std::string software_version)
+PeerLink::PeerLink(io::Runtime& runtime, io::Transport& transport, io::Lane& lane, io::Endpoint at,
+                   ports::PeerOptions options, std::string software_version)
     : runtime_(runtime),
+      transport_(transport),
       lane_(lane),
       at_(std::move(at)),
       options_(std::move(options)),
@@ -159,7 +160,7 @@ void PeerLink::connect() {
   state_ = State::kConnecting;
   setup_until_ = now() + options_.setup_timeout;
   arm(setup_until_);
-  ClientConnection::open(runtime_.transport(), lane_, at_, options_.longest_answer,
+  ClientConnection::open(transport_, lane_, at_, options_.longest_answer,
                          [weak = weak_from_this(), attempt = ++attempt_](auto connection) {
                            const auto self = weak.lock();
                            if (self && self->attempt_ == attempt) self->opened(std::move(connection));

@@ -25,8 +25,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
  public:
   static constexpr size_t kMaxUnsent = 1 << 20;
 
-  PeerLink(io::Runtime& runtime, io::Lane& lane, io::Endpoint at, ports::PeerOptions options,
-           std::string software_version);
+  PeerLink(io::Runtime& runtime, io::Transport& transport, io::Lane& lane, io::Endpoint at,
+           ports::PeerOptions options, std::string software_version);
 
   void send(ports::PeerRequest request);
   void move_to(const io::Endpoint& at);
@@ -72,6 +72,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   Instant now() const { return lane_.clock().now(); }
 
   io::Runtime& runtime_;
+  io::Transport& transport_;
   io::Lane& lane_;
   io::Endpoint at_;
   const ports::PeerOptions options_;

@@ -21,7 +21,7 @@ class OpenPeer final : public ports::Peer {
 
 std::unique_ptr<ports::Peer> Peers::open(io::Lane& lane, const io::Endpoint& at, ports::PeerOptions options) {
   return std::make_unique<OpenPeer>(
-      std::make_shared<PeerLink>(runtime_, lane, at, std::move(options), software_version_));
+      std::make_shared<PeerLink>(runtime_, transport_, lane, at, std::move(options), software_version_));
 }
 
 }  // namespace moldau::net

@@ -1,4 +1,4 @@
-// Peers: connections to the other nodes over the runtime's transport.
+// Peers: connections to the other nodes over one transport.
 #pragma once
 #include <string>
 
@@ -11,12 +11,15 @@ class Peers final : public ports::PeersPort {
  public:
   // `software_version` is this program's, as other nodes count clients by it (KIP-511).
   Peers(io::Runtime& runtime, std::string software_version)
-      : runtime_(runtime), software_version_(std::move(software_version)) {}
+      : Peers(runtime, runtime.transport(), std::move(software_version)) {}
+  Peers(io::Runtime& runtime, io::Transport& transport, std::string software_version)
+      : runtime_(runtime), transport_(transport), software_version_(std::move(software_version)) {}
   std::unique_ptr<ports::Peer> open(io::Lane& lane, const io::Endpoint& at,
                                     ports::PeerOptions options) override;
 
  private:
-  io::Runtime& runtime_;  // outlives every Peer
+  io::Runtime& runtime_;      // outlives every Peer
+  io::Transport& transport_;  // likewise
   std::string software_version_;
 };
 

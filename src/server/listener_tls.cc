@@ -1,0 +1,168 @@
+#include "server/listener_tls.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include "base/assert.h"
+#include "base/escape.h"
+#include "tls/principal_rules.h"
+#include "tls/validation.h"
+
+namespace moldau::server {
+namespace {
+
+using SharedContext = std::shared_ptr<const tls::Context>;
+
+tls::Roles roles_of(const ListenerSecurity& listener) {
+  return {.accepts = listener.accepts, .connects = listener.to_brokers || listener.to_controllers};
+}
+
+Result<SharedContext> load_replacement(io::Runtime& runtime, const ListenerSecurity& listener,
+                                       const SharedContext& before, const tls::Settings& settings) {
+  TRY_ASSIGN(SharedContext after, tls::Context::load(settings, roles_of(listener), runtime.files()));
+  TRY(tls::check_replacement(before, after, listener.to_brokers, runtime.clock().wall_ms()));
+  return after;
+}
+
+// Kafka resolves providers in dynamic values too. Here they would be taken literally.
+Status refuse_placeholders(const tls::Settings& settings, const tls::Settings& before) {
+  const auto texts = [](const tls::Settings& of) {
+    std::vector<std::string> all;
+    for (const tls::StoreSettings* store : {&of.key_store, &of.trust_store})
+      all.insert(all.end(), {store->location, store->password.value_or(""), store->certificates, store->key,
+                             store->key_password.value_or("")});
+    return all;
+  };
+  const std::vector<std::string> now = texts(settings), earlier = texts(before);
+  for (size_t i = 0; i < now.size(); ++i)
+    if (now[i] != earlier[i] && now[i].starts_with("${") && now[i].ends_with('}'))
+      return invalid_config(
+          "config providers work only in the node's configuration file; set the value itself");
+  return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ListenerTls>> ListenerTls::load(io::Runtime& runtime, const NodeOptions& options,
+                                                       const ListenerSecurity& listener) {
+  TRY_ASSIGN(tls::Settings settings, tls_settings(listener, options.given));
+  auto context = tls::Context::load(std::move(settings), roles_of(listener), runtime.files());
+  if (!context) return invalid_config(fmt::format("{}: {}", listener.text(), context.error().message));
+  if (listener.to_brokers) {
+    if (const Status usable = tls::check_handshake(*context, *context, runtime.clock().wall_ms()); !usable)
+      return invalid_config(
+          fmt::format("{} is the inter-broker listener, and brokers with its stores cannot "
+                      "connect to each other: {}",
+                      listener.text(), usable.error().message));
+  }
+  tls::TransportOptions transport{.handshake_limit = from_ms(std::max<int64_t>(
+                                      options.integer("socket.connection.setup.timeout.max.ms"), 1000)),
+                                  .logs_failed_connects = true};
+  if (listener.accepts && listener.protocol == SecurityProtocol::kSsl && !listener.name.empty()) {
+    const auto text = listener.value(options.given, "ssl.principal.mapping.rules");
+    TRY_ASSIGN(tls::PrincipalRules rules, tls::PrincipalRules::parse(text.value_or("DEFAULT")));
+    transport.principal_rules = std::make_shared<const tls::PrincipalRules>(std::move(rules));
+  }
+  return std::make_unique<ListenerTls>(runtime, listener, *std::move(context), std::move(transport));
+}
+
+ListenerTls::ListenerTls(io::Runtime& runtime, ListenerSecurity listener, SharedContext context,
+                         tls::TransportOptions options)
+    : runtime_(runtime),
+      listener_(std::move(listener)),
+      transport_(runtime, std::move(context), std::move(options)),
+      wanted_(transport_.context()->settings()),
+      attempted_{wanted_, transport_.context()->fingerprint()} {
+  log_certificates("uses");
+  schedule_check();
+}
+
+void ListenerTls::reconfigure(const config::Properties& properties) {
+  ASSERT(runtime_.control_lane().inside());
+  if (!lifetime_.watch().alive()) return;
+  auto settings = tls_settings(listener_, properties);
+  if (!settings)
+    return runtime_.logger().error("server",
+                                   "ignoring the dynamic TLS configuration of " + settings.error().message);
+  wanted_ = *std::move(settings);
+  if (!checking_) check();
+}
+
+Status ListenerTls::validate(const config::Properties& properties) const {
+  const auto settings = tls_settings(listener_, properties);
+  if (!settings) return invalid_request(settings.error().message);
+  const SharedContext before = transport_.context();
+  // A damaged file must not block changes that have nothing to do with it.
+  const auto own = properties.lower_bound(listener_.prefix() + "ssl.");
+  const bool has_own_keys = own != properties.end() && own->first.starts_with(listener_.prefix() + "ssl.");
+  if (*settings == before->settings() &&
+      (!has_own_keys || tls::store_fingerprint(*settings, runtime_.files()) == before->fingerprint()))
+    return {};
+  Status valid = refuse_placeholders(*settings, before->settings());
+  if (valid) {
+    if (auto after = load_replacement(runtime_, listener_, before, *settings); !after)
+      valid = std::unexpected(std::move(after.error()));
+  }
+  return valid ? Status() : invalid_request(fmt::format("{}: {}", listener_.text(), valid.error().message));
+}
+
+void ListenerTls::close() {
+  timer_.cancel();
+  lifetime_.end();
+}
+
+void ListenerTls::schedule_check() {
+  if (wanted_.key_store.location.empty() && wanted_.trust_store.location.empty()) return;
+  timer_ = runtime_.control_lane().after(kFileCheckInterval, [this] { check(); });
+}
+
+void ListenerTls::check() {
+  timer_.cancel();
+  checking_ = true;
+  auto reload = [&runtime = runtime_, listener = listener_, before = transport_.context(), wanted = wanted_,
+                 attempted = attempted_] {
+    Reloaded reloaded{{wanted, tls::store_fingerprint(wanted, runtime.files())}, std::nullopt};
+    if (reloaded.attempt == attempted) return reloaded;
+    // New settings were validated when they were stored, perhaps in several steps before this node's last start.
+    reloaded.context = wanted == before->settings()
+                           ? load_replacement(runtime, listener, before, wanted)
+                           : tls::Context::load(wanted, roles_of(listener), runtime.files());
+    return reloaded;
+  };
+  runtime_.pool().call(runtime_.control_lane(), std::move(reload),
+                       lifetime_.guard([this](Reloaded reloaded) { on_checked(std::move(reloaded)); }));
+}
+
+void ListenerTls::on_checked(Reloaded reloaded) {
+  checking_ = false;
+  attempted_ = std::move(reloaded.attempt);
+  if (reloaded.context && *reloaded.context) {
+    transport_.replace_context(**reloaded.context);
+    log_certificates("reloaded its stores and uses");
+  } else if (reloaded.context) {
+    runtime_.logger().error("server", fmt::format("{} keeps its previous certificates: {}", listener_.text(),
+                                                  reloaded.context->error().message));
+  }
+  if (attempted_.settings != wanted_) return check();
+  schedule_check();
+}
+
+void ListenerTls::log_certificates(std::string_view action) const {
+  const SharedContext context = transport_.context();
+  if (context->identities().empty())
+    return runtime_.logger().info("server",
+                                  fmt::format("{} {} TLS without a certificate", listener_.text(), action));
+  for (const tls::Context::Identity& identity : context->identities()) {
+    const bool expired = identity.expires_ms < runtime_.clock().wall_ms();
+    const std::string line =
+        fmt::format("{} {} the certificate of {}, which {} on {:%Y-%m-%d %H:%M} UTC", listener_.text(),
+                    action, escape_controls(identity.subject), expired ? "expired" : "expires",
+                    fmt::gmtime(static_cast<std::time_t>(identity.expires_ms / 1000)));
+    if (expired)
+      runtime_.logger().warn("server", line);
+    else
+      runtime_.logger().info("server", line);
+  }
+}
+
+}  // namespace moldau::server

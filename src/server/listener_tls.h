@@ -1,0 +1,59 @@
+// ListenerTls: the TLS transport of one listener. It reloads the stores when their files or the dynamic configuration change.
+// Stores that cannot be used are logged once, and the listener keeps the previous ones.
+// Owner: the control lane.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "config/resolution.h"
+#include "io/lifetime.h"
+#include "server/security_options.h"
+#include "tls/transport.h"
+
+namespace moldau::server {
+
+class ListenerTls {
+ public:
+  static constexpr Duration kFileCheckInterval = std::chrono::seconds(2);
+
+  static Result<std::unique_ptr<ListenerTls>> load(io::Runtime& runtime, const NodeOptions& options,
+                                                   const ListenerSecurity& listener);
+  ListenerTls(io::Runtime& runtime, ListenerSecurity listener, std::shared_ptr<const tls::Context> context,
+              tls::TransportOptions options);
+
+  io::Transport& transport() { return transport_; }
+
+  // `properties`: the static configuration, overlaid with the dynamic one.
+  void reconfigure(const config::Properties& properties);
+  // Callable on any lane. It reads the stores only if they or their settings have changed. Error: INVALID_REQUEST.
+  Status validate(const config::Properties& properties) const;
+  void close();
+
+ private:
+  struct Attempt {  // what was last loaded, or refused
+    tls::Settings settings;
+    std::string fingerprint;
+    bool operator==(const Attempt&) const = default;
+  };
+  struct Reloaded {
+    Attempt attempt;
+    std::optional<Result<std::shared_ptr<const tls::Context>>> context;  // nullopt: nothing has changed
+  };
+
+  void schedule_check();
+  void check();
+  void on_checked(Reloaded reloaded);
+  void log_certificates(std::string_view action) const;
+
+  io::Runtime& runtime_;
+  const ListenerSecurity listener_;
+  tls::Transport transport_;
+  tls::Settings wanted_;
+  Attempt attempted_;
+  bool checking_ = false;
+  io::Timer timer_;
+  io::Lifetime lifetime_;
+};
+
+}  // namespace moldau::server

@@ -1,0 +1,47 @@
+// NodeSecurity: the transports that a node listens and connects with, one for each security protocol in use.
+// Owner: the control lane. The transports may be used on any lane.
+#pragma once
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "io/runtime.h"
+#include "server/listener_tls.h"
+#include "server/security_options.h"
+
+namespace moldau::server {
+
+class NodeSecurity {
+ public:
+  NodeSecurity(io::Runtime& runtime, const NodeOptions& options) : runtime_(runtime), options_(options) {}
+
+  // Reads the stores. Call it once, before the functions below.
+  Status load();
+
+  // TLS or plain text. The server side of SASL is part of a connection, not of the transport.
+  io::Transport& of_listener(size_t index) const { return *listeners_[index]; }  // as in options.listeners
+  io::Transport& of_admin_port() const { return *admin_; }
+  // These connect with the listener's whole protocol.
+  io::Transport& to_controllers() const { return *to_controllers_; }
+  io::Transport& to_brokers() const { return *to_brokers_; }
+
+  // The node's dynamic configuration has changed.
+  void reconfigure(const config::BrokerValues& values);
+  // Whether the listeners could work with `own` as this node's dynamic configuration. Callable on any lane.
+  Status validate(const config::Properties& own) const;
+  void close();
+
+ private:
+  Result<io::Transport*> make_transport(const ListenerSecurity& listener);
+  Result<io::Transport*> make_client_transport(const ListenerSecurity& listener, io::Transport& below);
+
+  io::Runtime& runtime_;
+  const NodeOptions& options_;
+  std::vector<std::unique_ptr<ListenerTls>> tls_;
+  std::vector<io::Transport*> listeners_;
+  io::Transport* admin_ = nullptr;
+  io::Transport* to_controllers_ = nullptr;
+  io::Transport* to_brokers_ = nullptr;  // null if the node is no broker
+};
+
+}  // namespace moldau::server

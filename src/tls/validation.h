@@ -1,0 +1,16 @@
+// Kafka's checks of a listener's stores, at the start and before they are replaced (KIP-226).
+#pragma once
+#include "tls/context.h"
+
+namespace moldau::tls {
+
+// A handshake in memory, without a host name. Both contexts have the role that they play in it.
+Status check_handshake(const std::shared_ptr<const Context>& client,
+                       const std::shared_ptr<const Context>& server, WallMs now_ms);
+
+// The subjects stay and no alternative name is lost, unless the settings allow it. If `between_brokers`, brokers with the old
+// stores and brokers with the new ones must accept each other.
+Status check_replacement(const std::shared_ptr<const Context>& before,
+                         const std::shared_ptr<const Context>& after, bool between_brokers, WallMs now_ms);
+
+}  // namespace moldau::tls
