@@ -5,7 +5,8 @@
 //   connect  calls back after the handshake, with the host name verified. A failure of TLS has the kind kDenied.
 //
 // The computations of a handshake run in the runtime's pool, one at a time for each lane and direction.
-// Any lane may use it. Its sockets may outlive it.
+// Any lane may use it. Its sockets may outlive it. Destroying it drops the connects under way, so like a socket it is
+// destroyed on the lane that connects, or when no lane runs.
 #pragma once
 #include <memory>
 

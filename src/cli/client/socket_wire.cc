@@ -34,7 +34,10 @@ SocketWire::SocketWire(io::Runtime& runtime, ClientSecurity security, Pump pump)
       pump_(std::move(pump)) {}
 
 SocketWire::~SocketWire() {
-  inside([this] { links_.clear(); });
+  inside([this] {
+    links_.clear();
+    security_ = ClientSecurity(runtime_);  // ends the handshakes under way
+  });
 }
 
 void SocketWire::inside(io::Task task) {
