@@ -91,6 +91,9 @@ void write_connections(PrometheusText& out, const NodeSample& sample) {
   one(out, "moldau_request_memory_bytes", "gauge", "bytes of requests in progress", used);
   one(out, "moldau_request_memory_limit_bytes", "gauge", "limit of request memory (queued.max.request.bytes)",
       limit);
+  uint64_t denials = 0;
+  for (const LaneSample& lane : sample.lanes) denials += lane.denials;
+  one(out, "moldau_authorization_denials_total", "counter", "operations that the authorizer denied", denials);
 }
 
 // ---- the cluster, as the metadata log has it

@@ -33,6 +33,7 @@ struct PartitionSample {  // of a replica on this node
 struct LaneSample {
   std::map<std::string, int64_t> connections;  // by listener
   uint64_t request_memory = 0, request_memory_limit = 0;
+  uint64_t denials = 0;  // by the authorizer
   std::map<int16_t, metrics::ApiCounters> apis;
   metrics::ProduceTraffic produced;  // of all its partitions, those that are gone too
   metrics::FetchTraffic fetched;

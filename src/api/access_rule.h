@@ -1,59 +1,35 @@
-// AccessRule: the permissions that a route needs, in the terms of Kafka's ACLs. Every route declares one: the type has no
-// default, so a route without a rule does not compile. Without an authorizer every principal has every permission.
+// AccessRule: how a route's requests are authorized. Every route has one: the type has no default, so a route without a rule
+// does not compile. tests/wire/cases_acl_matrix.py compares each route's checks with Kafka's, and fails for a route that it lacks.
 #pragma once
-#include <array>
-#include <initializer_list>
 #include <optional>
-#include <span>
 
-#include "api/cluster/authorized_operations.h"
+#include "authorizer/acl.h"
 
 namespace moldau::api {
 
-enum class ResourceType : int8_t {
-  kTopic = 2,
-  kGroup = 3,
-  kCluster = 4,
-  kTransactionalId = 5,
-  kDelegationToken = 6,
-  kUser = 7,
-};
-
-struct Permission {
-  AclOperation operation;
-  ResourceType resource_type;
-  constexpr bool operator==(const Permission&) const = default;
-};
+using authorizer::AclOperation;
+using authorizer::kClusterResource;
+using authorizer::ResourceType;
 
 class AccessRule {
  public:
-  static constexpr AccessRule anyone() { return {}; }
-  // The whole request needs this operation on the cluster.
-  static constexpr AccessRule cluster(AclOperation operation) { return anyone().or_cluster(operation); }
-  // Each resource that the request names, or that the response would list, needs the operation given for its type.
-  static constexpr AccessRule each(std::initializer_list<Permission> permissions) {
-    AccessRule rule;
-    for (const Permission& permission : permissions) rule.per_resource_.at(rule.count_++) = permission;
-    return rule;
-  }
-  // This operation on the cluster replaces the permissions for single resources.
-  constexpr AccessRule or_cluster(AclOperation operation) const {
-    AccessRule rule = *this;
-    rule.on_cluster_ = operation;
-    return rule;
-  }
+  // No check. Such a request is also served before the ACLs are loaded.
+  static constexpr AccessRule anyone() { return {true, std::nullopt}; }
+  // The whole request needs this operation on the cluster. The dispatcher checks it.
+  static constexpr AccessRule cluster(AclOperation operation) { return {false, operation}; }
+  // The checks depend on the request's content. The handler makes them with api/access.h.
+  static constexpr AccessRule in_handler() { return {false, std::nullopt}; }
 
+  constexpr bool is_open() const { return open_; }
   constexpr std::optional<AclOperation> on_cluster() const { return on_cluster_; }
-  constexpr std::span<const Permission> per_resource() const {
-    return std::span(per_resource_).first(count_);
-  }
+  constexpr bool operator==(const AccessRule&) const = default;
 
  private:
-  constexpr AccessRule() = default;
+  constexpr AccessRule(bool open, std::optional<AclOperation> on_cluster)
+      : open_(open), on_cluster_(on_cluster) {}
 
+  bool open_;
   std::optional<AclOperation> on_cluster_;
-  std::array<Permission, 3> per_resource_{};
-  size_t count_ = 0;
 };
 
 }  // namespace moldau::api

@@ -72,7 +72,13 @@ void Call::refuse(const Error& error) {
 
 void Call::refuse_whole(const Error& error) {
   const protocol::AnyMessage names_nothing(*api_->request);
-  respond_with_error(names_nothing.get(), error);
+  protocol::AnyMessage response(*api_->response);
+  protocol::fill_error_response(api_->key, names_nothing.get(), version_, error, response.get());
+  if (error.code == ErrorCode::kNone ||
+      protocol::has_error(*api_->response->root, response.get(), error.code))
+    return reply(response);
+  if (request_.frame.size() > 0) return refuse(error);
+  close(fmt::format("a {} request failed: {}", api_->name, error_name(error.code)));
 }
 
 void Call::respond_with_error(const void* request, const Error& error) {

@@ -31,9 +31,11 @@ class Call {
   const std::string& client_id() const { return client_id_; }
   const ConnectedClient& client() const { return *request_.client; }
   ConnectedClient& client() { return *request_.client; }
+  const std::shared_ptr<ConnectedClient>& shared_client() const { return request_.client; }
   io::Lane& lane() const { return *request_.lane; }  // of the connection
   Instant received() const { return request_.received; }
   protocol::ListenerKind kind() const { return request_.kind; }  // of the listener that it came to
+  bool from_envelope() const { return request_.from_envelope; }
   ports::RequestContext context() const {
     return {request_.lane, version_, request_.client, client_id_, correlation_id_};
   }
@@ -81,7 +83,8 @@ class Call {
     respond_with_error(&request, error);
   }
   void refuse(const Error& error);  // decodes the request from the frame, which the call still has
-  // Names no topic or resource: for a response with a top-level error code.
+  // Names no topic or resource: for a response with a top-level error code. For another one it does what refuse() does, or
+  // closes the connection if the frame is gone: an error never looks like an empty success.
   void refuse_whole(const Error& error);
 
   void reply_nothing() { responder_.send_nothing(); }

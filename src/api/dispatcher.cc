@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/access.h"
 #include "api/cluster/api_versions.h"
 #include "api/forward.h"
 #include "api/services.h"
@@ -43,6 +44,7 @@ void Dispatcher::handle(Request request, Responder responder) {
   Call call(*api, version, correlation_id, client_id.value_or(std::string_view{}), body, std::move(request),
             std::move(responder));
   if (served && must_forward(services_, call)) return forward(services_, std::move(call));
+  if (served && services_.authorization && !admit(services_, call, route->access)) return;
   if (served) return route->handler_(services_, std::move(call));
   if (api->key == protocol::ApiKey::kApiVersions) return refuse_api_versions(std::move(call));
   call.close(fmt::format("a {} request of unsupported version {}; versions {} to {} are supported", api->name,

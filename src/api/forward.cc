@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "api/access.h"
 #include "api/waiting_call.h"
 #include "protocol/field_access.h"
 
@@ -49,6 +50,7 @@ void submit_to_controller(Services& services, Call call, ports::KeptAny request,
   const auto time_out = [reply](Call& late) { reply(late, fail(ErrorCode::kRequestTimedOut)); };
   if (timeout_ms <= 0) return time_out(call);
   ports::RequestContext context = call.context();
+  context.topic_access = Access(services, call, services.runtime.control_lane()).topic_changes();
   ports::ControllerPort& controller = services.controller_for(call.kind());
   auto waiting = WaitingCall::start(std::move(call), from_ms(timeout_ms), time_out);
   controller.execute(

@@ -59,8 +59,7 @@ TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
                                             ApiKey::kControllerRegistration, ApiKey::kAssignReplicasToDirs,
                                             ApiKey::kUpdateRaftVoter};
   for_each_route([&](ListenerKind kind, const Route& route, const protocol::ApiInfo& api) {
-    const bool required =
-        route.access.on_cluster() == AclOperation::kClusterAction && route.access.per_resource().empty();
+    const bool required = route.access.on_cluster() == AclOperation::kClusterAction;
     const bool expected = api.cluster_action ? !marked_but_for_operators.contains(api.key)
                                              : kind == ListenerKind::kController &&
                                                    unmarked_but_between_nodes.contains(api.key);
@@ -68,11 +67,24 @@ TEST(Routes, ClusterActionIsRequiredWhereTheSchemaSaysSo) {
   });
 }
 
-TEST(Routes, OnlyDiscoveryIsOpenToAnyone) {
-  for_each_route([](ListenerKind kind, const Route& route, const protocol::ApiInfo& api) {
-    const bool open = !route.access.on_cluster() && route.access.per_resource().empty();
-    EXPECT_EQ(open, api.key == ApiKey::kApiVersions ||
-                        (api.key == ApiKey::kDescribeCluster && kind == ListenerKind::kBroker))
+TEST(Routes, OnlyTheStartOfAConnectionIsOpenToAnyone) {
+  const std::set open{ApiKey::kApiVersions, ApiKey::kSaslHandshake, ApiKey::kSaslAuthenticate};
+  for_each_route([&](ListenerKind, const Route& route, const protocol::ApiInfo& api) {
+    EXPECT_EQ(route.access.is_open(), open.contains(api.key)) << api.name;
+  });
+}
+
+TEST(Routes, AnErrorOfTheWholeRequestNeverLooksLikeSuccess) {
+  for_each_route([](ListenerKind, const Route&, const protocol::ApiInfo& api) {
+    TestBench bench;
+    call_on(bench, api, api.versions.last).refuse_whole({ErrorCode::kClusterAuthorizationFailed});
+    if (bench.outcome(0).kind == Outcome::Kind::kClosed) return;
+    protocol::Decoder in(as_bytes(bench.outcome(0).frame));
+    protocol::AnyMessage response(*api.response);
+    ASSERT_TRUE(protocol::decode_response_header(in, api, api.versions.last));
+    ASSERT_TRUE(protocol::decode(*api.response, in, api.versions.last, response.get()));
+    EXPECT_TRUE(
+        protocol::has_error(*api.response->root, response.get(), ErrorCode::kClusterAuthorizationFailed))
         << api.name;
   });
 }
@@ -83,8 +95,7 @@ TEST(Routes, AForwardedRequestHasTheSameRuleOnBothNodes) {
     if (!api.forwardable) continue;
     const Route* other = find_route(ListenerKind::kController, static_cast<int16_t>(api.key));
     ASSERT_NE(other, nullptr) << api.name;
-    EXPECT_EQ(route.access.on_cluster(), other->access.on_cluster()) << api.name;
-    EXPECT_TRUE(std::ranges::equal(route.access.per_resource(), other->access.per_resource())) << api.name;
+    EXPECT_TRUE(route.access == other->access) << api.name;
   }
 }
 
@@ -101,7 +112,6 @@ TEST(Routes, EveryKindOfResponseGetsTheThrottleTime) {
         sent_throttle_time(api, [&](Call& call) { call.reply_encoded(Bytes(encoded->bytes).subspan(4)); }),
         300)
         << api.name;
-    if (api.key == ApiKey::kProduce) return;  // its default is acks=0
     EXPECT_EQ(sent_throttle_time(api, [](Call& call) { call.refuse_whole({}); }), 300) << api.name;
   });
   EXPECT_GT(stamped, 60u);

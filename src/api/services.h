@@ -27,6 +27,8 @@
 
 namespace moldau::api {
 
+class Authorization;
+
 struct NodeIdentity {
   BrokerId id;
   std::string cluster_id;  // as its directories have it; empty: the metadata log will say it (KIP-1262)
@@ -67,6 +69,7 @@ struct Services {
   std::optional<BrokerPorts> broker;
   ports::ControllerPort* own_controller = nullptr;  // null: this node has none, or `controller` is it
   ports::ForwardingPort* forwarding = nullptr;      // null: the active controller is here always
+  Authorization* authorization = nullptr;           // null: there is no authorizer
   AutoCreateOptions auto_create;
   FetchLimits fetch_limits;
   std::vector<FetchSessions> fetch_sessions;           // by lane; each used on its lane only

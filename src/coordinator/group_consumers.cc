@@ -15,7 +15,7 @@ namespace {
 constexpr int16_t kFirstJoinThatRequiresMemberId = 4;  // KIP-394
 
 consumer::Client consumer_client(const GroupClient& client) {
-  return {client.id, client.host};
+  return {client.id, client.host, client.topic_access};
 }
 
 std::unexpected<Error> no_consumer_group(bool is_classic) {

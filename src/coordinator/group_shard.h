@@ -43,10 +43,11 @@
 namespace moldau {
 
 struct GroupClient {
-  std::string_view id;         // client.id
-  std::string host;            // as Java writes an address: /127.0.0.1
-  int16_t version = 0;         // of the request
-  bool transactional = false;  // it commits offsets with TxnOffsetCommit
+  std::string_view id;                              // client.id
+  std::string host;                                 // as Java writes an address: /127.0.0.1
+  int16_t version = 0;                              // of the request
+  bool transactional = false;                       // it commits offsets with TxnOffsetCommit
+  std::shared_ptr<const TopicAccess> topic_access;  // of a ConsumerGroupHeartbeat; null: all topics
 };
 
 // Whether the topic of a committed offset no longer exists. The id is zero if the offset's record has none.

@@ -5,8 +5,9 @@
 namespace moldau::io {
 namespace {
 
-constexpr std::string_view kComponents[] = {"api",      "broker", "controller", "coordinator", "log",
-                                            "metadata", "net",    "raft",       "replication", "server"};
+constexpr std::string_view kComponents[] = {"api",         "authorizer",  "broker",   "controller",
+                                            "coordinator", "log",         "metadata", "net",
+                                            "raft",        "replication", "server"};
 
 }  // namespace
 

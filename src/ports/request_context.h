@@ -11,6 +11,10 @@
 #include "io/transport.h"
 #include "ports/kept.h"
 
+namespace moldau {
+struct TopicAccess;
+}
+
 namespace moldau::ports {
 
 struct Principal {
@@ -38,6 +42,8 @@ struct RequestContext {
   std::shared_ptr<const Client> client;  // null: this node's own request
   std::string client_id;
   int32_t correlation_id = 0;
+  // Which topics the client may see or change, where only the port knows the topics. Null: all.
+  std::shared_ptr<const TopicAccess> topic_access;
 
   // As Java writes an address, and as groups store it: /10.0.0.7. Empty for this node.
   std::string client_host() const { return client ? "/" + client->address.host : std::string(); }

@@ -7,6 +7,7 @@
 
 #include "admin/metrics_text.h"
 #include "admin/responses.h"
+#include "api/authorization.h"
 #include "io/fan_out.h"
 #include "io/stall_watch.h"
 #include "metrics/prometheus_text.h"
@@ -194,8 +195,7 @@ void AdminSide::scrape(Done done) {
   if (!parts_) return render(collecting_);
   const size_t lanes = runtime_.lanes().size();
   collecting_->sample.lanes.resize(runtime_.all_lanes().size());
-  if (collecting_->sample.lanes.size() > lanes)
-    parts_->clients.sample(lanes, collecting_->sample.lanes.back());
+  if (collecting_->sample.lanes.size() > lanes) sample_requests(lanes, collecting_->sample.lanes.back());
   collecting_->partitions.resize(lanes);
   // A lane may be blocked but not reported yet. Once it is, the scrapes that wait for it are answered without the lanes.
   std::vector<io::Task> end_watches;
@@ -226,9 +226,14 @@ void AdminSide::sample_groups() {
   });
 }
 
+void AdminSide::sample_requests(size_t lane, admin::LaneSample& into) const {
+  parts_->clients.sample(lane, into);
+  if (parts_->authorization) into.denials = parts_->authorization->denials(lane);
+}
+
 void AdminSide::sample_lane(const std::shared_ptr<Collection>& collection, size_t lane, io::Task finished) {
   admin::LaneSample& sample = collection->sample.lanes[lane];
-  parts_->clients.sample(lane, sample);
+  sample_requests(lane, sample);
   metrics::FetchCounters& fetched = parts_->fetch_counters[lane];
   fetched.keep_only([&](const Uuid& id) { return collection->sample.image->topic(id) != nullptr; });
   sample.fetched = fetched.total();

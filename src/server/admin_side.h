@@ -35,6 +35,7 @@ class AdminSide final : public admin::HttpHandler {
     std::string cluster_id;
     RaftDriver& raft;
     ports::PeersPort& peers;
+    const api::Authorization* authorization;  // null: there is no authorizer
   };
 
   AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors);
@@ -62,6 +63,7 @@ class AdminSide final : public admin::HttpHandler {
   void answer_with(std::function<std::string()> text, Done done);
   admin::NodeSample sample_control_lane() const;
   void scrape(Done done);
+  void sample_requests(size_t lane, admin::LaneSample& into) const;
   void sample_lane(const std::shared_ptr<Collection>& collection, size_t lane, io::Task finished);
   void slice(const std::shared_ptr<Collection>& collection, size_t lane, size_t from, io::Task finished);
   void sample_groups();

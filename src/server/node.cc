@@ -13,6 +13,7 @@
 #include "raft/driver/voting_server.h"
 #include "replication/logs/data_directories.h"
 #include "server/admin_side.h"
+#include "server/authorizer_options.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"
 #include "server/cluster_id_discovery.h"
@@ -98,6 +99,7 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
   std::unique_ptr<BrokerSide> broker_;  // null: the node is only a controller
   std::unique_ptr<NodeConfigs> configs_;
   std::unique_ptr<OwnQuorum> quorum_;
+  std::unique_ptr<api::Authorization> authorization_;  // null: there is no authorizer
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<ClusterIdDiscovery> discovery_;
   io::Timer start_limit_;
@@ -175,6 +177,7 @@ void Node::Core::on_storage(Result<Storage> opened) {
       ClusterIdDiscovery::Events{[this](const std::string& id) { on_cluster_id(id); },
                                  [this](const Error& error) { fail(error); }});
   admin_.say_while_starting([this] { return discovery_->waits_for(); });
+  authorization_ = make_authorization(runtime_, options_);
   follower_->add_subscriber(*this);
   storage_->raft->add_listener(*follower_);
   storage_->raft->add_listener(*discovery_);
@@ -213,6 +216,8 @@ void Node::Core::build_broker() {
 
 // Values that changed while the node runs and that no partition has.
 void Node::Core::apply(ImageChange change, io::Task done) {
+  // The first image comes when the log is read up to its high watermark. That is when Kafka's ACLs count as loaded.
+  if (authorization_) authorization_->load(change.image->security().acls);
   const bool changed = std::ranges::any_of(change.delta->configs, [](const ConfigResource& resource) {
     return resource.type == ConfigType::kBroker;
   });
@@ -231,6 +236,7 @@ void Node::Core::serve_controllers() {
                              *voting_, broker_ ? std::optional(broker_->ports()) : std::nullopt},
                             options_, cluster_id());
   services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
+  services_->authorization = authorization_.get();
   clients_.open_controllers(*services_);
 }
 
@@ -239,7 +245,8 @@ void Node::Core::running() {
   start_limit_.cancel();
   discovery_->stop();
   admin_.serve({clients_, broker_.get(), controllers_->own(), follower_->images(), *quorum_,
-                services_->fetch_counters, cluster_id(), *storage_->raft, *controller_peers_});
+                services_->fetch_counters, cluster_id(), *storage_->raft, *controller_peers_,
+                authorization_.get()});
   if (broker_) broker_->start_upkeep();
   if (events_.on_running) events_.on_running();
 }

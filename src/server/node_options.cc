@@ -13,6 +13,7 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "coordinator/assignor/assignor.h"
+#include "server/authorizer_options.h"
 #include "server/checked_options.h"
 #include "server/security_options.h"
 
@@ -90,6 +91,7 @@ Status check_value(NodeOptions& options, const std::string& name, const std::str
   if (const config::Key* key = config::find(config::broker_keys(), name)) {
     TRY(config::validate(*key, value));
     TRY(check_effect(options, *key, value));
+    TRY(check_authorizer_class(name, value));
     return check_selector(name, value);
   }
   if (without_listener_prefix(name) != name) {
@@ -429,6 +431,7 @@ class OptionsChecker {
                                "controller.listener.names"})) {
         run(read_inter_broker_listener, {"security.inter.broker.protocol"});
         has_listeners = run(check_listener_keys);
+        run(check_authorizer, {"authorizer.class.name"});
       }
     }
     if (run(read_admin_listener)) run(check_admin_port);

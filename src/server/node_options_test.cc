@@ -204,7 +204,13 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
       {{{"process.roles", "broker"}}, "node.id is missing"},
       {with({{"process.roles", "boss"}}), "String must be one of: broker, controller"},
       {with({{"offsets.topic.compression.codec", "5"}}), "names no codec"},
-      {with({{"authorizer.class.name", "org.x.Authorizer"}}), "ACLs are not supported yet"},
+      {with({{"authorizer.class.name", "org.x.Authorizer"}}), "Moldau cannot load Java classes"},
+      {with({{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+             {"super.users", "User:a;b"}}),
+       "not a principal"},
+      {with({{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+             {"early.start.listeners", "other"}}),
+       "neither in listeners"},
   };
   for (const Refusal& c : cases) {
     const auto options = parse_node_options(c.given);

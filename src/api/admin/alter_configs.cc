@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "api/access.h"
 #include "api/admin/broker_loggers.h"
 #include "api/forward.h"
 #include "config/alteration.h"
@@ -51,6 +52,10 @@ struct Kind<protocol::IncrementalAlterConfigsRequest> {
   }
   template <class Resource>
   static Status loggers(Services& services, const Call& call, const Resource& resource, bool validate_only) {
+    const bool of_controller = call.kind() == protocol::ListenerKind::kController;
+    if (!Access(services, call)
+             .allows_on_cluster(of_controller ? AclOperation::kClusterAction : AclOperation::kAlterConfigs))
+      return std::unexpected(denial(ResourceType::kCluster));
     return alter_loggers(services, call, resource.resource_name, resource.configs, validate_only);
   }
 };
@@ -93,8 +98,9 @@ class Preparation {
     switch (static_cast<ConfigType>(resource.resource_type)) {
       case ConfigType::kTopic:
       case ConfigType::kClientMetrics:
-      case ConfigType::kGroup: return true;
+      case ConfigType::kGroup: TRY(authorize(resource)); return true;
       case ConfigType::kBroker:
+        TRY(authorize(resource));  // first: validation may reveal the broker's settings and files
         if (call_.kind() == protocol::ListenerKind::kBroker)
           TRY(check_broker(resource));  // a controller doesn't know its values
         return true;
@@ -106,6 +112,13 @@ class Preparation {
   }
 
  private:
+  template <class Resource>
+  Status authorize(const Resource& resource) const {
+    return Access(services_, call_)
+        .check_config(AclOperation::kAlterConfigs, static_cast<ConfigType>(resource.resource_type),
+                      resource.resource_name);
+  }
+
   template <class Resource>
   static Status check_entries(const Resource& resource) {
     std::set<std::string_view> names;

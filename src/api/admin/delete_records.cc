@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "api/access.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/delete_records.h"
@@ -37,14 +38,20 @@ void handle_delete_records(Services& services, Call call) {
   const auto request = call.decode<DeleteRecordsRequest>();
   if (!request) return;
   auto wishes = std::make_shared<Wishes>();
-  for (const auto& topic : request->topics)
+  const Access access(services, call);
+  for (const auto& topic : request->topics) {
+    ports::DeleteAnswer answer;
+    if (!access.allows(AclOperation::kDelete, ResourceType::kTopic, topic.name))
+      answer.error = ErrorCode::kTopicAuthorizationFailed;
     for (const auto& partition : topic.partitions)
-      (*wishes)[{std::string(topic.name), partition.partition_index}] = {Offset(partition.offset), {}};
+      (*wishes)[{std::string(topic.name), partition.partition_index}] = {Offset(partition.offset), answer};
+  }
 
   const ClusterImage& image = services.image(call.lane());
   std::vector<ports::DeleteQuery> queries;
   auto asked = std::make_shared<std::vector<Wish*>>();
   for (auto& [where, wish] : *wishes) {
+    if (wish.answer.error == ErrorCode::kTopicAuthorizationFailed) continue;
     const TopicImage* topic = image.topic(where.first);
     if (!topic || !topic->partition(PartitionId(where.second))) {
       wish.answer.error = ErrorCode::kUnknownTopicOrPartition;

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "api/access.h"
 #include "api/repeats.h"
 #include "api/services.h"
 #include "base/arena.h"
@@ -270,6 +271,7 @@ void handle_describe_configs(Services& services, Call call) {
   merge_excess_repeats(request->resources);
   const auto stranger = std::ranges::find_if_not(request->resources, is_known_type, &Resource::resource_type);
   Description description(services, call.lane(), *request);
+  const Access access(services, call);
   DescribeConfigsResponse response;
   Arena errors;
   for (const Resource& resource : request->resources) {
@@ -282,7 +284,10 @@ void handle_describe_configs(Services& services, Call call) {
                        fmt::format("Unexpected resource type {} for resource {}", stranger->resource_type,
                                    stranger->resource_name.substr(0, kLongestTopicName)));
     else
-      described = description.describe(resource, answer);
+      described =
+          access.check_config(AclOperation::kDescribeConfigs, static_cast<ConfigType>(resource.resource_type),
+                              resource.resource_name);
+    if (described) described = description.describe(resource, answer);
     if (!described) refuse(answer, std::move(described).error(), errors);
   }
   call.reply(response);

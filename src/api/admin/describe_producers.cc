@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "api/access.h"
 #include "api/repeats.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
@@ -22,8 +23,10 @@ struct Pending {
   std::vector<std::pair<size_t, size_t>> places;  // topic and partition, of each that was asked for
 };
 
-Status check_topic(const ClusterImage& image, std::string_view name) {
+Status check_topic(const ClusterImage& image, const Access& access, std::string_view name) {
   TRY(validate_topic_name(name));
+  if (!access.allows(AclOperation::kRead, ResourceType::kTopic, name))
+    return std::unexpected(denial(ResourceType::kTopic));
   if (image.topic(name)) return {};
   return fail(ErrorCode::kUnknownTopicOrPartition, "This server does not host this topic-partition.");
 }
@@ -52,13 +55,14 @@ void handle_describe_producers(Services& services, Call call) {
   });
   io::Lane& lane = call.lane();
   const ClusterImage& image = services.image(lane);
+  const Access access(services, call);
   Buffer frame = call.take_frame();
   auto pending = std::make_shared<Pending>(std::move(call), std::move(frame));
   std::vector<TopicPartition> asked;
   for (const auto& wish : request->topics) {
     auto& topic = pending->response.topics.emplace_back();
     topic.name = wish.name;
-    const Status known = check_topic(image, wish.name);
+    const Status known = check_topic(image, access, wish.name);
     const std::string_view why = known ? "" : pending->arena.keep(known.error().message);
     for (int32_t index : wish.partition_indexes) {
       PartitionResponse& answer = topic.partitions.emplace_back();

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "api/cluster/authorized_operations.h"
+#include "api/access.h"
 #include "api/services.h"
 #include "protocol/messages/describe_cluster.h"
 
@@ -56,7 +56,7 @@ void answer(const Services& services, Call& call, const DescribeClusterRequest& 
                         &DescribeClusterResponse::DescribeClusterBroker::broker_id) != response.brokers.end();
   response.controller_id = listed ? controller.value : kNoBroker.value;
   if (request.include_cluster_authorized_operations)
-    response.cluster_authorized_operations = kClusterOperations;
+    response.cluster_authorized_operations = Access(services, call).cluster_operations();
   call.reply(response);
 }
 

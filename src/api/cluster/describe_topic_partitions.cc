@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "api/cluster/authorized_operations.h"
+#include "api/access.h"
 #include "api/cluster/partition_view.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
@@ -51,8 +51,8 @@ DescribedPartition describe(const ClusterImage& image, PartitionId index,
 
 class Page {
  public:
-  Page(const ClusterImage& image, std::string_view listener, size_t limit)
-      : image_(image), listener_(listener), room_(limit) {}
+  Page(const ClusterImage& image, const Access& access, std::string_view listener, size_t limit)
+      : image_(image), access_(access), listener_(listener), room_(limit) {}
 
   // Puts the topic in, from that partition on, as far as there is room. False: the page is full, and the next
   // one begins in this topic.
@@ -62,7 +62,7 @@ class Page {
     DescribedTopic& topic = response_.topics.emplace_back();
     topic.name = name;
     topic.is_internal = is_internal_topic(name);
-    topic.topic_authorized_operations = kTopicOperations;
+    topic.topic_authorized_operations = access_.topic_operations(name);
     if (!known) {
       topic.error_code = static_cast<int16_t>(is_legal_topic_name(name) ? ErrorCode::kUnknownTopicOrPartition
                                                                         : ErrorCode::kInvalidTopicException);
@@ -93,6 +93,7 @@ class Page {
   }
 
   const ClusterImage& image_;
+  const Access& access_;
   std::string_view listener_;
   size_t room_;  // for partitions
   DescribeTopicPartitionsResponse response_;
@@ -108,17 +109,30 @@ void handle_describe_topic_partitions(Services& services, Call call) {
   const Start start = start_of(*request);
   const int32_t limit =
       std::max(1, std::min(request->response_partition_limit, services.max_described_partitions));
-  Page page(image, call.client().listener, static_cast<size_t>(limit));
+  const Access access(services, call);
+  Page page(image, access, call.client().listener, static_cast<size_t>(limit));
   const auto take = [&](std::string_view name) {
     return page.take(name, name == start.topic ? start.partition : 0);
   };
   if (request->topics.empty()) {
-    image.topic_ids().for_each_from(start.topic,
-                                    [&](const std::string& name, const Uuid&) { return take(name); });
+    image.topic_ids().for_each_from(start.topic, [&](const std::string& name, const Uuid&) {
+      return !access.allows_quietly(AclOperation::kDescribe, ResourceType::kTopic, name) || take(name);
+    });
   } else {
     std::set<std::string_view> names;
     for (const auto& topic : request->topics) names.insert(topic.name);
-    for (auto at = names.lower_bound(start.topic); at != names.end() && take(*at);) ++at;
+    std::vector<std::string_view> denied;
+    for (auto at = names.lower_bound(start.topic); at != names.end(); ++at) {
+      if (!access.allows(AclOperation::kDescribe, ResourceType::kTopic, *at))
+        denied.push_back(*at);
+      else if (!take(*at))
+        break;
+    }
+    for (const std::string_view name : denied) {
+      DescribedTopic& topic = page.response().topics.emplace_back();
+      topic.name = name;
+      topic.error_code = static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed);
+    }
   }
   call.reply(page.response());
 }

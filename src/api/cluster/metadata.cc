@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "api/cluster/authorized_operations.h"
+#include "api/access.h"
 #include "api/cluster/partition_view.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
@@ -21,17 +21,21 @@ using MetadataTopic = MetadataResponse::MetadataResponseTopic;
 struct Wanted {
   bool all = false;
   std::vector<std::string_view> names;  // views into the frame
-  std::vector<Uuid> ids;                // if there is any, the names don't count
+  std::vector<Uuid> ids;
+  bool by_id = false;                 // the request has an id, so its names don't count
+  std::vector<MetadataTopic> denied;  // taken out of `names` and `ids`
 };
 
 // How one request wants to be answered.
 struct Manner {
-  Manner(const Call& call, const MetadataRequest& request)
-      : version(call.version()),
+  Manner(const Services& services, const Call& call, const MetadataRequest& request)
+      : access(services, call),
+        version(call.version()),
         listener(call.client().listener),
         topic_operations(version >= 8 && request.include_topic_authorized_operations),
         cluster_operations(version >= 8 && version <= 10 && request.include_cluster_authorized_operations) {}
 
+  Access access;
   int16_t version;
   std::string listener;  // the one that the client came through
   bool topic_operations;
@@ -63,12 +67,38 @@ Wanted wanted(const MetadataRequest& request, int16_t version) {
     if (!topic.topic_id.is_zero() && ids.insert(topic.topic_id).second) wanted.ids.push_back(topic.topic_id);
     if (topic.name && names.insert(*topic.name).second) wanted.names.push_back(*topic.name);
   }
+  wanted.by_id = !wanted.ids.empty();
   return wanted;
+}
+
+// Takes out the topics that the client may not describe, and those that it would create but may not. The result for a name
+// does not depend on whether a forbidden topic exists, and the result for an id has no name.
+void take_denied(Wanted& wanted, const ClusterImage& image, const Access& access, bool creates) {
+  using enum AclOperation;
+  const auto deny = [&](std::optional<std::string_view> name, const Uuid& id, bool is_internal) {
+    MetadataTopic& topic = wanted.denied.emplace_back();
+    topic.error_code = static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed);
+    topic.name = name;
+    topic.topic_id = id;
+    topic.is_internal = is_internal;
+    return true;
+  };
+  std::erase_if(wanted.ids, [&](const Uuid& id) {
+    const TopicImage* known = image.topic(id);
+    return known && !access.allows(kDescribe, ResourceType::kTopic, known->name) &&
+           deny(std::nullopt, id, false);
+  });
+  if (wanted.by_id) return;
+  std::erase_if(wanted.names, [&](std::string_view name) {
+    if (!access.allows(kDescribe, ResourceType::kTopic, name)) return deny(name, {}, false);
+    if (!creates || image.topic(name) || access.allows_on_cluster_quietly(kCreate)) return false;
+    return !access.allows(kCreate, ResourceType::kTopic, name) && deny(name, {}, is_internal_topic(name));
+  });
 }
 
 std::vector<std::string_view> missing(const Wanted& wanted, const ClusterImage& image) {
   std::vector<std::string_view> missing;
-  if (!wanted.ids.empty()) return missing;
+  if (wanted.by_id) return missing;
   std::ranges::copy_if(wanted.names, std::back_inserter(missing),
                        [&](std::string_view name) { return !image.topic(name); });
   return missing;
@@ -118,7 +148,7 @@ void add_topic(MetadataResponse& response, const ClusterImage& image, const Topi
   topic.name = known.name;
   topic.topic_id = known.id;
   topic.is_internal = is_internal_topic(known.name);
-  if (manner.topic_operations) topic.topic_authorized_operations = kTopicOperations;
+  if (manner.topic_operations) topic.topic_authorized_operations = manner.access.topic_operations(known.name);
   topic.partitions.reserve(known.partitions.size());
   known.partitions.for_each([&](PartitionId index, const PartitionRegistration& registered) {
     topic.partitions.push_back(describe(image, index, registered, manner));
@@ -129,7 +159,7 @@ void add_missing(MetadataResponse& response, std::string_view name, const Manner
   MetadataTopic& topic = response.topics.emplace_back();
   topic.name = name;
   topic.is_internal = is_internal_topic(name);
-  if (manner.topic_operations) topic.topic_authorized_operations = kTopicOperations;
+  if (manner.topic_operations) topic.topic_authorized_operations = manner.access.topic_operations(name);
   topic.error_code = static_cast<int16_t>(is_legal_topic_name(name) ? ErrorCode::kUnknownTopicOrPartition
                                                                     : ErrorCode::kInvalidTopicException);
 }
@@ -138,8 +168,10 @@ void add_missing(MetadataResponse& response, std::string_view name, const Manner
 void add_topics(MetadataResponse& response, const ClusterImage& image, const Wanted& wanted,
                 const Manner& manner) {
   if (wanted.all) {
-    image.topic_ids().for_each(
-        [&](const std::string&, const Uuid& id) { add_topic(response, image, *image.topic(id), manner); });
+    image.topic_ids().for_each([&](const std::string& name, const Uuid& id) {
+      if (manner.access.allows_quietly(AclOperation::kDescribe, ResourceType::kTopic, name))
+        add_topic(response, image, *image.topic(id), manner);
+    });
     return;
   }
   for (const Uuid& id : wanted.ids) {
@@ -152,7 +184,7 @@ void add_topics(MetadataResponse& response, const ClusterImage& image, const Wan
   for (const Uuid& id : wanted.ids) {
     if (const TopicImage* known = image.topic(id)) add_topic(response, image, *known, manner);
   }
-  if (!wanted.ids.empty()) return;
+  if (wanted.by_id) return;
   for (std::string_view name : wanted.names) {
     if (const TopicImage* known = image.topic(name)) add_topic(response, image, *known, manner);
   }
@@ -186,7 +218,8 @@ void answer(Services& services, Call& call, const Wanted& wanted, const Manner& 
   response.cluster_id = services.cluster_id(call.lane());
   add_brokers(response, image, manner.listener, services.runtime.random());
   add_topics(response, image, wanted, manner);
-  if (manner.cluster_operations) response.cluster_authorized_operations = kClusterOperations;
+  response.topics.insert(response.topics.end(), wanted.denied.begin(), wanted.denied.end());
+  if (manner.cluster_operations) response.cluster_authorized_operations = manner.access.cluster_operations();
   call.reply(response);
 }
 
@@ -216,10 +249,12 @@ void handle_metadata(Services& services, Call call) {
   const auto request = call.decode<MetadataRequest>();
   if (!request) return;
   if (!is_valid(*request, call.version())) return refuse(call, *request);
-  const Wanted asked = wanted(*request, call.version());
-  if (services.auto_create.enabled && request->allow_auto_topic_creation)
-    create_behind(services, call, missing(asked, services.image(call.lane())));
-  answer(services, call, asked, Manner(call, *request));
+  Wanted asked = wanted(*request, call.version());
+  const Manner manner(services, call, *request);
+  const bool creates = services.auto_create.enabled && request->allow_auto_topic_creation;
+  if (manner.access.has_authorizer()) take_denied(asked, services.image(call.lane()), manner.access, creates);
+  if (creates) create_behind(services, call, missing(asked, services.image(call.lane())));
+  answer(services, call, asked, manner);
 }
 
 }  // namespace moldau::api

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "api/access.h"
 #include "api/data/current_leader.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
@@ -159,6 +160,51 @@ LeaderEpoch epoch_given(int32_t epoch) {
   return epoch < 0 ? kNoLeaderEpoch : LeaderEpoch(epoch);
 }
 
+// A follower needs ClusterAction, and a consumer Read on each topic. Every request of a session is checked, since both the
+// ACLs and the sender may have changed.
+class FetchAccess {
+ public:
+  explicit FetchAccess(const Fetch& fetch)
+      : access_(fetch.services, fetch.call, fetch.lane),
+        image_(fetch.services.image(fetch.lane)),
+        by_topic_id_(by_id(fetch.call)),
+        is_follower_(is_from_replica(fetch.request)),
+        allowed_(!is_follower_ || access_.allows_on_cluster(AclOperation::kClusterAction)) {}
+
+  bool allows(const FetchPosition& position) {
+    if (is_follower_ || !access_.has_authorizer()) return allowed_;
+    std::string_view name = position.key.topic.text();
+    if (by_topic_id_) {
+      const TopicImage* topic = image_.topic(position.key.topic_id);
+      name = topic ? topic->name : position.known_as;
+      if (name.empty()) return true;  // UNKNOWN_TOPIC_ID
+    }
+    if (!last_ || (name.data() != last_->data() && name != *last_))
+      allowed_ = access_.allows(AclOperation::kRead, ResourceType::kTopic, name);
+    last_ = name;
+    return allowed_;
+  }
+
+ private:
+  const Access access_;
+  const ClusterImage& image_;
+  const bool by_topic_id_, is_follower_;
+  bool allowed_;
+  std::optional<std::string_view> last_;  // the topic that allowed_ is for
+};
+
+// Whether the sender may still fetch all partitions of an idle session. If not, the full fetch reports the denials.
+bool may_stay_idle(const Fetch& fetch, const FetchSession::Rest& rest) {
+  const Access access(fetch.services, fetch.call, fetch.lane);
+  if (!access.has_authorizer()) return true;
+  if (is_from_replica(fetch.request) != rest.of_follower) return false;
+  if (rest.of_follower) return access.allows_on_cluster_quietly(AclOperation::kClusterAction);
+  return std::ranges::all_of(rest.topics, [&](const auto& entry) {
+    const TopicImage* topic = fetch.services.image(fetch.lane).topic(entry.first);
+    return topic && access.allows_quietly(AclOperation::kRead, ResourceType::kTopic, topic->name);
+  });
+}
+
 // Turns the session's positions into parts for the port; what is unknown is answered here.
 std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
   auto plan = std::make_shared<ports::FetchRequest>();
@@ -176,12 +222,14 @@ std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
     if (fetch.services.fetch_limits.by_rack) plan->rack = fetch.rack;
   }
   const ClusterImage& image = fetch.services.image(fetch.lane);
+  FetchAccess access(fetch);
   auto& positions = fetch.session->positions();
   for (auto it = positions.begin(); it != positions.end(); ++it) {
     const auto place = static_cast<uint32_t>(fetch.asked.size());
     fetch.asked.push_back(it);
     ports::FetchOutcome& outcome = fetch.outcomes.emplace_back();
-    const Result<const TopicImage*> topic = find_topic(image, *it, by_id(fetch.call));
+    const Result<const TopicImage*> topic = access.allows(*it) ? find_topic(image, *it, by_id(fetch.call))
+                                                               : fail(ErrorCode::kTopicAuthorizationFailed);
     if (!topic) outcome.error = topic.error().code;
     if (outcome.error == ErrorCode::kNone) {
       fetch.sent.push_back(place);
@@ -339,7 +387,8 @@ void keep_rest(Fetch& fetch, std::shared_ptr<ports::FetchRest> rest) {
     if (topics.empty() || topics.back().first != topic) topics.emplace_back(topic, 0);
     ++topics.back().second;
   }
-  fetch.session->rest = {std::move(rest), std::move(topics), fetch.request.isolation_level == kReadCommitted};
+  fetch.session->rest = {std::move(rest), std::move(topics), fetch.request.isolation_level == kReadCommitted,
+                         is_from_replica(fetch.request)};
 }
 
 void fetch_all(std::unique_ptr<Fetch> fetch) {
@@ -394,7 +443,7 @@ void run(Services& services, io::Lane& lane, Call call, FetchRequest request) {
   const bool same = known && wanted.topics.empty() && wanted.forgotten_topics_data.empty() &&
                     wanted.min_bytes > 0 &&
                     known->read_committed == (wanted.isolation_level == kReadCommitted);
-  if (!same) return fetch_all(std::move(fetch));
+  if (!same || !may_stay_idle(*fetch, *known)) return fetch_all(std::move(fetch));
   wait_idle(std::move(fetch), std::move(*known));
 }
 

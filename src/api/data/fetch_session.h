@@ -95,6 +95,7 @@ class FetchSession {
     std::shared_ptr<ports::FetchRest> port;
     std::vector<std::pair<Uuid, uint64_t>> topics;  // how many partitions each has
     bool read_committed = false;
+    bool of_follower = false;
   };
   std::optional<Rest> rest;
 

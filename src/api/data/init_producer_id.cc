@@ -1,5 +1,6 @@
 #include "api/data/init_producer_id.h"
 
+#include "api/access.h"
 #include "api/services.h"
 #include "api/transactions/transactions.h"
 #include "protocol/messages/init_producer_id.h"
@@ -11,6 +12,20 @@ using protocol::InitProducerIdRequest;
 using protocol::InitProducerIdResponse;
 
 constexpr int16_t kFirstInitWithProducerFenced = 4;
+
+ErrorCode authorize(const Access& access, const InitProducerIdRequest& request) {
+  using enum AclOperation;
+  if (const auto& id = request.transactional_id) {
+    const bool allowed =
+        access.allows(kWrite, ResourceType::kTransactionalId, *id) &&
+        (!request.enable2_pc || access.allows(kTwoPhaseCommit, ResourceType::kTransactionalId, *id));
+    return allowed ? ErrorCode::kNone : ErrorCode::kTransactionalIdAuthorizationFailed;
+  }
+  // Write on any topic replaces IdempotentWrite (KIP-679). The last check is for the audit log.
+  const bool allowed = access.allows_on_cluster_quietly(kIdempotentWrite) ||
+                       access.allows_on_any_topic(kWrite) || access.allows_on_cluster(kIdempotentWrite);
+  return allowed ? ErrorCode::kNone : ErrorCode::kClusterAuthorizationFailed;
+}
 
 // Id and epoch are given both or not at all.
 ErrorCode check(const InitProducerIdRequest& request) {
@@ -52,6 +67,8 @@ void answer(Call& call, const Result<ProducerId>& id) {
 void handle_init_producer_id(Services& services, Call call) {
   const auto request = call.decode<InitProducerIdRequest>();
   if (!request) return;
+  if (const ErrorCode error = authorize(Access(services, call), *request); error != ErrorCode::kNone)
+    return answer(call, fail(error));
   if (const ErrorCode error = check(*request); error != ErrorCode::kNone) return answer(call, fail(error));
   if (request->transactional_id) return init_transactional(services, std::move(call), *request);
   call.take_frame();

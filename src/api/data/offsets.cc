@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "api/access.h"
 #include "api/services.h"
 #include "protocol/messages/list_offsets.h"
 #include "protocol/messages/offset_for_leader_epoch.h"
@@ -78,8 +79,9 @@ struct PendingOffsets {
   std::vector<Place> places;
 };
 
-std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const ListOffsetsRequest& request,
-                                     int16_t version, PendingOffsets& pending) {
+std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const Access& access,
+                                     const ListOffsetsRequest& request, int16_t version,
+                                     PendingOffsets& pending) {
   std::vector<ports::OffsetQuery> queries;
   const std::vector<uint32_t> rows = add_rows(request, pending.response);
   const std::set<RowAndIndex> twice = duplicates(request, rows);
@@ -89,6 +91,14 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const ListOffset
     if (topic.partitions.empty()) continue;
     const TopicImage* known = image.topic(topic.name);
     auto& answered = pending.response.topics[rows[i]];
+    if (!access.allows(AclOperation::kDescribe, ResourceType::kTopic, topic.name)) {
+      for (const auto& partition : topic.partitions) {
+        auto& answer = answered.partitions.emplace_back();
+        answer.partition_index = partition.partition_index;
+        answer.error_code = static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed);
+      }
+      continue;
+    }
     for (const auto& partition : topic.partitions) {
       const RowAndIndex key(rows[i], partition.partition_index);
       const bool repeated = twice.contains(key);
@@ -132,7 +142,8 @@ void handle_list_offsets(Services& services, Call call) {
   if (!request) return;
   auto pending = std::make_unique<PendingOffsets>();
   pending->frame = call.take_frame();
-  auto queries = plan(services.image(call.lane()), *request, call.version(), *pending);
+  auto queries =
+      plan(services.image(call.lane()), Access(services, call), *request, call.version(), *pending);
   io::Lane& lane = call.lane();
   services.broker->partitions.list_offsets(
       lane, std::move(queries),
@@ -157,15 +168,20 @@ void handle_offset_for_leader_epoch(Services& services, Call call) {
   pending->frame = call.take_frame();
   const ClusterImage& image = services.image(call.lane());
   std::vector<ports::EpochQuery> queries;
+  const Access access(services, call);
+  const bool from_node = access.allows_on_cluster_quietly(AclOperation::kClusterAction);
   for (const auto& topic : request->topics) {
     const TopicImage* known = image.topic(topic.topic);
     auto& answered = pending->response.topics.emplace_back();
     answered.topic = topic.topic;
+    const bool allowed =
+        from_node || access.allows(AclOperation::kDescribe, ResourceType::kTopic, topic.topic);
     for (const auto& partition : topic.partitions) {
       auto& answer = answered.partitions.emplace_back();
       answer.partition = partition.partition;
-      if (!known || !known->partition(PartitionId(partition.partition))) {
-        answer.error_code = static_cast<int16_t>(ErrorCode::kUnknownTopicOrPartition);
+      if (!allowed || !known || !known->partition(PartitionId(partition.partition))) {
+        answer.error_code = static_cast<int16_t>(allowed ? ErrorCode::kUnknownTopicOrPartition
+                                                         : ErrorCode::kTopicAuthorizationFailed);
         continue;
       }
       pending->places.emplace_back(pending->response.topics.size() - 1, answered.partitions.size() - 1);

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 
+#include "api/access.h"
 #include "api/data/current_leader.h"
 #include "api/data/requested_acks.h"
 #include "api/services.h"
@@ -110,8 +111,8 @@ void take_repeated_once(std::vector<ProduceRequest::TopicProduceData>& topics) {
 }
 
 // Sorts the request's partitions into those to append and those that are answered at once.
-ports::AppendRequest plan(const ClusterImage& image, const Call& call, const ProduceRequest& request,
-                          PendingProduce& pending) {
+ports::AppendRequest plan(const ClusterImage& image, const Access& access, const Call& call,
+                          const ProduceRequest& request, PendingProduce& pending) {
   ports::AppendRequest append;
   const RequestedAcks acks(request.acks, call.client_id());
   append.acks = acks.acks();
@@ -123,12 +124,18 @@ ports::AppendRequest plan(const ClusterImage& image, const Call& call, const Pro
   pending.topics.reserve(request.topic_data.size());
   for (const auto& topic : request.topic_data) {
     const TopicImage* known = find_topic(image, topic, by_id);
+    const bool denied = (known || !by_id) && !access.allows(AclOperation::kWrite, ResourceType::kTopic,
+                                                            known ? known->name : topic.name);
     auto& answered =
         pending.topics.emplace_back(PendingProduce::Topic{std::string(topic.name), topic.topic_id, {}});
     answered.partitions.resize(topic.partition_data.size());
     for (uint32_t i = 0; i < topic.partition_data.size(); ++i) {
       const auto& data = topic.partition_data[i];
       answered.partitions[i].index = data.index;
+      if (denied) {
+        refuse(answered.partitions[i], ErrorCode::kTopicAuthorizationFailed);
+        continue;
+      }
       if (Status checked = check(image, known, data.index, call, acks); !checked) {
         refuse(answered.partitions[i], checked.error().code);
         if (!checked.error().message.empty())
@@ -151,12 +158,16 @@ bool is_transactional(const protocol::Records& records) {
 }
 
 // Records of a transaction need its id, and have one producer. Kafka looks at all of the request before anything else.
-ErrorCode check_transaction(const ProduceRequest& request) {
+ErrorCode check_transaction(const Access& access, const ProduceRequest& request) {
+  bool authorized = false;
   std::optional<ProducerIdAndEpoch> first;
   for (const auto& topic : request.topic_data) {
     for (const auto& data : topic.partition_data) {
       if (!data.records || !is_transactional(*data.records)) continue;
-      if (!request.transactional_id) return ErrorCode::kTransactionalIdAuthorizationFailed;
+      authorized = authorized || (request.transactional_id &&
+                                  access.allows(AclOperation::kWrite, ResourceType::kTransactionalId,
+                                                *request.transactional_id));
+      if (!authorized) return ErrorCode::kTransactionalIdAuthorizationFailed;
       const BatchHeader batch(data.records->bytes().data());
       if (!batch.has_producer_id()) continue;
       const ProducerIdAndEpoch producer{batch.producer_id(), batch.producer_epoch()};
@@ -196,8 +207,9 @@ void handle_produce(Services& services, Call call) {
   if (!request) return;
   take_repeated_once(request->topic_data);
   auto pending = std::make_unique<PendingProduce>();
-  ports::AppendRequest append = plan(services.image(call.lane()), call, *request, *pending);
-  if (const ErrorCode error = check_transaction(*request); error != ErrorCode::kNone) {
+  const Access access(services, call);
+  ports::AppendRequest append = plan(services.image(call.lane()), access, call, *request, *pending);
+  if (const ErrorCode error = check_transaction(access, *request); error != ErrorCode::kNone) {
     append.parts.clear();
     for (auto& topic : pending->topics) {
       for (auto& partition : topic.partitions) refuse(partition, error);

@@ -5,6 +5,16 @@
 
 namespace moldau::api {
 
+// Adds a result with GROUP_AUTHORIZATION_FAILED for each group. The results point into `denied`.
+template <class GroupResult>
+void add_denied_groups(const std::vector<std::string>& denied, std::vector<GroupResult>& results) {
+  for (const std::string& group : denied) {
+    GroupResult& result = results.emplace_back();
+    result.group_id = group;
+    result.error_code = static_cast<int16_t>(ErrorCode::kGroupAuthorizationFailed);
+  }
+}
+
 // Submits the request unchanged, and replies with the coordinator's response or the API's top-level error.
 template <protocol::Message Request, class Method>
 void submit_to_coordinator(Services& services, Method method, Call call, Request request) {

@@ -1,5 +1,6 @@
 #include "api/groups/membership.h"
 
+#include "api/access.h"
 #include "api/groups/group_call.h"
 
 namespace moldau::api {
@@ -23,6 +24,7 @@ void answer_leave(Call& call, LeaveGroupResponse response) {
 void handle_join_group(Services& services, Call call) {
   auto request = call.decode<JoinGroupRequest>();
   if (!request) return;
+  if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   if (call.version() == 0) request->rebalance_timeout_ms = request->session_timeout_ms;
   submit_to_coordinator(services, &ports::GroupsPort::join, std::move(call), std::move(*request));
 }
@@ -33,12 +35,14 @@ void handle_sync_group(Services& services, Call call) {
   if (!request) return;
   if (call.version() >= kFirstWithProtocol && (!request->protocol_type || !request->protocol_name))
     return call.refuse_whole({ErrorCode::kInconsistentGroupProtocol});
+  if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   submit_to_coordinator(services, &ports::GroupsPort::sync, std::move(call), std::move(*request));
 }
 
 void handle_heartbeat(Services& services, Call call) {
   auto request = call.decode<HeartbeatRequest>();
   if (!request) return;
+  if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   submit_to_coordinator(services, &ports::GroupsPort::heartbeat, std::move(call), std::move(*request));
 }
 
@@ -46,6 +50,7 @@ void handle_leave_group(Services& services, Call call) {
   constexpr int16_t kFirstWithMembers = 3;
   auto request = call.decode<LeaveGroupRequest>();
   if (!request) return;
+  if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   if (call.version() < kFirstWithMembers) request->members.push_back({.member_id = request->member_id});
   ports::RequestContext context = call.context();
   ports::Kept<LeaveGroupRequest> kept{std::move(*request), call.take_frame(), {}};

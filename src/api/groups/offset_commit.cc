@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "api/access.h"
 #include "api/groups/group_call.h"
 #include "protocol/error_response.h"
 #include "protocol/messages/txn_offset_commit.h"
@@ -55,15 +56,23 @@ class CommitResults {
   std::map<std::pair<std::string_view, Uuid>, size_t> rows_;
 };
 
-// Takes out of the request what isn't there, and fills in names and ids of the rest.
-CommitResults split(const ClusterImage& image, int16_t version, ports::Kept<OffsetCommitRequest>& kept) {
+// Takes out of the request what isn't there or is forbidden, and fills in names and ids of the rest.
+CommitResults split(const Services& services, const Call& call, int16_t version,
+                    ports::Kept<OffsetCommitRequest>& kept) {
+  const ClusterImage& image = services.image(call.lane());
+  const Access access(services, call);
   CommitResults results(version);
   const bool by_id = results.by_id();
   std::vector<OffsetCommitTopic> known;
   for (OffsetCommitTopic& topic : kept.message.topics) {
     const TopicImage* found = by_id ? image.topic(topic.topic_id) : image.topic(topic.name);
-    const ErrorCode missing =
-        by_id && !found ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition;
+    ErrorCode missing = ErrorCode::kUnknownTopicOrPartition;
+    if (by_id && !found) {
+      missing = ErrorCode::kUnknownTopicId;
+    } else if (!access.allows(AclOperation::kRead, ResourceType::kTopic, found ? found->name : topic.name)) {
+      missing = ErrorCode::kTopicAuthorizationFailed;
+      found = nullptr;
+    }
     if (found) {
       topic.topic_id = found->id;
       if (by_id) topic.name = kept.arena.keep(found->name);
@@ -89,7 +98,7 @@ void refuse_commit(const Services& services, Call& call, const Error& error) {
   auto request = call.decode<OffsetCommitRequest>();
   if (!request) return;
   ports::Kept<OffsetCommitRequest> kept{std::move(*request), {}, {}};
-  CommitResults results = split(services.image(call.lane()), call.version(), kept);
+  CommitResults results = split(services, call, call.version(), kept);
   results.merge(protocol::error_response(kept.message, call.version(), error));
   call.reply(results.response());
 }
@@ -148,7 +157,7 @@ void refuse_txn_commit(const Services& services, Call& call, ErrorCode error) {
   if (!request) return;
   const int16_t version = equivalent_commit_version(call.version());
   ports::Kept<OffsetCommitRequest> kept{as_commit(*request), {}, {}};
-  CommitResults results = split(services.image(call.lane()), version, kept);
+  CommitResults results = split(services, call, version, kept);
   results.merge(protocol::error_response(kept.message, version, {txn_commit_error(error, call.version())}));
   reply_to_txn_commit(call, results.response());
 }
@@ -158,10 +167,14 @@ void refuse_txn_commit(const Services& services, Call& call, ErrorCode error) {
 void handle_txn_offset_commit(Services& services, Call call) {
   const auto request = call.decode<protocol::TxnOffsetCommitRequest>();
   if (!request) return;
+  if (!require(services, call, AclOperation::kWrite, ResourceType::kTransactionalId,
+               request->transactional_id))
+    return;
+  if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   ports::RequestContext context = call.context();
   context.version = equivalent_commit_version(call.version());
   ports::Kept<OffsetCommitRequest> kept{as_commit(*request), call.frame(), {}};
-  CommitResults results = split(services.image(call.lane()), context.version, kept);
+  CommitResults results = split(services, call, context.version, kept);
   if (kept.message.topics.empty()) return reply_to_txn_commit(call, results.response());
   if (request->group_id.empty()) return refuse_txn_commit(services, call, ErrorCode::kInvalidGroupId);
 
@@ -182,8 +195,9 @@ void handle_txn_offset_commit(Services& services, Call call) {
 void handle_offset_commit(Services& services, Call call) {
   auto request = call.decode<OffsetCommitRequest>();
   if (!request) return;
+  if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   ports::Kept<OffsetCommitRequest> kept{std::move(*request), call.frame(), {}};
-  CommitResults results = split(services.image(call.lane()), call.version(), kept);
+  CommitResults results = split(services, call, call.version(), kept);
   if (kept.message.topics.empty()) return call.reply(results.response());
 
   ports::RequestContext context = call.context();

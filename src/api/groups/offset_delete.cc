@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "api/access.h"
 #include "api/groups/group_call.h"
 
 namespace moldau::api {
@@ -11,8 +12,8 @@ using protocol::OffsetDeleteRequest;
 using protocol::OffsetDeleteResponse;
 using OffsetDeleteTopic = OffsetDeleteRequest::OffsetDeleteRequestTopic;
 
-// Takes out of the request what isn't there.
-OffsetDeleteResponse split(const ClusterImage& image, OffsetDeleteRequest& request) {
+// Takes out of the request what isn't there or is forbidden.
+OffsetDeleteResponse split(const ClusterImage& image, const Access& access, OffsetDeleteRequest& request) {
   OffsetDeleteResponse response;
   std::vector<OffsetDeleteTopic> known;
   std::map<std::string_view, size_t> rows;  // of topics with something missing; as in Kafka one a topic
@@ -22,15 +23,17 @@ OffsetDeleteResponse split(const ClusterImage& image, OffsetDeleteRequest& reque
     return response.topics[row->second].partitions;
   };
   for (OffsetDeleteTopic& topic : request.topics) {
-    const TopicImage* found = image.topic(topic.name);
+    const bool allowed = access.allows(AclOperation::kRead, ResourceType::kTopic, topic.name);
+    const ErrorCode error =
+        allowed ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kTopicAuthorizationFailed;
+    const TopicImage* found = allowed ? image.topic(topic.name) : nullptr;
     std::vector<OffsetDeleteRequest::OffsetDeleteRequestPartition> there;
     if (!found) missing(topic.name);  // also when it names no partition
     for (const auto& p : topic.partitions) {
       if (found && found->partition(PartitionId(p.partition_index)))
         there.push_back(p);
       else
-        missing(topic.name)
-            .push_back({p.partition_index, static_cast<int16_t>(ErrorCode::kUnknownTopicOrPartition)});
+        missing(topic.name).push_back({p.partition_index, static_cast<int16_t>(error)});
     }
     topic.partitions = std::move(there);
     if (!topic.partitions.empty()) known.push_back(std::move(topic));
@@ -60,7 +63,8 @@ void merge(OffsetDeleteResponse& into, const OffsetDeleteResponse& from) {
 void handle_offset_delete(Services& services, Call call) {
   auto request = call.decode<OffsetDeleteRequest>();
   if (!request) return;
-  OffsetDeleteResponse response = split(services.image(call.lane()), *request);
+  if (!require(services, call, AclOperation::kDelete, ResourceType::kGroup, request->group_id)) return;
+  OffsetDeleteResponse response = split(services.image(call.lane()), Access(services, call), *request);
   ports::Kept<OffsetDeleteRequest> kept{std::move(*request), call.take_frame(), {}};
   const Buffer frame = kept.frame;
   ports::RequestContext context = call.context();

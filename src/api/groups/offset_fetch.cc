@@ -2,6 +2,7 @@
 
 #include <tuple>
 
+#include "api/access.h"
 #include "api/groups/group_call.h"
 #include "api/repeats.h"
 
@@ -47,31 +48,55 @@ void drop_repeated_offsets(OffsetFetchRequest& request) {
   });
 }
 
-// Names for ids. Topics without one are taken out and answered, by group.
-std::vector<AnsweredGroup> resolve_ids(const ClusterImage& image, ports::Kept<OffsetFetchRequest>& kept) {
-  std::vector<AnsweredGroup> unknown;
+// The parts of a request that do not go to the coordinator.
+struct Refused {
+  struct OfGroup {
+    bool wants_all = false;  // so its result has to be filtered
+    std::vector<OffsetFetchResponse::OffsetFetchResponseTopics> topics;
+  };
+  std::vector<OfGroup> of_groups;     // for each group that remains in the request
+  std::vector<AnsweredGroup> groups;  // that are forbidden
+};
+
+// Finds the names for ids. Takes out forbidden groups, and topics that are forbidden or have an unknown id.
+Refused take_refused(const ClusterImage& image, const Access& access, bool by_id,
+                     ports::Kept<OffsetFetchRequest>& kept) {
+  Refused refused;
+  std::erase_if(kept.message.groups, [&](const Group& group) {
+    if (access.allows(AclOperation::kDescribe, ResourceType::kGroup, group.group_id)) return false;
+    AnsweredGroup& answered = refused.groups.emplace_back();
+    answered.group_id = group.group_id;
+    answered.error_code = static_cast<int16_t>(ErrorCode::kGroupAuthorizationFailed);
+    return true;
+  });
+  if (!by_id && !access.has_authorizer()) return refused;
   for (Group& group : kept.message.groups) {
-    AnsweredGroup& answered = unknown.emplace_back();
+    Refused::OfGroup& answered = refused.of_groups.emplace_back();
+    answered.wants_all = !group.topics;
     if (!group.topics) continue;
     std::vector<OffsetFetchRequest::OffsetFetchRequestTopics> known;
     for (auto& topic : *group.topics) {
-      if (const TopicImage* found = image.topic(topic.topic_id)) {
-        topic.name = kept.arena.keep(found->name);
+      const TopicImage* found = by_id ? image.topic(topic.topic_id) : nullptr;
+      if (found) topic.name = kept.arena.keep(found->name);
+      const bool has_name = found || !by_id;
+      if (has_name && access.allows(AclOperation::kDescribe, ResourceType::kTopic, topic.name)) {
         known.push_back(std::move(topic));
         continue;
       }
       auto& t = answered.topics.emplace_back();
+      if (!by_id) t.name = topic.name;
       t.topic_id = topic.topic_id;
       for (const int32_t partition : topic.partition_indexes) {
         auto& p = t.partitions.emplace_back();
         p.partition_index = partition;
         p.committed_offset = -1;
-        p.error_code = static_cast<int16_t>(ErrorCode::kUnknownTopicId);
+        p.error_code = static_cast<int16_t>(has_name ? ErrorCode::kTopicAuthorizationFailed
+                                                     : ErrorCode::kUnknownTopicId);
       }
     }
     group.topics = std::move(known);
   }
-  return unknown;
+  return refused;
 }
 
 // Ids for names, where all of a group's topics were asked for; those that are gone are left out.
@@ -84,15 +109,23 @@ void fill_ids(const ClusterImage& image, AnsweredGroup& group) {
   });
 }
 
-void reply_with_groups(Services& services, Call& call, OffsetFetchResponse& response,
-                       std::vector<AnsweredGroup>& unknown) {
-  for (size_t i = 0; i < response.groups.size(); ++i) {
+// Completes the coordinator's response.
+void add_refused(const Services& services, const Call& call, const Refused& refused,
+                 OffsetFetchResponse& response) {
+  const Access access(services, call);
+  for (size_t i = 0; i < std::min(response.groups.size(), refused.of_groups.size()); ++i) {
     AnsweredGroup& group = response.groups[i];
-    if (call.version() < kFirstWithTopicIds || group.error_code != 0) continue;
-    fill_ids(services.image(call.lane()), group);
-    group.topics.insert(group.topics.end(), unknown[i].topics.begin(), unknown[i].topics.end());
+    const Refused::OfGroup& own = refused.of_groups[i];
+    if (group.error_code != 0) continue;
+    if (own.wants_all) {
+      std::erase_if(group.topics, [&](const auto& topic) {
+        return !access.allows_quietly(AclOperation::kDescribe, ResourceType::kTopic, topic.name);
+      });
+    }
+    if (call.version() >= kFirstWithTopicIds) fill_ids(services.image(call.lane()), group);
+    group.topics.insert(group.topics.end(), own.topics.begin(), own.topics.end());
   }
-  call.reply(response);
+  response.groups.insert(response.groups.end(), refused.groups.begin(), refused.groups.end());
 }
 
 // What was asked for, each partition with the group's error: there is no other place for it in version 1.
@@ -137,18 +170,19 @@ void handle_offset_fetch(Services& services, Call call) {
   if (one) make_group(*request);
   drop_repeated_offsets(*request);
   ports::Kept<OffsetFetchRequest> kept{std::move(*request), call.take_frame(), {}};
-  std::vector<AnsweredGroup> unknown;
-  if (call.version() >= kFirstWithTopicIds) unknown = resolve_ids(services.image(call.lane()), kept);
   const Group asked = one ? kept.message.groups.front() : Group{};
+  Refused refused = take_refused(services.image(call.lane()), Access(services, call),
+                                 call.version() >= kFirstWithTopicIds, kept);
   const Buffer frame = kept.frame;
   ports::RequestContext context = call.context();
   services.broker->groups.fetch(
       std::move(context), std::move(kept),
       [&services, call = std::move(call), one, asked, frame,
-       unknown = std::move(unknown)](Result<ports::Kept<OffsetFetchResponse>> answer) mutable {
+       refused = std::move(refused)](Result<ports::Kept<OffsetFetchResponse>> answer) mutable {
         OffsetFetchResponse response;
         if (answer) response = std::move(answer->message);
-        if (!one) return reply_with_groups(services, call, response, unknown);
+        add_refused(services, call, refused, response);
+        if (!one) return call.reply(response);
         if (response.groups.empty())
           response.groups.emplace_back().error_code =
               static_cast<int16_t>(answer ? ErrorCode::kUnknownServerError : answer.error().code);

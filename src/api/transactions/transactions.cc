@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "api/access.h"
 #include "api/repeats.h"
 #include "api/services.h"
 #include "base/java_text.h"
@@ -86,9 +87,12 @@ void add_to_transaction(Services& services, const std::shared_ptr<PendingAdd>& p
   AddPartitions request{{std::string(transaction.transactional_id), producer_in(transaction), mode}, {}};
   std::vector<ErrorCode> refusals;
   bool all_valid = true;
+  const Access access(services, pending->call());
   for (const auto& topic : transaction.topics) {
     const TopicImage* found = services.image(lane).topic(topic.name);
-    const bool forbidden = mode == AddMode::kExplicit && is_internal_topic(topic.name);
+    const bool forbidden = mode == AddMode::kExplicit &&
+                           (is_internal_topic(topic.name) ||
+                            !access.allows(AclOperation::kWrite, ResourceType::kTopic, topic.name));
     for (const int32_t partition : topic.partitions) {
       const bool known = found && found->partition(PartitionId(partition));
       all_valid = all_valid && known && !forbidden;
@@ -142,12 +146,19 @@ protocol::WriteTxnMarkersResponse markers_response(const protocol::WriteTxnMarke
   return response;
 }
 
-template <class Response>
-ports::Answer<Response> reply_or_refuse(Call call) {
-  return [call = std::move(call)](Result<ports::Kept<Response>> response) mutable {
-    if (response) return call.reply(response->message);
-    call.refuse_whole(response.error());
-  };
+void reply_with_transactions(Call& call, const Access& access, const std::vector<std::string>& denied,
+                             protocol::DescribeTransactionsResponse& response) {
+  for (auto& state : response.transaction_states) {
+    std::erase_if(state.topics, [&](const auto& topic) {
+      return !access.allows_quietly(AclOperation::kDescribe, ResourceType::kTopic, topic.topic);
+    });
+  }
+  for (const std::string& id : denied) {
+    auto& state = response.transaction_states.emplace_back();
+    state.transactional_id = id;
+    state.error_code = static_cast<int16_t>(ErrorCode::kTransactionalIdAuthorizationFailed);
+  }
+  call.reply(response);
 }
 
 }  // namespace
@@ -155,7 +166,13 @@ ports::Answer<Response> reply_or_refuse(Call call) {
 void handle_add_partitions_to_txn(Services& services, Call call) {
   auto request = call.decode<AddPartitionsToTxnRequest>();
   if (!request) return;
-  if (call.version() < kFirstAddFromBrokers) {
+  if (call.version() >= kFirstAddFromBrokers) {
+    if (!require(services, call, AclOperation::kClusterAction, ResourceType::kCluster, kClusterResource))
+      return;
+  } else {
+    if (!require(services, call, AclOperation::kWrite, ResourceType::kTransactionalId,
+                 request->v3_and_below_transactional_id))
+      return;
     request->transactions = {{request->v3_and_below_transactional_id, request->v3_and_below_producer_id,
                               request->v3_and_below_producer_epoch, false,
                               std::move(request->v3_and_below_topics)}};
@@ -168,6 +185,10 @@ void handle_add_partitions_to_txn(Services& services, Call call) {
 void handle_add_offsets_to_txn(Services& services, Call call) {
   const auto request = call.decode<protocol::AddOffsetsToTxnRequest>();
   if (!request) return;
+  if (!require(services, call, AclOperation::kWrite, ResourceType::kTransactionalId,
+               request->transactional_id))
+    return;
+  if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   io::Lane& lane = call.lane();
   AddPartitions add{
       {std::string(request->transactional_id), producer_in(*request), AddMode::kExplicit},
@@ -182,6 +203,9 @@ void handle_add_offsets_to_txn(Services& services, Call call) {
 void handle_end_txn(Services& services, Call call) {
   const auto request = call.decode<protocol::EndTxnRequest>();
   if (!request) return;
+  if (!require(services, call, AclOperation::kWrite, ResourceType::kTransactionalId,
+               request->transactional_id))
+    return;
   EndTransaction end{std::string(request->transactional_id), producer_in(*request), request->committed,
                      call.version() >= kFirstEndWithEpochBump};
   call.take_frame();
@@ -199,6 +223,10 @@ void handle_end_txn(Services& services, Call call) {
 void handle_write_txn_markers(Services& services, Call call) {
   auto request = call.decode<protocol::WriteTxnMarkersRequest>();
   if (!request) return;
+  // Alter is for administrators who abort a hanging transaction.
+  if (!Access(services, call).allows_on_cluster_quietly(AclOperation::kAlter) &&
+      !require(services, call, AclOperation::kClusterAction, ResourceType::kCluster, kClusterResource))
+    return;
   std::vector<ports::PartitionMarker> markers;
   for (auto& entry : request->markers) {
     const TransactionMarker marker{producer_in(entry), entry.transaction_result, entry.coordinator_epoch,
@@ -227,10 +255,18 @@ void handle_describe_transactions(Services& services, Call call) {
   if (!request) return;
   drop_excess_repeats<std::string_view>(
       [&](const auto& drop) { std::erase_if(request->transactional_ids, drop); });
-  ports::Kept<protocol::DescribeTransactionsRequest> kept{std::move(*request), call.take_frame(), {}};
+  auto denied =
+      Access(services, call)
+          .take_denied(AclOperation::kDescribe, ResourceType::kTransactionalId, request->transactional_ids);
+  ports::Kept<protocol::DescribeTransactionsRequest> kept{std::move(*request), call.frame(), {}};
   io::Lane& lane = call.lane();
   services.broker->transactions.describe(
-      lane, std::move(kept), reply_or_refuse<protocol::DescribeTransactionsResponse>(std::move(call)));
+      lane, std::move(kept),
+      [&services, call = std::move(call), denied = std::move(denied)](
+          Result<ports::Kept<protocol::DescribeTransactionsResponse>> response) mutable {
+        if (!response) return call.refuse(response.error());
+        reply_with_transactions(call, Access(services, call), denied, response->message);
+      });
 }
 
 void handle_list_transactions(Services& services, Call call) {
@@ -238,8 +274,18 @@ void handle_list_transactions(Services& services, Call call) {
   if (!request) return;
   ports::Kept<protocol::ListTransactionsRequest> kept{std::move(*request), call.take_frame(), {}};
   io::Lane& lane = call.lane();
-  services.broker->transactions.list(lane, std::move(kept),
-                                     reply_or_refuse<protocol::ListTransactionsResponse>(std::move(call)));
+  services.broker->transactions.list(
+      lane, std::move(kept),
+      [&services,
+       call = std::move(call)](Result<ports::Kept<protocol::ListTransactionsResponse>> response) mutable {
+        if (!response) return call.refuse_whole(response.error());
+        const Access access(services, call);
+        std::erase_if(response->message.transaction_states, [&](const auto& state) {
+          return !access.allows_quietly(AclOperation::kDescribe, ResourceType::kTransactionalId,
+                                        state.transactional_id);
+        });
+        call.reply(response->message);
+      });
 }
 
 }  // namespace moldau::api

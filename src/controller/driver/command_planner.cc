@@ -110,19 +110,19 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
   using protocol::ApiKey;
   const ControllerView view = term.view();
   const int16_t version = command.context.version;
-  const TopicAccess all_topics;  // there is no authorizer
+  const TopicAccess every_topic;
+  const TopicAccess& topics = command.context.topic_access ? *command.context.topic_access : every_topic;
   switch (command.key()) {
     case ApiKey::kCreateTopics:
       return plan_as<protocol::CreateTopicsRequest>(command, [&](const auto& request) {
-        return plan_create_topics(view, request, all_topics, term.random());
+        return plan_create_topics(view, request, topics, term.random());
       });
     case ApiKey::kDeleteTopics:
-      return plan_as<protocol::DeleteTopicsRequest>(command, [&](const auto& request) {
-        return plan_delete_topics(view, request, version, all_topics);
-      });
+      return plan_as<protocol::DeleteTopicsRequest>(
+          command, [&](const auto& request) { return plan_delete_topics(view, request, version, topics); });
     case ApiKey::kCreatePartitions:
       return plan_as<protocol::CreatePartitionsRequest>(command, [&](const auto& request) {
-        return plan_create_partitions(view, request, all_topics, term.random());
+        return plan_create_partitions(view, request, topics, term.random());
       });
     case ApiKey::kIncrementalAlterConfigs:
       return plan_as<protocol::IncrementalAlterConfigsRequest>(

@@ -55,9 +55,10 @@ void ConsumerGroups::extend_session(const ConsumerGroup& group, std::string_view
               now + from_ms(session_timeout_ms(group, *group.member(member_id))));
 }
 
-void ConsumerGroups::refresh_regex(const ConsumerGroup& group, const std::string& regex, Moment now) {
+void ConsumerGroups::refresh_regex(const ConsumerGroup& group, const std::string& regex, const Client& client,
+                                   Moment now) {
   if (regex.empty()) return;
-  regexes_.refresh(group, regex, cluster_, now.wall_ms);
+  regexes_.refresh(group, regex, client.topic_access, cluster_, now.wall_ms);
   if (regexes_.next()) timers_.set_if_absent(Timer::kRegex, {}, {}, now.now);
 }
 

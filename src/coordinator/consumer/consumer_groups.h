@@ -22,6 +22,7 @@ namespace moldau::consumer {
 struct Client {
   std::string_view id;
   std::string_view host;
+  std::shared_ptr<const TopicAccess> topic_access;  // null: it may describe all topics
 };
 
 // Members that a request or a deadline removes. The caller plans the removal, because it may turn the group into a classic one.
@@ -48,7 +49,7 @@ class ConsumerGroups {
   // Starts the deadlines of all members: after loading, or when a classic group becomes this one.
   void start_timers(const ConsumerGroup& group, Instant now);
   void extend_session(const ConsumerGroup& group, std::string_view member_id, Instant now);
-  void refresh_regex(const ConsumerGroup& group, const std::string& regex, Moment now);
+  void refresh_regex(const ConsumerGroup& group, const std::string& regex, const Client& client, Moment now);
 
   std::optional<Instant> next_deadline() const { return timers_.next(); }
   // Handles one deadline that has passed.

@@ -149,7 +149,7 @@ Result<HeartbeatResponse> plan_heartbeat(ConsumerGroups& groups, GroupDraft& dra
   const Member& after = *group.member(member_id);
   groups.extend_session(group, member_id, now.now);
   watch_revocation(groups.timers(), group, member_id, *before.current, now.now);
-  groups.refresh_regex(group, after.metadata->regex, now);
+  groups.refresh_regex(group, after.metadata->regex, client, now);
 
   HeartbeatResponse response;
   response.member_id = member_id;

@@ -49,12 +49,13 @@ Status check_regex(std::string_view regex) {
   return {};
 }
 
-void RegexResolver::refresh(const ConsumerGroup& group, const std::string& regex, const ClusterView& cluster,
+void RegexResolver::refresh(const ConsumerGroup& group, const std::string& regex,
+                            const std::shared_ptr<const TopicAccess>& access, const ClusterView& cluster,
                             WallMs now) {
   const ResolvedRegex* known = group.resolved(regex);
   if (known && !is_outdated(*known, cluster, now)) return;
   if (started_.emplace(group.id(), regex).second)
-    searches_.push_back({group.id(), regex, {{}, cluster.image().offset().value, now}, {}});
+    searches_.push_back({group.id(), regex, {{}, cluster.image().offset().value, now}, {}, access});
 }
 
 void RegexResolver::drop_next() {
@@ -70,18 +71,19 @@ std::optional<RegexResolver::Search> RegexResolver::run_next(const ClusterImage&
   // too large here; it matches nothing.
   if (const auto compiled = compile_regex(search.regex)) {
     int64_t steps = 0;
-    image.topic_ids().for_each_from(std::string(search.next_topic),
-                                    [&](const std::string& name, const Uuid& /*id*/) {
-                                      if (steps >= kStepsPerSlice) {
-                                        search.next_topic = name;
-                                        complete = false;
-                                        return false;
-                                      }
-                                      steps += (std::ssize(name) + 1) * (*compiled)->ProgramSize();
-                                      if (RE2::FullMatch(name, **compiled))
-                                        search.result.topics.push_back(name);
-                                      return true;
-                                    });
+    image.topic_ids().for_each_from(
+        std::string(search.next_topic), [&](const std::string& name, const Uuid& /*id*/) {
+          if (steps >= kStepsPerSlice) {
+            search.next_topic = name;
+            complete = false;
+            return false;
+          }
+          steps += (std::ssize(name) + 1) * (*compiled)->ProgramSize();
+          if (RE2::FullMatch(name, **compiled) &&
+              (!search.access || TopicAccess::allows(search.access->describe, name)))
+            search.result.topics.push_back(name);
+          return true;
+        });
   }
   if (!complete) {
     searches_.push_back(std::move(search));

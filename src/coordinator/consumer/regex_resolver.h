@@ -4,6 +4,7 @@
 // lane or another group.
 #pragma once
 #include <deque>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,6 +12,7 @@
 #include "base/result.h"
 #include "coordinator/consumer/cluster_view.h"
 #include "coordinator/consumer/group_draft.h"
+#include "metadata/topic_access.h"
 
 namespace moldau::consumer {
 
@@ -24,10 +26,13 @@ class RegexResolver {
     std::string regex;
     ResolvedRegex result;
     std::string next_topic;
+    std::shared_ptr<const TopicAccess> access;  // null: all topics
   };
 
-  // Starts a search if the group has no result for the expression, or an outdated one.
-  void refresh(const ConsumerGroup& group, const std::string& regex, const ClusterView& cluster, WallMs now);
+  // Starts a search if the group has no result for the expression, or an outdated one. As in Kafka, the search finds only topics
+  // that the member whose heartbeat starts it may describe.
+  void refresh(const ConsumerGroup& group, const std::string& regex,
+               const std::shared_ptr<const TopicAccess>& access, const ClusterView& cluster, WallMs now);
   // The search whose turn it is; null if there is none.
   const Search* next() const { return searches_.empty() ? nullptr : &searches_.front(); }
   void drop_next();

@@ -52,7 +52,7 @@ GroupTypes wanted_types(const std::vector<std::string_view>& names) {
 }
 
 GroupClient client_of(const ports::RequestContext& caller) {
-  return {caller.client_id, caller.client_host(), caller.version};
+  return {caller.client_id, caller.client_host(), caller.version, false, caller.topic_access};
 }
 
 }  // namespace
