@@ -1,7 +1,7 @@
 # The load generator and the floor server of bench.py. `ninja loadgen floor` builds them; nothing else does.
 add_library(moldau_bench STATIC EXCLUDE_FROM_ALL batch.cc latencies.cc load_connection.cc requests.cc sockets.cc)
 target_include_directories(moldau_bench PUBLIC ${CMAKE_SOURCE_DIR})
-target_link_libraries(moldau_bench PUBLIC moldau_base)
+target_link_libraries(moldau_bench PUBLIC moldau_base ssl crypto)
 foreach(program loadgen floor)
   add_executable(${program} EXCLUDE_FROM_ALL ${program}.cc)
   target_link_libraries(${program} PRIVATE moldau_bench)

@@ -55,7 +55,7 @@ void LoadConnection::append_request() {
 
 void LoadConnection::flush() {
   while (sent_ < out_.size()) {
-    const ssize_t n = send(fd_, out_.data() + sent_, out_.size() - sent_, MSG_NOSIGNAL);
+    const ssize_t n = send_some(fd_, out_.data() + sent_, out_.size() - sent_);
     if (n < 0 && errno == EAGAIN) return;
     if (n < 0) die("send: " + std::string(std::strerror(errno)));
     sent_ += static_cast<size_t>(n);

@@ -24,6 +24,7 @@ namespace {
 constexpr const char* kUsage =
     "loadgen [--option value]...\n"
     "  --bootstrap HOST:PORT   127.0.0.1:9092\n"
+    "  --tls FILE              connect with TLS, and trust the authority in this PEM file; not with --tail\n"
     "  --topic NAME            bench; it has to exist; connection i uses partition i mod their number\n"
     "  --mode produce|fetch    produce\n"
     "  --conns N --depth N     1 connection, 8 requests in flight on each (fetch: 1)\n"
@@ -40,7 +41,7 @@ constexpr const char* kUsage =
     "  --max-bytes N --min-bytes N --wait-ms N   of a fetch: 1048576, 1, 0\n";
 
 struct Options {
-  std::string bootstrap = "127.0.0.1:9092", topic = "bench", mode = "produce", timeline;
+  std::string bootstrap = "127.0.0.1:9092", topic = "bench", mode = "produce", timeline, tls;
   bool tail = false;
   int conns = 1, depth = 8, acks = -1;
   BatchShape batch;
@@ -58,6 +59,7 @@ Options parse(int argc, char** argv) {
   Options o;
   const std::map<std::string, std::function<void(const char*)>, std::less<>> known = {
       {"--bootstrap", [&](const char* v) { o.bootstrap = v; }},
+      {"--tls", [&](const char* v) { o.tls = v; }},
       {"--topic", [&](const char* v) { o.topic = v; }},
       {"--mode", [&](const char* v) { o.mode = v; }},
       {"--conns", [&](const char* v) { o.conns = std::atoi(v); }},
@@ -84,7 +86,7 @@ Options parse(int argc, char** argv) {
   }
   if (o.mode != "produce" && o.mode != "fetch") usage(2);
   if (o.conns < 1 || o.depth < 1 || o.batch.records < 1 || o.batch.record_bytes < 0) usage(2);
-  if (o.tail && (o.mode != "produce" || o.rate <= 0 || o.requests > 0)) usage(2);
+  if (o.tail && (o.mode != "produce" || o.rate <= 0 || o.requests > 0 || !o.tls.empty())) usage(2);
   return o;
 }
 
@@ -180,6 +182,7 @@ void write_timeline(const std::string& path, const std::vector<Sample>& samples,
 }
 
 int run(const Options& o) {
+  if (!o.tls.empty()) use_tls(o.tls);
   const std::string batch = make_batch(o.batch);
   Totals totals;
   const int64_t start = now_ns();

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -11,11 +12,29 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <map>
 
 #include "base/endian.h"
 
 namespace moldau::bench {
 namespace {
+
+SSL_CTX* tls_context = nullptr;
+std::map<int, SSL*> tls_sessions;  // by descriptor
+
+void start_tls(int fd) {
+  SSL*& session = tls_sessions[fd];
+  SSL_free(session);  // of a closed connection
+  session = SSL_new(tls_context);
+  if (!session || SSL_set_fd(session, fd) != 1 || SSL_connect(session) != 1) die("the TLS handshake failed");
+}
+
+ssize_t tls_result(int fd, int result) {
+  if (result > 0) return result;
+  const int error = SSL_get_error(tls_sessions.at(fd), result);
+  errno = error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE ? EAGAIN : ECONNRESET;
+  return -1;
+}
 
 sockaddr_in loopback(int port) {
   sockaddr_in at{};
@@ -27,7 +46,7 @@ sockaddr_in loopback(int port) {
 
 void read_all(int fd, char* to, size_t size) {
   while (size > 0) {
-    const ssize_t got = read(fd, to, size);
+    const ssize_t got = receive_some(fd, to, size);
     if (got <= 0) die("the broker closed the connection");
     to += got;
     size -= static_cast<size_t>(got);
@@ -61,7 +80,26 @@ int dial(const Address& address) {
         std::strerror(errno));
   const int on = 1;
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  if (tls_context) start_tls(fd);
   return fd;
+}
+
+void use_tls(const std::string& authority) {
+  tls_context = SSL_CTX_new(TLS_client_method());
+  if (!tls_context || SSL_CTX_load_verify_file(tls_context, authority.c_str()) != 1)
+    die("cannot read " + authority);
+  SSL_CTX_set_verify(tls_context, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_mode(tls_context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+}
+
+ssize_t send_some(int fd, const char* bytes, size_t size) {
+  if (!tls_context) return send(fd, bytes, size, MSG_NOSIGNAL);
+  return tls_result(fd, SSL_write(tls_sessions.at(fd), bytes, static_cast<int>(size)));
+}
+
+ssize_t receive_some(int fd, char* into, size_t size) {
+  if (!tls_context) return recv(fd, into, size, 0);
+  return tls_result(fd, SSL_read(tls_sessions.at(fd), into, static_cast<int>(size)));
 }
 
 int listen_on(int port) {
@@ -80,7 +118,7 @@ void set_nonblocking(int fd) {
 
 void write_all(int fd, std::string_view bytes) {
   while (!bytes.empty()) {
-    const ssize_t sent = send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t sent = send_some(fd, bytes.data(), bytes.size());
     if (sent <= 0) die("send: " + std::string(std::strerror(errno)));
     bytes.remove_prefix(static_cast<size_t>(sent));
   }
@@ -96,7 +134,7 @@ std::string read_frame(int fd) {
 
 FrameReader::Read FrameReader::read_from(int fd) {
   make_room();
-  const ssize_t got = recv(fd, buffer_.data() + end_, buffer_.size() - end_, 0);
+  const ssize_t got = receive_some(fd, buffer_.data() + end_, buffer_.size() - end_);
   if (got > 0) {
     end_ += static_cast<size_t>(got);
     return Read::kMore;

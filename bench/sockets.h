@@ -1,6 +1,8 @@
 // Loopback sockets and frames for the benchmark programs. They end the program on any failure: a benchmark that
 // goes on after one has no figure to give.
 #pragma once
+#include <sys/types.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -19,7 +21,13 @@ struct Address {
 };
 Address parse_address(std::string_view host_and_port);
 
+// From now on, dial() makes TLS connections that trust the authority in this PEM file. For one thread only.
+void use_tls(const std::string& authority);
+
 int dial(const Address& address);  // blocking, TCP_NODELAY
+// As send(2) and recv(2), also for a TLS connection.
+ssize_t send_some(int fd, const char* bytes, size_t size);
+ssize_t receive_some(int fd, char* into, size_t size);
 int listen_on(int port);
 void set_nonblocking(int fd);
 void write_all(int fd, std::string_view bytes);

@@ -180,6 +180,7 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | key | default | meaning |
 | --- | --- | --- |
 | `moldau.admin.listener` | `127.0.0.1:9404` | `host:port` of the [admin port](../operate/monitor.md), or `none`. Read at startup. |
+| `moldau.admin.security.protocol` | `PLAINTEXT` | `SSL` serves the admin port [over TLS](../operate/tls.md#the-admin-port). `moldau.admin.ssl.*` overrides the `ssl.*` keys there. |
 | `moldau.lanes` | `0` (automatic) | The number of [threads for partitions and clients](../operate/configure.md#threads). |
 | `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
 | `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |

@@ -71,8 +71,7 @@ ListenerTls::ListenerTls(io::Runtime& runtime, ListenerSecurity listener, Shared
     : runtime_(runtime),
       listener_(std::move(listener)),
       transport_(runtime, std::move(context), std::move(options)),
-      wanted_(transport_.context()->settings()),
-      attempted_{wanted_, transport_.context()->fingerprint()} {
+      wanted_(transport_.context()->settings()) {
   log_certificates("uses");
   schedule_check();
 }
@@ -119,10 +118,11 @@ void ListenerTls::schedule_check() {
 void ListenerTls::check() {
   timer_.cancel();
   checking_ = true;
-  auto reload = [&runtime = runtime_, listener = listener_, before = transport_.context(), wanted = wanted_,
-                 attempted = attempted_] {
-    Reloaded reloaded{{wanted, tls::store_fingerprint(wanted, runtime.files())}, std::nullopt};
-    if (reloaded.attempt == attempted) return reloaded;
+  auto reload = [&runtime = runtime_, listener = listener_, before = transport_.context(), wanted = wanted_] {
+    Reloaded reloaded{wanted, std::nullopt};
+    if (wanted == before->settings() &&
+        tls::store_fingerprint(wanted, runtime.files()) == before->fingerprint())
+      return reloaded;
     // New settings were validated when they were stored, perhaps in several steps before this node's last start.
     reloaded.context = wanted == before->settings()
                            ? load_replacement(runtime, listener, before, wanted)
@@ -130,20 +130,22 @@ void ListenerTls::check() {
     return reloaded;
   };
   runtime_.pool().call(runtime_.control_lane(), std::move(reload),
-                       lifetime_.guard([this](Reloaded reloaded) { on_checked(std::move(reloaded)); }));
+                       lifetime_.guard([this](const Reloaded& reloaded) { on_checked(reloaded); }));
 }
 
-void ListenerTls::on_checked(Reloaded reloaded) {
+void ListenerTls::on_checked(const Reloaded& reloaded) {
   checking_ = false;
-  attempted_ = std::move(reloaded.attempt);
-  if (reloaded.context && *reloaded.context) {
+  const bool failed = reloaded.context && !*reloaded.context;
+  const std::string earlier_error =
+      std::exchange(last_error_, failed ? reloaded.context->error().message : "");
+  if (reloaded.context && !failed) {
     transport_.replace_context(**reloaded.context);
     log_certificates("reloaded its stores and uses");
-  } else if (reloaded.context) {
+  } else if (failed && last_error_ != earlier_error) {
     runtime_.logger().error("server", fmt::format("{} keeps its previous certificates: {}", listener_.text(),
                                                   reloaded.context->error().message));
   }
-  if (attempted_.settings != wanted_) return check();
+  if (reloaded.settings != wanted_) return check();
   schedule_check();
 }
 

@@ -1,5 +1,5 @@
 // ListenerTls: the TLS transport of one listener. It reloads the stores when their files or the dynamic configuration change.
-// Stores that cannot be used are logged once, and the listener keeps the previous ones.
+// Stores that cannot be used are logged once and tried again; meanwhile the listener keeps the previous ones.
 // Owner: the control lane.
 #pragma once
 #include <memory>
@@ -31,26 +31,21 @@ class ListenerTls {
   void close();
 
  private:
-  struct Attempt {  // what was last loaded, or refused
-    tls::Settings settings;
-    std::string fingerprint;
-    bool operator==(const Attempt&) const = default;
-  };
   struct Reloaded {
-    Attempt attempt;
+    tls::Settings settings;
     std::optional<Result<std::shared_ptr<const tls::Context>>> context;  // nullopt: nothing has changed
   };
 
   void schedule_check();
   void check();
-  void on_checked(Reloaded reloaded);
+  void on_checked(const Reloaded& reloaded);
   void log_certificates(std::string_view action) const;
 
   io::Runtime& runtime_;
   const ListenerSecurity listener_;
   tls::Transport transport_;
   tls::Settings wanted_;
-  Attempt attempted_;
+  std::string last_error_;
   bool checking_ = false;
   io::Timer timer_;
   io::Lifetime lifetime_;

@@ -24,7 +24,7 @@ def config_check_warns_and_creates_nothing(context):
     path = write_file(broker, "log.retention.hour=1", "num.io.threads=16", "ssl.key.password=hunter2")
     before = sorted(broker.folder.rglob("*"))
     done = check(path, "--override", f"log.dirs={broker.folder / 'new'}")
-    assert done.returncode == 0 and not done.stderr and done.stdout.endswith("is valid, with 3 warnings\n"), done
+    assert done.returncode == 0 and not done.stderr and done.stdout.endswith("is valid, with 2 warnings\n"), done
     assert "did you mean log.retention.hours?" in done.stdout and "num.io.threads=16 has no effect" in done.stdout, done
     assert "hunter2" not in done.stdout, done
     assert sorted(broker.folder.rglob("*")) == before

@@ -76,11 +76,11 @@ def config_providers_supply_values_and_keep_them_out_of_messages(context):
         done = format_with(broker, properties_text(broker, *declared, key + "=${env:SECRET}").encode(), {"SECRET": "hunter2,swordfish"})
         assert done.returncode == 1 and key in done.stderr, done
         assert "hunter2" not in done.stderr.lower() and "swordfish" not in done.stderr.lower(), done
-    text = properties_text(broker, *declared, "ssl.keystore.location=${env:SECRET}",
+    text = properties_text(broker, *declared, "ssl.secure.random.implementation=${env:SECRET}",
                            f"broker.rack=${{env:ZONE}}/${{file:{secrets}/site.properties:hall}}/${{dir:{secrets}:row}}")
     rack, log = rack_after_start(broker, text.encode(), {"ZONE": "zone-b", "SECRET": "hunter2"})
     assert rack == "zone-b/hall-2/row-7", rack
-    assert "ssl.keystore.location=${env:SECRET} has no effect" in log and "hunter2" not in log and "not known" not in log, log
+    assert "ssl.secure.random.implementation=${env:SECRET} has no effect" in log and "hunter2" not in log and "not known" not in log, log
 
 
 @case()

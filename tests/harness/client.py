@@ -12,9 +12,12 @@ class Closed(Exception):
 
 
 class Connection:
-    def __init__(self, port, within=30, host="127.0.0.1"):
+    def __init__(self, port, within=30, host="127.0.0.1", tls=None):
+        """`tls`: an ssl.SSLContext, such as Authority.client() makes."""
         self.socket = socket.create_connection((host, port), within)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_hostname=host)
         self.correlation = 0
         self.expected = []  # (api, version, correlation) in request order
 

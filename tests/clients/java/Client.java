@@ -46,6 +46,12 @@ public class Client {
 
   static Map<String, Object> settings(Object... more) {
     Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", bootstrap));
+    if (System.getenv("TRUSTED_CA") != null) {
+      settings.putAll(Map.of("security.protocol", "SASL_SSL", "sasl.mechanism", "SCRAM-SHA-512",
+          "ssl.truststore.type", "PEM", "ssl.truststore.location", System.getenv("TRUSTED_CA"),
+          "sasl.jaas.config", "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"%s\" password=\"%s\";"
+              .formatted(System.getenv("SCRAM_USER"), System.getenv("SCRAM_PASSWORD"))));
+    }
     for (int i = 0; i < more.length; i += 2) settings.put((String) more[i], more[i + 1]);
     return settings;
   }

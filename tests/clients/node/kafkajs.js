@@ -6,7 +6,11 @@ const { Kafka, CompressionTypes, CompressionCodecs, logLevel } = require('kafkaj
 const snappy = require('kafkajs-snappy')
 
 const [bootstrap, ...steps] = process.argv.slice(2)
-const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.NOTHING })
+const security = process.env.TRUSTED_CA && {
+  ssl: { ca: require('fs').readFileSync(process.env.TRUSTED_CA), servername: 'localhost' },
+  sasl: { mechanism: 'scram-sha-512', username: process.env.SCRAM_USER, password: process.env.SCRAM_PASSWORD },
+}
+const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.NOTHING, ...security })
 
 // gzip is the library's own; the others come from the application. The known packages for lz4 and zstd need a compiler; Node has
 // zstd itself.

@@ -7,6 +7,9 @@ from confluent_kafka.admin import AdminClient
 class Confluent:
     def __init__(self, bootstrap):
         self.base = {"bootstrap.servers": bootstrap}
+        if steps.login():
+            self.base |= {"security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512",
+                          **dict(zip(("ssl.ca.location", "sasl.username", "sasl.password"), steps.login(), strict=True))}
 
     def send(self, topic, records, **more):
         """(partition, offset) or the error of each record."""

@@ -5,10 +5,13 @@ from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, OffsetAndMetad
 
 class KafkaPython:
     def __init__(self, bootstrap):
-        self.bootstrap = bootstrap
+        self.base = {"bootstrap_servers": bootstrap}
+        if steps.login():
+            self.base |= {"security_protocol": "SASL_SSL", "sasl_mechanism": "SCRAM-SHA-512",
+                          **dict(zip(("ssl_cafile", "sasl_plain_username", "sasl_plain_password"), steps.login(), strict=True))}
 
     def producer(self, **more):
-        return KafkaProducer(bootstrap_servers=self.bootstrap, **more)
+        return KafkaProducer(**self.base, **more)
 
     def produce(self, topic, records, codec):
         producer = self.producer(compression_type=codec) if codec else self.producer()
@@ -17,7 +20,7 @@ class KafkaPython:
         producer.close()
 
     def consume(self, topic, group, count):
-        consumer = KafkaConsumer(topic, bootstrap_servers=self.bootstrap, group_id=group, auto_offset_reset="earliest",
+        consumer = KafkaConsumer(topic, **self.base, group_id=group, auto_offset_reset="earliest",
                                  enable_auto_commit=False)
         ends = {}
         while count:
@@ -47,7 +50,7 @@ class KafkaPython:
         producer.close()
 
     def describe(self, topic):
-        admin = KafkaAdminClient(bootstrap_servers=self.bootstrap)
+        admin = KafkaAdminClient(**self.base)
         if topic in admin.list_topics():
             steps.listed(topic)
         for p in admin.describe_topics([topic])[0]["partitions"]:
@@ -59,7 +62,7 @@ class KafkaPython:
 
     def unknown(self, topic):
         """The producer would wait until the topic is there, and tell no more than that it took too long."""
-        return KafkaAdminClient(bootstrap_servers=self.bootstrap).delete_topics([topic])
+        return KafkaAdminClient(**self.base).delete_topics([topic])
 
     def large(self, topic, value):
         return self.producer(max_request_size=2 * len(value)).send(topic, value).get(60)

@@ -4,6 +4,11 @@ import sys
 import time
 
 
+def login():
+    """The CA's file, the user and the password; None for plain text."""
+    return tuple(os.environ[name] for name in ("TRUSTED_CA", "SCRAM_USER", "SCRAM_PASSWORD")) if "TRUSTED_CA" in os.environ else None
+
+
 def key(n):
     return f"key-{n}".encode()
 

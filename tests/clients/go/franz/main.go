@@ -10,12 +10,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 	"moldau/tests/clients/steps"
 )
 
 type franz struct{ bootstrap string }
 
 func (f franz) client(more ...kgo.Opt) *kgo.Client {
+	if config, user, password := steps.Login(); config != nil {
+		more = append(more, kgo.DialTLSConfig(config), kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha512Mechanism()))
+	}
 	client, err := kgo.NewClient(append(more, kgo.SeedBrokers(strings.Split(f.bootstrap, ",")...), kgo.AllowAutoTopicCreation())...)
 	steps.Check(err)
 	return client

@@ -16,7 +16,7 @@ import (
 type client struct{ bootstrap []string }
 
 func (c client) producer(change func(*sarama.Config)) sarama.SyncProducer {
-	config := sarama.NewConfig()
+	config := newConfig()
 	config.Producer.Return.Successes = true // a SyncProducer has to have it
 	change(config)
 	producer, err := sarama.NewSyncProducer(c.bootstrap, config)
@@ -70,7 +70,7 @@ func (r *reader) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.
 }
 
 func (c client) Consume(topic, group string, count int) {
-	config := sarama.NewConfig()
+	config := newConfig()
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	config.Consumer.Offsets.AutoCommit.Enable = false
 	member, err := sarama.NewConsumerGroup(c.bootstrap, group, config)
@@ -115,7 +115,7 @@ func (c client) Load(topic, stop string) {
 }
 
 func (c client) Describe(topic string) {
-	admin, err := sarama.NewClusterAdmin(c.bootstrap, sarama.NewConfig())
+	admin, err := sarama.NewClusterAdmin(c.bootstrap, newConfig())
 	steps.Check(err)
 	defer admin.Close()
 	topics, err := admin.ListTopics()

@@ -3,6 +3,8 @@
 package steps
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"math/rand"
 	"os"
@@ -44,6 +46,19 @@ func Run(client Client, steps []string) {
 			panic("no such step: " + step)
 		}
 	}
+}
+
+// Login is how a program connects with SASL_SSL. The configuration is nil for plain text.
+func Login() (config *tls.Config, user, password string) {
+	path := os.Getenv("TRUSTED_CA")
+	if path == "" {
+		return nil, "", ""
+	}
+	certificates, err := os.ReadFile(path)
+	Check(err)
+	config = &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(certificates)
+	return config, os.Getenv("SCRAM_USER"), os.Getenv("SCRAM_PASSWORD")
 }
 
 // Key and Value are what record n of a produce step has.
