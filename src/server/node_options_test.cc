@@ -73,11 +73,10 @@ TEST(NodeOptions, BrokerIdAndLogDirStandInForTheirNewerKeys) {
 TEST(NodeOptions, AKeyWithoutEffectIsOneWarningWithTheReason) {
   const auto options = parse_node_options(with({{"num.io.threads", "16"},      // no effect
                                                 {"num.network.threads", "3"},  // its default
-                                                {"ssl.key.password", "secret"}}));
+                                                {"ssl.key.password", "secret"}}));  // has an effect
   ASSERT_TRUE(options);
-  ASSERT_EQ(options->warnings.size(), 2u);
+  ASSERT_EQ(options->warnings.size(), 1u);
   EXPECT_EQ(options->warnings[0], "num.io.threads=16 has no effect: moldau.lanes sets the number of threads");
-  EXPECT_EQ(options->warnings[1].find("secret"), std::string::npos);
 }
 
 TEST(NodeOptions, ACustomAssignorIsAWarning) {
@@ -164,7 +163,7 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
        "controller.listener.names=CONTROLLER has CONTROLLER, which listeners=PLAINTEXT://h:9092 lacks"},
       {with({{"listeners", "OTHER://h:9092,CONTROLLER://h:1"}}), "no security protocol is given for OTHER"},
       {with({{"listeners", "SSL://h:9092,CONTROLLER://h:1"}, {"inter.broker.listener.name", "SSL"}}),
-       "asks for SSL, which is not supported yet"},
+       "has CONTROLLER, but listener.security.protocol.map doesn't"},
       {with({{"listeners", "OUT://h:9092,CONTROLLER://h:1"},
              {"listener.security.protocol.map", "OUT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"},
              {"inter.broker.listener.name", "OUT"}}),

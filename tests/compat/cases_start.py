@@ -32,7 +32,7 @@ def each_listener_tells_its_own_address(context):
 
 
 @case()
-def listeners_that_ask_for_security_stop_the_start(context):
+def secured_listeners_without_credentials_stop_the_start(context):
     for protocol in ("SSL", "SASL_PLAINTEXT", "SASL_SSL"):
         broker = context.new_broker(folder=protocol)
         broker.properties |= {"listeners": f"SAFE://127.0.0.1:{broker.port},CONTROLLER://127.0.0.1:{broker.controller_port}",
@@ -40,7 +40,7 @@ def listeners_that_ask_for_security_stop_the_start(context):
                               "listener.security.protocol.map": f"SAFE:{protocol},CONTROLLER:PLAINTEXT"}
         broker.launch()
         assert broker.process.wait(30) == 1
-        assert f"cannot start: the listener SAFE asks for {protocol}, which is not supported yet" in broker.process.output()
+        assert "cannot start: " in broker.process.output() and "listener SAFE" in broker.process.output()
         assert not broker.data.exists()
 
 

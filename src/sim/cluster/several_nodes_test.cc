@@ -10,6 +10,7 @@
 #include "raft/driver/raft_driver.h"
 #include "sim/cluster/kafka_connection.h"
 #include "sim/cluster/node_process.h"
+#include "tls/test_certificates.h"
 
 namespace moldau::sim {
 namespace {
@@ -62,13 +63,13 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
     EXPECT_TRUE(until([&] { return done; }, 2min));
     return answer;
   }
-  ErrorCode create(int at, const std::string& topic) {
+  ErrorCode create(int at, const std::string& topic, int16_t replicas = 1) {
     protocol::CreateTopicsRequest request;
     request.timeout_ms = 30000;
     auto& wish = request.topics.emplace_back();
     wish.name = topic;
     wish.num_partitions = 3;
-    wish.replication_factor = 1;
+    wish.replication_factor = replicas;
     const auto reply = call(at, request, 7);
     return reply ? static_cast<ErrorCode>(reply->message.topics.at(0).error_code)
                  : ErrorCode::kNetworkException;
@@ -120,6 +121,7 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
   }
 
   config::Properties more_;  // of nodes that are added afterwards
+  std::function<void(const std::string& host, config::Properties&)> adjust_;  // likewise; may be empty
   std::string log_;          // of all nodes
   SimWorld world_;
   SimNode& client_;
@@ -137,6 +139,7 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
     properties["broker.session.timeout.ms"] = "3000";
     properties["broker.heartbeat.interval.ms"] = "500";
     for (const auto& [key, value] : more_) properties[key] = value;
+    if (adjust_) adjust_(name(id), properties);
     nodes_[id] = &world_.add_node(name(id),
                                   [properties](io::Runtime& runtime) {
                                     return std::make_unique<NodeProcess>(runtime, properties,
@@ -328,6 +331,60 @@ TEST_P(QuorumKeyExtremes, ClusterStartsAndIdlesWithoutSpinning) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Keys, QuorumKeyExtremes, ::testing::Range<uint64_t>(0, 24));
+
+// Nodes reach each other only over TLS, with client certificates. The test's client keeps its plain text listener.
+class NodesOverTls : public SeveralNodes {
+ protected:
+  NodesOverTls() {
+    adjust_ = [this](const std::string& host, config::Properties& properties) {
+      properties.merge(authority_.stores(host, host == "node5" ? "elsewhere" : host));
+      properties["ssl.client.auth"] = "required";
+      properties["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL,INTERNAL:SSL";
+      properties["listeners"] += ",INTERNAL://" + host + ":9094";
+      properties["inter.broker.listener.name"] = "INTERNAL";
+      properties["replica.lag.time.max.ms"] = "2000";
+    };
+  }
+
+  bool all_in_sync(int at, size_t replicas) {
+    protocol::MetadataRequest request;
+    request.topics.emplace().emplace_back().name = "orders";
+    request.allow_auto_topic_creation = false;
+    for (int i = 0; i < 100; ++i, world_.run_for(200ms)) {
+      const auto reply = call(at, request, 12);
+      if (!reply || reply->message.topics.at(0).error_code != 0) continue;
+      if (std::ranges::all_of(reply->message.topics.at(0).partitions,
+                              [&](const auto& partition) { return partition.isr_nodes.size() == replicas; }))
+        return true;
+    }
+    return false;
+  }
+
+  const tls::test::Authority authority_;
+};
+
+TEST_P(NodesOverTls, ElectForwardAndReplicateAcrossACrash) {
+  controllers(3, true);
+  broker(4);
+  ASSERT_TRUE(until([&] { return all_running(); })) << log_;
+  ASSERT_EQ(create(4, "orders", 4), ErrorCode::kNone);
+  const int crashed = leader(4);
+  ASSERT_GT(crashed, 0);
+  world_.crash(node(crashed), Crash::kPowerLoss);
+  ASSERT_TRUE(all_in_sync(4, 3)) << log_;
+  time_to_start(crashed);
+  EXPECT_TRUE(all_in_sync(4, 4)) << log_;  // it had to fetch from the leaders
+}
+
+TEST_P(NodesOverTls, ANodeDoesNotFetchFromACertificateOfAnotherHost) {
+  controllers(1, true);
+  broker(5);
+  ASSERT_TRUE(until([&] { return all_running(); })) << log_;
+  ASSERT_EQ(create(1, "orders", 2), ErrorCode::kNone);
+  EXPECT_TRUE(until([&] { return log_.contains("certificate is not valid for node5"); })) << log_;
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, NodesOverTls, ::testing::Range<uint64_t>(1, 4));
 
 }  // namespace
 }  // namespace moldau::sim
