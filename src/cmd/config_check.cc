@@ -11,6 +11,8 @@
 #include "cli/command_line.h"
 #include "cli/commands.h"
 #include "cmd/read_node_options.h"
+#include "io/posix/posix_file_system.h"
+#include "server/listener_tls.h"
 
 namespace moldau::cmd {
 namespace {
@@ -22,7 +24,14 @@ std::string count_of(size_t count, std::string_view noun) {
 int check_config(NodeConfiguration configuration, cli::Format format, std::ostream& out, std::ostream& err) {
   for (char** variable = environ; *variable != nullptr; ++variable)
     configuration.environment.emplace_back(*variable);
-  const server::CheckedOptions checked = check_node_configuration(configuration);
+  server::CheckedOptions checked = check_node_configuration(configuration);
+  if (checked.errors.empty()) {
+    io::PosixFileSystem files;
+    // Only warnings: the file may be meant for another machine.
+    for (const std::string& problem : server::store_problems(checked.options, files))
+      checked.options.warnings.push_back("the node would not start on this machine: " +
+                                         escape_controls(problem));
+  }
   const std::vector<std::string>& errors = checked.errors;
   const std::vector<std::string>& warnings = checked.options.warnings;
   const std::string file = escape_controls(configuration.file);

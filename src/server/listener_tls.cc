@@ -17,6 +17,14 @@ tls::Roles roles_of(const ListenerSecurity& listener) {
   return {.accepts = listener.accepts, .connects = listener.to_brokers || listener.to_controllers};
 }
 
+Result<SharedContext> load_static(const NodeOptions& options, const ListenerSecurity& listener,
+                                  io::FileSystem& files) {
+  TRY_ASSIGN(tls::Settings settings, tls_settings(listener, options.given));
+  auto context = tls::Context::load(std::move(settings), roles_of(listener), files);
+  if (!context) return invalid_config(fmt::format("{}: {}", listener.text(), context.error().message));
+  return context;
+}
+
 Result<SharedContext> load_replacement(io::Runtime& runtime, const ListenerSecurity& listener,
                                        const SharedContext& before, const tls::Settings& settings) {
   TRY_ASSIGN(SharedContext after, tls::Context::load(settings, roles_of(listener), runtime.files()));
@@ -43,13 +51,23 @@ Status refuse_placeholders(const tls::Settings& settings, const tls::Settings& b
 
 }  // namespace
 
+std::vector<std::string> store_problems(const NodeOptions& options, io::FileSystem& files) {
+  std::vector<ListenerSecurity> listeners = listener_securities(options);
+  if (options.admin_listener) listeners.push_back(admin_security(options));
+  std::vector<std::string> problems;
+  for (const ListenerSecurity& listener : listeners) {
+    if (!uses_tls(listener.protocol)) continue;
+    if (const auto context = load_static(options, listener, files); !context)
+      problems.push_back(context.error().message);
+  }
+  return problems;
+}
+
 Result<std::unique_ptr<ListenerTls>> ListenerTls::load(io::Runtime& runtime, const NodeOptions& options,
                                                        const ListenerSecurity& listener) {
-  TRY_ASSIGN(tls::Settings settings, tls_settings(listener, options.given));
-  auto context = tls::Context::load(std::move(settings), roles_of(listener), runtime.files());
-  if (!context) return invalid_config(fmt::format("{}: {}", listener.text(), context.error().message));
+  TRY_ASSIGN(SharedContext context, load_static(options, listener, runtime.files()));
   if (listener.to_brokers) {
-    if (const Status usable = tls::check_handshake(*context, *context, runtime.clock().wall_ms()); !usable)
+    if (const Status usable = tls::check_handshake(context, context, runtime.clock().wall_ms()); !usable)
       return invalid_config(
           fmt::format("{} is the inter-broker listener, and brokers with its stores cannot "
                       "connect to each other: {}",
@@ -63,7 +81,7 @@ Result<std::unique_ptr<ListenerTls>> ListenerTls::load(io::Runtime& runtime, con
     TRY_ASSIGN(tls::PrincipalRules rules, tls::PrincipalRules::parse(text.value_or("DEFAULT")));
     transport.principal_rules = std::make_shared<const tls::PrincipalRules>(std::move(rules));
   }
-  return std::make_unique<ListenerTls>(runtime, listener, *std::move(context), std::move(transport));
+  return std::make_unique<ListenerTls>(runtime, listener, std::move(context), std::move(transport));
 }
 
 ListenerTls::ListenerTls(io::Runtime& runtime, ListenerSecurity listener, SharedContext context,

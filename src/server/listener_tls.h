@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "config/resolution.h"
 #include "io/lifetime.h"
@@ -12,6 +13,9 @@
 #include "tls/transport.h"
 
 namespace moldau::server {
+
+// For `moldau config check`: an error message for each TLS listener whose stores cannot be loaded.
+std::vector<std::string> store_problems(const NodeOptions& options, io::FileSystem& files);
 
 class ListenerTls {
  public:

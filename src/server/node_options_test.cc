@@ -71,8 +71,8 @@ TEST(NodeOptions, BrokerIdAndLogDirStandInForTheirNewerKeys) {
 }
 
 TEST(NodeOptions, AKeyWithoutEffectIsOneWarningWithTheReason) {
-  const auto options = parse_node_options(with({{"num.io.threads", "16"},      // no effect
-                                                {"num.network.threads", "3"},  // its default
+  const auto options = parse_node_options(with({{"num.io.threads", "16"},           // no effect
+                                                {"num.network.threads", "3"},       // its default
                                                 {"ssl.key.password", "secret"}}));  // has an effect
   ASSERT_TRUE(options);
   ASSERT_EQ(options->warnings.size(), 1u);

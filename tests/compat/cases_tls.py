@@ -114,6 +114,8 @@ def tls_mistakes_stop_the_start(context):
         assert broker.process.wait(30) == 1
         assert expected in broker.process.output() and "canary" not in broker.process.output(), broker.process.output()
         assert not broker.data.exists()
+        if expected != "cannot connect to each other":
+            assert expected in moldau("config", "check", broker.folder / "server.properties").stdout
 
 
 @case()

@@ -122,7 +122,7 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
 
   config::Properties more_;  // of nodes that are added afterwards
   std::function<void(const std::string& host, config::Properties&)> adjust_;  // likewise; may be empty
-  std::string log_;          // of all nodes
+  std::string log_;                                                           // of all nodes
   SimWorld world_;
   SimNode& client_;
   std::map<int, SimNode*> nodes_;
