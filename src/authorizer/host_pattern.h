@@ -20,6 +20,7 @@ class HostPattern {
   // text matches no client.
   explicit HostPattern(std::string_view text);
 
+  bool is_valid() const { return any_ || network_.bits != 0; }
   bool matches(const Address& client) const;
 
  private:

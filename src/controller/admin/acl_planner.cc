@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "authorizer/host_pattern.h"
 #include "base/quote.h"
 #include "controller/admin/security_records.h"
 #include "metadata/security/acl_filter.h"
@@ -32,8 +33,9 @@ Status check_acl_host(const ClusterImage& image, std::string_view host) {
   if (!host.contains('/')) return {};
   if (!has_metadata_version(image, "4.4-IV1"))
     return fail(ErrorCode::kUnsupportedVersion,
-                "An address range as the host needs metadata.version 4.4-IV1 or later.");
-  return invalid_request(fmt::format("The host {} is not an address.", quote(host)));
+                "A CIDR block as the host needs metadata.version 4.4-IV1 or later.");
+  if (authorizer::HostPattern(host).is_valid()) return {};
+  return invalid_request(fmt::format("The host {} is not a CIDR block such as 10.0.0.0/8.", quote(host)));
 }
 
 Status check_new_acl(const ClusterImage& image, const AclCreation& c) {
