@@ -21,6 +21,16 @@ bool is_for_another_node(const Services& services, const Call& call) {
   return may_forward(services, call) && !services.forwarding->is_here(call.lane());
 }
 
+bool is_token_change(protocol::ApiKey key) {
+  using enum protocol::ApiKey;
+  return key == kCreateDelegationToken || key == kRenewDelegationToken || key == kExpireDelegationToken;
+}
+
+// A client that is disconnected instead would retry until its timeout, without a reason.
+bool is_missing_in_first_release(protocol::ApiKey key) {
+  return is_token_change(key) || key == protocol::ApiKey::kAlterUserScramCredentials;
+}
+
 void reply_unchanged(Call& call, Result<ports::KeptAny> response) {
   if (!response) return call.refuse(response.error());
   call.reply(response->message);
@@ -29,10 +39,7 @@ void reply_unchanged(Call& call, Result<ports::KeptAny> response) {
 }  // namespace
 
 bool must_forward(const Services& services, const Call& call) {
-  using enum protocol::ApiKey;
-  const protocol::ApiKey key = call.api().key;
-  return is_for_another_node(services, call) && key != kCreateDelegationToken &&
-         key != kRenewDelegationToken && key != kExpireDelegationToken;
+  return is_for_another_node(services, call) && !is_token_change(call.api().key);
 }
 
 void forward(Services& services, Call call) {
@@ -40,6 +47,9 @@ void forward(Services& services, Call call) {
   services.forwarding->forward(open->context(), open->frame(), [open](const Result<Buffer>& response) {
     if (response) return open->reply_encoded(*response);
     if (response.error().code != ErrorCode::kUnsupportedVersion) return open->refuse(response.error());
+    if (is_missing_in_first_release(open->api().key))
+      return open->refuse({ErrorCode::kUnsupportedVersion,
+                           "The active controller does not support this request. Upgrade all nodes first."});
     open->close(fmt::format("the controller cannot read the forwarded {} request of version {}",
                             open->api().name, open->version()));
   });
