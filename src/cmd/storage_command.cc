@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <iostream>
 
 #include "base/escape.h"
@@ -43,6 +44,7 @@ std::optional<server::NodeOptions> read_configuration(const Given& given,
 Result<server::FormatRequest> format_request(const Given& given) {
   server::FormatRequest request{given.cluster_id};
   request.release = given.release;
+  request.scram = given.scram;
   request.ignore_formatted = given.ignore_formatted;
   const int ways = given.standalone + given.no_initial_controllers + !given.initial_controllers.empty();
   if (ways > 1)
@@ -65,10 +67,6 @@ Result<server::FormatRequest> format_request(const Given& given) {
 }
 
 int format(const Given& given, const std::vector<std::string_view>& environment) {
-  if (!given.scram.empty())
-    return refuse(
-        "--add-scram: this release has no SASL listeners, and does not start on a metadata log with SCRAM "
-        "credentials; leave --add-scram out");
   const auto options = read_configuration(given, environment);
   if (!options) return 1;
   io::PosixFileSystem files;
@@ -86,6 +84,11 @@ int format(const Given& given, const std::vector<std::string_view>& environment)
     std::cout << fmt::format("Formatting {} directory {} with metadata.version {}.\n",
                              directory == options->metadata_log_dir ? "metadata" : "data",
                              escape_controls(directory), *level);
+  const bool wrote_bootstrap =
+      options->is_controller && std::ranges::find(*formatted, options->metadata_log_dir) != formatted->end();
+  if (!given.scram.empty() && !wrote_bootstrap)
+    std::cerr << "warning: --add-scram has an effect only when a controller is first formatted. In a running "
+                 "cluster, use moldau user set\n";
   return 0;
 }
 
@@ -140,7 +143,9 @@ void add_storage_actions(CLI::App& app, Given& given) {
                          "the initial metadata.version (default 4.4-IV2); from moldau-1.0-IV0 on, Apache "
                          "Kafka nodes cannot join");
   format_app->add_option("-f,--feature", given.features, "NAME=LEVEL");
-  format_app->add_option("-S,--add-scram", given.scram, "a SCRAM credential");
+  format_app->add_option(
+      "-S,--add-scram", given.scram,
+      "a first user, as in 'SCRAM-SHA-512=[name=admin,password=secret]'; give the same to all controllers");
   format_app->add_flag("-s,--standalone", given.standalone,
                        "start a dynamic quorum with this controller as its only voter");
   format_app->add_flag("-N,--no-initial-controllers", given.no_initial_controllers,

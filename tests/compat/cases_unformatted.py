@@ -416,18 +416,6 @@ def a_damaged_meta_properties_is_mended_as_storage_info_says(context):
     node.start()
 
 
-@case()
-def scram_credentials_are_refused_before_anything_is_written(context):
-    node = context.new_broker()
-    path = node.folder / "server.properties"
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
-    refused = run([MOLDAU, "storage", "format", "--config", path, "--cluster-id", CLUSTER_ID, "--add-scram",
-                   "SCRAM-SHA-256=[name=alice,password=secret]"])
-    assert refused.returncode == 1 and "no SASL listeners" in refused.stderr and "leave --add-scram out" in refused.stderr, refused
-    assert not node.data.exists()
-
-
 def format_node(node, *arguments):
     path = node.folder / "server.properties"
     path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))

@@ -12,6 +12,7 @@
 #include "metadata/features.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
+#include "server/format/scram_argument.h"
 #include "server/storage.h"
 
 namespace moldau::server {
@@ -101,6 +102,15 @@ Status check_level_without_id(const FormatRequest& request) {
                         " has no record for the cluster's id: give --cluster-id (moldau storage random-uuid "
                         "prints a new id). Or give --release-version moldau-1.0-IV0: the first controller "
                         "then generates the id, and Apache Kafka nodes cannot join");
+}
+
+Status add_scram_credentials(const FormatRequest& request, io::Random& random, RecordBuffer& bootstrap) {
+  const auto level = request.features.find(kMetadataVersionFeature);
+  if (!request.scram.empty() && level != request.features.end() &&
+      find_metadata_version(level->second) < find_metadata_version("3.5-IV2"))
+    return invalid_config("--add-scram needs metadata.version 3.5-IV2 or later");
+  for (const std::string& argument : request.scram) TRY(add_scram_argument(argument, random, bootstrap));
+  return {};
 }
 
 // What this node's own entry among the voters says.
@@ -199,6 +209,7 @@ Result<std::vector<std::string>> format_storage(io::FileSystem& files, io::Rando
   identity.is_formatting = !found.is_without_id;
   if (!cluster_id.empty()) identity.cluster_id = cluster_id;
   TRY_ASSIGN(identity.bootstrap, bootstrap_records(request.features, cluster_id));
+  TRY(add_scram_credentials(request, random, identity.bootstrap));
   if (request.first_voters != FirstVoters::kConfigured) identity.voters.kraft_version = kDynamicKraftVersion;
   if (request.first_voters == FirstVoters::kSelf) {
     identity.metadata_directory_id = random.uuid();

@@ -23,10 +23,11 @@ enum class FirstVoters {
 struct FormatRequest {
   std::string cluster_id;  // empty: the metadata log will say it, or another directory of the node does
   FirstVoters first_voters = FirstVoters::kConfigured;
-  std::vector<VoterNode> named = {};  // their endpoints without the listener's name
-  ChosenLevels features = {};         // of the new cluster, other than this release's
-  std::string release = {};           // --release-version: the name of a level of metadata.version
-  bool ignore_formatted = false;      // leave alone what is formatted for this cluster, instead of refusing
+  std::vector<VoterNode> named = {};    // their endpoints without the listener's name
+  ChosenLevels features = {};           // of the new cluster, other than this release's
+  std::string release = {};             // --release-version: the name of a level of metadata.version
+  bool ignore_formatted = false;        // leave alone what is formatted for this cluster, instead of refusing
+  std::vector<std::string> scram = {};  // the arguments of --add-scram
 };
 
 // Resolves the level of metadata.version, which a new cluster has in any case, and returns its name: what `release` names, or

@@ -57,6 +57,37 @@ TEST_F(FormatStorageTest, S31_S36_the_checkpoint_has_the_id_where_the_level_has_
   EXPECT_EQ(properties("/b").version, 1);
 }
 
+TEST_F(FormatStorageTest, ScramArgumentsBecomeBootstrapRecords) {
+  // The example of RFC 7677, once with its password and once with its salted password.
+  const std::string salt = "salt=W22ZaJ0SNY7soEsUEjb6gQ";
+  ASSERT_TRUE(format(
+      options(false),
+      {.cluster_id = id_,
+       .scram = {
+           "SCRAM-SHA-256=[name=a,password=\"pencil\"," + salt + "==]",
+           " SCRAM-SHA-256=[name=b,saltedpassword=xKSVEDI6tPlSysH6mUQZOeeOp01r6B3fcJbodRPcYV0=," + salt + "]",
+           "SCRAM-SHA-512=[name=a,password=x=y,iterations=8192]"}}));
+  const SecurityImage security = begins_with()->security();
+  ASSERT_EQ(security.scram_credentials.size(), 3U);
+  EXPECT_EQ(*security.scram_credential(kScramSha256, "a"), *security.scram_credential(kScramSha256, "b"));
+  EXPECT_EQ(security.scram_credential(kScramSha512, "a")->iterations, 8192);
+}
+
+TEST_F(FormatStorageTest, ABadScramArgumentIsRefusedWithoutShowingIt) {
+  const std::string good = "SCRAM-SHA-256=[name=a,password=hunter2";
+  for (const std::string& bad : std::vector<std::string>{
+           "", "hunter2", "SCRAM-SHA-256", "SCRAM-SHA-256=[", "SCRAM-SHA-1=[name=a,password=hunter2]", good,
+           good + ",hunter2]", good + ",hunter2=x]", good + ",iterations=4095]",
+           good + ",iterations=hunter2]", good + ",salt=hunter2!]", good + ",name=]",
+           "SCRAM-SHA-256=[name=a,password=]", "SCRAM-SHA-256=[name=a,saltedpassword=hunter22]"}) {
+    const auto done = format(options(false), {.cluster_id = id_, .scram = {bad}});
+    ASSERT_FALSE(done) << bad;
+    EXPECT_FALSE(done.error().message.contains("hunter")) << done.error().message;
+  }
+  EXPECT_FALSE(format(options(false), {.cluster_id = id_, .release = "3.4", .scram = {good + "]"}}));
+  EXPECT_EQ(properties("/a").version, -1);
+}
+
 TEST_F(FormatStorageTest, S37_without_a_level_nothing_is_written) {
   EXPECT_FALSE(format(options(false), {.cluster_id = id_, .release = "5.0"}));
   EXPECT_FALSE(*node_.disk().exists("/a"));
