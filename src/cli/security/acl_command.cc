@@ -1,0 +1,224 @@
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <ostream>
+#include <set>
+
+#include "cli/command_line.h"
+#include "cli/security/acl_selection.h"
+#include "cli/security/option_checks.h"
+#include "cli/security/security_commands.h"
+#include "protocol/messages/create_acls.h"
+#include "protocol/messages/delete_acls.h"
+#include "protocol/messages/describe_acls.h"
+
+namespace moldau::cli {
+namespace {
+
+using AclSet = std::set<StandardAcl>;
+
+struct AclOptions {
+  AclSelection selection;
+  bool dry_run = false, yes = false;
+};
+
+// The command line was valid, so a broker's INVALID_REQUEST must not give the exit code of a wrong use.
+Error acl_error(std::string_view subject, int16_t code, const std::optional<std::string_view>& message) {
+  Error error = answer_error(subject, code, message);
+  if (error.code == ErrorCode::kSecurityDisabled) error.message += " Set authorizer.class.name on all nodes.";
+  if (error.code == ErrorCode::kInvalidRequest) error.code = ErrorCode::kPolicyViolation;
+  return error;
+}
+
+template <class Fields>
+Fields filter_fields(const AclFilter& f) {
+  return {f.resource_type, f.resource_name, f.pattern_type,   f.principal,
+          f.host,          f.operation,     f.permission_type};
+}
+
+template <class Resource, class Entry>
+StandardAcl acl_from(const Resource& resource, const Entry& entry) {
+  return {resource.resource_type,  std::string(resource.resource_name),
+          resource.pattern_type,   std::string(entry.principal),
+          std::string(entry.host), entry.operation,
+          entry.permission_type};
+}
+
+void print_acls(Session& session, const AclSet& acls) {
+  Table table{
+      "acls",
+      {"resource_type", "resource_name", "pattern_type", "principal", "host", "operation", "permission"},
+      {}};
+  for (const StandardAcl& acl : acls)
+    table.rows.push_back({acl_name(AclField::kResourceType, acl.resource_type), acl.resource_name,
+                          acl_name(AclField::kPatternType, acl.pattern_type), acl.principal, acl.host,
+                          acl_name(AclField::kOperation, acl.operation),
+                          acl_name(AclField::kPermissionType, acl.permission_type)});
+  print(session.out, session.format, table);
+}
+
+Result<AclSet> find_acls(Cluster& cluster, const std::vector<AclFilter>& filters) {
+  AclSet found;
+  for (const AclFilter& filter : filters) {
+    TRY_ASSIGN(const auto reply, cluster.ask(filter_fields<protocol::DescribeAclsRequest>(filter)));
+    if (reply->error_code != 0)
+      return std::unexpected(acl_error("cannot list ACLs", reply->error_code, reply->error_message));
+    for (const auto& resource : reply->resources)
+      for (const auto& entry : resource.acls) found.insert(acl_from(resource, entry));
+  }
+  return found;
+}
+
+// So that the next command finds the change on this broker. Gives up silently, as the change itself has succeeded.
+void wait_until_listed(Cluster& cluster, const AclSet& changed, bool exists) {
+  if (changed.empty()) return;
+  const StandardAcl& a = *changed.begin();  // a request's records are published together
+  const AclFilter filter{a.resource_type, a.resource_name, a.pattern_type,   a.principal,
+                         a.host,          a.operation,     a.permission_type};
+  for (Retry retry(cluster, cluster.short_timeout());;) {
+    const auto found = find_acls(cluster, {filter});
+    if (!found || found->empty() != exists || !retry.again(ErrorCode::kUnknownTopicOrPartition)) return;
+  }
+}
+
+Status run_acl_list(Session& session, const AclSelection& selection) {
+  TRY_ASSIGN(const auto filters, filters_to_list(selection));
+  TRY_ASSIGN(const AclSet acls, find_acls(session.cluster, filters));
+  print_acls(session, acls);
+  return {};
+}
+
+Status run_acl_add(Session& session, const AclOptions& options) {
+  TRY_ASSIGN(const auto acls, acls_to_add(options.selection));
+  if (options.dry_run) {
+    print_acls(session, AclSet(acls.begin(), acls.end()));
+    session.note_dry_run();
+    return {};
+  }
+  protocol::CreateAclsRequest request;
+  for (const StandardAcl& a : acls)
+    request.creations.push_back({a.resource_type, a.resource_name, a.pattern_type, a.principal, a.host,
+                                 a.operation, a.permission_type});
+  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
+  if (reply->results.size() != acls.size())
+    return fail(ErrorCode::kUnknownServerError, "the CreateAcls response lacks results");
+  AclSet added;
+  for (size_t i = 0; i < acls.size(); ++i) {
+    const auto& result = reply->results[i];
+    if (result.error_code == 0)
+      added.insert(acls[i]);
+    else
+      session.failed(acl_error(acl_text(acls[i]), result.error_code, result.error_message));
+  }
+  wait_until_listed(session.cluster, added, true);
+  if (!added.empty() || session.format == Format::kJson) print_acls(session, added);
+  return {};
+}
+
+Result<AclSet> delete_acls(Session& session, const std::vector<AclFilter>& filters) {
+  protocol::DeleteAclsRequest request;
+  for (const AclFilter& filter : filters)
+    request.filters.push_back(filter_fields<protocol::DeleteAclsRequest::DeleteAclsFilter>(filter));
+  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
+  AclSet removed;
+  std::set<int16_t> reported;  // an error of the whole request is repeated for each filter
+  for (const auto& result : reply->filter_results) {
+    if (result.error_code != 0 && reported.insert(result.error_code).second)
+      session.failed(acl_error("cannot remove ACLs", result.error_code, result.error_message));
+    for (const auto& match : result.matching_acls) {
+      if (match.error_code == 0)
+        removed.insert(acl_from(match, match));
+      else
+        session.failed(acl_error(acl_text(acl_from(match, match)), match.error_code, match.error_message));
+    }
+  }
+  wait_until_listed(session.cluster, removed, false);
+  return removed;
+}
+
+Status run_acl_remove(Session& session, const AclOptions& options) {
+  TRY_ASSIGN(const auto filters, filters_to_remove(options.selection));
+  if (!options.dry_run && !options.yes && session.interactive) {
+    TRY_ASSIGN(const AclSet matching, find_acls(session.cluster, filters));
+    for (const StandardAcl& acl : matching) session.warn(acl_text(acl));
+    if (!matching.empty() && !session.confirm("Remove these ACLs?"))
+      return fail(ErrorCode::kPolicyViolation, "cancelled; no ACL was removed");
+  }
+  TRY_ASSIGN(const AclSet removed,
+             options.dry_run ? find_acls(session.cluster, filters) : delete_acls(session, filters));
+  if (!removed.empty() || session.format == Format::kJson) print_acls(session, removed);
+  if (removed.empty() && session.exit_code == kDone)
+    session.warn(
+        "no ACL matches. The pattern type, host and operation must match too; `moldau acl list` shows them");
+  if (options.dry_run) session.note_dry_run();
+  return {};
+}
+
+void add_names_option(CLI::App& app, const std::string& name, AclSelection::Names& values,
+                      const std::string& description) {
+  app.add_option(name, values, description + "; may be repeated")
+      ->allow_extra_args(false)
+      ->check(refuse_empty_value);
+}
+
+void add_resource_options(CLI::App& app, AclSelection& s, const std::vector<std::string>& pattern_types) {
+  add_names_option(app, "--topic", s.topics, "a topic, or '*'");
+  add_names_option(app, "--group", s.groups, "a group, or '*'");
+  app.add_flag("--cluster", s.cluster, "the cluster");
+  add_names_option(app, "--transactional-id", s.transactional_ids, "a transactional id, or '*'");
+  add_names_option(app, "--delegation-token", s.delegation_tokens, "a token id, or '*'");
+  add_names_option(app, "--user-principal", s.user_principals, "the owner of tokens, as in User:alice");
+  app.add_option("--resource-pattern-type", s.pattern_type, "how the names of resources are compared")
+      ->check(CLI::IsMember(pattern_types, CLI::ignore_case))
+      ->capture_default_str();
+}
+
+void add_entry_options(CLI::App& app, AclOptions& options) {
+  AclSelection& s = options.selection;
+  add_names_option(app, "--allow-principal", s.allow_principals, "as in User:alice, or 'User:*'");
+  add_names_option(app, "--deny-principal", s.deny_principals, "as in User:alice, or 'User:*'");
+  add_names_option(app, "--allow-host", s.allow_hosts,
+                   "an address or CIDR block of the allowed principals (default '*')");
+  add_names_option(app, "--deny-host", s.deny_hosts,
+                   "an address or CIDR block of the denied principals (default '*')");
+  add_names_option(app, "--operation", s.operations, "such as read, write or describe-configs (default all)");
+  app.add_flag("--producer", s.producer,
+               "write, describe and create the topics; write and describe the transactional ids");
+  app.add_flag("--consumer", s.consumer, "read and describe the topics; read the groups");
+  app.add_flag("--idempotent", s.idempotent,
+               "with --producer: idempotent-write on the cluster, for brokers before Kafka 2.8");
+  app.add_flag("--dry-run", options.dry_run, "show the ACLs and change nothing");
+}
+
+void add_acl_actions(CommandLine& line) {
+  const std::vector<std::string> filter_types{"literal", "prefixed", "match", "any"};
+  auto listed = std::make_shared<AclSelection>();
+  listed->pattern_type = "any";
+  CLI::App& list = line.add("list", "list all ACLs, or those of some resources or principals",
+                            [listed](Session& s) { return run_acl_list(s, *listed); });
+  add_resource_options(list, *listed, filter_types);
+  add_names_option(list, "--principal", listed->principals, "as in User:alice");
+
+  auto added = std::make_shared<AclOptions>();
+  CLI::App& add = line.add("add", "allow or deny operations on resources",
+                           [added](Session& s) { return run_acl_add(s, *added); });
+  add_resource_options(add, added->selection, {"literal", "prefixed"});
+  add_entry_options(add, *added);
+
+  auto removed = std::make_shared<AclOptions>();
+  CLI::App& remove =
+      line.add("remove", "remove what the same options add; without a principal, all ACLs of the resources",
+               [removed](Session& s) { return run_acl_remove(s, *removed); });
+  add_resource_options(remove, removed->selection, filter_types);
+  add_entry_options(remove, *removed);
+  remove.add_flag("-y,--yes", removed->yes, "do not ask at a terminal");
+}
+
+}  // namespace
+
+ClientCommand acl_command() {
+  return {"acl", "list, add and remove ACLs", add_acl_actions};
+}
+
+}  // namespace moldau::cli
