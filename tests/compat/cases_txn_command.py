@@ -131,6 +131,7 @@ def check_abort(scene):
         txn(cluster, f"{abort} {wrong}", 2)
     assert "no open transaction starts at offset 2" in txn(cluster, f"{abort} -p 0 --start-offset 2", 1)[1]
     assert "not hanging: transactional id billing" in txn(cluster, f"{abort} -p 0 --start-offset 0 --dry-run")[1]
+    assert "was not aborted" in txn(cluster, f"{abort} -p 0 --start-offset 0", 1)[1]
     planned, errors = txn(cluster, f"{abort} -p 0 --start-offset 1 --dry-run")
     assert errors == "moldau txn abort: dry run: nothing was changed\n" and len(hanging(cluster)) == 2
 

@@ -169,8 +169,9 @@ Status run_abort(Session& session, const AbortOptions& options) {
   TRY_ASSIGN(const OpenTransaction open, transaction_to_abort(session.cluster, options.given));
   if (const std::string risk = options.yes ? "" : abort_risk(session.cluster, open); !risk.empty()) {
     session.warn(risk);
-    if (session.interactive && !options.dry_run && !session.confirm("Abort it anyway?"))
-      return fail(ErrorCode::kInvalidTxnState, "the transaction was not aborted");
+    if (!options.dry_run && !(session.interactive && session.confirm("Abort it anyway?")))
+      return fail(ErrorCode::kInvalidTxnState,
+                  "the transaction was not aborted; --yes aborts it without the check");
   }
   if (!options.dry_run) TRY(write_abort_marker(session.cluster, open));
   Table table{"aborted",
