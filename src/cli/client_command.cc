@@ -134,7 +134,8 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
                   .read_file = with.read_file,
                   .terminal = with.terminal,
                   .interactive = with.interactive,
-                  .catch_stop_signals = with.catch_stop_signals};
+                  .catch_stop_signals = with.catch_stop_signals,
+                  .command_config = addresses->command_config};
   if (auto done = chosen->run(session); !done) {
     session.failed(done.error());
     if (done.error().code == ErrorCode::kInvalidRequest) return kWrongUse;

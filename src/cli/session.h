@@ -26,6 +26,7 @@ struct Session {
   bool terminal = false;
   bool interactive = false;  // a person can answer a question
   std::function<std::function<bool()>()> catch_stop_signals;
+  std::string command_config;  // the path of the client properties; empty: none
 
   int exit_code = kDone;
   // One thing of several failed: a line on standard error; the others go on.

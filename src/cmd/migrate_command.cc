@@ -1,5 +1,6 @@
 #include "cmd/migrate_command.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "cli/migrate/migrate_actions.h"
@@ -22,7 +23,14 @@ cli::ConfigProblems problems_of(const server::CheckedOptions& checked) {
 }
 
 cli::ConfigProblems check_running_settings(config::Properties settings) {
-  return problems_of(server::check_node_options(std::move(settings)));
+  const server::CheckedOptions checked = server::check_described_options(std::move(settings));
+  cli::ConfigProblems problems = problems_of(checked);
+  for (const auto& [key, value] : checked.options.given) {
+    const bool is_sasl_class = key.contains("sasl.") && key.ends_with(".class") && !value.empty();
+    if (is_sasl_class && !value.starts_with("org.apache.kafka."))
+      problems.errors.push_back(fmt::format("{}={}: Moldau cannot load Java classes.", key, value));
+  }
+  return problems;
 }
 
 cli::NodeFacts read_node_facts(const std::string& file) {

@@ -13,5 +13,7 @@ struct CheckedOptions {
 };
 
 CheckedOptions check_node_options(config::Properties given);
+// For the settings that a running broker describes. They lack its passwords and JAAS lines, so TLS and SASL are not checked.
+CheckedOptions check_described_options(config::Properties described);
 
 }  // namespace moldau::server

@@ -421,7 +421,7 @@ class OptionsChecker {
     for (auto& [key, value] : out_.options.given) value = std::string(config::trim(value));
   }
 
-  CheckedOptions check() && {
+  CheckedOptions check(bool has_secrets = true) && {
     const bool is_kraft = run(refuse_zookeeper_mode);
     check_values();
     bool has_listeners = false;
@@ -435,7 +435,7 @@ class OptionsChecker {
       }
     }
     if (run(read_admin_listener)) run(check_admin_port);
-    if (has_listeners) run(check_security_options);
+    if (has_listeners && has_secrets) run(check_security_options);
     run(read_directories, {"log.dirs", "log.dir"});
     warn_of_rare_heartbeats(out_.options);
     warn_of_default_replication_factor(out_.options);
@@ -522,6 +522,10 @@ config::Properties default_properties(config::Properties given) {
   given.try_emplace("controller.quorum.voters",
                     std::string(config::trim(given.find("node.id")->second)) + "@" + address);
   return given;
+}
+
+CheckedOptions check_described_options(config::Properties described) {
+  return OptionsChecker(std::move(described)).check(false);
 }
 
 CheckedOptions check_node_options(config::Properties given) {

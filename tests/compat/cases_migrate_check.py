@@ -4,6 +4,7 @@ import pathlib
 import shlex
 
 import rdkafka
+from harness.acls import AUTHORIZER
 from harness.broker import CLUSTER_ID, MOLDAU
 from harness.cases import case
 from harness.client import call
@@ -63,7 +64,7 @@ def run_suggested_commands(report):
 
 
 def set_quota(node):
-    entry = {"entity": [{"entity_type": "client-id", "entity_name": "loud\x1b[0m"}], "ops": [{"key": "producer_byte_rate", "value": 1e6}]}
+    entry = {"entity": [{"entity_type": "client-id", "entity_name": "loud"}], "ops": [{"key": "producer_byte_rate", "value": 1e6}]}
     assert call(node.port, "AlterClientQuotas", 1, {"entries": [entry]})["entries"][0]["error_code"] == 0
 
 
@@ -71,14 +72,13 @@ def set_quota(node):
 def migrate_check_reads_the_cluster_and_the_file(context):
     node = context.new_broker({"num.io.threads": "3"}, kind="moldau").start()
     set_quota(node)
-    wait_until(lambda: "quotas" in checks(migrate_check(node)["warnings"]), 30, "the quota")
     report = migrate_check(node)
-    assert report["ready"] and checks(report["warnings"]) == {"configuration", "quotas"}, report
+    assert report["ready"] and checks(report["warnings"]) == {"configuration"}, report
     assert "server.properties, broker 1: num.io.threads=3 has no effect" in messages(report["warnings"])
 
     command = [MOLDAU, "migrate", "check", "-b", node.bootstrap]
     done = run(command, check=True)
-    assert "warning: broker 1: num.io.threads=3" in done.stdout and r"client-id=loud\x1b[0m" in done.stdout, done
+    assert "warning: broker 1: num.io.threads=3" in done.stdout, done
     assert "--config FILE" in done.stderr, done
 
     other = context.folder / "other.properties"
@@ -99,9 +99,7 @@ def settings_that_moldau_refuses(context):
     plugin = context.folder / "plugin"
     plugin.mkdir(parents=True)
     run(["javac", "-proc:none", "-cp", f"{kafka.fetch()}/*", "-d", plugin, NO_REMOTE_STORAGE], check=True)
-    return {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            "super.users": "User:ANONYMOUS",
-            "remote.log.storage.system.enable": "true",
+    return {"remote.log.storage.system.enable": "true",
             "remote.log.storage.manager.class.name": "NoRemoteStorage",
             "remote.log.storage.manager.class.path": str(plugin),
             "remote.log.metadata.manager.listener.name": "PLAINTEXT",
@@ -140,7 +138,8 @@ def heartbeat_of_both_groups(node, epoch):
 @case(full=True, within=420)
 def migrate_check_leads_a_kafka_node_to_moldau(context):
     refused = settings_that_moldau_refuses(context)
-    node = context.new_broker({**refused, "offsets.topic.num.partitions": "1", "share.coordinator.state.topic.num.partitions": "1"}, kind="kafka")
+    node = context.new_broker({**refused, **AUTHORIZER, "super.users": "User:ANONYMOUS",
+                               "offsets.topic.num.partitions": "1", "share.coordinator.state.topic.num.partitions": "1"}, kind="kafka")
     format_at_default_levels(node)
     node.start()
     rdkafka.create(node, "orders")
@@ -151,30 +150,22 @@ def migrate_check_leads_a_kafka_node_to_moldau(context):
     assert call(node.port, "IncrementalAlterConfigs", 1, {"resources": [subscription]})["responses"][0]["error_code"] == 0
     heartbeat_of_both_groups(node, 0)
 
-    in_cluster = {"share_groups", "streams_groups", "tiered_topics", "acls", "scram_users", "features", "configuration"}
-    report = wait_for_blockers(node, in_cluster | {"metadata_log"})
+    in_cluster = {"share_groups", "streams_groups", "tiered_topics", "features", "configuration"}
+    report = wait_for_blockers(node, in_cluster)
     without_file = migrate_check(node, with_file=False)
     assert checks(without_file["blockers"]) == in_cluster
     settings = [finding["message"].partition("=")[0] for finding in without_file["blockers"] if finding["check"] == "configuration"]
-    assert settings == ["broker 1: authorizer.class.name", "broker 1: remote.log.storage.system.enable"]
+    assert settings == ["broker 1: remote.log.storage.system.enable"]
 
     heartbeat_of_both_groups(node, -1)
     run_suggested_commands(report)
-    report = wait_for_blockers(node, {"configuration", "metadata_log"})
-    assert checks(report["warnings"]) == {"configuration", "share_groups", "streams_groups", "quotas", "client_telemetry"}
+    report = wait_for_blockers(node, {"configuration"})
+    assert checks(report["warnings"]) == {"configuration", "share_groups", "streams_groups", "client_telemetry"}
     node.stop()
 
-    # The deleted ACLs are still in the metadata log, and Moldau does refuse them.
     for key in refused:
         del node.properties[key]
-    moldau = replacement_for(context, node, "moldau")
-    moldau.launch()
-    assert moldau.process.wait(60) == 1 and "ACCESS_CONTROL_ENTRY_RECORD" in moldau.log_tail()
-
-    node.properties["metadata.log.max.snapshot.interval.ms"] = "1000"
-    node.start()
-    wait_for_blockers(node, set())
-    node.stop()
-    moldau.start()
+    moldau = replacement_for(context, node, "moldau").start()
+    assert len(call(moldau.port, "DescribeUserScramCredentials", 0, {"users": None})["results"]) == 1
     assert migrate_check(moldau)["ready"]
     moldau.stop()

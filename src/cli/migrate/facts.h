@@ -17,17 +17,6 @@ struct BrokerFacts {
   int32_t id = -1;
   ConfigProblems config;                  // of the settings that it runs with
   std::vector<std::string> dynamic_keys;  // set for this broker while it runs
-  bool has_token_secret = false;          // it can issue delegation tokens
-};
-
-struct AclResource {
-  int8_t type = 0, pattern_type = 0;  // as in DescribeAcls
-  std::string name;
-};
-
-struct ScramUser {
-  std::string name;
-  std::vector<int8_t> mechanisms;  // as in DescribeUserScramCredentials
 };
 
 struct GroupFacts {
@@ -44,15 +33,12 @@ struct NodeFacts {
 };
 
 struct MigrationFacts {
-  std::string bootstrap_server;  // for the suggested commands
+  std::string bootstrap_server, command_config;  // for the suggested commands
   bool uses_zookeeper = false;
   std::map<std::string, int16_t, std::less<>> features;  // finalized levels
   std::vector<BrokerFacts> brokers;
-  std::vector<AclResource> acl_resources;
-  std::vector<ScramUser> scram_users;
   std::vector<std::string> tiered_topics;
   std::vector<GroupFacts> groups;
-  std::vector<std::string> quota_entities;  // as in user=alice
   std::vector<std::string> telemetry_subscriptions;
   std::vector<std::string> unread;  // one message for each lookup that failed
   std::optional<NodeFacts> node;

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "config/keys.h"
+#include "config/resolution.h"
 #include "config/value.h"
 #include "metadata/driver/suggested_command.h"
 #include "metadata/features.h"
@@ -26,18 +27,6 @@ std::string some_of(const std::vector<std::string>& names) {
 int16_t max_supported_level(std::string_view feature) {
   const auto found = std::ranges::find(supported_features(), feature, &SupportedFeature::name);
   return found == supported_features().end() ? int16_t{0} : found->max_level;
-}
-
-// The options of kafka-acls.sh that select the resource; empty for a type that Kafka 4.4 lacks.
-std::string acl_selector(const AclResource& resource) {
-  constexpr int8_t kFirstType = 2, kCluster = 4, kPrefixed = 4;
-  constexpr std::string_view kOptions[] = {
-      "--topic", "--group", "--cluster", "--transactional-id", "--delegation-token", "--user-principal"};
-  if (resource.type < kFirstType || resource.type - kFirstType >= std::ssize(kOptions)) return {};
-  std::string selector(kOptions[resource.type - kFirstType]);
-  if (resource.type == kCluster) return selector;
-  selector += " " + shell_word(resource.name);
-  return resource.pattern_type == kPrefixed ? selector + " --resource-pattern-type prefixed" : selector;
 }
 
 struct GroupKind {
@@ -60,21 +49,15 @@ class Judge {
       return std::move(found_);
     }
     for (const std::string& why : facts_.unread) block("incomplete", "Could not read " + why);
-    // Applications and security come before the features and settings that they depend on.
+    // Applications come before the features and settings that they depend on.
     for (const GroupKind& kind : kGroupKinds) check_groups(kind);
     check_tiered_topics();
-    check_acls();
-    check_scram_users();
     check_metadata_version();
     check_features();
     check_configurations(&ConfigProblems::errors, found_.blockers);
     check_configurations(&ConfigProblems::warnings, found_.warnings);
     for (const BrokerFacts& broker : facts_.brokers) check_dynamic_keys(broker);
     check_metadata_log();
-    check_delegation_tokens();
-    if (!facts_.quota_entities.empty())
-      warn("quotas", fmt::format("Moldau keeps client quotas, but does not enforce them: {}.",
-                                 some_of(facts_.quota_entities)));
     if (!facts_.telemetry_subscriptions.empty())
       warn("client_telemetry", fmt::format("Moldau collects no client telemetry for these subscriptions: {}.",
                                            some_of(facts_.telemetry_subscriptions)));
@@ -89,7 +72,9 @@ class Judge {
     found_.warnings.push_back({std::move(check), std::move(message), {}});
   }
   std::string command(std::string_view program, std::string_view arguments) const {
-    return fmt::format("{} --bootstrap-server {} {}", program, shell_word(facts_.bootstrap_server),
+    const std::string config =
+        facts_.command_config.empty() ? "" : " --command-config " + shell_word(facts_.command_config);
+    return fmt::format("{} --bootstrap-server {}{} {}", program, shell_word(facts_.bootstrap_server), config,
                        arguments);
   }
 
@@ -153,44 +138,6 @@ class Judge {
         std::move(commands));
   }
 
-  void check_acls() {
-    if (facts_.acl_resources.empty()) return;
-    std::vector<std::string> names, commands;
-    for (const AclResource& resource : facts_.acl_resources) {
-      names.push_back(resource.name);
-      if (const std::string selector = acl_selector(resource); !selector.empty())
-        commands.push_back(command("kafka-acls.sh", "--remove --force " + selector));
-    }
-    // Removing ACLs needs a permission on the cluster, so those ACLs go last.
-    std::ranges::stable_partition(commands, [](const std::string& c) { return !c.ends_with(" --cluster"); });
-    block("acls",
-          fmt::format(
-              "Moldau has no access control, and does not start with ACLs. These resources have some: {}. "
-              "Set allow.everyone.if.no.acl.found=true on all nodes before you remove them, or Kafka "
-              "denies access. Afterwards, every client may do everything.",
-              some_of(names)),
-          std::move(commands));
-  }
-
-  void check_scram_users() {
-    if (facts_.scram_users.empty()) return;
-    std::vector<std::string> names, commands;
-    for (const ScramUser& user : facts_.scram_users) {
-      names.push_back(user.name);
-      for (const int8_t mechanism : user.mechanisms)
-        commands.push_back(
-            command("kafka-configs.sh",
-                    fmt::format("--alter --entity-type users --entity-name {} --delete-config SCRAM-SHA-{}",
-                                shell_word(user.name), mechanism == 1 ? 256 : 512)));
-    }
-    block("scram_users",
-          fmt::format(
-              "Moldau has no SASL, and does not start with SCRAM credentials. These users have some: {}. "
-              "Move their clients to a PLAINTEXT listener before you delete them.",
-              some_of(names)),
-          std::move(commands));
-  }
-
   // Nodes usually share most settings, so each message appears once, with all its sources.
   void check_configurations(std::vector<std::string> ConfigProblems::*kind, std::vector<Finding>& into) {
     std::map<std::string, std::vector<std::string>> sources;
@@ -206,14 +153,15 @@ class Judge {
 
   void check_dynamic_keys(const BrokerFacts& broker) {
     for (const std::string& name : broker.dynamic_keys) {
-      const config::Key* key = config::find(config::broker_keys(), name);
+      const config::Key* key = config::find_broker_key(name);
       if (!key || key->effect != config::Effect::kAtStart) continue;
       block("dynamic_configuration",
             fmt::format(
                 "Broker {} has a dynamic value of {}, but Moldau reads that key only from the file. Put "
                 "the value into the file and restart the broker, then delete the dynamic one.",
                 broker.id, name),
-            {command("moldau config alter", fmt::format("broker {} --delete {}", broker.id, name))});
+            {command("moldau config alter",
+                     fmt::format("broker {} --delete {}", broker.id, shell_word(name)))});
     }
   }
 
@@ -221,28 +169,14 @@ class Judge {
     if (!facts_.node || facts_.node->metadata_log_dir.empty()) return;
     const NodeFacts& node = *facts_.node;
     if (!node.unsupported_record.empty()) {
-      block(
-          "metadata_log",
-          fmt::format("Moldau cannot replay the metadata in {} ({}). Deleted ACLs, SCRAM credentials and "
-                      "delegation tokens count until the node's next snapshot. Wait for that "
-                      "(metadata.log.max.snapshot.interval.ms, by default an hour), or restart Kafka with a "
-                      "lower value.",
-                      node.metadata_log_dir, node.unsupported_record));
+      block("metadata_log", fmt::format("Moldau cannot replay the metadata in {}: {}", node.metadata_log_dir,
+                                        node.unsupported_record));
     } else if (!node.has_metadata_log) {
       warn("metadata_log",
            fmt::format("{} has no readable metadata log, so none was checked. Run this command "
                        "on the node's machine, as Kafka's user.",
                        node.metadata_log_dir));
     }
-  }
-
-  void check_delegation_tokens() {
-    if (std::ranges::none_of(facts_.brokers, &BrokerFacts::has_token_secret)) return;
-    warn("delegation_tokens",
-         "The brokers can issue delegation tokens, and Moldau does not start if any exists. Kafka lists them "
-         "only "
-         "on a secure listener (kafka-delegation-tokens.sh --describe); --config finds them in the metadata "
-         "log.");
   }
 
   const MigrationFacts& facts_;

@@ -61,14 +61,21 @@ TEST(MigrationFindingsTest, MetadataVersionMovesToTheNearestSupportedLevel) {
   EXPECT_TRUE(only_blocker(facts).commands.at(0).starts_with("moldau features downgrade"));
 }
 
+TEST(MigrationFindingsTest, CommandsConnectAsTheCheckDid) {
+  MigrationFacts facts = ready_cluster();
+  facts.command_config = "my admin.properties";
+  facts.features["future.version"] = 1;
+  EXPECT_TRUE(only_blocker(facts).commands.at(0).contains(" --command-config 'my admin.properties' "));
+}
+
 TEST(MigrationFindingsTest, ZooKeeperModeHidesItsConsequences) {
   EXPECT_EQ(only_blocker({.uses_zookeeper = true}).check, "zookeeper");
 }
 
 TEST(MigrationFindingsTest, AFailedLookupBlocks) {
   MigrationFacts facts = ready_cluster();
-  facts.unread = {"the ACLs: CLUSTER_AUTHORIZATION_FAILED"};
-  EXPECT_EQ(only_blocker(facts).message, "Could not read the ACLs: CLUSTER_AUTHORIZATION_FAILED");
+  facts.unread = {"the groups: CLUSTER_AUTHORIZATION_FAILED"};
+  EXPECT_EQ(only_blocker(facts).message, "Could not read the groups: CLUSTER_AUTHORIZATION_FAILED");
 }
 
 TEST(MigrationFindingsTest, GroupsOfMissingTypesBlockOnlyWithMembers) {
@@ -80,15 +87,6 @@ TEST(MigrationFindingsTest, GroupsOfMissingTypesBlockOnlyWithMembers) {
   const Findings found = judge_migration(facts);
   EXPECT_EQ(checks_of(found.blockers), Texts{"streams_groups"});
   EXPECT_EQ(checks_of(found.warnings), Texts{"share_groups"});
-}
-
-TEST(MigrationFindingsTest, AclCommandsQuoteNamesAndRemoveTheClustersLast) {
-  MigrationFacts facts = ready_cluster();
-  facts.acl_resources = {{4, 3, "kafka-cluster"}, {2, 3, "*"}, {3, 4, "it's"}, {99, 3, "unknown type"}};
-  const std::string remove = "kafka-acls.sh --bootstrap-server a:9092 --remove --force ";
-  EXPECT_EQ(only_blocker(facts).commands,
-            (Texts{remove + "--topic '*'", remove + R"(--group 'it'\''s' --resource-pattern-type prefixed)",
-                   remove + "--cluster"}));
 }
 
 TEST(MigrationFindingsTest, AMessageNamesTenItemsAndTheCommandsCoverAll) {
@@ -115,14 +113,12 @@ TEST(MigrationFindingsTest, ADynamicValueBlocksIfMoldauReadsTheKeyOnlyAtStartup)
 
 TEST(MigrationFindingsTest, WarningsDoNotBlock) {
   MigrationFacts facts = ready_cluster();
-  facts.brokers = {{.id = 1, .config = {{}, {"no effect"}}, .has_token_secret = true}};
+  facts.brokers = {{.id = 1, .config = {{}, {"no effect"}}}};
   facts.node = NodeFacts{.file = "server.properties", .metadata_log_dir = "/elsewhere"};
-  facts.quota_entities = {"user=alice"};
   facts.telemetry_subscriptions = {"all"};
   const Findings found = judge_migration(facts);
   EXPECT_TRUE(found.blockers.empty());
-  EXPECT_EQ(checks_of(found.warnings),
-            (Texts{"configuration", "metadata_log", "delegation_tokens", "quotas", "client_telemetry"}));
+  EXPECT_EQ(checks_of(found.warnings), (Texts{"configuration", "metadata_log", "client_telemetry"}));
 }
 
 }  // namespace

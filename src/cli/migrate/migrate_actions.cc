@@ -33,6 +33,7 @@ void print_findings(std::ostream& out, std::string_view label, const std::vector
 
 Status run_migrate_check(Session& session, const StartChecks& checks, const std::string& file) {
   TRY_ASSIGN(MigrationFacts facts, read_migration_facts(session.cluster, checks.check_settings));
+  facts.command_config = session.command_config;
   if (!file.empty()) facts.node = checks.read_node(file);
   const Findings found = judge_migration(facts);
   const size_t blockers = found.blockers.size();

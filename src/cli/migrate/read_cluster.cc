@@ -1,7 +1,6 @@
 #include "cli/migrate/read_cluster.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>
@@ -11,20 +10,12 @@
 #include "cli/client/topics.h"
 #include "config/keys.h"
 #include "config/value.h"
-#include "protocol/messages/describe_acls.h"
-#include "protocol/messages/describe_client_quotas.h"
-#include "protocol/messages/describe_user_scram_credentials.h"
 #include "protocol/messages/list_config_resources.h"
 
 namespace moldau::cli {
 namespace {
 
 constexpr size_t kMaxTopicsPerRequest = 500;
-
-Status status_of(std::string_view api, int16_t code, const std::optional<std::string_view>& message = {}) {
-  if (code == 0) return {};
-  return std::unexpected(answer_error(api, code, message));
-}
 
 class FactReader {
  public:
@@ -46,12 +37,7 @@ class FactReader {
     note("the brokers' configurations", read_brokers());
     note("the topics' configurations", read_tiered_topics());
     note("the groups", read_groups());
-    // A cluster that lacks one of these APIs cannot have what it describes.
-    using protocol::ApiKey;
-    if (apis_.contains(ApiKey::kDescribeAcls)) note("the ACLs", read_acls());
-    if (apis_.contains(ApiKey::kDescribeUserScramCredentials)) note("the SCRAM users", read_scram_users());
-    if (apis_.contains(ApiKey::kDescribeClientQuotas)) note("the client quotas", read_quotas());
-    if (apis_.contains(ApiKey::kListConfigResources))
+    if (apis_.contains(protocol::ApiKey::kListConfigResources))  // without it, there are none
       note("the telemetry subscriptions", read_subscriptions());
     return std::move(facts_);
   }
@@ -83,12 +69,11 @@ class FactReader {
     config::Properties settings;
     for (const ConfigEntry& entry : entries) {
       // A broker's dynamic value hides the one in its file. Throttle rates are no keys of a file.
-      const bool dynamic =
-          entry.source == config::Source::kDynamicBroker && config::find(config::broker_keys(), entry.name);
+      const bool is_file_key =
+          config::find(config::broker_keys(), entry.name) || entry.name.starts_with("listener.name.");
+      const bool dynamic = entry.source == config::Source::kDynamicBroker && is_file_key;
       if (!dynamic && entry.source != config::Source::kStaticBroker) continue;
       if (dynamic) broker.dynamic_keys.push_back(entry.name);
-      if (entry.name.starts_with("delegation.token.") && entry.name.ends_with(".key"))
-        broker.has_token_secret = true;
       if (entry.value) settings[entry.name] = *entry.value;
     }
     // During a migration to KRaft, the bootstrap server may have moved already.
@@ -133,44 +118,6 @@ class FactReader {
     }
   }
 
-  Status read_acls() {
-    constexpr int8_t kAny = 1;
-    TRY_ASSIGN(const auto reply, cluster_.ask(protocol::DescribeAclsRequest{
-                                     kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny}));
-    if (static_cast<ErrorCode>(reply->error_code) == ErrorCode::kSecurityDisabled) return {};
-    for (const auto& resource : reply->resources)
-      facts_.acl_resources.push_back(
-          {resource.resource_type, resource.pattern_type, std::string(resource.resource_name)});
-    std::ranges::sort(facts_.acl_resources, {}, &AclResource::name);
-    return status_of("DescribeAcls", reply->error_code, reply->error_message);
-  }
-
-  Status read_scram_users() {
-    TRY_ASSIGN(const auto reply, cluster_.ask(protocol::DescribeUserScramCredentialsRequest{std::nullopt}));
-    for (const auto& result : reply->results) {
-      ScramUser user{std::string(result.user), {}};
-      for (const auto& credential : result.credential_infos) user.mechanisms.push_back(credential.mechanism);
-      if (!user.mechanisms.empty()) facts_.scram_users.push_back(std::move(user));
-    }
-    std::ranges::sort(facts_.scram_users, {}, &ScramUser::name);
-    return status_of("DescribeUserScramCredentials", reply->error_code, reply->error_message);
-  }
-
-  Status read_quotas() {
-    TRY_ASSIGN(const auto reply, cluster_.ask(protocol::DescribeClientQuotasRequest{}));
-    TRY(status_of("DescribeClientQuotas", reply->error_code, reply->error_message));
-    if (!reply->entries) return {};
-    for (const auto& entry : *reply->entries) {
-      std::vector<std::string> parts;
-      parts.reserve(entry.entity.size());
-      for (const auto& part : entry.entity)
-        parts.push_back(fmt::format("{}={}", part.entity_type, part.entity_name.value_or("<default>")));
-      facts_.quota_entities.push_back(fmt::format("{}", fmt::join(parts, " ")));
-    }
-    std::ranges::sort(facts_.quota_entities);
-    return {};
-  }
-
   Status read_subscriptions() {
     protocol::ListConfigResourcesRequest request;  // version 0 has no filter, and lists only subscriptions
     request.resource_types = {static_cast<int8_t>(ConfigKind::kClientMetrics)};
@@ -178,7 +125,9 @@ class FactReader {
     for (const auto& resource : reply->config_resources)
       facts_.telemetry_subscriptions.emplace_back(resource.resource_name);
     std::ranges::sort(facts_.telemetry_subscriptions);
-    return status_of("ListConfigResources", reply->error_code);
+    if (reply->error_code != 0)
+      return std::unexpected(answer_error("ListConfigResources", reply->error_code));
+    return {};
   }
 
   Cluster& cluster_;
