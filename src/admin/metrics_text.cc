@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "admin/quorum_metrics.h"
+#include "admin/quota_metrics.h"
 #include "admin/raft_metrics.h"
 #include "admin/request_times.h"
 #include "admin/topic_metrics.h"
@@ -208,6 +209,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
     write_topics(out, sample);
     write_quorum_acks(out, sample);
     write_transactions(out, sample);
+    write_quotas(out, sample.throttles);
   }
   return out.take();
 }

@@ -13,6 +13,7 @@
 #include "metrics/election_counts.h"
 #include "metrics/raft_sample.h"
 #include "metrics/request_metrics.h"
+#include "metrics/throttle_counts.h"
 #include "metrics/traffic.h"
 #include "metrics/transaction_counts.h"
 
@@ -73,6 +74,7 @@ struct NodeSample {
   std::vector<LaneSample> lanes;
   std::vector<StallSample> stalls;
   bool without_lanes = false;  // one is stalled; sums over the others would look like counter resets
+  metrics::ThrottleSample throttles;
   ProcessSample process;
   std::optional<double> idle;  // share of one core a lane that was not used since the sample before
 };

@@ -24,11 +24,25 @@ std::optional<protocol::AnyMessage> Call::decode_any() {
   return message;
 }
 
+void Call::throttle(int32_t time_ms) {
+  if (time_ms <= throttle_time_ms_) return;
+  throttle_time_ms_ = time_ms;
+  responder_.mute(from_ms(time_ms));
+}
+
+void Call::reply(protocol::AnyMessage& response) {
+  if (const auto* time_ms =
+          protocol::top_level_field<int32_t>(response.info(), response.get(), "throttleTimeMs"))
+    throttle(*time_ms);
+  respond(response.info(), response.get(), version_, {});
+}
+
 void Call::respond(const protocol::MessageInfo& info, void* message, int16_t version,
                    std::vector<io::FileRange> ranges) {
   if (throttle_time_ms_ > 0) {
     if (auto* time_ms = protocol::top_level_field<int32_t>(info, message, "throttleTimeMs"))
       *time_ms = std::max(*time_ms, throttle_time_ms_);
+    responder_.mute(from_ms(throttle_time_ms_));
   }
   protocol::Encoder out(256);
   out.i32(0);  // the length, which net fills in
@@ -53,12 +67,14 @@ void Call::respond(const protocol::MessageInfo& info, void* message, int16_t ver
 }
 
 void Call::reply_encoded(Bytes response) {
-  if (throttle_time_ms_ > 0) {
-    protocol::Decoder in(response);
-    protocol::AnyMessage message(*api_->response);
-    if (protocol::decode_response_header(in, *api_, version_) &&
-        protocol::decode(message.info(), in, version_, message.get()))
-      return reply(message);
+  protocol::Decoder in(response);
+  protocol::AnyMessage message(*api_->response);
+  if (protocol::decode_response_header(in, *api_, version_) &&
+      protocol::decode(message.info(), in, version_, message.get())) {
+    if (is_throttled()) return reply(message);
+    if (const auto* time_ms =
+            protocol::top_level_field<int32_t>(message.info(), message.get(), "throttleTimeMs"))
+      throttle(*time_ms);
   }
   protocol::Encoder out(4 + response.size());
   out.i32(0);  // the length, which net fills in

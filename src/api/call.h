@@ -37,7 +37,7 @@ class Call {
   protocol::ListenerKind kind() const { return request_.kind; }  // of the listener that it came to
   bool from_envelope() const { return request_.from_envelope; }
   ports::RequestContext context() const {
-    return {request_.lane, version_, request_.client, client_id_, correlation_id_};
+    return {request_.lane, version_, request_.client, client_id_, correlation_id_, quotas_};
   }
 
   // The request's body. On malformed input the connection is closed, as Kafka does, and nullopt returned:
@@ -56,8 +56,12 @@ class Call {
   Buffer take_frame() { return std::exchange(request_.frame, Buffer{}); }
   size_t body_position() const { return body_position_; }  // Records::position() counts from here
 
-  // The response will report at least this throttle time (KIP-219), however it is made.
-  void throttle(int32_t time_ms) { throttle_time_ms_ = std::max(throttle_time_ms_, time_ms); }
+  // The response will report at least this throttle time (KIP-219), however it is made. The connection is muted from now until
+  // that long after the response.
+  void throttle(int32_t time_ms);
+  bool is_throttled() const { return throttle_time_ms_ > 0; }
+  quota::NodeQuotas* quotas() const { return quotas_; }  // null: this node has no client quota
+  void set_quotas(quota::NodeQuotas& quotas) { quotas_ = &quotas; }
 
   // Sends the response, after writing the throttle time into it. `ranges` are the files' bytes for external records, whose
   // tokens are indexes into it.
@@ -66,7 +70,8 @@ class Call {
   void reply(T&& response, std::vector<io::FileRange> ranges = {}) {
     respond(std::remove_reference_t<T>::kInfo, &response, version_, std::move(ranges));
   }
-  void reply(protocol::AnyMessage& response) { respond(response.info(), response.get(), version_, {}); }
+  // A response of the controller. If it has a throttle time, the connection is muted.
+  void reply(protocol::AnyMessage& response);
   // A response that another node made to this very request: header and body.
   void reply_encoded(Bytes response);
   // The one answer whose version differs from the request's: ApiVersions to a client that is ahead of us
@@ -104,6 +109,7 @@ class Call {
   Request request_;
   Responder responder_;
   int32_t throttle_time_ms_ = 0;
+  quota::NodeQuotas* quotas_ = nullptr;
 };
 
 }  // namespace moldau::api

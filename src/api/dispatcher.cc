@@ -8,7 +8,9 @@
 #include "api/cluster/api_versions.h"
 #include "api/forward.h"
 #include "api/services.h"
+#include "api/throttling.h"
 #include "base/endian.h"
+#include "quota/driver/node_quotas.h"
 
 namespace moldau::api {
 
@@ -43,6 +45,8 @@ void Dispatcher::handle(Request request, Responder responder) {
   request.kind = kind_;
   Call call(*api, version, correlation_id, client_id.value_or(std::string_view{}), body, std::move(request),
             std::move(responder));
+  std::optional<QuotaScope> quota_scope;
+  if (served && services_.quotas && services_.quotas->any()) quota_scope.emplace(*services_.quotas, call);
   if (served && must_forward(services_, call)) return forward(services_, std::move(call));
   if (served && services_.authorization && !admit(services_, call, route->access)) return;
   if (served) return route->handler_(services_, std::move(call));

@@ -44,6 +44,8 @@ class ResponseSink {
   virtual void send(uint64_t ticket, Response response) = 0;
   virtual void send_nothing(uint64_t ticket) = 0;  // a produce with acks=0
   virtual void close(uint64_t ticket, std::string reason) = 0;
+  // No further request is handled for this long (KIP-219). An Envelope's connection is not muted: it is the broker's.
+  virtual void mute(Duration) {}
 };
 
 // The right to answer one request: exactly one of the three is called, once, on any lane.
@@ -65,6 +67,10 @@ class Responder {
   void close(std::string reason) {
     lane_->run([sink = std::exchange(sink_, nullptr), ticket = ticket_,
                 reason = std::move(reason)]() mutable { sink->close(ticket, std::move(reason)); });
+  }
+  // Before the request is answered.
+  void mute(Duration time) {
+    lane_->run([sink = sink_, time] { sink->mute(time); });
   }
   explicit operator bool() const { return sink_ != nullptr; }
 

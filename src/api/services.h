@@ -79,6 +79,7 @@ struct Services {
   std::vector<EarlyCalls> early_calls;      // likewise
   bool unstable_api_versions = false;       // unstable.api.versions.enable
   int32_t max_described_partitions = 2000;  // max.request.partition.size.limit
+  quota::NodeQuotas* quotas = nullptr;
 
   // Brokers pass on what a controller has to do; a controller does it or isn't the active one.
   ports::ControllerPort& controller_for(protocol::ListenerKind kind) {

@@ -123,6 +123,7 @@ class Creation {
     TRY(validate_quorum_acks(configs, view_.image, partitions.front().replicas.size()));
     if (plan_.records.size() + 1 + configs.size() + partitions.size() > kMaxRecordsPerPlan)
       return too_many_records();
+    TRY(access_.charge(partitions.size()));
     const Uuid id = new_topic_id();
     add_records(topic.name, id, configs, partitions);
     add_result(topic.name, id, configs, partitions);

@@ -4,6 +4,8 @@
 #include <functional>
 #include <string_view>
 
+#include "base/result.h"
+
 namespace moldau {
 
 struct TopicAccess {
@@ -13,6 +15,13 @@ struct TopicAccess {
   Test describe_configs;
   Test remove;
   Test alter;
+  // Charges partitions that are about to be created or deleted to the sender's quota. Empty: it has none.
+  using Mutate = std::function<Status(int64_t partitions)>;
+  Mutate mutate;
+
+  Status charge(size_t partitions) const {
+    return mutate ? mutate(static_cast<int64_t>(partitions)) : Status{};
+  }
 
   static bool allows(const Test& test, std::string_view topic) { return !test || test(topic); }
 };

@@ -39,6 +39,7 @@ void Connection::end(std::string_view reason) {
   if (!socket_) return;
   const auto self = shared_from_this();
   socket_.reset();
+  unmute_.cancel();
   client_->gone->store(true, std::memory_order_relaxed);
   for (const Slot& slot : slots_) host_.responses().remove(slot.api_key, slot.response.bytes.size());
   slots_.clear();
@@ -176,7 +177,20 @@ void Connection::refuse_length(int32_t length) {
 
 bool Connection::full() const {
   const size_t max_unsent = host_.budget().exhausted() ? MemoryBudget::kAlways : kMaxUnsent;
-  return unanswered_ >= kMaxInFlight || unsent_bytes_ >= max_unsent;
+  return unanswered_ >= kMaxInFlight || unsent_bytes_ >= max_unsent || unmute_;
+}
+
+void Connection::mute(Duration time) {
+  const Instant until = host_.lane().clock().now() + time;
+  if (!socket_ || until <= muted_until_) return;
+  muted_until_ = until;
+  unmute_ = host_.lane().at(until, [weak = weak_from_this()] {
+    if (auto self = weak.lock()) {
+      self->unmute_.cancel();
+      self->handle_ready();
+      self->flush();
+    }
+  });
 }
 
 // True if the request has to wait until other clients have read their responses. A produce's response grows only with its

@@ -16,6 +16,8 @@
 //       are sent until a write fails
 //
 //   N6  a malformed request closes the connection after the responses to earlier requests have been sent
+//
+//   N7  while it is muted, nothing is read or handled. Responses to earlier requests are still sent
 // Owner: its lane. Kept alive by its table and by answers under way.
 #pragma once
 #include <deque>
@@ -85,6 +87,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   void send(uint64_t ticket, api::Response response) override;
   void send_nothing(uint64_t ticket) override;
   void close(uint64_t ticket, std::string reason) override;
+  void mute(Duration time) override;
 
   // The table's links: where it stands in the order of last activity.
   std::list<std::shared_ptr<Connection>>::iterator place;
@@ -118,7 +121,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   void end_input(std::string reason);
   bool finished() const;
   void handle_ready();
-  bool full() const;  // N3
+  bool full() const;  // N3, N7
   bool hold_back(const Slot& slot);
   static void detach(Slot& slot);
   void detach_waiting();
@@ -152,6 +155,8 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   size_t next_splice_ = 0;    // of the front response: the first that hasn't been sent whole
   size_t spliced_bytes_ = 0;  // in the splices before that one
   Instant last_activity_;
+  io::Timer unmute_;  // while it is muted
+  Instant muted_until_;
   Instant write_began_;         // of the last write
   bool input_ended_ = false;    // nothing more is read; the connection ends when its requests are done
   bool output_failed_ = false;  // the client is gone: responses are dropped

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "net/node_client_id.h"
+#include "quota/driver/node_quotas.h"
 
 namespace moldau::net {
 
@@ -36,6 +37,10 @@ void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string&
   auto client = std::make_shared<api::ConnectedClient>();
   client->address = socket->peer();
   client->listener = listener;
+  const quota::Admission admission =
+      options_.rates ? options_.rates->admit(listener, client->address.host, lane_.clock().now())
+                     : quota::Admission{};
+  if (!admission.refusal.empty()) return close_later(std::move(socket), admission.delay, admission.refusal);
   ConnectionLimits::Entry entry{client->address.host, listener};
   auto refusal = limits_->admit(entry);
   if (refusal && refusal->crowded && !provisional_.empty()) {
@@ -52,17 +57,30 @@ void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string&
   auto connection = std::make_shared<Connection>(*this, std::move(socket), std::move(client));
   connection->entry = std::move(entry);
   if (connection->entry.kind == ConnectionLimits::Kind::kProvisional) {
-    provisional_.push_back(
-        {connection.get(), lane_.after(kIdentifyLimit, [this, weak = std::weak_ptr(connection)] {
-           if (const auto silent = weak.lock()) identify(*silent, false);
-         })});
+    provisional_.push_back({connection.get(), lane_.after(admission.delay + kIdentifyLimit,
+                                                          [this, weak = std::weak_ptr(connection)] {
+                                                            if (const auto silent = weak.lock())
+                                                              identify(*silent, false);
+                                                          })});
   }
   connections_.push_back(connection);
   ++by_listener_[listener];
   connection->place = std::prev(connections_.end());
+  if (admission.delay > Duration::zero()) connection->mute(admission.delay);
   connection->start();
   if (!sweep_timer_) schedule_sweep();
   if (connection->entry.kind == ConnectionLimits::Kind::kClient) make_room();
+}
+
+// The delay slows down a client that reconnects at once (KIP-612).
+void ConnectionTable::close_later(std::unique_ptr<io::Socket> socket, Duration delay,
+                                  std::string_view rate_key) {
+  logger_.limited(
+      io::Level::kWarn, "net",
+      fmt::format("closed a new connection from {}: it exceeds {}", socket->peer().text(), rate_key));
+  if (delay == Duration::zero() || closing_.size() >= kMaxClosing) return;
+  const auto place = closing_.emplace(closing_.end(), std::move(socket), io::Timer());
+  place->second = lane_.after(delay, [this, place] { closing_.erase(place); });
 }
 
 void ConnectionTable::first_request(Connection& connection, Bytes frame) {
@@ -107,6 +125,7 @@ bool ConnectionTable::has_unsent_responses() const {
 void ConnectionTable::close_all() {
   while (!connections_.empty()) connections_.front()->end({});
   responses_.drop_waiters();
+  closing_.clear();
   sweep_timer_.cancel();
 }
 

@@ -14,6 +14,10 @@
 #include "net/connection.h"
 #include "net/connection_limits.h"
 
+namespace moldau::quota {
+class SharedConnectionRates;
+}
+
 namespace moldau::net {
 
 struct ConnectionOptions {
@@ -23,6 +27,7 @@ struct ConnectionOptions {
   protocol::ListenerKind kind = protocol::ListenerKind::kBroker;
   // This lane has no more clients to close for max.connections: the others have to call close_excess(). May be empty.
   std::function<void()> on_excess;
+  quota::SharedConnectionRates* rates = nullptr;  // null: new connections are not limited
 };
 
 class ConnectionTable final : public ConnectionHost {
@@ -32,6 +37,8 @@ class ConnectionTable final : public ConnectionHost {
   // How long a provisional connection (ConnectionLimits L4) has for its first request.
   static constexpr Duration kIdentifyLimit = std::chrono::seconds(1);
   static constexpr Duration kUnreadLimit = std::chrono::seconds(3);
+  // Sockets above a connection rate that wait to be closed. They count towards no limit, so further ones are closed at once.
+  static constexpr size_t kMaxClosing = 16;
 
   ConnectionTable(io::Lane& lane, io::Runtime& runtime, ConnectionOptions options,
                   std::shared_ptr<ConnectionLimits> limits, api::RequestHandler& handler);
@@ -67,6 +74,7 @@ class ConnectionTable final : public ConnectionHost {
     Connection* connection;
     io::Timer timer;
   };
+  void close_later(std::unique_ptr<io::Socket> socket, Duration delay, std::string_view rate_key);
   void identify(Connection& connection, bool is_node);
   void forget_provisional(const Connection& connection);
   void make_room();
@@ -89,6 +97,7 @@ class ConnectionTable final : public ConnectionHost {
   std::map<std::string, int64_t> by_listener_;          // open connections
   std::list<std::shared_ptr<Connection>> connections_;  // least recently active first
   std::list<Provisional> provisional_;                  // oldest first
+  std::list<std::pair<std::unique_ptr<io::Socket>, io::Timer>> closing_;
   io::Timer sweep_timer_;
   Instant sweep_at_;
   const void* ahead_ = nullptr;  // who went ahead at the last sweep ...

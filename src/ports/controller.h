@@ -31,6 +31,7 @@ struct ControllerCommand {
   RequestContext context;
   KeptAny request;
   Answer<protocol::AnyMessage> answer;
+  int32_t throttle_time_ms = 0;  // set by the controller mutation quota, for the response
 
   protocol::ApiKey key() const { return static_cast<protocol::ApiKey>(request.message.info().key); }
   // Once, from any lane. The callback runs in a task of its own, so never inside the controller's code.

@@ -13,7 +13,10 @@
 
 namespace moldau {
 struct TopicAccess;
+namespace quota {
+class NodeQuotas;
 }
+}  // namespace moldau
 
 namespace moldau::ports {
 
@@ -42,6 +45,7 @@ struct RequestContext {
   std::shared_ptr<const Client> client;  // null: this node's own request
   std::string client_id;
   int32_t correlation_id = 0;
+  quota::NodeQuotas* quotas = nullptr;  // null: this node has no client quota
   // Which topics the client may see or change, where only the port knows the topics. Null: all.
   std::shared_ptr<const TopicAccess> topic_access;
 

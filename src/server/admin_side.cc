@@ -292,6 +292,7 @@ void AdminSide::note_idle(Collection& collection) {
 
 void AdminSide::render(const std::shared_ptr<Collection>& collection) {
   collection->at = home_.clock().now();
+  if (parts_) collection->sample.throttles = parts_->clients.quotas().sample();
   runtime_.pool().run(
       home_,
       [this, collection] {

@@ -89,6 +89,7 @@ ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options,
     : runtime_(runtime),
       options_(options),
       descriptors_(descriptors),
+      quotas_(runtime, options),
       broker_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       controller_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       connection_options_(connection_options(options, runtime.lanes().size())) {
@@ -100,6 +101,7 @@ ClientSide::~ClientSide() = default;
 
 Status ClientSide::listen(const NodeSecurity& security) {
   settings_ = settings_of({options_.given});
+  quotas_.set_listener_rates({options_.given}, settings_.limits.protected_listener);
   use_overrides(settings_.overrides, look_up_overrides(runtime_.transport(), settings_.overrides));
   apply_limits();
   for (size_t i = 0; i < options_.listeners.size(); ++i) {
@@ -146,6 +148,7 @@ ClientSide::Settings ClientSide::settings_of(const config::BrokerValues& values)
 void ClientSide::set_limits(const config::BrokerValues& values) {
   if (!open_.watch().alive()) return;
   settings_ = settings_of(values);
+  quotas_.set_listener_rates(values, settings_.limits.protected_listener);
   if (!resolving_) resolve_overrides();
 }
 
@@ -230,6 +233,7 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
 }
 
 void ClientSide::open_controllers(api::Services& services) {
+  services.quotas = &quotas_.quotas();
   broker_handlers_ = std::make_unique<api::Dispatcher>(services, protocol::ListenerKind::kBroker);
   controller_handlers_ = std::make_unique<api::Dispatcher>(services, protocol::ListenerKind::kController);
   open(&Lane::controllers, *controller_handlers_);
@@ -245,6 +249,7 @@ void ClientSide::open(Table Lane::*table, api::Dispatcher& handlers) {
     at->run([this, at, table, controllers, &handlers] {
       Lane& lane = *lanes_[static_cast<size_t>(at->index())];
       net::ConnectionOptions options = connection_options_;
+      options.rates = &quotas_.connection_rates(controllers);
       if (controllers) {
         options.kind = protocol::ListenerKind::kController;
         options.memory_limit *= runtime_.lanes().size();  // one table has the share of all lanes
@@ -273,6 +278,7 @@ void ClientSide::close(io::Task done) {
   static constexpr Duration kMaxSendAtClose = std::chrono::milliseconds(100);
   listeners_.clear();
   open_.end();
+  quotas_.stop();
   const std::vector<io::Lane*> lanes = runtime_.all_lanes();
   const auto close_lane = [this, lanes](size_t index, io::Task closed) {
     // Behind the responses that are on their way to the lane.

@@ -221,6 +221,7 @@ void Node::Core::apply(ImageChange change, io::Task done) {
   const bool changed = std::ranges::any_of(change.delta->configs, [](const ConfigResource& resource) {
     return resource.type == ConfigType::kBroker;
   });
+  if (change.delta->client_quotas) clients_.quotas().set_client_quotas(change.image->client_quotas());
   if (changed) {
     const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
     clients_.set_limits(values);

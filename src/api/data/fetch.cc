@@ -8,6 +8,7 @@
 #include "api/access.h"
 #include "api/data/current_leader.h"
 #include "api/services.h"
+#include "api/throttling.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/fetch.h"
 
@@ -35,6 +36,7 @@ struct Fetch {
   std::shared_ptr<FetchSession>
       session;  // of an incremental fetch; of a full one: what will be kept, if there is room
   bool incremental = false;
+  bool charged = false;                                  // to the fetch quota
   std::vector<FetchSession::Positions::iterator> asked;  // in the order of the session's positions
   std::vector<ports::FetchOutcome> outcomes;             // likewise
   std::vector<uint32_t> sent;                            // which of the asked went to the port
@@ -210,6 +212,8 @@ std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
   auto plan = std::make_shared<ports::FetchRequest>();
   const FetchRequest& request = fetch.request;
   plan->max_bytes = std::min({request.max_bytes, fetch.services.fetch_limits.max_bytes, kMostRecords});
+  if (fetch.call.quotas() && !is_from_replica(request))
+    plan->max_bytes = std::min(plan->max_bytes, max_fetch_bytes(fetch.call));
   plan->min_bytes = std::min(request.min_bytes, plan->max_bytes);
   plan->max_wait = from_ms(std::max(request.max_wait_ms, 0));
   plan->files = fetch.services.fetch_limits.files;
@@ -350,7 +354,23 @@ void add_partition(FetchResponse& response, const FetchKey& key, FetchResponse::
   topics.back().partitions.push_back(std::move(data));
 }
 
+// A throttled consumer gets an empty response. Its session stays as it was, so the next fetch reports what this one found.
+bool answer_throttled(Fetch& fetch, const std::vector<ports::FetchOutcome>& outcomes) {
+  if (!fetch.call.quotas() || std::exchange(fetch.charged, true) || is_from_replica(fetch.request))
+    return false;
+  constexpr int64_t kResponseBytes = 16, kPartitionBytes = 40;  // approximately, without records
+  int64_t bytes = kResponseBytes + kPartitionBytes * static_cast<int64_t>(fetch.refused.size());
+  for (const ports::FetchOutcome& outcome : outcomes)
+    if (outcome.records.length > 0 || !fetch.incremental) bytes += kPartitionBytes + outcome.records.length;
+  if (!throttle_fetch(fetch.call, bytes, fetch.lane.clock().now())) return false;
+  FetchResponse response;
+  if (fetch.incremental) keep_session(fetch, response);
+  fetch.call.reply(response);
+  return true;
+}
+
 void answer(Fetch& fetch) {
+  if (answer_throttled(fetch, {})) return;
   FetchResponse response;
   std::vector<io::FileRange> ranges;
   for (uint32_t i : fetch.told) {
@@ -398,6 +418,7 @@ void fetch_all(std::unique_ptr<Fetch> fetch) {
   if (wanted->parts.empty()) return answer(*fetch);
   services.broker->partitions.fetch(
       lane, wanted, [fetch = std::move(fetch), wanted](std::vector<ports::FetchOutcome> outcomes) {
+        if (answer_throttled(*fetch, outcomes)) return;
         count(*fetch, outcomes);
         for (size_t i = 0; i < outcomes.size(); ++i) fetch->outcomes[fetch->sent[i]] = std::move(outcomes[i]);
         keep_rest(*fetch, std::move(wanted->rest));

@@ -44,6 +44,7 @@ Status create(const ControllerView& view, const CreatePartitionsRequest::CreateP
   if (const PartitionRegistration* first = topic->partition(PartitionId(0)))
     replicas += count * static_cast<int64_t>(first->replicas.size());
   TRY(check_replica_total(view, replicas));
+  TRY(access.charge(static_cast<size_t>(count)));
   TRY_ASSIGN(const std::vector<PartitionRegistration> partitions,
              assign_more_partitions(view, *topic, wish, count, random));
   const int16_t version = view.image.metadata_version().partition_record;

@@ -22,6 +22,10 @@ class Deletion {
     for (std::string_view name : names_) take_name(name);
     if (chosen_.size() > kMaxRecordsPerPlan) return too_many_records();
     for (const auto& [id, name] : chosen_) {
+      if (Status charged = access_.charge(view_.image.topic(id)->partitions.size()); !charged) {
+        answer(name, id, charged.error().code, std::move(charged.error().message));
+        continue;
+      }
       plan_.records.add(protocol::RemoveTopicRecord{.topic_id = id}, 0);
       answer(name, id);
     }

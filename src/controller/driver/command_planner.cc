@@ -12,6 +12,7 @@
 #include "controller/admin/topic_deletion.h"
 #include "controller/broker_planner.h"
 #include "controller/directory_planner.h"
+#include "controller/driver/mutation_quota.h"
 #include "controller/election_planner.h"
 #include "controller/isr_planner.h"
 #include "controller/producer_id_planner.h"
@@ -95,6 +96,8 @@ PlannedCommand plan_as(ports::ControllerCommand& command, const Planner& planner
   const Request& request = command.request.message.as<Request>();
   auto plan = planner(request);
   if (!plan) return {cause_of(request), std::unexpected(std::move(plan).error())};
+  if constexpr (requires { plan->response.throttle_time_ms; })
+    plan->response.throttle_time_ms = command.throttle_time_ms;
   return {cause_of(request),
           Plan<ports::KeptAny>{.records = std::move(plan->records),
                                .atomic = plan->atomic,
@@ -110,8 +113,8 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
   using protocol::ApiKey;
   const ControllerView view = term.view();
   const int16_t version = command.context.version;
-  const TopicAccess every_topic;
-  const TopicAccess& topics = command.context.topic_access ? *command.context.topic_access : every_topic;
+  TopicAccess topics = command.context.topic_access ? *command.context.topic_access : TopicAccess{};
+  topics.mutate = mutation_quota(command, term.now());
   switch (command.key()) {
     case ApiKey::kCreateTopics:
       return plan_as<protocol::CreateTopicsRequest>(command, [&](const auto& request) {

@@ -1,0 +1,10 @@
+// The metrics of client quotas and connection rates.
+#pragma once
+#include "metrics/prometheus_text.h"
+#include "metrics/throttle_counts.h"
+
+namespace moldau::admin {
+
+void write_quotas(metrics::PrometheusText& out, const metrics::ThrottleSample& sample);
+
+}  // namespace moldau::admin

@@ -1,0 +1,94 @@
+#include "api/throttling.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "protocol/messages/fetch.h"
+#include "quota/driver/node_quotas.h"
+
+namespace moldau::api {
+namespace {
+
+using quota::Charge;
+using quota::QuotaType;
+
+quota::ClientName quota_name_of(const Call& call) {
+  return {call.client().principal.name, call.client_id()};
+}
+
+// A malformed request is not exempt. The handler refuses it.
+bool is_produce_without_acks(const Call& call) {
+  protocol::Decoder in(Bytes(call.frame()).subspan(call.body_position()));
+  std::optional<std::string_view> transactional_id;
+  in.string(protocol::request_header_version(call.api(), call.version()) >= 2, true, transactional_id);
+  return in.i16() == 0 && in.ok();
+}
+
+bool is_follower_fetch(const Call& call) {
+  protocol::Decoder in(Bytes(call.frame()).subspan(call.body_position()));
+  protocol::FetchRequest request;
+  return protocol::decode(in, call.version(), request).has_value() &&
+         (request.replica_id >= 0 || request.replica_state.replica_id >= 0);
+}
+
+// Nodes never throttle each other, even if a default quota matches them. The request in an Envelope is charged by itself.
+bool is_exempt_from_request_quota(const Call& call) {
+  using enum protocol::ApiKey;
+  switch (call.api().key) {
+    case kProduce: return is_produce_without_acks(call);
+    case kFetch: return call.kind() == protocol::ListenerKind::kController || is_follower_fetch(call);
+    case kAddPartitionsToTxn: return call.version() >= 4;
+    case kWriteTxnMarkers:
+    case kVote:
+    case kBeginQuorumEpoch:
+    case kEndQuorumEpoch:
+    case kFetchSnapshot:
+    case kUpdateRaftVoter:
+    case kAlterPartition:
+    case kEnvelope:
+    case kBrokerRegistration:
+    case kBrokerHeartbeat:
+    case kControllerRegistration:
+    case kAllocateProducerIds:
+    case kAssignReplicasToDirs: return true;
+    default: return false;
+  }
+}
+
+void charge_call(Call& call, QuotaType type, double amount, Charge charge, Instant now) {
+  if (const auto throttle = call.quotas()->charge(type, quota_name_of(call), amount, charge, now))
+    call.throttle(static_cast<int32_t>(to_ms(*throttle)));
+}
+
+}  // namespace
+
+QuotaScope::QuotaScope(quota::NodeQuotas& quotas, Call& call) : began_(call.lane().clock().now()) {
+  call.set_quotas(quotas);
+  if (call.api().key == protocol::ApiKey::kProduce)
+    charge_call(call, QuotaType::kProduce, static_cast<double>(call.frame().size()), Charge::kAlways, began_);
+  const bool has_request_quota = quotas.max_burst(QuotaType::kRequest, quota_name_of(call)).has_value();
+  if (!has_request_quota || is_exempt_from_request_quota(call)) return;
+  charge_call(call, QuotaType::kRequest, 0, Charge::kAlways, began_);
+  timed_ = call.context();
+}
+
+QuotaScope::~QuotaScope() {
+  if (!timed_) return;
+  const Instant now = timed_->lane->clock().now();
+  timed_->quotas->charge(QuotaType::kRequest, {timed_->client->principal.name, timed_->client_id},
+                         100 * quota::seconds_of(now - began_), Charge::kSilently, now);
+}
+
+int32_t max_fetch_bytes(const Call& call) {
+  constexpr double kNoLimit = std::numeric_limits<int32_t>::max();
+  const auto burst = call.quotas()->max_burst(QuotaType::kFetch, quota_name_of(call));
+  return static_cast<int32_t>(std::min(burst.value_or(kNoLimit), kNoLimit));
+}
+
+bool throttle_fetch(Call& call, int64_t response_bytes, Instant now) {
+  if (!call.is_throttled())
+    charge_call(call, QuotaType::kFetch, static_cast<double>(response_bytes), Charge::kIfAllowed, now);
+  return call.is_throttled();
+}
+
+}  // namespace moldau::api

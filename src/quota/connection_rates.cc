@@ -1,0 +1,73 @@
+#include "quota/connection_rates.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "quota/client_quota.h"
+
+namespace moldau::quota {
+namespace {
+
+std::optional<double> rate_for(const RatesByName& rates, const std::string& name,
+                               std::optional<double> otherwise) {
+  const auto at = rates.find(name);
+  return at == rates.end() ? otherwise : at->second;
+}
+
+}  // namespace
+
+void ConnectionRates::set(AddressRates rates) {
+  address_rates_ = std::move(rates);
+  if (!address_rates_.by_default && address_rates_.by_address.empty()) addresses_ = {};
+}
+
+bool ConnectionRates::empty() const {
+  return !listener_rates_.node && listener_rates_.by_listener.empty() && !address_rates_.by_default &&
+         address_rates_.by_address.empty();
+}
+
+Admission ConnectionRates::admit(const std::string& listener, const std::string& address, Instant now) {
+  now_ = std::max(now_, now);
+  const Admission admission = decide(listener, address);
+  if (!admission.refusal.empty())
+    ++throttled_[listener].closed;
+  else if (admission.delay > Duration::zero())
+    throttled_[listener].delayed.add(admission.delay);
+  return admission;
+}
+
+Admission ConnectionRates::decide(const std::string& listener, const std::string& address) {
+  Buckets<Rate>::Bucket* of_address = nullptr;
+  if (const auto rate = rate_for(address_rates_.by_address, address, address_rates_.by_default)) {
+    of_address = &addresses_.use(address, now_);
+    const Duration throttle = of_address->meter.throttle_time(windows_, *rate, 1, now_);
+    if (throttle > Duration::zero()) return {std::min(throttle, windows_.size), kConnectionRateKey};  // R3
+  }
+  const bool is_protected = listener == listener_rates_.protected_listener;
+  const std::pair<TokenBucket&, std::optional<double>> limits[] = {
+      {node_, is_protected ? std::nullopt : listener_rates_.node},
+      {listeners_[listener], rate_for(listener_rates_.by_listener, listener, listener_rates_.node)}};
+  Duration delay{};
+  for (const auto& [bucket, rate] : limits) {
+    if (!rate) continue;
+    // Kafka delays a connection by one window at most, so a rate of 0 still admits one in each window.
+    const double limit = std::max(*rate, 1 / seconds_of(windows_.size));
+    bucket.refill(limit, *rate > 0 ? windows_.burst_seconds() : 0, now_);
+    delay = std::max(delay, bucket.throttle_time(limit, 1));
+  }
+  if (delay > std::max(kMaxWait, windows_.size)) return {Duration::zero(), kKey};  // R1
+  for (const auto& [bucket, rate] : limits)
+    if (rate) bucket.take(1);
+  if (of_address) {
+    of_address->meter.record(windows_, 1, now_);
+    of_address->idle_at = now_ + windows_.span();
+  }
+  return {delay, {}};
+}
+
+void ConnectionRates::sample(metrics::ThrottleSample& into) const {
+  into.buckets += static_cast<int64_t>(addresses_.size());
+  into.connections.insert(throttled_.begin(), throttled_.end());
+}
+
+}  // namespace moldau::quota

@@ -1,0 +1,72 @@
+// ConnectionRates: how fast a broker, or a controller, takes new connections (KIP-612).
+//
+// Invariants
+//
+//   R1  a connection above the rate of the node or of its listener waits for its turn. If that is more than kMaxWait away, it
+//       is closed, as if the listen backlog were full
+//
+//   R2  the protected listener neither counts towards the node's rate nor waits for it. A listener without a rate of its own
+//       has the node's rate for itself
+//
+//   R3  a connection above the rate of its address is closed after at most one window
+//
+//   R4  a connection that is closed counts towards no rate
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "metrics/throttle_counts.h"
+#include "quota/buckets.h"
+#include "quota/meters.h"
+
+namespace moldau::quota {
+
+using RatesByName = std::map<std::string, double, std::less<>>;
+
+struct ListenerRates {
+  std::optional<double> node;      // max.connection.creation.rate
+  RatesByName by_listener;         // listener.name.X.max.connection.creation.rate
+  std::string protected_listener;  // the inter-broker listener, if the broker has others too
+};
+
+struct AddressRates {  // connection_creation_rate
+  std::optional<double> by_default;
+  RatesByName by_address;  // as Socket::peer() spells it
+};
+
+struct Admission {
+  Duration delay{};          // before the connection is read, or closed
+  std::string_view refusal;  // the key whose rate is exceeded; empty: the connection stays
+};
+
+class ConnectionRates {
+ public:
+  static constexpr Duration kMaxWait = std::chrono::seconds(10);
+  static constexpr std::string_view kKey = "max.connection.creation.rate";
+
+  explicit ConnectionRates(Windows windows) : windows_(windows) {}
+
+  void set(ListenerRates rates) { listener_rates_ = std::move(rates); }
+  void set(AddressRates rates);
+  bool empty() const;
+
+  Admission admit(const std::string& listener, const std::string& address, Instant now);
+  void expire(Instant now) { addresses_.expire(now); }
+  void sample(metrics::ThrottleSample& into) const;
+
+ private:
+  Admission decide(const std::string& listener, const std::string& address);
+
+  Windows windows_;
+  ListenerRates listener_rates_;
+  AddressRates address_rates_;
+  Instant now_;  // the latest time so far
+  TokenBucket node_;
+  std::map<std::string, TokenBucket> listeners_;
+  Buckets<Rate> addresses_;
+  std::map<std::string, metrics::ThrottledConnections> throttled_;  // by listener
+};
+
+}  // namespace moldau::quota

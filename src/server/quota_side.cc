@@ -1,0 +1,140 @@
+#include "server/quota_side.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <limits>
+#include <utility>
+
+#include "base/assert.h"
+#include "config/value.h"
+#include "io/ip_address.h"
+#include "quota/driver/node_quotas.h"
+
+namespace moldau::server {
+namespace {
+
+constexpr Duration kQuotaExpiryInterval = std::chrono::seconds(30);
+constexpr int64_t kNoConnectionRate = std::numeric_limits<int32_t>::max();
+
+quota::Windows quota_windows(const NodeOptions& options, const std::string& prefix) {
+  return {options.integer(prefix + "quota.window.num"),
+          from_seconds(static_cast<double>(options.integer(prefix + "quota.window.size.seconds")))};
+}
+
+double connection_rate(std::string_view text) {
+  return static_cast<double>(
+      std::max<int64_t>(config::parse_integer(config::trim(text)).value_or(kNoConnectionRate), 0));
+}
+
+std::string listener_rate_key(std::string listener) {
+  for (char& c : listener) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return fmt::format("listener.name.{}.{}", listener, quota::ConnectionRates::kKey);
+}
+
+}  // namespace
+
+QuotaSide::QuotaSide(io::Runtime& runtime, const NodeOptions& options)
+    : runtime_(runtime),
+      options_(options),
+      quotas_(std::make_unique<quota::NodeQuotas>(quota_windows(options, ""),
+                                                  quota_windows(options, "controller."))) {}
+
+QuotaSide::~QuotaSide() = default;
+
+quota::SharedConnectionRates& QuotaSide::connection_rates(bool of_controllers) const {
+  return of_controllers ? quotas_->controller_connections() : quotas_->broker_connections();
+}
+
+metrics::ThrottleSample QuotaSide::sample() const {
+  return quotas_->sample();
+}
+
+void QuotaSide::stop() {
+  running_.end();
+  expiry_.cancel();
+}
+
+void QuotaSide::set_listener_rates(const config::BrokerValues& values,
+                                   const std::string& protected_listener) {
+  quota::ListenerRates rates{.protected_listener = protected_listener};
+  const config::Key& key = *config::find(config::broker_keys(), quota::ConnectionRates::kKey);
+  if (const double rate = connection_rate(config::broker_value(key, values).value_or(""));
+      rate < kNoConnectionRate)
+    rates.node = rate;
+  const auto prefixed = config::other_broker_values(values);
+  for (const Listener& listener : options_.listeners) {
+    if (const auto own = prefixed.find(listener_rate_key(listener.name)); own != prefixed.end())
+      rates.by_listener[listener.name] = connection_rate(own->second);
+  }
+  for (const bool of_controllers : {false, true}) connection_rates(of_controllers).set(rates);
+}
+
+void QuotaSide::set_client_quotas(const PersistentMap<QuotaEntity, QuotaValues>& quotas) {
+  ASSERT(runtime_.control_lane().inside());
+  if (!running_.watch().alive()) return;
+  quotas_->set(quotas);
+  address_rates_.clear();
+  quotas.for_each([&](const QuotaEntity& entity, const QuotaValues& values) {
+    const auto ip = entity.find(kQuotaIp);
+    const double* rate = values.find(quota::kConnectionRateKey);
+    if (ip != entity.end() && rate && *rate > 0) address_rates_[ip->second] = *rate;
+  });
+  std::erase_if(resolved_, [&](const auto& host) { return !address_rates_.contains(host.first); });
+  apply_address_rates();
+  if (!quotas_->any() && address_rates_.empty())
+    expiry_.cancel();
+  else if (!expiry_)
+    expire_later();
+}
+
+// A host name is resolved once, when its quota appears. A quota for the address itself takes precedence.
+void QuotaSide::apply_address_rates() {
+  quota::AddressRates rates;
+  std::vector<std::string> unresolved;
+  for (const auto& [name, rate] : address_rates_) {
+    if (!name) {
+      rates.by_default = rate;
+    } else if (const auto bytes = io::address_bytes(*name)) {
+      rates.by_address[io::address_text(as_bytes(*bytes)).value_or(*name)] = rate;
+    } else if (const auto host = resolved_.find(*name); host != resolved_.end()) {
+      for (const std::string& address : host->second) rates.by_address.emplace(address, rate);
+    } else {
+      unresolved.push_back(*name);
+    }
+  }
+  for (const bool of_controllers : {false, true}) connection_rates(of_controllers).set(rates);
+  if (!unresolved.empty() && !resolving_) resolve(std::move(unresolved));
+}
+
+void QuotaSide::resolve(std::vector<std::string> hosts) {
+  resolving_ = true;
+  runtime_.pool().call(
+      runtime_.control_lane(),
+      [&transport = runtime_.transport(), hosts = std::move(hosts)] {
+        Addresses found;
+        for (const std::string& host : hosts) found[host] = transport.addresses_of(host);
+        return found;
+      },
+      running_.guard([this](Addresses found) {
+        resolving_ = false;
+        for (const auto& [host, addresses] : found) {
+          if (!addresses.empty()) continue;
+          runtime_.logger().limited(io::Level::kWarn, "net",
+                                    fmt::format("ignoring the {} of {}: the name cannot be resolved",
+                                                quota::kConnectionRateKey, host));
+        }
+        resolved_.merge(found);
+        apply_address_rates();
+      }));
+}
+
+void QuotaSide::expire_later() {
+  expiry_ = runtime_.control_lane().after(kQuotaExpiryInterval, [this] {
+    quotas_->expire(runtime_.control_lane().clock().now());
+    expire_later();
+  });
+}
+
+}  // namespace moldau::server

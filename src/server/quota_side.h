@@ -1,0 +1,55 @@
+// QuotaSide: keeps the node's quotas up to date with the metadata and the configuration, and frees the buckets of idle clients.
+// Owner: the control lane.
+#pragma once
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "config/resolution.h"
+#include "io/lifetime.h"
+#include "io/runtime.h"
+#include "metadata/client_quotas.h"
+#include "metrics/throttle_counts.h"
+#include "server/node_options.h"
+
+namespace moldau::quota {
+class NodeQuotas;
+class SharedConnectionRates;
+}  // namespace moldau::quota
+
+namespace moldau::server {
+
+class QuotaSide {
+ public:
+  QuotaSide(io::Runtime& runtime, const NodeOptions& options);
+  ~QuotaSide();
+
+  void set_client_quotas(const PersistentMap<QuotaEntity, QuotaValues>& quotas);
+  void set_listener_rates(const config::BrokerValues& values, const std::string& protected_listener);
+  void stop();
+
+  // These may be used on any lane.
+  quota::NodeQuotas& quotas() const { return *quotas_; }
+  quota::SharedConnectionRates& connection_rates(bool of_controllers) const;
+  metrics::ThrottleSample sample() const;
+
+ private:
+  using Addresses = std::map<std::string, std::vector<std::string>>;  // by host name
+
+  void apply_address_rates();
+  void resolve(std::vector<std::string> hosts);
+  void expire_later();
+
+  io::Runtime& runtime_;
+  const NodeOptions& options_;
+  std::unique_ptr<quota::NodeQuotas> quotas_;
+  std::map<std::optional<std::string>, double>
+      address_rates_;  // by the entity's name, which may be a host name
+  Addresses resolved_;
+  bool resolving_ = false;
+  io::Timer expiry_;  // while there are quotas
+  io::Lifetime running_;
+};
+
+}  // namespace moldau::server
