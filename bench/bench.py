@@ -24,10 +24,11 @@ import figures_cluster
 import figures_coordinators
 import figures_node
 import figures_quorum
+import figures_quota
 from subjects import ROOT
 
 FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
-           *figures_coordinators.FIGURES, *figures_tls.FIGURES]
+           *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES]
 
 
 def parse():

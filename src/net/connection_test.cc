@@ -8,6 +8,7 @@
 
 #include "base/endian.h"
 #include "net/connection_table.h"
+#include "quota/driver/node_quotas.h"
 #include "sim/sim_world.h"
 
 namespace moldau::net {
@@ -26,6 +27,7 @@ class TestHandler final : public api::RequestHandler {
   void handle(api::Request request, api::Responder responder) override {
     const std::string text(as_text(request.frame));
     seen.push_back(text);
+    if (text == "p-throttled") responder.mute(std::chrono::seconds(5));
     if (at_once)
       answer(text, responder);
     else
@@ -214,6 +216,42 @@ TEST_P(ConnectionTest, N2_OnlyRequestsThatMayOverlapAreHandledTogether) {
     });
   }
   ASSERT_TRUE(until([&] { return c.answers().size() == 7; }));
+}
+
+TEST_P(ConnectionTest, N7_AMutedConnectionSendsResponsesButHandlesNothing) {
+  handler.at_once = true;
+  start();
+  TestClient& c = client();
+  c.send(framed("p0") + framed("p-throttled") + framed("p2"));
+  ASSERT_TRUE(until([&] { return c.answers().size() == 2; }));
+  c.send(framed("p3"));
+  world.run_for(std::chrono::seconds(4));
+  EXPECT_EQ(handler.seen.size(), 2u);
+  EXPECT_TRUE(until([&] { return c.answers().size() == 4; }, std::chrono::seconds(2)));
+}
+
+TEST_P(ConnectionTest, AConnectionAboveARateIsDelayedOrClosed) {
+  quota::SharedConnectionRates rates({.count = 2, .size = std::chrono::seconds(5)});
+  rates.set(quota::ListenerRates{.node = 0.2});
+  rates.set(quota::AddressRates{.by_default = 0.3});
+  options.rates = &rates;
+  handler.at_once = true;
+  start();
+  TestClient& first = client();
+  first.send(framed("x0"));
+  ASSERT_TRUE(until([&] { return first.answers().size() == 1; }, std::chrono::seconds(1)));
+  TestClient& refused = client();
+  refused.send(framed("x1"));
+  world.run_for(std::chrono::milliseconds(500));
+  EXPECT_FALSE(refused.closed());
+  rates.set(quota::AddressRates{});
+  TestClient& delayed = client();
+  delayed.send(framed("x2"));
+  world.run_for(std::chrono::seconds(3));
+  EXPECT_TRUE(refused.closed());
+  EXPECT_TRUE(delayed.answers().empty());
+  ASSERT_TRUE(until([&] { return delayed.answers().size() == 1; }));
+  EXPECT_EQ(handler.seen, (std::vector<std::string>{"x0", "x2"}));
 }
 
 TEST_P(ConnectionTest, ThePhasesOfARequestShowWhereItWaited) {

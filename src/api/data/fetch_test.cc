@@ -4,6 +4,7 @@
 
 #include "api/test_bench.h"
 #include "protocol/messages/fetch.h"
+#include "quota/driver/node_quotas.h"
 
 namespace moldau::api::testing {
 namespace {
@@ -497,6 +498,33 @@ TEST_F(FetchTest, WhenThereIsNoRoomAClientGoesOnWithoutASession) {
   bench.runtime.advance(FetchSessions::kEvictIdle + std::chrono::milliseconds(1));
   EXPECT_GT(open(12, {{"a", 0}}, {outcome(5)}).session_id, 0);
   EXPECT_EQ(fetch(next(first, 1, 12), 12, {}).error_code, 70);
+}
+
+TEST_F(FetchTest, AQuotaCapsAndEmptiesConsumerFetchesOnAllLanes) {
+  quota::NodeQuotas quotas({}, {});
+  QuotaValues values;
+  values.set("consumer_byte_rate", 100);
+  PersistentMap<QuotaEntity, QuotaValues> stored;
+  stored.set({{"user", std::nullopt}}, values);
+  quotas.set(stored);
+  bench.services.quotas = &quotas;
+  const std::string records(600, 'x');
+  FetchRequest full = request(12, {{"a", 0}});
+  full.session_epoch = 0;
+  const FetchResponse first = fetch(full, 12, {outcome(5, records)});
+  EXPECT_EQ(bench.partitions.fetches.back().request->max_bytes, 1000);
+  EXPECT_EQ(first.throttle_time_ms, 0);
+
+  const FetchResponse throttled = fetch(next(first, 1, 12), 12, {outcome(9, records)}, 1);
+  EXPECT_GT(throttled.throttle_time_ms, 2000);
+  EXPECT_EQ(throttled.session_id, first.session_id);
+  EXPECT_EQ(text(throttled), "");
+  EXPECT_EQ(text(fetch(next(first, 2, 12), 12, {outcome(9)})), "a-0:9") << "the high watermark is still new";
+  EXPECT_EQ(fetch(full, 12, {outcome(9, records)}, 1).session_id, 0);
+
+  full.replica_id = 2;
+  EXPECT_EQ(text(fetch(full, 12, {outcome(9, records)})), "a-0:9=" + records);
+  EXPECT_GT(bench.partitions.fetches.back().request->max_bytes, 1000);
 }
 
 }  // namespace

@@ -1,0 +1,212 @@
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <bit>
+#include <vector>
+
+#include "quota/client_quota.h"
+#include "quota/connection_rates.h"
+
+namespace moldau::quota {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Instant kStart{1h};
+constexpr std::nullopt_t kDefault = std::nullopt;
+constexpr ClientName kAlice{"alice", "app"};
+
+Rules rules_of(const QuotaEntity& entity, double limit) {
+  Rules rules;
+  rules.add(entity, limit);
+  return rules;
+}
+
+ClientQuota quota_of(QuotaType type, double limit, const QuotaEntity& entity = {{"user", "alice"}}) {
+  ClientQuota quota(type, {});
+  quota.set_rules(rules_of(entity, limit));
+  return quota;
+}
+
+metrics::ThrottleSample sample_of(const auto& quota) {
+  metrics::ThrottleSample sample;
+  quota.sample(sample);
+  return sample;
+}
+
+std::vector<QuotaEntity> levels() {
+  return {{{"user", "alice"}, {"client-id", "app"}},
+          {{"user", "alice"}, {"client-id", kDefault}},
+          {{"user", "alice"}},
+          {{"user", kDefault}, {"client-id", "app"}},
+          {{"user", kDefault}, {"client-id", kDefault}},
+          {{"user", kDefault}},
+          {{"client-id", "app"}},
+          {{"client-id", kDefault}}};
+}
+
+TEST(Rules, TheMostSpecificOfEightLevelsApplies) {
+  const auto all = levels();
+  for (unsigned set = 1; set < 256; ++set) {
+    Rules rules = rules_of({{"user", "bob"}}, 1);
+    rules.add({{"user", "alice"}, {"client-id", "other"}}, 1);
+    for (size_t level = 0; level < all.size(); ++level)
+      if ((set >> level & 1U) != 0) rules.add(all[level], 1);
+    ASSERT_NE(rules.find(kAlice), nullptr);
+    EXPECT_EQ(rules.find(kAlice)->entity, all[static_cast<size_t>(std::countr_zero(set))]) << set;
+  }
+}
+
+TEST(Rules, AnEmptyClientIdMatchesOnlyUserQuotas) {
+  for (const QuotaEntity& entity : levels())
+    EXPECT_EQ(rules_of(entity, 1).find({"alice", ""}) != nullptr, !entity.contains("client-id"));
+  EXPECT_TRUE(rules_of({{"ip", kDefault}}, 1).empty());
+}
+
+TEST(ClientQuota, ClientsShareABucketIfTheyAgreeInWhatTheEntityNames) {
+  for (const QuotaEntity& entity : levels()) {
+    ClientQuota quota = quota_of(QuotaType::kProduce, 1000, entity);
+    EXPECT_EQ(quota.charge(kAlice, 12'000, Charge::kAlways, kStart), 2s);
+    const auto shares = [&](ClientName other) {
+      return quota.charge(other, 0, Charge::kAlways, kStart) == 2s;
+    };
+    EXPECT_EQ(shares({"bob", "app"}), !entity.contains("user"));
+    EXPECT_EQ(shares({"alice", "other"}), !entity.contains("client-id"));
+    EXPECT_FALSE(shares({"alicea", "pp"}));
+  }
+}
+
+TEST(ClientQuota, TheFirstThrottleTimesAreKafkas) {
+  ClientQuota quota = quota_of(QuotaType::kProduce, 1000);
+  EXPECT_EQ(quota.charge(kAlice, 10'000, Charge::kAlways, kStart), 0s);
+  EXPECT_EQ(quota.charge(kAlice, 1000, Charge::kAlways, kStart + 400ms), 600ms);  // measured over 10.4 s
+  EXPECT_EQ(quota.charge(kAlice, 500, Charge::kAlways, kStart + 1s), 1500ms);
+  EXPECT_EQ(quota.charge({"bob", "app"}, 1e9, Charge::kAlways, kStart + 1s), std::nullopt);
+  EXPECT_EQ(quota.charge(kAlice, 10'000, Charge::kAlways, kStart + 1min), 0s);
+  EXPECT_EQ(quota.charge(kAlice, 1e30, Charge::kAlways, kStart + 1min), from_ms(INT32_MAX));
+  EXPECT_EQ(quota.charge(kAlice, 1, Charge::kAlways, kStart + 72s), 0s)
+      << "a debt does not outlive the windows";
+}
+
+TEST(ClientQuota, AThrottledFetchIsNotRecorded) {
+  ClientQuota quota = quota_of(QuotaType::kFetch, 1000);
+  EXPECT_EQ(quota.max_burst(kAlice), 10'000);
+  EXPECT_EQ(quota.charge(kAlice, 8000, Charge::kIfAllowed, kStart), 0s);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(quota.charge(kAlice, 8000, Charge::kIfAllowed, kStart), 6s);
+  EXPECT_EQ(quota.charge(kAlice, 2000, Charge::kIfAllowed, kStart), 0s);
+}
+
+// The times at which clients that always have more to send got `size` bytes through, with a quota of 1,000.
+std::vector<Duration> saturate(QuotaType type, double size, size_t connections) {
+  ClientQuota quota = quota_of(type, 1000);
+  const Charge charge = type == QuotaType::kFetch ? Charge::kIfAllowed : Charge::kAlways;
+  std::vector<Duration> next(connections), passed;
+  for (auto at = next.begin(); *at < 90s; at = std::ranges::min_element(next)) {
+    const Duration throttle = *quota.charge(kAlice, size, charge, kStart + *at);
+    if (charge == Charge::kAlways || throttle == 0s) passed.push_back(*at);
+    *at += std::max<Duration>(throttle, 1ms);
+  }
+  return passed;
+}
+
+TEST(ClientQuota, ASaturatedByteQuotaHoldsWithinTenPercentOverThirtySeconds) {
+  for (const QuotaType type : {QuotaType::kProduce, QuotaType::kFetch}) {
+    for (const double size : {4.0, 16.0, 100.0, 500.0}) {
+      for (const size_t connections : {1U, 4U}) {
+        const auto passed = saturate(type, size, connections);
+        for (const Duration from : {0s, 14s, 22s, 27s, 33s, 41s, 59s}) {
+          const auto count =
+              std::ranges::count_if(passed, [&](auto at) { return at >= from && at < from + 30s; });
+          EXPECT_NEAR(static_cast<double>(count) * size / 30, 1000, 100)
+              << size << " bytes, " << connections << " connections, from " << to_ms(from);
+        }
+      }
+    }
+  }
+}
+
+TEST(ClientQuota, AFetchLargerThanTheBurstPassesInTheEnd) {
+  EXPECT_GE(saturate(QuotaType::kFetch, 15'000, 1).size(), 4U);
+}
+
+TEST(ClientQuota, AChangeAppliesToTheUsageSoFar) {
+  ClientQuota quota = quota_of(QuotaType::kProduce, 1000);
+  EXPECT_EQ(quota.charge(kAlice, 40'000, Charge::kAlways, kStart), 30s);
+  quota.set_rules(rules_of({{"user", "alice"}}, 2000));
+  EXPECT_EQ(quota.charge(kAlice, 0, Charge::kAlways, kStart), 10s);
+  EXPECT_EQ(sample_of(quota).clients.at(0).requests.total_ms, 40'000);
+  quota.set_rules({});
+  EXPECT_EQ(quota.charge(kAlice, 1, Charge::kAlways, kStart), std::nullopt);
+  EXPECT_EQ(sample_of(quota).buckets, 0);
+  EXPECT_TRUE(sample_of(quota).clients.empty());
+}
+
+TEST(ClientQuota, RequestTimeThrottlesForAtMostOneWindow) {
+  ClientQuota quota = quota_of(QuotaType::kRequest, 10);
+  quota.charge(kAlice, 105, Charge::kSilently, kStart);
+  EXPECT_TRUE(sample_of(quota).clients.empty());
+  EXPECT_EQ(quota.charge(kAlice, 0, Charge::kAlways, kStart), 500ms);
+  EXPECT_EQ(quota.charge(kAlice, 1000, Charge::kAlways, kStart), 1s);
+  EXPECT_EQ(quota.charge(kAlice, 0, Charge::kAlways, kStart + 11s), 0s);
+}
+
+TEST(ClientQuota, MutationsAreRefusedOnlyInDebt) {
+  ClientQuota quota = quota_of(QuotaType::kMutation, 2);
+  EXPECT_EQ(quota.charge(kAlice, 122, Charge::kIfAllowed, kStart), 0s);
+  EXPECT_EQ(quota.charge(kAlice, 1, Charge::kIfAllowed, kStart), 50s);
+  EXPECT_EQ(quota.charge(kAlice, 2, Charge::kAlways, kStart + 10s), 41s);
+  quota.expire(kStart + 50s);
+  EXPECT_EQ(quota.charge(kAlice, 1, Charge::kIfAllowed, kStart + 50s), 1s);
+  EXPECT_EQ(quota.charge(kAlice, 1, Charge::kIfAllowed, kStart + 51s), 0s);
+}
+
+TEST(ClientQuota, InventedClientIdsTakeBoundedMemoryAndOneLabel) {
+  ClientQuota quota = quota_of(QuotaType::kProduce, 1, {{"client-id", kDefault}});
+  const std::string padding(30'000, 'x');
+  quota.charge(kAlice, 100, Charge::kAlways, kStart);
+  for (int i = 0; i < 2000; ++i) {
+    quota.charge({"mallory", fmt::format("{}{}", i, padding)}, 100, Charge::kAlways, kStart);
+    ASSERT_EQ(quota.charge(kAlice, 0, Charge::kAlways, kStart), 90s) << "an active client keeps its bucket";
+  }
+  EXPECT_LE(sample_of(quota).buckets, Buckets<PacedRate>::kMaxBytes / padding.size() + 1);
+  EXPECT_EQ(sample_of(quota).clients.size(), 1U);
+  quota.expire(kStart + 22s);
+  EXPECT_EQ(sample_of(quota).buckets, 0);
+}
+
+TEST(ConnectionRates, ConnectionsAboveTheRateQueueUpToALimit) {
+  ConnectionRates rates({});
+  rates.set(ListenerRates{.node = 2});
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(rates.admit(i % 2 == 0 ? "A" : "B", "::1", kStart).delay, 0s);
+  for (int i = 1; i <= 20; ++i) EXPECT_EQ(rates.admit("A", "::1", kStart).delay, i * 500ms);
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(rates.admit("B", "::1", kStart).refusal, ConnectionRates::kKey);
+  EXPECT_EQ(rates.admit("B", "::1", kStart + 10s).delay, 500ms);
+  EXPECT_EQ(sample_of(rates).connections.at("A").delayed.count, 20);
+  EXPECT_EQ(sample_of(rates).connections.at("B").closed, 5);
+}
+
+TEST(ConnectionRates, TheProtectedListenerHasOnlyItsOwnRate) {
+  ConnectionRates rates({});
+  rates.set(ListenerRates{.node = 2, .by_listener = {{"SLOW", 1}}, .protected_listener = "NODES"});
+  for (int i = 0; i < 10; ++i) rates.admit("SLOW", "::1", kStart);
+  EXPECT_EQ(rates.admit("SLOW", "::1", kStart).delay, 1s);
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(rates.admit("NODES", "::1", kStart).delay, 0s);
+  EXPECT_EQ(rates.admit("NODES", "::1", kStart).delay, 500ms);
+  for (int i = 0; i < 9; ++i) EXPECT_EQ(rates.admit("OTHER", "::1", kStart).delay, 0s);
+  EXPECT_EQ(rates.admit("OTHER", "::1", kStart).delay, 500ms);
+}
+
+TEST(ConnectionRates, AnAddressAboveItsRateIsRefusedAndNotCounted) {
+  ConnectionRates rates({});
+  rates.set(ListenerRates{.node = 4});
+  rates.set(AddressRates{.by_default = 1, .by_address = {{"10.0.0.2", 2}}});
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(rates.admit("A", "10.0.0.1", kStart).refusal, "");
+  for (int i = 0; i < 100; ++i) EXPECT_EQ(rates.admit("A", "10.0.0.1", kStart).refusal, kConnectionRateKey);
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(rates.admit("A", "10.0.0.2", kStart).delay, 0s);
+  EXPECT_EQ(rates.admit("A", "10.0.0.2", kStart).delay, 500ms);
+  EXPECT_EQ(rates.admit("A", "10.0.0.1", kStart + 11s).refusal, "");
+}
+
+}  // namespace
+}  // namespace moldau::quota
