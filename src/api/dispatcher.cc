@@ -46,7 +46,7 @@ void Dispatcher::handle(Request request, Responder responder) {
   Call call(*api, version, correlation_id, client_id.value_or(std::string_view{}), body, std::move(request),
             std::move(responder));
   std::optional<QuotaScope> quota_scope;
-  if (served && services_.quotas && services_.quotas->any()) quota_scope.emplace(*services_.quotas, call);
+  if (served && services_.quotas && services_.quotas->any()) quota_scope.emplace(services_, call);
   if (served && must_forward(services_, call)) return forward(services_, std::move(call));
   if (served && services_.authorization && !admit(services_, call, route->access)) return;
   if (served) return route->handler_(services_, std::move(call));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "api/access.h"
 #include "protocol/messages/fetch.h"
 #include "quota/driver/node_quotas.h"
 
@@ -31,11 +32,9 @@ bool is_follower_fetch(const Call& call) {
          (request.replica_id >= 0 || request.replica_state.replica_id >= 0);
 }
 
-// Nodes never throttle each other, even if a default quota matches them. The request in an Envelope is charged by itself.
-bool is_exempt_from_request_quota(const Call& call) {
+bool is_node_request(const Call& call) {
   using enum protocol::ApiKey;
   switch (call.api().key) {
-    case kProduce: return is_produce_without_acks(call);
     case kFetch: return call.kind() == protocol::ListenerKind::kController || is_follower_fetch(call);
     case kAddPartitionsToTxn: return call.version() >= 4;
     case kWriteTxnMarkers:
@@ -55,6 +54,13 @@ bool is_exempt_from_request_quota(const Call& call) {
   }
 }
 
+// Nodes never throttle each other, even if a default quota matches them. The request in an Envelope is charged by itself.
+bool is_exempt_from_request_quota(const Services& services, const Call& call) {
+  if (call.api().key == protocol::ApiKey::kProduce) return is_produce_without_acks(call);
+  return is_node_request(call) &&
+         Access(services, call).allows_on_cluster_quietly(AclOperation::kClusterAction);
+}
+
 void charge_call(Call& call, QuotaType type, double amount, Charge charge, Instant now) {
   if (const auto throttle = call.quotas()->charge(type, quota_name_of(call), amount, charge, now))
     call.throttle(static_cast<int32_t>(to_ms(*throttle)));
@@ -62,12 +68,13 @@ void charge_call(Call& call, QuotaType type, double amount, Charge charge, Insta
 
 }  // namespace
 
-QuotaScope::QuotaScope(quota::NodeQuotas& quotas, Call& call) : began_(call.lane().clock().now()) {
+QuotaScope::QuotaScope(const Services& services, Call& call) : began_(call.lane().clock().now()) {
+  quota::NodeQuotas& quotas = *services.quotas;
   call.set_quotas(quotas);
   if (call.api().key == protocol::ApiKey::kProduce)
     charge_call(call, QuotaType::kProduce, static_cast<double>(call.frame().size()), Charge::kAlways, began_);
   const bool has_request_quota = quotas.max_burst(QuotaType::kRequest, quota_name_of(call)).has_value();
-  if (!has_request_quota || is_exempt_from_request_quota(call)) return;
+  if (!has_request_quota || is_exempt_from_request_quota(services, call)) return;
   charge_call(call, QuotaType::kRequest, 0, Charge::kAlways, began_);
   timed_ = call.context();
 }

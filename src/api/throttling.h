@@ -9,11 +9,13 @@
 
 namespace moldau::api {
 
+struct Services;
+
 // The dispatcher has one around each handler. It throttles the call, and charges the time until its destruction to the
 // request quota. That time therefore delays the client's next request.
 class QuotaScope {
  public:
-  QuotaScope(quota::NodeQuotas& quotas, Call& call);
+  QuotaScope(const Services& services, Call& call);
   ~QuotaScope();
   QuotaScope(const QuotaScope&) = delete;
   QuotaScope& operator=(const QuotaScope&) = delete;
