@@ -4,7 +4,7 @@ import functools
 from figures import FETCH, LARGE, Figure, Setting, loadgen, notes
 from harness.client import call
 from harness.waiting import wait_until
-from subjects import BrokerSubject, new_broker
+from subjects import new_subject
 
 BYTES_PER_SECOND = 10_000_000
 SECS = 30
@@ -19,7 +19,7 @@ def set_quota(port: int, key: str) -> None:
 
 def share_of_quota(setting: Setting, broker: str, key: str) -> float:
     """On a new node, so that no earlier usage counts."""
-    subject = BrokerSubject(broker, new_broker(broker, setting.folder / f"{broker}-{key}")).start()
+    subject = new_subject(broker, setting.folder / f"{broker}-{key}").start()  # type: ignore[no-untyped-call]
     try:
         topic = subject.fresh_topic()
         loadgen(subject.port, topic, LARGE, 2)  # warms the node, and gives the consumers their records

@@ -67,6 +67,12 @@ std::string listener_limit_key(std::string listener) {
   return "listener.name." + listener + ".max.connections";
 }
 
+std::vector<std::string> listener_names(const NodeOptions& options) {
+  std::vector<std::string> names;
+  for (const Listener& listener : options.listeners) names.push_back(listener.name);
+  return names;
+}
+
 constexpr size_t kRequestMemory = 256 << 20;  // of all lanes, unless queued.max.request.bytes says otherwise
 constexpr size_t kLeastOfLane = 16 << 20;
 constexpr int64_t kMostWaiting = 1000;  // sockets of one lane
@@ -89,7 +95,7 @@ ClientSide::ClientSide(io::Runtime& runtime, const NodeOptions& options,
     : runtime_(runtime),
       options_(options),
       descriptors_(descriptors),
-      quotas_(runtime, options),
+      quotas_(runtime, options.given, listener_names(options)),
       broker_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       controller_limits_(std::make_shared<net::ConnectionLimits>(net::ConnectionLimits::Options{})),
       connection_options_(connection_options(options, runtime.lanes().size())) {

@@ -14,9 +14,9 @@
 #include "io/lifetime.h"
 #include "net/address_overrides.h"
 #include "net/connection_table.h"
+#include "quota/driver/quota_updater.h"
 #include "server/node_options.h"
 #include "server/node_security.h"
-#include "server/quota_side.h"
 
 namespace moldau::server {
 
@@ -34,7 +34,7 @@ class ClientSide {
   // The connections' limits as the broker's values have them now; callable on the control lane. If the overrides by host have
   // changed, the limits apply when the pool has resolved the names.
   void set_limits(const config::BrokerValues& values);
-  QuotaSide& quotas() { return quotas_; }
+  quota::QuotaUpdater& quotas() { return quotas_; }
   // What a lane's connections did; call it on that lane.
   void sample(size_t lane, admin::LaneSample& into) const;
   // Stops listening and closes all connections; `done` on the control lane.
@@ -61,7 +61,7 @@ class ClientSide {
   io::Runtime& runtime_;
   const NodeOptions& options_;
   const net::DescriptorShares descriptors_;
-  QuotaSide quotas_;
+  quota::QuotaUpdater quotas_;
   Settings settings_;
   std::string resolved_text_;  // the value of max.connections.per.ip.overrides that per_address_ comes from
   net::ConnectionLimits::Counts per_address_;

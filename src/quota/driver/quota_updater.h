@@ -1,4 +1,4 @@
-// QuotaSide: keeps the node's quotas up to date with the metadata and the configuration, and frees the buckets of idle clients.
+// QuotaUpdater: keeps the node's quotas up to date with the metadata and the configuration, and frees the buckets of idle clients.
 // Owner: the control lane.
 #pragma once
 #include <map>
@@ -11,27 +11,24 @@
 #include "io/runtime.h"
 #include "metadata/client_quotas.h"
 #include "metrics/throttle_counts.h"
-#include "server/node_options.h"
 
 namespace moldau::quota {
+
 class NodeQuotas;
 class SharedConnectionRates;
-}  // namespace moldau::quota
 
-namespace moldau::server {
-
-class QuotaSide {
+class QuotaUpdater {
  public:
-  QuotaSide(io::Runtime& runtime, const NodeOptions& options);
-  ~QuotaSide();
+  QuotaUpdater(io::Runtime& runtime, const config::Properties& given, std::vector<std::string> listeners);
+  ~QuotaUpdater();
 
   void set_client_quotas(const PersistentMap<QuotaEntity, QuotaValues>& quotas);
   void set_listener_rates(const config::BrokerValues& values, const std::string& protected_listener);
   void stop();
 
   // These may be used on any lane.
-  quota::NodeQuotas& quotas() const { return *quotas_; }
-  quota::SharedConnectionRates& connection_rates(bool of_controllers) const;
+  NodeQuotas& quotas() const { return *quotas_; }
+  SharedConnectionRates& connection_rates(bool of_controllers) const;
   metrics::ThrottleSample sample() const;
 
  private:
@@ -42,8 +39,8 @@ class QuotaSide {
   void expire_later();
 
   io::Runtime& runtime_;
-  const NodeOptions& options_;
-  std::unique_ptr<quota::NodeQuotas> quotas_;
+  const std::vector<std::string> listeners_;  // their names
+  std::unique_ptr<NodeQuotas> quotas_;
   std::map<std::optional<std::string>, double>
       address_rates_;  // by the entity's name, which may be a host name
   Addresses resolved_;
@@ -52,4 +49,4 @@ class QuotaSide {
   io::Lifetime running_;
 };
 
-}  // namespace moldau::server
+}  // namespace moldau::quota

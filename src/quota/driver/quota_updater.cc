@@ -1,4 +1,4 @@
-#include "server/quota_side.h"
+#include "quota/driver/quota_updater.h"
 
 #include <fmt/format.h>
 
@@ -12,15 +12,22 @@
 #include "io/ip_address.h"
 #include "quota/driver/node_quotas.h"
 
-namespace moldau::server {
+namespace moldau::quota {
 namespace {
 
 constexpr Duration kQuotaExpiryInterval = std::chrono::seconds(30);
 constexpr int64_t kNoConnectionRate = std::numeric_limits<int32_t>::max();
 
-quota::Windows quota_windows(const NodeOptions& options, const std::string& prefix) {
-  return {options.integer(prefix + "quota.window.num"),
-          from_seconds(static_cast<double>(options.integer(prefix + "quota.window.size.seconds")))};
+std::string broker_text(const config::BrokerValues& values, std::string_view key) {
+  return config::broker_value(*config::find(config::broker_keys(), key), values).value_or("");
+}
+
+Windows quota_windows(const config::Properties& given, const std::string& prefix) {
+  const auto integer = [&](const std::string& key) {
+    return config::parse_integer(config::trim(broker_text({given}, prefix + key))).value_or(1);
+  };
+  return {integer("quota.window.num"),
+          from_seconds(static_cast<double>(integer("quota.window.size.seconds")))};
 }
 
 double connection_rate(std::string_view text) {
@@ -30,55 +37,54 @@ double connection_rate(std::string_view text) {
 
 std::string listener_rate_key(std::string listener) {
   for (char& c : listener) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return fmt::format("listener.name.{}.{}", listener, quota::ConnectionRates::kKey);
+  return fmt::format("listener.name.{}.{}", listener, ConnectionRates::kKey);
 }
 
 }  // namespace
 
-QuotaSide::QuotaSide(io::Runtime& runtime, const NodeOptions& options)
+QuotaUpdater::QuotaUpdater(io::Runtime& runtime, const config::Properties& given,
+                           std::vector<std::string> listeners)
     : runtime_(runtime),
-      options_(options),
-      quotas_(std::make_unique<quota::NodeQuotas>(quota_windows(options, ""),
-                                                  quota_windows(options, "controller."))) {}
+      listeners_(std::move(listeners)),
+      quotas_(std::make_unique<NodeQuotas>(quota_windows(given, ""), quota_windows(given, "controller."))) {}
 
-QuotaSide::~QuotaSide() = default;
+QuotaUpdater::~QuotaUpdater() = default;
 
-quota::SharedConnectionRates& QuotaSide::connection_rates(bool of_controllers) const {
+SharedConnectionRates& QuotaUpdater::connection_rates(bool of_controllers) const {
   return of_controllers ? quotas_->controller_connections() : quotas_->broker_connections();
 }
 
-metrics::ThrottleSample QuotaSide::sample() const {
+metrics::ThrottleSample QuotaUpdater::sample() const {
   return quotas_->sample();
 }
 
-void QuotaSide::stop() {
+void QuotaUpdater::stop() {
   running_.end();
   expiry_.cancel();
 }
 
-void QuotaSide::set_listener_rates(const config::BrokerValues& values,
-                                   const std::string& protected_listener) {
-  quota::ListenerRates rates{.protected_listener = protected_listener};
-  const config::Key& key = *config::find(config::broker_keys(), quota::ConnectionRates::kKey);
-  if (const double rate = connection_rate(config::broker_value(key, values).value_or(""));
+void QuotaUpdater::set_listener_rates(const config::BrokerValues& values,
+                                      const std::string& protected_listener) {
+  ListenerRates rates{.protected_listener = protected_listener};
+  if (const double rate = connection_rate(broker_text(values, ConnectionRates::kKey));
       rate < kNoConnectionRate)
     rates.node = rate;
   const auto prefixed = config::other_broker_values(values);
-  for (const Listener& listener : options_.listeners) {
-    if (const auto own = prefixed.find(listener_rate_key(listener.name)); own != prefixed.end())
-      rates.by_listener[listener.name] = connection_rate(own->second);
+  for (const std::string& listener : listeners_) {
+    if (const auto own = prefixed.find(listener_rate_key(listener)); own != prefixed.end())
+      rates.by_listener[listener] = connection_rate(own->second);
   }
   for (const bool of_controllers : {false, true}) connection_rates(of_controllers).set(rates);
 }
 
-void QuotaSide::set_client_quotas(const PersistentMap<QuotaEntity, QuotaValues>& quotas) {
+void QuotaUpdater::set_client_quotas(const PersistentMap<QuotaEntity, QuotaValues>& quotas) {
   ASSERT(runtime_.control_lane().inside());
   if (!running_.watch().alive()) return;
   quotas_->set(quotas);
   address_rates_.clear();
   quotas.for_each([&](const QuotaEntity& entity, const QuotaValues& values) {
     const auto ip = entity.find(kQuotaIp);
-    const double* rate = values.find(quota::kConnectionRateKey);
+    const double* rate = values.find(kConnectionRateKey);
     if (ip != entity.end() && rate && *rate > 0) address_rates_[ip->second] = *rate;
   });
   std::erase_if(resolved_, [&](const auto& host) { return !address_rates_.contains(host.first); });
@@ -90,8 +96,8 @@ void QuotaSide::set_client_quotas(const PersistentMap<QuotaEntity, QuotaValues>&
 }
 
 // A host name is resolved once, when its quota appears. A quota for the address itself takes precedence.
-void QuotaSide::apply_address_rates() {
-  quota::AddressRates rates;
+void QuotaUpdater::apply_address_rates() {
+  AddressRates rates;
   std::vector<std::string> unresolved;
   for (const auto& [name, rate] : address_rates_) {
     if (!name) {
@@ -108,7 +114,7 @@ void QuotaSide::apply_address_rates() {
   if (!unresolved.empty() && !resolving_) resolve(std::move(unresolved));
 }
 
-void QuotaSide::resolve(std::vector<std::string> hosts) {
+void QuotaUpdater::resolve(std::vector<std::string> hosts) {
   resolving_ = true;
   runtime_.pool().call(
       runtime_.control_lane(),
@@ -121,20 +127,20 @@ void QuotaSide::resolve(std::vector<std::string> hosts) {
         resolving_ = false;
         for (const auto& [host, addresses] : found) {
           if (!addresses.empty()) continue;
-          runtime_.logger().limited(io::Level::kWarn, "net",
-                                    fmt::format("ignoring the {} of {}: the name cannot be resolved",
-                                                quota::kConnectionRateKey, host));
+          runtime_.logger().limited(
+              io::Level::kWarn, "net",
+              fmt::format("ignoring the {} of {}: the name cannot be resolved", kConnectionRateKey, host));
         }
         resolved_.merge(found);
         apply_address_rates();
       }));
 }
 
-void QuotaSide::expire_later() {
+void QuotaUpdater::expire_later() {
   expiry_ = runtime_.control_lane().after(kQuotaExpiryInterval, [this] {
     quotas_->expire(runtime_.control_lane().clock().now());
     expire_later();
   });
 }
 
-}  // namespace moldau::server
+}  // namespace moldau::quota
