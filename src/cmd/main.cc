@@ -9,7 +9,6 @@
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
-#include "cli/quota/quota_command.h"
 #include "cli/shell/shell_commands.h"
 #include "cli/txn/txn_command.h"
 #include "cmd/client.h"
@@ -36,7 +35,6 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   std::vector<Subcommand> all;
   std::vector<cli::ClientCommand> clients(cli::all_commands().begin(), cli::all_commands().end());
   clients.push_back(cli::txn_command());
-  clients.push_back(cli::quota_command());
   clients.push_back(cmd::migrate_command());
   for (const cli::ClientCommand& command : clients)
     all.push_back({command.name, command.description,

@@ -7,6 +7,7 @@
 #include "cli/operate/elect_action.h"
 #include "cli/operate/health_actions.h"
 #include "cli/operate/quorum_actions.h"
+#include "cli/quota/quota_command.h"
 
 namespace moldau::cli {
 namespace {
@@ -110,6 +111,7 @@ std::vector<ClientCommand> list_commands() {
   commands.push_back({"elect", "elect preferred or unclean partition leaders", add_elect_actions});
   commands.push_back(
       {"quorum", "describe the controller quorum, and add or remove voters", add_quorum_actions});
+  commands.push_back(quota_command());
   return commands;
 }
 
