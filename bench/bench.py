@@ -25,6 +25,7 @@ import figures_coordinators
 import figures_node
 import figures_quorum
 import figures_quota
+import figures_tls
 from subjects import ROOT
 
 FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
