@@ -9,6 +9,7 @@
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
+#include "cli/security/security_commands.h"
 #include "cli/shell/shell_commands.h"
 #include "cli/txn/txn_command.h"
 #include "cmd/client.h"
@@ -35,6 +36,8 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   std::vector<Subcommand> all;
   std::vector<cli::ClientCommand> clients(cli::all_commands().begin(), cli::all_commands().end());
   clients.push_back(cli::txn_command());
+  clients.push_back(cli::acl_command());
+  clients.push_back(cli::user_command());
   clients.push_back(cmd::migrate_command());
   for (const cli::ClientCommand& command : clients)
     all.push_back({command.name, command.description,
