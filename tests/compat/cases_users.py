@@ -58,7 +58,8 @@ def acl_command_adds_lists_and_removes(context):
     at = ["-b", node.bootstrap]
     consumer = "--consumer --allow-principal User:a --topic orders --group billing"
     planned, _ = moldau(at, f"acl add {consumer} --dry-run")
-    assert planned == [("TOPIC", "orders", "LITERAL", "User:a", "*", "READ", "ALLOW"), ("TOPIC", "orders", "LITERAL", "User:a", "*", "DESCRIBE", "ALLOW"),
+    assert planned == [("TOPIC", "orders", "LITERAL", "User:a", "*", "READ", "ALLOW"),
+                       ("TOPIC", "orders", "LITERAL", "User:a", "*", "DESCRIBE", "ALLOW"),
                        ("GROUP", "billing", "LITERAL", "User:a", "*", "READ", "ALLOW")]
     assert moldau(at, "acl list")[0] == []
     assert moldau(at, f"acl add {consumer}")[0] == moldau(at, "acl list")[0] == planned

@@ -50,7 +50,8 @@ def acls(s):
         valid_and_invalid_acls(s, version)
         for change in filters:
             note_sorted(s, str(change), "DescribeAcls", version, {**FILTER, **change})
-        overlapping = [{"resource_name_filter": "t2", "pattern_type_filter": 2}, {"operation": 99}, {"resource_name_filter": "t2"}, {"host_filter": "h"}]
+        overlapping = [{"resource_name_filter": "t2", "pattern_type_filter": 2}, {"operation": 99},
+                       {"resource_name_filter": "t2"}, {"host_filter": "h"}]
         note_sorted(s, "overlapping", "DeleteAcls", version, {"filters": [{**FILTER, **change} for change in overlapping]})
         note_sorted(s, "the rest", "DeleteAcls", version, {"filters": [FILTER]})
         wait_for_acls(s, 0)
