@@ -49,6 +49,10 @@ std::string_view base_of(std::string_view name) {
   for (std::string_view key : kOfMechanism) {
     if (rest.ends_with(key)) return key;
   }
+  for (std::string_view mechanism : {"oauthbearer.", "gssapi."}) {  // their own keys may have it too
+    if (rest.starts_with(mechanism) && rest.substr(mechanism.size()).starts_with("sasl."))
+      return rest.substr(mechanism.size());
+  }
   return rest;
 }
 

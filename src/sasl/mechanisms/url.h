@@ -1,0 +1,25 @@
+// The URLs of a key set or a token endpoint.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace moldau::sasl {
+
+struct Url {
+  enum class Scheme { kFile, kHttp, kHttps };
+  Scheme scheme = Scheme::kFile;
+  std::string authority;  // as written, for the Host header
+  std::string host;
+  uint16_t port = 0;
+  std::string path;  // with the query
+
+  std::string text() const;  // for messages: without the query, which may be secret
+};
+
+Result<Url> parse_url(std::string_view text);
+std::string form_encode(std::string_view text);  // application/x-www-form-urlencoded
+
+}  // namespace moldau::sasl
