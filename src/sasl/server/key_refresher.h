@@ -1,0 +1,56 @@
+// KeyRefresher: keeps the key set (JWKS) of a listener up to date.
+//
+// Invariants
+//   K1  without a key set, every token is rejected
+//   K2  a failed refresh keeps the previous keys, and is retried with a growing delay
+//   K3  tokens with unknown key ids cause at most one refresh in kMinRefreshInterval
+// Owner: the control lane. validate() and when_tried() may be called on any lane.
+#pragma once
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "io/lifetime.h"
+#include "io/runtime.h"
+#include "sasl/driver/url_reader.h"
+
+namespace moldau::sasl {
+
+class KeyRefresher {
+ public:
+  static constexpr Duration kMinRefreshInterval = std::chrono::seconds(10);
+
+  // Begins the first fetch.
+  KeyRefresher(io::Runtime& runtime, SignedTokens settings, std::unique_ptr<UrlReader> reader);
+  void close();
+
+  // Runs `task` on `lane` once the first fetch has succeeded or failed: a client takes a rejection for final.
+  void when_tried(io::Lane& lane, io::Task task);
+  Result<Identity> validate(std::string_view token, WallMs now);
+
+ private:
+  void fetch();
+  void fetched(const Result<std::string>& document);
+  void refresh_early();
+  void release_waiting();
+
+  io::Runtime& runtime_;
+  const SignedTokens settings_;
+  const std::unique_ptr<UrlReader> reader_;
+  std::shared_ptr<void> request_;
+  io::Timer timer_;
+  Duration backoff_{};
+  std::optional<Instant> last_early_refresh_;
+  std::atomic<bool> early_refresh_requested_ = false;
+  io::Lifetime open_;
+  const io::Lifetime::Watch is_open_ = open_.watch();  // for other lanes
+
+  std::mutex mutex_;  // guards the rest
+  std::shared_ptr<const KeySet> keys_;
+  bool tried_ = false;
+  std::vector<std::pair<io::Lane*, io::Task>> waiting_;
+};
+
+}  // namespace moldau::sasl
