@@ -8,6 +8,8 @@
 
 #include "config/keys.h"
 #include "config/value.h"
+#include "sasl/driver/jvm_settings.h"
+#include "sasl/driver/login.h"
 #include "tls/transport.h"
 
 namespace moldau::cli {
@@ -56,6 +58,18 @@ Result<std::unique_ptr<io::Transport>> make_tls_transport(io::Runtime& runtime,
   return std::make_unique<tls::Transport>(runtime, std::move(context));
 }
 
+Result<std::unique_ptr<io::Transport>> make_sasl_transport(io::Runtime& runtime, io::Transport& below,
+                                                           const config::Properties& properties) {
+  for (const std::string_view key : {"sasl.mechanisms", "sasl.username", "sasl.password"}) {
+    if (properties.contains(key) && !properties.contains("sasl.jaas.config"))
+      return invalid_config(fmt::format(
+          "{} is a key of librdkafka. Use Java's keys: sasl.mechanism and sasl.jaas.config", key));
+  }
+  TRY_ASSIGN(sasl::LoginSettings login,
+             sasl::read_client_login(properties, sasl::read_jvm_settings(runtime.files())));
+  return sasl::make_login_transport(runtime, below, std::move(login), false);
+}
+
 }  // namespace
 
 Result<ClientSecurity> ClientSecurity::load(io::Runtime& runtime, const config::Properties& properties) {
@@ -71,8 +85,10 @@ Result<ClientSecurity> ClientSecurity::load(io::Runtime& runtime, const config::
     if (admin_protocol == "SSL") security.admin_ = transport.get();
     security.layers_.push_back(std::move(transport));
   }
-  if (protocol.starts_with("SASL_"))
-    return invalid_config(fmt::format("security.protocol={} is not supported yet", protocol));
+  if (protocol.starts_with("SASL_")) {
+    TRY_ASSIGN(auto transport, make_sasl_transport(runtime, *security.brokers_, properties));
+    security.brokers_ = security.layers_.emplace_back(std::move(transport)).get();
+  }
   return security;
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/endian.h"
+#include "net/client/sasl_client_session.h"
 
 namespace moldau::net {
 
@@ -13,11 +14,13 @@ constexpr size_t kSentKept = 64 << 10;  // bytes that left, before what is behin
 void ClientConnection::open(io::Transport& transport, io::Lane& lane, const io::Endpoint& to,
                             int32_t longest_frame, Opened opened) {
   transport.connect(lane, to,
-                    [to, longest_frame,
+                    [to, longest_frame, &lane, sasl = dynamic_cast<SaslTransport*>(&transport),
                      opened = std::move(opened)](io::IoResult<std::unique_ptr<io::Socket>> socket) mutable {
                       if (!socket) return opened(std::unexpected(std::move(socket.error())));
                       auto connection =
                           std::make_shared<ClientConnection>(to, longest_frame, std::move(*socket));
+                      if (sasl)
+                        connection->sasl_ = std::make_unique<SaslClientSession>(*connection, *sasl, lane, to);
                       connection->read();
                       opened(std::move(connection));
                     });
@@ -26,7 +29,19 @@ void ClientConnection::open(io::Transport& transport, io::Lane& lane, const io::
 ClientConnection::ClientConnection(io::Endpoint to, int32_t longest_frame, std::unique_ptr<io::Socket> socket)
     : to_(std::move(to)), longest_frame_(longest_frame), socket_(std::move(socket)) {}
 
+ClientConnection::~ClientConnection() = default;
+
+size_t ClientConnection::unsent() const {
+  return unsent_.size() - sent_ + (sasl_ ? sasl_->held_bytes() : 0);
+}
+
 void ClientConnection::send(Bytes frame, bool answered, Answer answer) {
+  if (sasl_ && socket_ && !sasl_->is_valid())
+    return sasl_->hold({Buffer::copy_of(frame), answered, std::move(answer)});
+  transmit(frame, answered, std::move(answer));
+}
+
+void ClientConnection::transmit(Bytes frame, bool answered, Answer answer) {
   if (!socket_) return answer(std::unexpected(ended_));
   unsent_ += as_text(frame);
   if (answered)
@@ -100,6 +115,8 @@ void ClientConnection::close(io::IoError why) {
   if (!socket_) return;
   socket_.reset();
   ended_ = why;
+  if (sasl_)
+    for (SaslClientSession::Held& held : sasl_->stop()) waiting_.push_back(std::move(held.answer));
   for (Answer& answer : std::exchange(waiting_, {})) answer(std::unexpected(why));
 }
 

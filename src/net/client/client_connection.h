@@ -12,16 +12,20 @@
 
 namespace moldau::net {
 
+class SaslClientSession;
+
 class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
  public:
   static constexpr int32_t kLongestFrame = 256 << 20;  // no node answers more to what commands ask
   using Answer = std::move_only_function<void(io::IoResult<Buffer>)>;
   using Opened = std::move_only_function<void(io::IoResult<std::shared_ptr<ClientConnection>>)>;
 
-  // An answer of more than `longest_frame` bytes ends the connection.
+  // An answer of more than `longest_frame` bytes ends the connection. If `transport` is a SaslTransport, the first request
+  // waits for an authentication, and gets its error.
   static void open(io::Transport& transport, io::Lane& lane, const io::Endpoint& to, int32_t longest_frame,
                    Opened opened);
   ClientConnection(io::Endpoint to, int32_t longest_frame, std::unique_ptr<io::Socket> socket);
+  ~ClientConnection();
 
   // `answer` gets a frame without its length; an empty one at once if `answered` is false. An error may come from inside
   // the call.
@@ -29,9 +33,11 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   // What waits is told `why`, from inside the call.
   void close(io::IoError why);
   bool open() const { return socket_ != nullptr; }
-  size_t unsent() const { return unsent_.size() - sent_; }  // bytes that the other end hasn't taken yet
+  size_t unsent() const;  // bytes that the other end hasn't taken yet
 
  private:
+  friend class SaslClientSession;
+  void transmit(Bytes frame, bool answered, Answer answer);
   void read();
   io::IoResult<size_t> read_some();
   bool take();  // what read_some has got; false: it can't be the Kafka protocol
@@ -41,7 +47,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   const io::Endpoint to_;
   const int32_t longest_frame_;
   std::unique_ptr<io::Socket> socket_;
-  io::IoError ended_;  // why there is no socket any more
+  std::unique_ptr<SaslClientSession> sasl_;  // null without SASL
+  io::IoError ended_;                        // why there is no socket any more
   std::deque<Answer> waiting_;
   std::string unsent_;
   size_t sent_ = 0;  // of unsent_
