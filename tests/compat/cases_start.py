@@ -35,6 +35,7 @@ def each_listener_tells_its_own_address(context):
 def secured_listeners_without_credentials_stop_the_start(context):
     for protocol in ("SSL", "SASL_PLAINTEXT", "SASL_SSL"):
         broker = context.new_broker(folder=protocol)
+        broker.formatted = False
         broker.properties |= {"listeners": f"SAFE://127.0.0.1:{broker.port},CONTROLLER://127.0.0.1:{broker.controller_port}",
                               "advertised.listeners": f"SAFE://127.0.0.1:{broker.port}", "inter.broker.listener.name": "SAFE",
                               "listener.security.protocol.map": f"SAFE:{protocol},CONTROLLER:PLAINTEXT"}

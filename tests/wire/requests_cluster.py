@@ -14,6 +14,8 @@ ROWS = [
     Row("Metadata", lambda side, _: {"topics": [{"name": "sweep-one"}, {"name": "sweep-two"}], "allow_auto_topic_creation": False}),
     Row("Metadata", lambda side, _: {"topics": [{"name": None, "topic_id": side.known["one"]}]}, label="by id", only=(10, 11, 12, 13)),
     Row("DescribeCluster", lambda side, _: {}),
+    Row("SaslHandshake", lambda side, _: {"mechanism": "PLAIN"}),
+    Row("SaslAuthenticate", lambda side, _: {"auth_bytes": b"token"}),
     Row("DescribeTopicPartitions", lambda side, _: {
         "topics": [{"name": "sweep-one"}, {"name": "sweep-two"}], "response_partition_limit": 2,
         "cursor": {"topic_name": "sweep-one", "partition_index": 1}}),

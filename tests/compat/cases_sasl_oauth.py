@@ -1,0 +1,143 @@
+"""OAUTHBEARER with signed tokens, against a provider on loopback."""
+import hmac
+import json
+import time
+
+from cases_sasl import NO_DELAY, accepts, command, counted, jvm_options, rejection, replicate, secured_cluster
+from harness import sasl
+from harness.cases import case
+from harness.client import Connection
+from harness.identity_provider import LOGIN_HANDLER, IdentityProvider, SigningKey, base64url, claims
+from harness.waiting import wait_until
+
+
+def new_broker(context, provider, properties=None, **jaas_options):
+    broker = context.new_broker({**NO_DELAY, **provider.listener_properties(), **(properties or {})})
+    broker.environment = jvm_options(provider.jvm_option)
+    # Apache Kafka logs in on each listener, even if it never connects to it.
+    return broker, sasl.add_listener(broker, {"OAUTHBEARER": {"unsecuredLoginStringClaim_sub": "unused", **jaas_options}})
+
+
+def login_properties(provider, client, secret=None):
+    return {**sasl.client_properties("OAUTHBEARER"), "sasl.login.callback.handler.class": LOGIN_HANDLER,
+            "sasl.oauthbearer.token.endpoint.url": provider.token_url, "sasl.oauthbearer.client.credentials.client.id": client,
+            "sasl.oauthbearer.client.credentials.client.secret": secret or f"{client}-secret"}
+
+
+@case()
+def oauthbearer_accepts_only_tokens_that_the_provider_signed(context):
+    with IdentityProvider(context.folder / "provider") as provider:
+        key, rsa, foreign = provider.keys[0], SigningKey(context.folder, "rsa", "RS256"), SigningKey(context.folder, "first")
+        provider.keys.append(rsa)
+        broker, port = new_broker(context, provider)
+        broker.start()
+        good, now = claims("alice"), int(time.time())
+        for token in (key.sign(good), rsa.sign(good), provider.token("alice", aud=["x", "kafka"]), provider.token("alice", nbf=now + 20)):
+            assert accepts(port, sasl.oauthbearer, token)
+        with Connection(port) as connection:
+            assert 3_000_000 < sasl.oauthbearer(connection, key.sign(good)).session_lifetime_ms <= 3_600_000
+
+        header, _, signature = key.sign(good).split(".")
+        confused = base64url({"alg": "HS256", "kid": "rsa"}) + "." + base64url(good)
+        invalid = {
+            "unsigned": f"{base64url({'alg': 'none'})}.{base64url(good)}.",
+            "without its signature": f"{header}.{base64url(good)}.",
+            "zero signature": f"{header}.{base64url(good)}.{base64url(bytes(64))}",
+            "other claims": f"{header}.{base64url(claims('admin'))}.{signature}",
+            "public key as a secret": f"{confused}.{base64url(hmac.digest(json.dumps(rsa.jwk).encode(), confused.encode(), 'sha256'))}",
+            "other key": foreign.sign(good),
+            "own key in the header": foreign.sign(good, jwk=foreign.jwk, jku=provider.keys_url + "-jku", x5u=provider.keys_url + "-x5u"),
+            "key of another kind": key.sign(good, kid="rsa"),
+            "critical header": key.sign(good, crit=["x"], x=1),
+            "expired": provider.token("alice", lifetime=-60),
+            "not valid yet": provider.token("alice", nbf=now + 3000),
+            "other issuer": provider.token("alice", iss="other"),
+            "other audience": provider.token("alice", aud="x"),
+            "giant": provider.token("alice", padding="x" * 300000),
+            **{f"without {name}": provider.token("alice", **{name: None}) for name in ("exp", "iat", "iss", "aud", "sub")},
+        }
+        if broker.kind == "kafka":
+            del invalid["giant"]
+        for name, token in invalid.items():
+            assert not accepts(port, sasl.oauthbearer, token), name
+        assert rejection(port, sasl.oauthbearer, invalid["expired"]).args == (58, '{"status":"invalid_token"}')
+        assert set(provider.requests) == {"/keys"}
+        assert not any(token.split(".")[1] in broker.process.output() for token in invalid.values())
+
+        # A token for which it has no key makes the broker fetch the key set again, but not each time.
+        assert len(provider.requests) <= 3
+
+
+@case()
+def oauthbearer_fails_closed_and_follows_the_key_set(context):
+    with IdentityProvider(context.folder / "provider") as provider:
+        provider.behaviour = "hang"
+        broker, port = new_broker(context, provider, {
+            "sasl.oauthbearer.jwks.endpoint.refresh.ms": "50", "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms": "50",
+            "sasl.login.connect.timeout.ms": "300", "sasl.login.read.timeout.ms": "300"})
+        broker.start()
+        old = provider.token("alice")
+
+        def behave(behaviour):
+            provider.behaviour, before = behaviour, len(provider.requests)
+            wait_until(lambda: len(provider.requests) >= before + 2, 30, "two more requests for the key set")
+        assert not accepts(port, sasl.oauthbearer, old)
+        for behaviour in ("fail", "redirect"):
+            behave(behaviour)
+            assert not accepts(port, sasl.oauthbearer, old)
+        provider.behaviour = "serve"
+        wait_until(lambda: accepts(port, sasl.oauthbearer, old), 30, "the key set")
+        behave("fail")
+        assert accepts(port, sasl.oauthbearer, old)
+        provider.keys, provider.behaviour = [SigningKey(context.folder, "second")], "serve"
+        wait_until(lambda: not accepts(port, sasl.oauthbearer, old), 30, "the end of the old key")
+        assert accepts(port, sasl.oauthbearer, provider.token("alice"))
+        assert "/moved" not in provider.requests
+        provider.behaviour = "hang"
+        broker.stop()
+
+
+@case()
+def oauthbearer_uses_only_allowed_urls_and_trusted_servers(context):
+    with IdentityProvider(context.folder / "provider", tls=True) as provider:
+        broker, port = new_broker(context, provider)
+        allowing, broker.environment = broker.environment, jvm_options()
+        broker.launch()
+        assert broker.process.wait(60) == 1 and "allowed.urls" in broker.process.output()
+        broker.environment = allowing
+        broker.start()
+        assert not accepts(port, sasl.oauthbearer, provider.token("alice"))
+        assert provider.requests == []
+        broker.stop()
+        trusting = sasl.jaas("OAUTHBEARER", **{"ssl.truststore.type": "PEM", "ssl.truststore.location": provider.certificate})
+        broker.properties["listener.name.sasl.oauthbearer.sasl.jaas.config"] = trusting
+        broker.start()
+
+        address, login = f"127.0.0.1:{port}", {**login_properties(provider, "admin"), "sasl.jaas.config": trusting}
+        assert "allowed.urls" in command(context, address, login).stderr
+        assert "/token" not in provider.requests
+        assert command(context, address, login, environment=allowing).returncode == 0
+        done = command(context, address, {**login, "sasl.oauthbearer.client.credentials.client.secret": "canary"}, environment=allowing)
+        assert done.returncode == 1 and "invalid_client" in done.stderr and "canary" not in done.stderr, done
+
+        file = context.folder / "token"
+        file.write_text(provider.token("admin") + "\n")
+        done = command(context, address, {**login, "sasl.oauthbearer.token.endpoint.url": file.as_uri()},
+                       environment=jvm_options(f"{provider.jvm_option},{file.as_uri()}"))
+        assert done.returncode == 0, done
+
+
+@case(full=True)
+def oauthbearer_nodes_renew_their_tokens(context):
+    with IdentityProvider(context.folder / "provider") as provider:
+        provider.token_lifetime = 4
+        login = {key: value for key, value in login_properties(provider, "node").items() if key.startswith(("sasl.oauth", "sasl.login"))}
+        cluster = secured_cluster(context, "OAUTHBEARER", {}, {
+            **provider.listener_properties("SASL"), **provider.listener_properties("CONTROLLER"), **login})
+        for node in cluster.brokers.values():
+            node.environment = jvm_options(provider.jvm_option)
+        cluster.start()
+        replicate(cluster, "first")
+        wait_until(lambda: sum(counted(node, "successful_reauthentication_total") for node in cluster.brokers.values()) >= 12, 60, "new tokens")
+        replicate(cluster, "second")
+        cluster.stop()
