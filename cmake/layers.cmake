@@ -8,7 +8,9 @@ set(EXTERNAL_io_posix Threads::Threads Boost::headers)
 set(EXTERNAL_io_process Threads::Threads)
 set(EXTERNAL_tls -l:libssl.a -l:libcrypto.a -l:libre2.a)  # static: a node without TLS then touches few of their pages
 set(EXTERNAL_record isal z zstd lz4 snappy)
-set(EXTERNAL_sasl -l:libcrypto.a -l:libre2.a)
+set(EXTERNAL_sasl -l:libcrypto.a)
+set(EXTERNAL_sasl_mechanisms -l:libcjose.a -l:libjansson.a -l:libcrypto.a -l:libre2.a)
+set(EXTERNAL_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded when it is needed
 set(EXTERNAL_coordinator_consumer -l:libre2.a)  # xxHash is used as a header
 set(EXTERNAL_transaction_driver -l:libre2.a)
 
@@ -17,10 +19,10 @@ function(moldau_target_name folder out)
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS http health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground cmd)
+set(COLD_FOLDERS http sasl/mechanisms sasl/driver sasl/server health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground cmd)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS base json protocol record log/state log/cleaner)
+set(PARSING_FOLDERS sasl/mechanisms base json protocol record log/state log/cleaner)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 include(cmake/compiling.cmake)
 include(GoogleTest)

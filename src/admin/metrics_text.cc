@@ -3,6 +3,7 @@
 #include <charconv>
 #include <limits>
 
+#include "admin/authentication_metrics.h"
 #include "admin/quorum_metrics.h"
 #include "admin/quota_metrics.h"
 #include "admin/raft_metrics.h"
@@ -205,6 +206,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
   if (sample.without_lanes) return out.take();
   write_requests(out, requests);
   write_connections(out, sample);
+  write_authentications(out, sample);
   if (sample.image) {
     write_topics(out, sample);
     write_quorum_acks(out, sample);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "metadata/cluster_image.h"
+#include "metrics/authentication_counts.h"
 #include "metrics/election_counts.h"
 #include "metrics/raft_sample.h"
 #include "metrics/request_metrics.h"
@@ -32,7 +33,8 @@ struct PartitionSample {  // of a replica on this node
 };
 
 struct LaneSample {
-  std::map<std::string, int64_t> connections;  // by listener
+  std::map<std::string, int64_t> connections;                            // by listener
+  std::map<std::string, metrics::AuthenticationCounts> authentications;  // by SASL listener
   uint64_t request_memory = 0, request_memory_limit = 0;
   uint64_t denials = 0;  // by the authorizer
   std::map<int16_t, metrics::ApiCounters> apis;

@@ -32,6 +32,7 @@
 #include "api/groups/offset_fetch.h"
 #include "api/security/acls.h"
 #include "api/security/describe_scram.h"
+#include "api/security/sasl.h"
 #include "api/security/tokens.h"
 #include "api/transactions/transactions.h"
 
@@ -63,6 +64,7 @@ constexpr auto broker_routes() {
       {ApiKey::kSyncGroup, handle_sync_group, kInHandler},
       {ApiKey::kDescribeGroups, handle_describe_groups, kInHandler},
       {ApiKey::kListGroups, handle_list_groups, kInHandler},
+      {ApiKey::kSaslHandshake, handle_sasl_handshake, AccessRule::anyone()},
       {ApiKey::kApiVersions, handle_broker_api_versions, AccessRule::anyone()},
       {ApiKey::kCreateTopics, handle_timed_controller_command, kInPlanner},
       {ApiKey::kDeleteTopics, handle_timed_controller_command, kInPlanner},
@@ -81,6 +83,7 @@ constexpr auto broker_routes() {
       {ApiKey::kAlterConfigs, handle_alter_configs, kInHandler},
       {ApiKey::kAlterReplicaLogDirs, handle_alter_replica_log_dirs, kAltersCluster},
       {ApiKey::kDescribeLogDirs, handle_describe_log_dirs, kDescribesCluster},
+      {ApiKey::kSaslAuthenticate, handle_sasl_authenticate, AccessRule::anyone()},
       {ApiKey::kCreatePartitions, handle_timed_controller_command, kInPlanner},
       {ApiKey::kCreateDelegationToken, handle_create_delegation_token, kInHandler},
       {ApiKey::kRenewDelegationToken, handle_renew_delegation_token, kInHandler},
@@ -117,6 +120,7 @@ constexpr auto controller_routes() {
   using enum AclOperation;
   return std::to_array<Route>({
       {ApiKey::kFetch, handle_metadata_fetch, kBetweenNodes},
+      {ApiKey::kSaslHandshake, handle_sasl_handshake, AccessRule::anyone()},
       {ApiKey::kApiVersions, handle_controller_api_versions, AccessRule::anyone()},
       {ApiKey::kCreateTopics, handle_timed_controller_command, kInPlanner},
       {ApiKey::kDeleteTopics, handle_timed_controller_command, kInPlanner},
@@ -125,6 +129,7 @@ constexpr auto controller_routes() {
       {ApiKey::kDeleteAcls, handle_delete_acls, kAltersCluster},
       {ApiKey::kDescribeConfigs, handle_describe_configs, kInHandler},
       {ApiKey::kAlterConfigs, handle_alter_configs, kInHandler},
+      {ApiKey::kSaslAuthenticate, handle_sasl_authenticate, AccessRule::anyone()},
       {ApiKey::kCreatePartitions, handle_timed_controller_command, kInPlanner},
       {ApiKey::kCreateDelegationToken, handle_create_delegation_token, kInHandler},
       {ApiKey::kRenewDelegationToken, handle_renew_delegation_token, kInHandler},

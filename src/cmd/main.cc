@@ -19,6 +19,7 @@
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
 #include "cmd/version.h"
+#include "sasl/driver/jvm_settings.h"
 
 namespace moldau {
 namespace {
@@ -129,6 +130,7 @@ int main(int argc, char** argv) {
   // A node keeps running when its output fails. Every other command must report that.
   const bool is_start = argc > 1 && std::string_view(argv[1]) == "start";
   cmd::occupy_closed_standard_streams(is_start);
+  sasl::export_kerberos_config();
   if (!is_start) std::ios::sync_with_stdio(false);
   std::optional<cmd::StartCommand> node;
   int code = 0;

@@ -16,6 +16,8 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "metadata/driver/suggested_command.h"
+#include "sasl/driver/jvm_settings.h"
+#include "server/security_options.h"
 
 namespace moldau::cmd {
 namespace {
@@ -65,6 +67,15 @@ class NodeOptionsReader {
     fill_advertised_hosts(checked.options);
     checked.options.config_arguments = config_arguments(command_);
     return std::move(checked.options);
+  }
+
+  // Formatting storage needs no JAAS file, so only `config check` calls this. A node makes these checks when it starts.
+  server::CheckedOptions check_with_sasl() {
+    server::CheckedOptions checked = check();
+    if (!checked.errors.empty()) return checked;
+    const Status valid = server::check_sasl_options(checked.options, sasl::read_jvm_settings(read_file));
+    if (!valid) checked.errors.push_back(printable(valid.error().message));
+    return checked;
   }
 
   server::CheckedOptions check() {
@@ -169,7 +180,7 @@ Result<server::NodeOptions> read_node_options(const NodeConfiguration& configura
 }
 
 server::CheckedOptions check_node_configuration(const NodeConfiguration& configuration) {
-  return NodeOptionsReader(configuration).check();
+  return NodeOptionsReader(configuration).check_with_sasl();
 }
 
 bool wants_json_log(const NodeConfiguration& configuration) {

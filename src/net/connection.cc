@@ -39,6 +39,7 @@ void Connection::end(std::string_view reason) {
   if (!socket_) return;
   const auto self = shared_from_this();
   socket_.reset();
+  if (sasl_) sasl_->stop();
   unmute_.cancel();
   client_->gone->store(true, std::memory_order_relaxed);
   for (const Slot& slot : slots_) host_.responses().remove(slot.api_key, slot.response.bytes.size());
@@ -50,16 +51,40 @@ void Connection::end(std::string_view reason) {
   host_.budget().step_back(this);
 }
 
+// ---- SASL ----
+
+void Connection::require_sasl(SaslListener& listener, SaslLane& shared) {
+  sasl_ = std::make_unique<SaslSession>(*this, listener, shared);
+  reader_.set_max_frame_size(std::min(sasl_->max_receive_size(), host_.max_frame_size()));
+}
+
+void Connection::authenticated(ports::Principal principal) {
+  reader_.set_max_frame_size(host_.max_frame_size());
+  if (principal == client_->principal) return;
+  // Other lanes may still read the client of earlier requests.
+  client_ = std::make_shared<api::ConnectedClient>(*client_);
+  client_->principal = std::move(principal);
+}
+
+void Connection::stop_reading(std::string reason) {
+  const auto self = shared_from_this();
+  for (; slots_.size() > next_to_handle_; slots_.pop_back()) frames_bytes_ -= slots_.back().frame_size;
+  end_input(std::move(reason));
+}
+
 // ---- reading ----
 
 size_t Connection::readable_bytes() const {
   if (!socket_ || input_ended_ || slots_.size() >= kMaxInFlight || full()) return 0;
-  return host_.budget().may_read(this, charged_.total());
+  const size_t allowed = host_.budget().may_read(this, charged_.total());
+  if (!authenticating()) return allowed;
+  return slots_.empty() ? std::min(allowed, reader_.missing()) : 0;  // N8
 }
 
 void Connection::wait_readable() {
   if (reading_ || !socket_ || input_ended_) return;
   if (slots_.size() >= kMaxInFlight || full()) return;  // an answer that leaves comes back here
+  if (authenticating() && !slots_.empty()) return;      // likewise
   reading_ = true;
   auto again = [weak = weak_from_this()] {
     if (auto self = weak.lock()) self->on_readable();
@@ -112,6 +137,8 @@ bool Connection::read_once() {
     end_input(count.error().kind == io::IoError::Kind::kClosed ? std::string() : count.error().message);
   } else if (const auto& length = reader_.bad_length()) {
     refuse_length(*length);
+  } else if (sasl_ && !sasl_->has_authenticated() && !sasl_->may_hold(reader_.held())) {
+    end_input("unauthenticated clients hold too much memory with unfinished requests");
   }
   handle_ready();
   detach_waiting();
@@ -136,9 +163,12 @@ void Connection::take_frames() {
     slot.in_chunk = frame->shares() > 1;  // with the reader
     slot.arrived = last_activity_;
     if (frame->size() >= 2) slot.api_key = load_be<int16_t>(frame->data());
-    slot.may_overlap = host_.handler().may_overlap(*frame);
-    if (host_.logger().enabled(io::Level::kDebug, kRequestLogger))
+    slot.may_overlap = handler().may_overlap(*frame);
+    if (sasl_ && sasl_->expects_raw_token()) {
+      slot.api_key = static_cast<int16_t>(protocol::ApiKey::kSaslAuthenticate);
+    } else if (host_.logger().enabled(io::Level::kDebug, kRequestLogger)) {
       slot.text = std::make_unique<std::string>(api::request_text(*frame, client_));
+    }
     slot.frame = std::move(*frame);
     frames_bytes_ += slot.frame_size;
   }
@@ -169,8 +199,10 @@ void Connection::refuse_length(int32_t length) {
     looks_like = "; this looks like TLS, and the listener speaks plain text";
   else if (std::ranges::all_of(bytes, [](char c) { return c >= ' ' && c < 127; }))
     looks_like = "; this looks like HTTP or another text protocol";
-  end_input(fmt::format("a request of {} bytes, more than socket.request.max.bytes={} allows{}", length,
-                        host_.max_frame_size(), looks_like));
+  const bool is_sasl_limit = reader_.max_frame_size() < host_.max_frame_size();
+  end_input(fmt::format("a request of {} bytes, more than {}={} allows{}", length,
+                        is_sasl_limit ? "sasl.server.max.receive.size" : "socket.request.max.bytes",
+                        reader_.max_frame_size(), looks_like));
 }
 
 // ---- handling ----
@@ -224,8 +256,8 @@ void Connection::handle_ready() {
     // The handler may keep the frame for minutes. Only a produce is known to release it before it waits.
     if (!slot.may_overlap) ++exclusive_, detach(slot);
     slot.handler_called = host_.lane().clock().now();
-    host_.handler().handle(api::Request{std::move(slot.frame), client_, &host_.lane(), last_activity_},
-                           api::Responder(shared_from_this(), ticket, host_.lane()));
+    handler().handle(api::Request{std::move(slot.frame), client_, &host_.lane(), last_activity_},
+                     api::Responder(shared_from_this(), ticket, host_.lane()));
     if (!socket_ || ticket < first_ticket_) continue;  // the slot is gone
     if (!slot.answered) slot.began_waiting = host_.lane().clock().now();
   }
@@ -274,8 +306,7 @@ void Connection::close(uint64_t ticket, std::string reason) {
   Slot* refused = slot(ticket);
   if (!refused) return;
   refused->closes = true;
-  for (; slots_.size() > next_to_handle_; slots_.pop_back()) frames_bytes_ -= slots_.back().frame_size;
-  end_input(std::move(reason));
+  stop_reading(std::move(reason));
   answered(ticket, api::Response{});
 }
 

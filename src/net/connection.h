@@ -18,6 +18,8 @@
 //   N6  a malformed request closes the connection after the responses to earlier requests have been sent
 //
 //   N7  while it is muted, nothing is read or handled. Responses to earlier requests are still sent
+//
+//   N8  while a SASL exchange is outstanding, it reads one frame at a time, and only after the response to the previous one
 // Owner: its lane. Kept alive by its table and by answers under way.
 #pragma once
 #include <deque>
@@ -33,6 +35,7 @@
 #include "net/frame_reader.h"
 #include "net/memory_budget.h"
 #include "net/response_budget.h"
+#include "net/sasl_session.h"
 
 namespace moldau::net {
 
@@ -69,6 +72,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
              std::shared_ptr<api::ConnectedClient> client);
   ~Connection() override;
 
+  void require_sasl(SaslListener& listener, SaslLane& shared);  // before start()
   void start() { wait_readable(); }
   void end(std::string_view reason);  // at once: drops waiting requests and unsent responses
 
@@ -88,6 +92,12 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   void send_nothing(uint64_t ticket) override;
   void close(uint64_t ticket, std::string reason) override;
   void mute(Duration time) override;
+
+  // For the SaslSession.
+  void authenticated(ports::Principal principal);
+  void stop_reading(
+      std::string reason);  // drops the waiting requests; ends after the responses to the others
+  Instant arrival_of_current_request() const { return slots_[next_to_handle_ - 1].arrived; }
 
   // The table's links: where it stands in the order of last activity.
   std::list<std::shared_ptr<Connection>>::iterator place;
@@ -112,6 +122,8 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
     size_t response_size = 0;  // with its file ranges
   };
 
+  api::RequestHandler& handler() { return sasl_ ? *sasl_ : host_.handler(); }
+  bool authenticating() const { return sasl_ && !sasl_->in_session(); }
   void wait_readable();
   void on_readable();
   bool read_once();  // false: nothing more to read now
@@ -142,6 +154,7 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   ConnectionHost& host_;
   std::unique_ptr<io::Socket> socket_;
   std::shared_ptr<api::ConnectedClient> client_;
+  std::unique_ptr<SaslSession> sasl_;  // null on a listener without SASL
   FrameReader reader_;
   std::deque<Slot> slots_;
   uint64_t first_ticket_ = 0;  // of slots_.front()

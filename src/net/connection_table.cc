@@ -20,7 +20,8 @@ ConnectionTable::ConnectionTable(io::Lane& lane, io::Runtime& runtime, Connectio
       limits_(std::move(limits)),
       handler_(handler),
       budget_(options_.memory_limit),
-      responses_(lane, std::max(options_.memory_limit / 2, Connection::kMaxUnsent)) {}
+      responses_(lane, std::max(options_.memory_limit / 2, Connection::kMaxUnsent)),
+      sasl_{lane, runtime.pool(), handler, options_.memory_limit / 8} {}
 
 ConnectionTable::~ConnectionTable() {
   close_all();
@@ -33,7 +34,8 @@ io::BlockingPool& ConnectionTable::pool_for(const io::File& file) {
   return runtime_.directory_pool(parent(parent(file.path())));
 }
 
-void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string& listener) {
+void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string& listener,
+                          SaslListener* sasl) {
   auto client = std::make_shared<api::ConnectedClient>();
   client->address = socket->peer();
   client->listener = listener;
@@ -56,6 +58,7 @@ void ConnectionTable::add(std::unique_ptr<io::Socket> socket, const std::string&
   }
   auto connection = std::make_shared<Connection>(*this, std::move(socket), std::move(client));
   connection->entry = std::move(entry);
+  if (sasl) connection->require_sasl(*sasl, sasl_);
   if (connection->entry.kind == ConnectionLimits::Kind::kProvisional) {
     provisional_.push_back({connection.get(), lane_.after(admission.delay + kIdentifyLimit,
                                                           [this, weak = std::weak_ptr(connection)] {

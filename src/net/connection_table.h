@@ -44,14 +44,15 @@ class ConnectionTable final : public ConnectionHost {
                   std::shared_ptr<ConnectionLimits> limits, api::RequestHandler& handler);
   ~ConnectionTable() override;
 
-  // Takes over a socket that was accepted on the listener of that name.
-  void add(std::unique_ptr<io::Socket> socket, const std::string& listener);
+  // Takes over a socket that was accepted on the listener of that name. `sasl` is null if the listener has none.
+  void add(std::unique_ptr<io::Socket> socket, const std::string& listener, SaslListener* sasl = nullptr);
   void close_all();
   bool has_unsent_responses() const;
   // Closes the least recently active clients while the node has more connections than max.connections.
   void close_excess();
   size_t size() const { return connections_.size(); }
   const std::map<std::string, int64_t>& by_listener() const { return by_listener_; }
+  const std::map<std::string, metrics::AuthenticationCounts>& authentications() const { return sasl_.counts; }
 
   io::Lane& lane() override { return lane_; }
   ChunkPool& chunks() override { return chunks_; }
@@ -94,6 +95,7 @@ class ConnectionTable final : public ConnectionHost {
   MemoryBudget budget_;
   ResponseBudget responses_;
   metrics::RequestMetrics metrics_;
+  SaslLane sasl_;
   std::map<std::string, int64_t> by_listener_;          // open connections
   std::list<std::shared_ptr<Connection>> connections_;  // least recently active first
   std::list<Provisional> provisional_;                  // oldest first

@@ -47,6 +47,11 @@ class FrameReader {
   // The stream has ended: frees the unfinished frame.
   void discard();
 
+  // The bytes that complete the next length or frame. A reader that takes no more stays within one frame.
+  size_t missing() const { return frame_size_ != 0 ? frame_size_ - have_ : head_.size() - head_bytes_; }
+  size_t max_frame_size() const { return max_frame_size_; }
+  void set_max_frame_size(size_t size) { max_frame_size_ = size; }
+
   size_t held() const { return have_ + head_bytes_; }
   // Set once a length was negative or above the maximum; the stream can't be read further.
   const std::optional<int32_t>& bad_length() const { return bad_length_; }

@@ -9,6 +9,7 @@
 
 #include "config/value.h"
 #include "io/fan_out.h"
+#include "sasl/server/listener_mechanisms.h"
 
 namespace moldau::server {
 
@@ -110,6 +111,7 @@ Status ClientSide::listen(const NodeSecurity& security) {
   quotas_.set_listener_rates({options_.given}, settings_.limits.protected_listener);
   use_overrides(settings_.overrides, look_up_overrides(runtime_.transport(), settings_.overrides));
   apply_limits();
+  for (size_t i = 0; i < options_.listeners.size(); ++i) sasl_.push_back(security.sasl_of_listener(i));
   for (size_t i = 0; i < options_.listeners.size(); ++i) {
     const Listener& listener = options_.listeners[i];
     auto bound =
@@ -226,7 +228,7 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
   Lane& lane = *lanes_[static_cast<size_t>(at.index())];
   if (lane.closed) return;
   const Table& table = is_of_controllers(listener) ? lane.controllers : lane.clients;
-  if (table) return table->add(std::move(socket), options_.listeners[listener].name);
+  if (table) return table->add(std::move(socket), options_.listeners[listener].name, sasl_[listener]);
   // These use the descriptors that the listener's connections will use.
   const bool of_controllers = is_of_controllers(listener);
   const net::SocketShare& share = of_controllers ? descriptors_.controller : descriptors_.broker;
@@ -240,6 +242,8 @@ void ClientSide::accepted(io::Lane& at, size_t listener, std::unique_ptr<io::Soc
 
 void ClientSide::open_controllers(api::Services& services) {
   services.quotas = &quotas_.quotas();
+  for (sasl::ListenerMechanisms* mechanisms : sasl_)
+    if (mechanisms) mechanisms->serve(services.images);
   broker_handlers_ = std::make_unique<api::Dispatcher>(services, protocol::ListenerKind::kBroker);
   controller_handlers_ = std::make_unique<api::Dispatcher>(services, protocol::ListenerKind::kController);
   open(&Lane::controllers, *controller_handlers_);
@@ -273,6 +277,7 @@ void ClientSide::sample(size_t lane, admin::LaneSample& into) const {
   for (const auto* table : {lanes_[lane]->clients.get(), lanes_[lane]->controllers.get()}) {
     if (!table) continue;
     for (const auto& [listener, count] : table->by_listener()) into.connections[listener] += count;
+    into.authentications.insert(table->authentications().begin(), table->authentications().end());
     into.request_memory += table->budget().used();
     into.request_memory_limit += table->budget().limit();
     table->metrics().for_each(

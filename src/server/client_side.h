@@ -18,6 +18,10 @@
 #include "server/node_options.h"
 #include "server/node_security.h"
 
+namespace moldau::sasl {
+class ListenerMechanisms;
+}
+
 namespace moldau::server {
 
 class ClientSide {
@@ -72,6 +76,7 @@ class ClientSide {
   std::unique_ptr<api::Dispatcher> broker_handlers_, controller_handlers_;  // null until they are opened
   std::vector<std::unique_ptr<Lane>> lanes_;
   std::vector<std::unique_ptr<io::Listener>> listeners_;  // in the order of options.listeners
+  std::vector<sasl::ListenerMechanisms*> sasl_;           // likewise; null without SASL
 };
 
 }  // namespace moldau::server

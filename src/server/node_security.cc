@@ -2,14 +2,23 @@
 
 #include <fmt/format.h>
 
+#include "sasl/driver/jvm_settings.h"
+#include "sasl/driver/login.h"
+#include "sasl/server/listener_mechanisms.h"
+
 namespace moldau::server {
+
+NodeSecurity::NodeSecurity(io::Runtime& runtime, const NodeOptions& options)
+    : runtime_(runtime), options_(options) {}
+
+NodeSecurity::~NodeSecurity() = default;
 
 Status NodeSecurity::load() {
   for (const ListenerSecurity& listener : listener_securities(options_)) {
     TRY_ASSIGN(io::Transport* const transport, make_transport(listener));
     listeners_.push_back(transport);
+    TRY_ASSIGN(io::Transport* const client, load_sasl(listener, *transport));
     if (!listener.to_brokers && !listener.to_controllers) continue;
-    TRY_ASSIGN(io::Transport* const client, make_client_transport(listener, *transport));
     (listener.to_brokers ? to_brokers_ : to_controllers_) = client;
   }
   admin_ = &runtime_.transport();
@@ -24,11 +33,21 @@ Result<io::Transport*> NodeSecurity::make_transport(const ListenerSecurity& list
   return &tls_.emplace_back(std::move(loaded))->transport();
 }
 
-// Every connection that this node opens to another node goes through the result.
-Result<io::Transport*> NodeSecurity::make_client_transport(const ListenerSecurity& listener,
-                                                           io::Transport& below) {
+// Returns the transport for connections that this node opens to such a listener of another node.
+Result<io::Transport*> NodeSecurity::load_sasl(const ListenerSecurity& listener, io::Transport& below) {
+  auto& mechanisms = sasl_.emplace_back();
   if (!uses_sasl(listener.protocol)) return &below;
-  return invalid_config(fmt::format("{}: SASL is not supported yet", listener.text()));
+  TRY_ASSIGN(sasl::NodeSettings settings,
+             sasl_settings(listener, options_.given, sasl::read_jvm_settings(runtime_.files())));
+  if (settings.listener) {
+    for (const std::string& warning : settings.listener->warnings) runtime_.logger().warn("server", warning);
+    TRY_ASSIGN(mechanisms, sasl::ListenerMechanisms::load(runtime_, *std::move(settings.listener),
+                                                          options_.text("delegation.token.secret.key")));
+    if (listener.to_controllers) mechanisms->accept_own_login(*settings.login);
+  }
+  if (!settings.login) return &below;
+  TRY_ASSIGN(auto login, sasl::make_login_transport(runtime_, below, *std::move(settings.login), true));
+  return logins_.emplace_back(std::move(login)).get();
 }
 
 void NodeSecurity::reconfigure(const config::BrokerValues& values) {
@@ -50,6 +69,8 @@ Status NodeSecurity::validate(const config::Properties& own) const {
 
 void NodeSecurity::close() {
   for (const auto& listener : tls_) listener->close();
+  for (const auto& mechanisms : sasl_)
+    if (mechanisms) mechanisms->close();
 }
 
 }  // namespace moldau::server

@@ -9,17 +9,25 @@
 #include "server/listener_tls.h"
 #include "server/security_options.h"
 
+namespace moldau::sasl {
+class ListenerMechanisms;
+}
+
 namespace moldau::server {
 
 class NodeSecurity {
  public:
-  NodeSecurity(io::Runtime& runtime, const NodeOptions& options) : runtime_(runtime), options_(options) {}
+  NodeSecurity(io::Runtime& runtime, const NodeOptions& options);
+  ~NodeSecurity();
 
   // Reads the stores. Call it once, before the functions below.
   Status load();
 
   // TLS or plain text. The server side of SASL is part of a connection, not of the transport.
   io::Transport& of_listener(size_t index) const { return *listeners_[index]; }  // as in options.listeners
+  sasl::ListenerMechanisms* sasl_of_listener(size_t index) const {
+    return sasl_[index].get();
+  }  // null: it has none
   io::Transport& of_admin_port() const { return *admin_; }
   // These connect with the listener's whole protocol.
   io::Transport& to_controllers() const { return *to_controllers_; }
@@ -33,12 +41,14 @@ class NodeSecurity {
 
  private:
   Result<io::Transport*> make_transport(const ListenerSecurity& listener);
-  Result<io::Transport*> make_client_transport(const ListenerSecurity& listener, io::Transport& below);
+  Result<io::Transport*> load_sasl(const ListenerSecurity& listener, io::Transport& below);
 
   io::Runtime& runtime_;
   const NodeOptions& options_;
   std::vector<std::unique_ptr<ListenerTls>> tls_;
   std::vector<io::Transport*> listeners_;
+  std::vector<std::unique_ptr<sasl::ListenerMechanisms>> sasl_;  // in the same order
+  std::vector<std::unique_ptr<io::Transport>> logins_;
   io::Transport* admin_ = nullptr;
   io::Transport* to_controllers_ = nullptr;
   io::Transport* to_brokers_ = nullptr;  // null if the node is no broker

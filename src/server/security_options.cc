@@ -7,6 +7,7 @@
 
 #include "config/keys.h"
 #include "config/value.h"
+#include "sasl/mechanisms/settings.h"
 #include "tls/principal_rules.h"
 
 namespace moldau::server {
@@ -115,6 +116,22 @@ Result<tls::Settings> tls_settings(const ListenerSecurity& listener, const confi
   return settings;
 }
 
+Result<sasl::NodeSettings> sasl_settings(const ListenerSecurity& listener,
+                                         const config::Properties& properties, const sasl::JvmSettings& jvm) {
+  return sasl::read_node_settings(
+      properties, {listener.name, listener.accepts, listener.to_brokers, listener.to_controllers}, jvm);
+}
+
+Status check_sasl_options(NodeOptions& options, const sasl::JvmSettings& jvm) {
+  for (const ListenerSecurity& listener : listener_securities(options)) {
+    if (!uses_sasl(listener.protocol)) continue;
+    TRY_ASSIGN(const sasl::NodeSettings settings, sasl_settings(listener, options.given, jvm));
+    if (settings.listener)
+      std::ranges::copy(settings.listener->warnings, std::back_inserter(options.warnings));
+  }
+  return {};
+}
+
 bool is_admin_security_key(std::string_view key) {
   return key == kAdminProtocolKey || (key.starts_with("moldau.admin.ssl.") &&
                                       config::find(config::broker_keys(), key.substr(kAdminPrefix.size())));
@@ -124,9 +141,6 @@ Status check_security_options(NodeOptions& options) {
   for (const ListenerSecurity& listener : listener_securities(options)) {
     if (listener.to_brokers) TRY(check_inter_broker_protocol(options, listener));
     if (uses_tls(listener.protocol)) TRY(check_tls_options(options, listener));
-    if (uses_sasl(listener.protocol))
-      return invalid_config(fmt::format("{} asks for {}, which is not supported yet.", listener.text(),
-                                        protocol_name(listener.protocol)));
   }
   return check_admin_security(options);
 }

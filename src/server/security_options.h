@@ -8,6 +8,11 @@
 #include "server/node_options.h"
 #include "tls/settings.h"
 
+namespace moldau::sasl {
+struct JvmSettings;
+struct NodeSettings;
+}  // namespace moldau::sasl
+
 namespace moldau::server {
 
 // PLAINTEXT or SSL. The admin port's own ssl.* keys have the prefix below, as in moldau.admin.ssl.client.auth.
@@ -40,10 +45,15 @@ ListenerSecurity admin_security(const NodeOptions& options);
 
 Result<tls::Settings> tls_settings(const ListenerSecurity& listener, const config::Properties& properties);
 
+Result<sasl::NodeSettings> sasl_settings(const ListenerSecurity& listener,
+                                         const config::Properties& properties, const sasl::JvmSettings& jvm);
+
 // Whether `key` is kAdminProtocolKey, or an ssl.* key with kAdminPrefix.
 bool is_admin_security_key(std::string_view key);
 
 // The checks that need no file. They may add warnings.
 Status check_security_options(NodeOptions& options);
+// What a starting node checks of its SASL keys and JAAS entries. It may add warnings.
+Status check_sasl_options(NodeOptions& options, const sasl::JvmSettings& jvm);
 
 }  // namespace moldau::server

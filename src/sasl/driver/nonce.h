@@ -1,7 +1,5 @@
 // A SCRAM nonce or a key: 192 random bits as text.
 #pragma once
-#include <fmt/format.h>
-
 #include <string>
 
 #include "io/random.h"
@@ -10,7 +8,7 @@ namespace moldau::sasl {
 
 inline std::string make_nonce(io::Random& random) {
   std::string nonce;
-  for (int i = 0; i < 3; ++i) nonce += fmt::format("{:016x}", random.next());
+  for (int i = 0; i < 3; ++i) nonce += std::to_string(random.next());
   return nonce;
 }
 

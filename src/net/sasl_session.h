@@ -1,0 +1,107 @@
+// SaslSession: the server side of SASL on one connection (KIP-43, KIP-152), with re-authentication (KIP-368). It stands between
+// the connection and the request handler.
+//
+// Invariants
+//   A1  outside a session, only ApiVersions reaches the handler, and only before the first handshake
+//   A2  an exchange ends within kExchangeLimit, and its frames have at most sasl.server.max.receive.size bytes
+//   A3  a failure is reported after connection.failed.authentication.delay.ms. No later request is handled
+//   A4  re-authentication changes neither the mechanism nor the principal
+//   A5  a request that arrives after the session has expired closes the connection, unless it begins a re-authentication
+// Owner: its connection.
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/exchange.h"
+#include "io/blocking_pool.h"
+#include "io/lifetime.h"
+#include "metrics/authentication_counts.h"
+#include "sasl/mechanism.h"
+
+namespace moldau::net {
+
+class Connection;
+
+// The mechanisms of a listener. Any lane may use it; it outlives the connections.
+class SaslListener {
+ public:
+  struct Options {
+    std::map<std::string, Duration, std::less<>> max_session;  // by enabled mechanism; zero: no limit
+    size_t max_receive_size = 0;
+    Duration failure_delay{};
+  };
+  using Started = std::move_only_function<void(std::unique_ptr<sasl::ServerMechanism>)>;
+
+  virtual ~SaslListener() = default;
+  virtual const Options& options() const = 0;
+  // `mechanism` is an enabled one. `started` runs on `lane`, possibly inside the call.
+  virtual void start(std::string_view mechanism, io::Lane& lane, Started started) = 0;
+};
+
+// What the sessions of a lane share.
+struct SaslLane {
+  io::Lane& lane;
+  io::BlockingPool& pool;
+  api::RequestHandler& handler;
+  size_t max_unfinished_bytes = 0;
+  size_t unfinished_bytes = 0;  // of frames that unauthenticated clients have begun
+  std::map<std::string, metrics::AuthenticationCounts> counts;  // by listener
+};
+
+class SaslSession final : public api::RequestHandler {
+ public:
+  static constexpr Duration kExchangeLimit = std::chrono::seconds(30);
+  static constexpr Duration kMinReauthenticationInterval = std::chrono::seconds(1);
+
+  SaslSession(Connection& connection, SaslListener& listener, SaslLane& shared);
+
+  void handle(api::Request request, api::Responder responder) override;
+  bool may_overlap(Bytes frame) const override { return in_session() && shared_.handler.may_overlap(frame); }
+  // The connection has ended.
+  void stop();
+
+  bool has_authenticated() const { return identity_.has_value(); }  // at least once
+  bool in_session() const { return state_ == State::kSession; }
+  // The next frame is a token without a request header (SaslHandshake v0). No part of it may be logged.
+  bool expects_raw_token() const { return state_ == State::kExchange && raw_tokens_; }
+  size_t max_receive_size() const { return listener_.options().max_receive_size; }
+  // Counts the bytes of the unfinished frame. False: the lane has no memory for them.
+  bool may_hold(size_t bytes);
+
+ private:
+  enum class State : int8_t { kVersionsOrHandshake, kHandshake, kExchange, kSession, kFailed };
+  struct Turn;
+
+  void handle_in_session(api::Request request, api::Responder responder);
+  void handle_versions(api::Request request, api::Responder responder);
+  void handle_handshake(Turn turn);
+  void handle_token(Turn turn);
+  void step(Turn turn, std::string token);
+  void stepped(Turn turn, sasl::ServerResult result);
+  Duration begin_session(sasl::Identity identity);
+  void reject(Turn turn, const sasl::Rejection& rejection);
+  void fail(api::Responder responder, std::string_view cause, std::optional<api::Response> response = {});
+  void limit_exchange();
+  std::string_view activity() const { return identity_ ? "re-authentication" : "authentication"; }
+
+  Connection& connection_;
+  SaslListener& listener_;
+  SaslLane& shared_;
+  metrics::AuthenticationCounts& counts_;
+  State state_ = State::kVersionsOrHandshake;
+  bool raw_tokens_ = false;
+  std::string mechanism_name_;
+  std::shared_ptr<sasl::ServerMechanism> mechanism_;  // during an exchange; the pool may be using it
+  std::optional<sasl::Rejection> changed_mechanism_;  // A4: Kafka reports it after the handshake
+  std::optional<sasl::Identity> identity_;
+  std::optional<Instant> expires_, last_reauthentication_;
+  size_t held_ = 0;
+  io::Timer timer_;  // the limit of an exchange, or the delay of a failure
+  io::Lifetime lifetime_;
+};
+
+}  // namespace moldau::net
