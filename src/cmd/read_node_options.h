@@ -4,7 +4,6 @@
 #include <string_view>
 #include <vector>
 
-#include "server/checked_options.h"
 #include "server/node_options.h"
 
 namespace moldau::cmd {

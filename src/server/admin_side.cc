@@ -6,12 +6,12 @@
 #include <charconv>
 
 #include "admin/metrics_text.h"
+#include "admin/process_sample.h"
 #include "admin/responses.h"
 #include "api/authorization.h"
 #include "io/fan_out.h"
 #include "io/stall_watch.h"
 #include "metrics/prometheus_text.h"
-#include "server/process_sample.h"
 
 namespace moldau::server {
 namespace {
@@ -181,7 +181,7 @@ void AdminSide::scrape(Done done) {
     return runtime_.pool().call(
         home_,
         [&files = runtime_.files(), sample = std::move(sample)]() mutable {
-          sample.process = sample_process(files);
+          sample.process = admin::sample_process(files);
           return admin::metrics_text(sample, {});
         },
         [done = std::move(done)](std::string text) mutable {
@@ -296,7 +296,7 @@ void AdminSide::render(const std::shared_ptr<Collection>& collection) {
   runtime_.pool().run(
       home_,
       [this, collection] {
-        collection->sample.process = sample_process(runtime_.files());
+        collection->sample.process = admin::sample_process(runtime_.files());
         note_idle(*collection);
         requests_.update(collection->sample.lanes, collection->at);
         collection->text = admin::metrics_text(collection->sample, requests_) + collection->group_text;

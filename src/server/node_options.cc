@@ -14,7 +14,6 @@
 #include "config/value.h"
 #include "coordinator/assignor/assignor.h"
 #include "server/authorizer_options.h"
-#include "server/checked_options.h"
 #include "server/security_options.h"
 
 namespace moldau::server {

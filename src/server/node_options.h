@@ -66,4 +66,14 @@ config::Properties default_properties(config::Properties given = {});
 // Checks everything that Kafka's own start checks. A refusal names the key, the value and the way out.
 Result<NodeOptions> parse_node_options(config::Properties given);
 
+// The options together with all errors in the configuration. parse_node_options() returns only the first error.
+struct CheckedOptions {
+  NodeOptions options;  // if there are errors, only `warnings` is meaningful
+  std::vector<std::string> errors;
+};
+
+CheckedOptions check_node_options(config::Properties given);
+// For the settings that a running broker describes. They lack its passwords and JAAS lines, so TLS and SASL are not checked.
+CheckedOptions check_described_options(config::Properties described);
+
 }  // namespace moldau::server

@@ -4,7 +4,6 @@
 
 #include "config/keys.h"
 #include "config/value.h"
-#include "server/checked_options.h"
 
 namespace moldau::server {
 namespace {

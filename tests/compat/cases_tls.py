@@ -128,7 +128,8 @@ def tls_client_certificates_are_verified(context):
                                   "ssl.client.auth": "required", "ssl.principal.mapping.rules": "RULE:^CN=(?:revoked|client)$/user/"},
                         kind="moldau").start()
     refused = {"none": None, "revoked": revoked, "foreign": other.issue("client"), "unmapped": authority.issue("unmapped"),
-               "expired": authority.issue("expired", "/CN=client", days=-1), "server only": authority.issue("usage", "/CN=client", usage="serverAuth"),
+               "expired": authority.issue("expired", "/CN=client", days=-1),
+               "server only": authority.issue("usage", "/CN=client", usage="serverAuth"),
                "self-signed": authority.issue("own", "/CN=client", self_signed=True)}
     good = authority.issue("client")
     for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
@@ -253,10 +254,11 @@ def tls_certificates_change_with_their_files(context):
 def tls_commands_connect_and_name_mistakes(context):
     authority, other = Authority(context.folder / "ca"), Authority(context.folder / "other", "Other CA")
     client = authority.issue("client")
-    broker = tls_broker(context, {**authority.issue("server", hosts="IP:127.0.0.1").key_store(), **authority.trust_store(), "ssl.client.auth": "required",
+    broker = tls_broker(context, {**authority.issue("server", hosts="IP:127.0.0.1").key_store(), **authority.trust_store(),
+                                  "ssl.client.auth": "required",
                                   "moldau.admin.security.protocol": "SSL", "moldau.admin.ssl.client.auth": "required"}, kind="moldau").start()
-    good = {"security.protocol": "ssl", "moldau.admin.security.protocol": "SSL", **authority.trust_store(), "ssl.keystore.location": client.pkcs12("canary"),
-            "ssl.keystore.password": "canary", "linger.ms": "5"}
+    good = {"security.protocol": "ssl", "moldau.admin.security.protocol": "SSL", **authority.trust_store(),
+            "ssl.keystore.location": client.pkcs12("canary"), "ssl.keystore.password": "canary", "linger.ms": "5"}
     safe, file = f"127.0.0.1:{broker.safe_port}", context.folder / "client.properties"
     mistakes = [("speaks TLS", safe, {}), ("may not use TLS", broker.bootstrap, good),
                 ("not signed by a trusted authority", safe, good | other.trust_store()),

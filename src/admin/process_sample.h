@@ -3,8 +3,8 @@
 #include "admin/node_sample.h"
 #include "io/file_system.h"
 
-namespace moldau::server {
+namespace moldau::admin {
 
-admin::ProcessSample sample_process(io::FileSystem& files);
+ProcessSample sample_process(io::FileSystem& files);
 
-}  // namespace moldau::server
+}  // namespace moldau::admin

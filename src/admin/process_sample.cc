@@ -1,10 +1,10 @@
-#include "server/process_sample.h"
+#include "admin/process_sample.h"
 
 #include <array>
 #include <charconv>
 #include <string>
 
-namespace moldau::server {
+namespace moldau::admin {
 namespace {
 
 constexpr int64_t kPageBytes = 4096;
@@ -44,8 +44,8 @@ std::optional<int64_t> nth_number(std::string_view text, size_t n) {
 
 }  // namespace
 
-admin::ProcessSample sample_process(io::FileSystem& files) {
-  admin::ProcessSample out;
+ProcessSample sample_process(io::FileSystem& files) {
+  ProcessSample out;
   const std::string stat = contents(files, "/proc/self/stat");
   if (const size_t behind_name = stat.rfind(')'); behind_name != stat.npos) {
     // From the state on: 11 and 12 are the times in user and kernel mode, 17 the threads.
@@ -65,4 +65,4 @@ admin::ProcessSample sample_process(io::FileSystem& files) {
   return out;
 }
 
-}  // namespace moldau::server
+}  // namespace moldau::admin
