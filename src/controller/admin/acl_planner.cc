@@ -84,9 +84,19 @@ class FilterSet {
 
 }  // namespace
 
+const std::multiset<StandardAcl>& AclIndex::update(const ClusterImage& image) {
+  decltype(indexed_)::for_each_difference(
+      indexed_, image.security().acls, [&](const Uuid&, const StandardAcl* before, const StandardAcl* after) {
+        if (before) contents_.erase(contents_.find(*before));
+        if (after) contents_.insert(*after);
+      });
+  indexed_ = image.security().acls;
+  return contents_;
+}
+
 Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView& view,
                                                             const protocol::CreateAclsRequest& request,
-                                                            RandomStream& random) {
+                                                            AclIndex& index, RandomStream& random) {
   if (std::ranges::any_of(request.creations, is_filter))  // Kafka's code
     return fail(ErrorCode::kUnknownServerError, "ANY and MATCH are for filters; an ACL cannot have them.");
   TRY(check_nodes_read_security_records(view));
@@ -102,12 +112,12 @@ Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView
     missing.insert({c.resource_type, std::string(c.resource_name), c.resource_pattern_type,
                     std::string(c.principal), std::string(c.host), c.operation, c.permission_type});
   }
-  const auto& existing = view.image.security().acls;
-  existing.for_each([&](const Uuid&, const StandardAcl& acl) { missing.erase(acl); });
+  const std::multiset<StandardAcl>& existing = index.update(view.image);
+  std::erase_if(missing, [&](const StandardAcl& acl) { return existing.contains(acl); });
   if (missing.size() > kMaxRecordsPerPlan) return too_many_records();
   for (const StandardAcl& acl : missing) {
     Uuid id = random.uuid();
-    while (existing.contains(id)) id = random.uuid();
+    while (view.image.security().acls.contains(id)) id = random.uuid();
     plan.records.add(
         protocol::AccessControlEntryRecord{id, acl.resource_type, acl.resource_name, acl.pattern_type,
                                            acl.principal, acl.host, acl.operation, acl.permission_type},

@@ -1,14 +1,26 @@
 // Plans CreateAcls and DeleteAcls (KIP-140, KIP-801). Creating an ACL that exists succeeds and writes nothing.
 #pragma once
+#include <set>
+
 #include "controller/state/controller_view.h"
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/delete_acls.h"
 
 namespace moldau {
 
+// The image's ACLs by their content. Follows the image when it is used, so that a request does not walk over all ACLs.
+class AclIndex {
+ public:
+  const std::multiset<StandardAcl>& update(const ClusterImage& image);
+
+ private:
+  PersistentMap<Uuid, StandardAcl> indexed_;
+  std::multiset<StandardAcl> contents_;
+};
+
 Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView& view,
                                                             const protocol::CreateAclsRequest& request,
-                                                            RandomStream& random);
+                                                            AclIndex& index, RandomStream& random);
 
 // The response points into the image.
 Result<Plan<protocol::DeleteAclsResponse>> plan_delete_acls(const ControllerView& view,

@@ -41,7 +41,7 @@ class SecurityPlannersTest : public testing::Test {
     return {2, topic, 3, "User:a", host, 3, 3};
   }
   Result<Plan<protocol::CreateAclsResponse>> plan_acl(std::string_view host = "*") {
-    return plan_create_acls(view(), {.creations = {acl("t", host)}}, random_);
+    return plan_create_acls(view(), {.creations = {acl("t", host)}}, acls_, random_);
   }
   Result<Plan<protocol::AlterUserScramCredentialsResponse>> plan_user() {
     return plan_scram_credentials(
@@ -71,6 +71,7 @@ class SecurityPlannersTest : public testing::Test {
   BrokerSessions sessions_{std::chrono::seconds(9)};
   ControllerOptions options_;
   RandomStream random_{{1, 2, 3, 4}};
+  AclIndex acls_;
   TokenIndex tokens_;
 };
 
@@ -106,15 +107,22 @@ TEST_F(SecurityPlannersTest, EachKindOfRecordNeedsItsMetadataVersion) {
   EXPECT_EQ(codes_at(32), (std::vector{0, 0, 0, 0}));
 }
 
+TEST_F(SecurityPlannersTest, AnAclIsWrittenAgainOnlyAfterItsRemoval) {
+  apply(plan_acl()->records);
+  EXPECT_TRUE(plan_acl()->records.empty());
+  apply(plan_delete_acls(view(), {.filters = {{2, "t", 3, std::nullopt, std::nullopt, 1, 1}}})->records);
+  EXPECT_EQ(plan_acl()->records.size(), 1U);
+}
+
 TEST_F(SecurityPlannersTest, AclRequestsAreBounded) {
   std::vector<std::string> names;
   names.reserve(kMaxRecordsPerPlan + 1);
   CreateAclsRequest create;
   for (size_t i = 0; i <= kMaxRecordsPerPlan; ++i)
     create.creations.push_back(acl(names.emplace_back(std::to_string(i))));
-  EXPECT_EQ(plan_create_acls(view(), create, random_).error().code, ErrorCode::kPolicyViolation);
-  apply(plan_create_acls(view(), {.creations = {acl("0")}}, random_)->records);
-  apply(plan_create_acls(view(), create, random_)->records);
+  EXPECT_EQ(plan_create_acls(view(), create, acls_, random_).error().code, ErrorCode::kPolicyViolation);
+  apply(plan_create_acls(view(), {.creations = {acl("0")}}, acls_, random_)->records);
+  apply(plan_create_acls(view(), create, acls_, random_)->records);
   ASSERT_EQ(security().acls.size(), names.size());
 
   protocol::DeleteAclsRequest remove{.filters = {{1, std::nullopt, 1, std::nullopt, std::nullopt, 1, 1}}};

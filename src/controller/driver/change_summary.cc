@@ -97,14 +97,16 @@ std::string credential_text(std::string_view user, int8_t type) {
                      quote(user));
 }
 
-std::string security_text(Bytes record) {
+std::string security_text(Bytes record, const PersistentMap<Uuid, StandardAcl>& former_acls) {
   if (const auto r = decode_as<protocol::AccessControlEntryRecord>(record))
     return fmt::format(
         "created ACL {}: {}", r->id.text(),
         acl_text({r->resource_type, std::string(r->resource_name), r->pattern_type, std::string(r->principal),
                   std::string(r->host), r->operation, r->permission_type}));
-  if (const auto r = decode_as<protocol::RemoveAccessControlEntryRecord>(record))
-    return "deleted ACL " + r->id.text();
+  if (const auto r = decode_as<protocol::RemoveAccessControlEntryRecord>(record)) {
+    const StandardAcl* acl = former_acls.find(r->id);
+    return "deleted ACL " + r->id.text() + (acl ? ": " + acl_text(*acl) : "");
+  }
   if (const auto r = decode_as<protocol::UserScramCredentialRecord>(record))
     return "set " + credential_text(r->name, r->mechanism);
   if (const auto r = decode_as<protocol::RemoveUserScramCredentialRecord>(record))
@@ -220,7 +222,7 @@ void ChangeSummary::on_client_quotas() {
 }
 
 void ChangeSummary::on_security() {
-  security_.add(kMaxLinesPerKind, [&] { return security_text(record_); });
+  security_.add(kMaxLinesPerKind, [&] { return security_text(record_, former_acls_); });
 }
 
 std::vector<std::string> ChangeSummary::take_lines() {

@@ -25,6 +25,8 @@ class ChangeSummary final : public ImageObserver {
 
   // Before `record` is replayed. It stays valid meanwhile.
   void begin_record(Bytes record) { record_ = record; }
+  // Before a plan that may delete ACLs, whose records have only ids.
+  void remember_acls(const SecurityImage& security) { former_acls_ = security.acls; }
   // The lines for everything since the last call.
   std::vector<std::string> take_lines();
 
@@ -82,6 +84,7 @@ class ChangeSummary final : public ImageObserver {
                                            const PartitionRegistration& after);
 
   Bytes record_;
+  PersistentMap<Uuid, StandardAcl> former_acls_;
   Sample brokers_, security_;
   Resources created_, deleted_, grown_, configured_;
   std::array<Sample, kPartitionChangeKinds> partitions_;

@@ -144,7 +144,7 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
           command, [&](const auto& request) { return plan_client_quotas(view, request); });
     case ApiKey::kCreateAcls:
       return plan_as<protocol::CreateAclsRequest>(command, [&](const auto& request) {
-        return plan_create_acls(view_with_voters(term, raft), request, term.random());
+        return plan_create_acls(view_with_voters(term, raft), request, term.acl_index(), term.random());
       });
     case ApiKey::kDeleteAcls:
       return plan_as<protocol::DeleteAclsRequest>(

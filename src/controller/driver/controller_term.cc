@@ -79,6 +79,7 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   TRY_ASSIGN(const auto batches, batches_of(records, atomic, version,
                                             {kMaxRecordsPerPlan, kMaxRaftBatchBytes - kMaxBatchOverhead}));
   const bool could_register = image.empty() || version.controller_registration;
+  if (cause.operation == Operation::kSecurity) derived_.changes.remember_acls(image.security());
   Status appended;
   for (size_t i = 0; appended && i < batches.size(); ++i) appended = append(batches[i], cause);
   std::vector<std::string> lines = derived_.changes.take_lines();

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 
+#include "controller/admin/acl_planner.h"
 #include "controller/admin/token_planner.h"
 #include "controller/driver/change_summary.h"
 #include "controller/driver/periodic_work.h"
@@ -42,6 +43,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   // Keeps the heartbeat's reports, and tries their elections after it.
   void report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat);
   RandomStream& random() { return random_; }
+  AclIndex& acl_index() { return acl_index_; }
   TokenIndex& token_index() { return token_index_; }
   LeaderEpoch epoch() const { return epoch_; }
   Offset next_offset() const { return raft_.next_offset(); }
@@ -137,6 +139,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   ImageReplay replay_;  // nobody else sees its image, so that changes are made in place
   BrokerSessions sessions_;
   RandomStream random_;
+  AclIndex acl_index_;
   TokenIndex token_index_;
   Offset applied_end_;
   Offset committed_end_;
