@@ -80,6 +80,7 @@ def acl_command_adds_lists_and_removes(context):
     assert moldau(at, f"acl remove {consumer} --dry-run")[0] == moldau(at, f"acl remove {consumer}")[0] == planned
     assert moldau(at, "acl remove --topic ord --resource-pattern-type prefixed")[0] == denied
     assert moldau(at, "acl list")[0] == []
+    assert 'on TOPIC PREFIXED "ord"; cause: DeleteAcls' in node.log.read_text()
     assert "authorizer.class.name" in moldau(["-b", context.broker.bootstrap], "acl list", 1)[1]
 
 
@@ -185,7 +186,7 @@ def kafkas_tools_manage_acls_users_and_tokens(context):
 
     alice = login(context, address, "alice")
     token_id, hmac = tool("delegation-tokens", alice, "--create --max-life-time-period -1").splitlines()[-1].split()[:2]
-    wait_until(lambda: hmac in tool("delegation-tokens", alice, "--describe"), 60, "the token")
+    assert hmac in tool("delegation-tokens", alice, "--describe --owner-principal User:alice")
     by_token = login(context, address, token_id, hmac, options='tokenauth="true"')
     moldau(by_token, "topic create orders")
     refused = run(kafka.tool_command("delegation-tokens", [*by_token, "--create", "--max-life-time-period", "-1"]))
