@@ -90,7 +90,9 @@ Duration PacedRate::try_record(const Windows& windows, double limit, double amou
   advance(windows, limit, now);
   // A paced client may go into debt. Otherwise small amounts would use up the quota before a large one ever fits.
   const bool may_owe = pacing_ && seconds_of(now - pacing_->start) >= windows.burst_seconds();
-  const Duration throttle = throttle_time(windows, limit, may_owe ? 0 : amount, now);
+  Duration throttle = throttle_time(windows, limit, may_owe ? 0 : amount, now);
+  // The client has to return while it is still paced, or an amount far above the burst would never pass.
+  if (!may_owe) throttle = std::min(throttle, std::max(from_seconds(windows.burst_seconds()), windows.size));
   if (throttle > Duration::zero())
     pace(windows, limit, throttle, now);
   else

@@ -128,6 +128,7 @@ TEST(ClientQuota, ASaturatedByteQuotaHoldsWithinTenPercentOverThirtySeconds) {
 
 TEST(ClientQuota, AFetchLargerThanTheBurstPassesInTheEnd) {
   EXPECT_GE(saturate(QuotaType::kFetch, 15'000, 1).size(), 4U);
+  EXPECT_EQ(saturate(QuotaType::kFetch, 100'000, 1), std::vector<Duration>{10s});
 }
 
 TEST(ClientQuota, AChangeAppliesToTheUsageSoFar) {

@@ -114,7 +114,7 @@ def quota_on_fetch_caps_and_empties_responses(context):
         assert session != 0
         response = consumer.call("Fetch", 12, bodies.fetch("t", 2, session_id=session, session_epoch=1), "reader")
         assert (response["error_code"], response["session_id"], response["responses"]) == (0, session, []), response
-        assert 0 < response["throttle_time_ms"] < 300_000, "without the cap, 12,000 bytes would mean over 800 s"
+        assert 0 < response["throttle_time_ms"] < 300_000, "without the cap on the size, it would be 600 s or more"
         assert is_muted(consumer)
 
         with Connection(port) as again:
@@ -237,7 +237,7 @@ def quota_command_and_metrics(context):
     for line, message in (("set producer_byte_rate=1", "give --user"), ("set --ip ::1 producer_byte_rate=1", "use connection_creation_rate"),
                           ("set --user a producer_byte_rate=1k", "must be a number"), ("set --user a producer_byte_rate=1.5", "fractional"),
                           ("list --user a --ip ::1", "cannot be combined"), ("delete --user alice", "has no quota")):
-        assert message in moldau(line, 1), line
+        assert message in moldau(line, 2), line
 
     with Connection(broker.port) as admin:
         create(admin, "t")
