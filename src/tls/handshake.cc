@@ -43,13 +43,18 @@ Handshake::Handshake(io::Socket& socket, HandshakeOptions options, Done done)
     : socket_(socket),
       queue_(std::move(options.queue)),
       is_client_(options.host.has_value()),
+      max_time_(options.limit),
       state_(std::make_shared<State>()),
       done_(std::move(done)) {
   io::Lane& lane = queue_->lane();
   state_->established.session =
       std::make_unique<Session>(std::move(options.context), std::move(options.host), lane.clock().wall_ms());
   state_->principal_rules = std::move(options.principal_rules);
-  limit_ = lane.after(options.limit, [this, limit = options.limit] {
+}
+
+void Handshake::start() {
+  if (limit_) return;
+  limit_ = queue_->lane().after(max_time_, [this, limit = max_time_] {
     finish(std::unexpected(
         io::IoError{io::IoError::Kind::kFailed, fmt::format("it did not end within {} ms", to_ms(limit))}));
   });

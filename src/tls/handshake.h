@@ -32,6 +32,8 @@ class Handshake {
   using Done = std::move_only_function<void(io::IoResult<Established>)>;
 
   Handshake(io::Socket& socket, HandshakeOptions options, Done done);
+  // Nothing is read or computed before the first call, so a connection that waits for a connection rate costs no key exchange.
+  void start();
 
  private:
   struct State;  // belongs to the pool while a step runs
@@ -45,11 +47,12 @@ class Handshake {
   io::Socket& socket_;
   const std::shared_ptr<HandshakeQueue> queue_;
   const bool is_client_;
+  const Duration max_time_;
   std::shared_ptr<State> state_;
   Done done_;
   size_t received_ = 0;
   bool has_begun_ = false;
-  io::Timer limit_;
+  io::Timer limit_;  // from start() on
   io::Lifetime lifetime_;
 };
 

@@ -66,6 +66,7 @@ void Socket::on_handshake(io::IoResult<Established> result) {
 // ---- reading
 
 void Socket::when_readable(io::Task task) {
+  if (handshake_) handshake_->start();
   if (handshake_)
     readable_ = std::move(task);
   else if (failure_ || !unread_.empty() || session_->has_plain_text())
@@ -124,6 +125,7 @@ io::IoResult<size_t> Socket::read_some(std::span<const MutableBytes> into) {
 
 void Socket::when_writable(io::Task task) {
   file_bytes_ = 0;
+  if (handshake_) handshake_->start();
   if (handshake_)
     writable_ = std::move(task);
   else if (!session_)

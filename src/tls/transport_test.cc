@@ -67,7 +67,7 @@ class TlsTransport : public ::testing::TestWithParam<uint64_t> {
       listener_ = *accepting_->listen({"server", 1}, server_.runtime().lanes().first(1),
                                       [this](io::Lane&, auto socket) {
                                         accepted_.socket = std::move(socket);
-                                        accepted_.read();
+                                        if (server_reads_) accepted_.read();
                                       });
     });
     ASSERT_TRUE(until([this] { return listener_ != nullptr; }));
@@ -121,6 +121,7 @@ class TlsTransport : public ::testing::TestWithParam<uint64_t> {
   std::optional<Transport> accepting_, connecting_;
   std::unique_ptr<io::Listener> listener_;
   End accepted_, connected_;
+  bool server_reads_ = true;
 };
 
 TEST_P(TlsTransport, EveryByteArrivesAlthoughTheWriterClosesAtOnce) {
@@ -169,6 +170,14 @@ TEST_P(TlsHandshake, CertificatesExpireByTheNodesClock) {
   listen(server_keys_);
   client_.jump_wall_clock(to_ms(std::chrono::years(10)));
   EXPECT_TRUE(connect(authority_.trust_store()).contains("expired"));
+}
+
+TEST_P(TlsHandshake, WaitsUntilTheServerReads) {
+  server_reads_ = false;
+  listen(server_keys_);
+  EXPECT_EQ(connect(server_keys_), "no result");
+  server_.post([this] { accepted_.read(); });
+  EXPECT_TRUE(until([this] { return connected_.socket != nullptr; }));
 }
 
 TEST_P(TlsHandshake, ASilentClientMeetsTheTimeLimit) {
