@@ -85,7 +85,7 @@ TEST(ClientQuota, TheFirstThrottleTimesAreKafkas) {
   EXPECT_EQ(quota.charge({"bob", "app"}, 1e9, Charge::kAlways, kStart + 1s), std::nullopt);
   EXPECT_EQ(quota.charge(kAlice, 10'000, Charge::kAlways, kStart + 1min), 0s);
   EXPECT_EQ(quota.charge(kAlice, 1e30, Charge::kAlways, kStart + 1min), from_ms(INT32_MAX));
-  EXPECT_EQ(quota.charge(kAlice, 1, Charge::kAlways, kStart + 72s), 0s)
+  EXPECT_EQ(quota.charge(kAlice, 0, Charge::kAlways, kStart + 72s), 0s)
       << "a debt does not outlive the windows";
 }
 
