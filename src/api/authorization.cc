@@ -8,7 +8,7 @@
 
 namespace moldau::api {
 
-Authorization::Authorization(io::Runtime& runtime, Options options)
+Authorization::Authorization(io::Runtime& runtime, authorizer::Configuration options)
     : runtime_(runtime),
       early_start_listeners_(std::move(options.early_start_listeners)),
       newest_(std::move(options.rules)),

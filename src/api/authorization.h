@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "authorizer/configuration.h"
 #include "authorizer/decision_cache.h"
 #include "io/runtime.h"
 
@@ -16,12 +17,7 @@ class Authorization {
  public:
   static constexpr int kAuditLinesPerSecond = 100;  // of one lane
 
-  struct Options {
-    authorizer::Options rules;
-    std::set<std::string> early_start_listeners;
-  };
-
-  Authorization(io::Runtime& runtime, Options options);
+  Authorization(io::Runtime& runtime, authorizer::Configuration options);
 
   // On the control lane, before the lanes get the image that has these ACLs. The first call ends the loading.
   void load(const authorizer::Authorizer::Acls& acls);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/authorization.h"
 #include "base/assert.h"
 #include "io/stall_watch.h"
 #include "metadata/driver/metadata_follower.h"
@@ -13,7 +14,6 @@
 #include "raft/driver/voting_server.h"
 #include "replication/logs/data_directories.h"
 #include "server/admin_side.h"
-#include "server/authorizer_options.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"
 #include "server/cluster_id_discovery.h"
@@ -177,7 +177,8 @@ void Node::Core::on_storage(Result<Storage> opened) {
       ClusterIdDiscovery::Events{[this](const std::string& id) { on_cluster_id(id); },
                                  [this](const Error& error) { fail(error); }});
   admin_.say_while_starting([this] { return discovery_->waits_for(); });
-  authorization_ = make_authorization(runtime_, options_);
+  if (auto configured = authorizer::read_configuration(options_.given, options_.controller_listener_names))
+    authorization_ = std::make_unique<api::Authorization>(runtime_, std::move(*configured));
   follower_->add_subscriber(*this);
   storage_->raft->add_listener(*follower_);
   storage_->raft->add_listener(*discovery_);

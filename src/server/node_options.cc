@@ -6,6 +6,7 @@
 #include <functional>
 #include <iterator>
 
+#include "authorizer/configuration.h"
 #include "base/assert.h"
 #include "config/broker_rules.h"
 #include "config/keys.h"
@@ -13,7 +14,6 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "coordinator/assignor/assignor.h"
-#include "server/authorizer_options.h"
 #include "server/security_options.h"
 
 namespace moldau::server {
@@ -90,7 +90,7 @@ Status check_value(NodeOptions& options, const std::string& name, const std::str
   if (const config::Key* key = config::find(config::broker_keys(), name)) {
     TRY(config::validate(*key, value));
     TRY(check_effect(options, *key, value));
-    TRY(check_authorizer_class(name, value));
+    TRY(authorizer::check_class(name, value));
     return check_selector(name, value);
   }
   if (without_listener_prefix(name) != name) {
@@ -326,6 +326,13 @@ Status read_inter_broker_listener(NodeOptions& options) {
                                       options.inter_broker_listener_name));
   }
   return {};
+}
+
+Status check_authorizer(NodeOptions& options) {
+  authorizer::NodeListeners node{
+      {}, options.controller_listener_names, options.is_controller && !options.is_only_voter()};
+  for (const Listener& listener : options.listeners) node.bound.push_back(listener.name);
+  return authorizer::check_configuration(options.given, node, options.warnings);
 }
 
 Status read_admin_listener(NodeOptions& options) {
