@@ -5,6 +5,7 @@ import re
 import urllib.request
 
 import bodies
+import bodies_admin
 import recording
 import scenarios_groups as groups
 from harness import ROOT
@@ -93,7 +94,7 @@ def acl_denials_are_logged_and_counted(context):
     node.stop()
     lines = [line for line in node.process.output().splitlines() if " denied " in line]
     assert len(lines) < 500
-    assert all(len(line) < 1000 and "\x1b" not in line and line.endswith(("applies", "allows it", "logged]")) for line in lines), lines
+    assert all(len(line) < 1000 and "\x1b" not in line and re.search("applies|allows it", line) for line in lines), lines
 
 
 @case()
@@ -150,6 +151,20 @@ def acl_deny_survives_snapshots_fail_over_and_restarts(context):
     cluster.start()
     for node in nodes:
         check(node)
+
+
+@case()
+def acls_of_the_controller_decide_forwarded_changes(context):
+    """Alice is a super user only there."""
+    cluster = Cluster(context, [context.options.broker], controller=context.options.broker)
+    node = add_users(cluster.brokers[1], ["alice", "bob"])
+    cluster.controller.properties.update(AUTHORIZER | {"super.users": "User:ANONYMOUS;User:alice"})
+    cluster.start()
+    change = bodies_admin.alter(bodies_admin.TOPIC, "orders", (bodies_admin.SET, "retention.ms", "1000"))
+    for user, error in (("bob", TOPIC_DENIED), ("alice", 0)):
+        with log_in(node.users_port, user) as connection:
+            assert connection.call("CreateTopics", 7, bodies.create("orders"))["topics"][0]["error_code"] == error
+            assert connection.call("IncrementalAlterConfigs", 1, change)["responses"][0]["error_code"] == error
 
 
 @case()

@@ -98,7 +98,10 @@ class Preparation {
     switch (static_cast<ConfigType>(resource.resource_type)) {
       case ConfigType::kTopic:
       case ConfigType::kClientMetrics:
-      case ConfigType::kGroup: TRY(authorize(resource)); return true;
+      case ConfigType::kGroup:
+        if (!goes_in_envelope())
+          TRY(authorize(resource));  // otherwise the controller does, with its own ACLs and super users
+        return true;
       case ConfigType::kBroker:
         TRY(authorize(resource));  // first: validation may reveal the broker's settings and files
         if (call_.kind() == protocol::ListenerKind::kBroker)
@@ -112,6 +115,12 @@ class Preparation {
   }
 
  private:
+  // This cannot change before the command is submitted, which happens in the same task.
+  bool goes_in_envelope() const {
+    return call_.kind() == protocol::ListenerKind::kBroker && services_.forwarding &&
+           !services_.forwarding->is_here(call_.lane());
+  }
+
   template <class Resource>
   Status authorize(const Resource& resource) const {
     return Access(services_, call_)
