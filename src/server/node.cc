@@ -31,7 +31,9 @@ constexpr Duration kProbeTimeout = std::chrono::seconds(5);
 
 }  // namespace
 
-class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<Node::Core> {
+class Node::Core : public ImageSubscriber,
+                   public RaftListener,
+                   public std::enable_shared_from_this<Node::Core> {
  public:
   Core(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)
       : runtime_(runtime),
@@ -64,6 +66,7 @@ class Node::Core : public ImageSubscriber, public std::enable_shared_from_this<N
 
   std::string_view name() const override { return "limits"; }
   void apply(ImageChange change, io::Task done) override;
+  Status on_commits_delivered() override;
 
  private:
   void on_checked(const Status& checked);
@@ -181,6 +184,7 @@ void Node::Core::on_storage(Result<Storage> opened) {
     authorization_ = std::make_unique<api::Authorization>(runtime_, std::move(*configured));
   follower_->add_subscriber(*this);
   storage_->raft->add_listener(*follower_);
+  if (authorization_) storage_->raft->add_listener(*this);
   storage_->raft->add_listener(*discovery_);
   storage_->raft->add_listener(*snapshots_);
   storage_->raft->add_listener(*quorum_);
@@ -213,6 +217,13 @@ void Node::Core::build_broker() {
                         open_files_, *broker_peers_},
       std::move(events));
   broker_->attach(*storage_->raft);
+}
+
+// A revoked ACL must stop working even while a stalled lane holds up the publication of images.
+Status Node::Core::on_commits_delivered() {
+  const ImageReplay& replay = follower_->replay();
+  if (replay.is_whole() && !replay.image().empty()) authorization_->load(replay.image().security().acls);
+  return {};
 }
 
 // Values that changed while the node runs and that no partition has.
