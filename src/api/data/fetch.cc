@@ -326,7 +326,9 @@ void keep_session(Fetch& fetch, FetchResponse& response) {
   } else if (fetch.incremental) {
     response.session_id = session.id;
   } else if (fetch.request.session_epoch == 0 && fetch.call.version() >= 7 && !*fetch.call.client().gone) {
-    session.of_follower = is_from_replica(fetch.request);
+    session.of_follower =
+        is_from_replica(fetch.request) && Access(fetch.services, fetch.call, fetch.lane)
+                                              .allows_on_cluster_quietly(AclOperation::kClusterAction);
     if (sessions.add(fetch.session, fetch.lane.clock().now(), fetch.services.runtime.random().next()))
       response.session_id = session.id;
   }
