@@ -116,8 +116,8 @@ std::shared_ptr<const TopicAccess> Access::visible_topics() const {
   if (!authorization_) return nullptr;
   auto topics = std::make_shared<TopicAccess>();
   topics->describe = [acls = authorization_->decisions(*lane_).authorizer(),
-                      requester = sender_of(*client_).requester()](std::string_view topic) {
-    return (acls.decide(requester, ResourceType::kTopic, topic).allowed &
+                      client = client_](std::string_view topic) {
+    return (acls.decide(sender_of(*client).requester(), ResourceType::kTopic, topic).allowed &
             authorizer::bit(AclOperation::kDescribe)) != 0;
   };
   return topics;

@@ -60,7 +60,8 @@ void submit_to_controller(Services& services, Call call, ports::KeptAny request,
   const auto time_out = [reply](Call& late) { reply(late, fail(ErrorCode::kRequestTimedOut)); };
   if (timeout_ms <= 0) return time_out(call);
   ports::RequestContext context = call.context();
-  context.topic_access = Access(services, call, services.runtime.control_lane()).topic_changes();
+  if (call.api().forwardable)  // not for the heartbeats and ISR changes of brokers
+    context.topic_access = Access(services, call, services.runtime.control_lane()).topic_changes();
   ports::ControllerPort& controller = services.controller_for(call.kind());
   auto waiting = WaitingCall::start(std::move(call), from_ms(timeout_ms), time_out);
   controller.execute(

@@ -1,7 +1,5 @@
 #include "authorizer/decision_cache.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -15,12 +13,15 @@ constexpr size_t kBytesPerEntry = 96;   // besides its key
 }  // namespace
 
 Requester Sender::requester() const {
-  return {fmt::format("{}:{}", principal_type, principal_name), Address::parse(host)};
+  Requester out{std::string(principal_type), Address::parse(host)};
+  (out.principal += ':') += principal_name;
+  return out;
 }
 
 void DecisionCache::replace(Authorizer authorizer) {
   authorizer_ = std::move(authorizer);
   verdicts_.clear();
+  older_.clear();
   bytes_ = 0;
 }
 
@@ -43,12 +44,16 @@ Verdict DecisionCache::cached(const Sender& sender, ResourceType type, int8_t an
   const absl::string_view key(key_.data(), size);
   if (const auto known = verdicts_.find(key); known != verdicts_.end()) return known->second;
 
+  const auto older = older_.find(key);
+  const Verdict verdict = older == older_.end() ? decide() : older->second;
   bytes_ += size + kBytesPerEntry;
   if (bytes_ > kMaxBytes) {
+    older_.swap(verdicts_);
     verdicts_.clear();
     bytes_ = size + kBytesPerEntry;
   }
-  return verdicts_.emplace(key_.substr(0, size), decide()).first->second;
+  verdicts_.emplace(key_.substr(0, size), verdict);
+  return verdict;
 }
 
 Verdict DecisionCache::decide(const Sender& sender, ResourceType type, std::string_view name) {

@@ -2,7 +2,7 @@
 //
 // Invariants
 //   C1  each entry was decided by the current authorizer
-//   C2  the entries take at most about kMaxBytes; when they would take more, all are dropped
+//   C2  there are two generations of at most about kMaxBytes each; when the newer one is full, the older one is dropped
 #pragma once
 #include <absl/container/flat_hash_map.h>
 
@@ -39,9 +39,9 @@ class DecisionCache {
                  const Decide& decide);
 
   Authorizer authorizer_;
-  absl::flat_hash_map<std::string, Verdict> verdicts_;
-  size_t bytes_ = 0;
-  std::string key_;  // reused
+  absl::flat_hash_map<std::string, Verdict> verdicts_, older_;
+  size_t bytes_ = 0;  // of verdicts_
+  std::string key_;   // reused
 };
 
 }  // namespace moldau::authorizer

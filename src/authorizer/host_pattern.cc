@@ -1,15 +1,17 @@
 #include "authorizer/host_pattern.h"
 
+#include <absl/container/inlined_vector.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace moldau::authorizer {
 namespace {
+
+using AddressBytes = absl::InlinedVector<uint8_t, 16>;
 
 constexpr int kIpv4Bits = 32, kIpv6Bits = 128;
 constexpr size_t kLongestAddress = 45;
@@ -22,7 +24,7 @@ std::optional<unsigned> parse_number(std::string_view text, int base, size_t max
   return value;
 }
 
-bool append_ipv4(std::string_view text, std::vector<uint8_t>& out) {
+bool append_ipv4(std::string_view text, AddressBytes& out) {
   for (int part = 0; part < 4; ++part) {
     const size_t end = part < 3 ? text.find('.') : text.size();
     const auto value = parse_number(text.substr(0, end), 10, 3, 0xff);
@@ -34,7 +36,7 @@ bool append_ipv4(std::string_view text, std::vector<uint8_t>& out) {
 }
 
 // Groups between colons. The last one may be an IPv4 address.
-bool append_groups(std::string_view text, std::vector<uint8_t>& out) {
+bool append_groups(std::string_view text, AddressBytes& out) {
   while (!text.empty()) {
     const size_t end = text.find(':');
     if (end == text.npos && text.contains('.')) return append_ipv4(text, out);
@@ -46,10 +48,10 @@ bool append_groups(std::string_view text, std::vector<uint8_t>& out) {
   return true;
 }
 
-bool append_ipv6(std::string_view text, std::vector<uint8_t>& out) {
+bool append_ipv6(std::string_view text, AddressBytes& out) {
   const size_t gap = text.find("::");
   if (gap == text.npos) return append_groups(text, out) && out.size() == 16;
-  std::vector<uint8_t> tail;
+  AddressBytes tail;
   const std::string_view head = text.substr(0, gap);
   if (head.contains('.') || !append_groups(head, out) || !append_groups(text.substr(gap + 2), tail))
     return false;
@@ -78,7 +80,7 @@ std::string java_text(const Address& address) {
 Address Address::parse(std::string_view text) {
   constexpr std::array<uint8_t, 12> kMappedPrefix{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
   text = without_zone(text);
-  std::vector<uint8_t> bytes;
+  AddressBytes bytes;
   if (text.size() > kLongestAddress) return {};
   if (!(text.contains(':') ? append_ipv6(text, bytes) : append_ipv4(text, bytes))) return {};
   if (bytes.size() == 16 && std::equal(kMappedPrefix.begin(), kMappedPrefix.end(), bytes.begin()))
