@@ -20,6 +20,7 @@ import sys
 import tempfile
 
 import figures
+import figures_acls
 import figures_cluster
 import figures_coordinators
 import figures_node
@@ -29,7 +30,7 @@ import figures_tls
 from subjects import ROOT
 
 FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
-           *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES]
+           *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES]
 
 
 def parse():
