@@ -55,11 +55,9 @@ void Connection::end(std::string_view reason) {
 
 void Connection::require_sasl(SaslListener& listener, SaslLane& shared) {
   sasl_ = std::make_unique<SaslSession>(*this, listener, shared);
-  reader_.set_max_frame_size(std::min(sasl_->max_receive_size(), host_.max_frame_size()));
 }
 
 void Connection::authenticated(ports::Principal principal) {
-  reader_.set_max_frame_size(host_.max_frame_size());
   if (principal == client_->principal) return;
   // Other lanes may still read the client of earlier requests.
   client_ = std::make_shared<api::ConnectedClient>(*client_);
@@ -116,6 +114,9 @@ void Connection::on_readable() {
 }
 
 bool Connection::read_once() {
+  if (sasl_)
+    reader_.set_max_frame_size(
+        std::min(authenticating() ? sasl_->max_receive_size() : SIZE_MAX, host_.max_frame_size()));
   std::array<MutableBytes, 2> space;
   size_t parts = 0, room = 0;
   for (const MutableBytes& part : reader_.space()) {
@@ -126,10 +127,12 @@ bool Connection::read_once() {
   const auto count = socket_->read_some(std::span(space.data(), parts));
   reader_.received(count.value_or(0));
   take_frames();
-  if (socket_ && !slots_.empty() && !std::exchange(has_requested_, true)) {
-    if (const std::string_view name = socket_->peer_principal(); !name.empty())
+  // The SASL requests of Apache Kafka's nodes lack their client ids, and an unauthenticated client could claim any.
+  if (socket_ && next_to_handle_ < slots_.size() && !authenticating() &&
+      !std::exchange(has_requested_, true)) {
+    if (const std::string_view name = socket_->peer_principal(); !name.empty() && !sasl_)
       client_->principal.name = name;
-    host_.first_request(*this, slots_.front().frame);
+    host_.first_request(*this, slots_[next_to_handle_].frame);
   }
   if (!socket_) return false;
   if (!count) {

@@ -116,7 +116,7 @@ void SaslSession::handle_in_session(api::Request request, api::Responder respond
     return handle_handshake({std::move(request.frame), std::move(responder)});
   }
   // A request may have waited behind a long fetch, so its arrival counts.
-  if (connection_.arrival_of_current_request() < *expires_)
+  if (connection_.arrival_of_current_request() < *expires_ && now < *expires_ + kExpiryGrace)
     return shared_.handler.handle(std::move(request), std::move(responder));
   ++counts_.expired;
   responder.close(
@@ -195,7 +195,11 @@ void SaslSession::step(Turn turn, std::string token) {
   if (!mechanism_->blocks()) return stepped(std::move(turn), mechanism_->step(token, now));
   shared_.pool.call(
       shared_.lane,
-      [mechanism = mechanism_, token = std::move(token), now] { return mechanism->step(token, now); },
+      [mechanism = mechanism_, token = std::move(token), now,
+       session = lifetime_.watch()]() -> sasl::ServerResult {
+        if (!session.alive()) return sasl::reject("the connection has ended");
+        return mechanism->step(token, now);
+      },
       lifetime_.guard([this, turn = std::move(turn)](sasl::ServerResult result) mutable {
         stepped(std::move(turn), std::move(result));
       }));
@@ -239,7 +243,7 @@ Duration SaslSession::begin_session(sasl::Identity identity) {
 }
 
 void SaslSession::reject(Turn turn, const sasl::Rejection& rejection) {
-  if (raw_tokens_) return fail(std::move(turn.responder), rejection.cause);
+  if (raw_tokens_ || rejection.retriable) return fail(std::move(turn.responder), rejection.cause);
   const std::string message =
       !rejection.for_client.empty()
           ? rejection.for_client

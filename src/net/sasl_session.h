@@ -6,7 +6,8 @@
 //   A2  an exchange ends within kExchangeLimit, and its frames have at most sasl.server.max.receive.size bytes
 //   A3  a failure is reported after connection.failed.authentication.delay.ms. No later request is handled
 //   A4  re-authentication changes neither the mechanism nor the principal
-//   A5  a request that arrives after the session has expired closes the connection, unless it begins a re-authentication
+//   A5  a request that arrives after the session has expired closes the connection, unless it begins a re-authentication.
+//       So does one that is still waiting kExpiryGrace later
 // Owner: its connection.
 #pragma once
 #include <functional>
@@ -55,6 +56,7 @@ struct SaslLane {
 class SaslSession final : public api::RequestHandler {
  public:
   static constexpr Duration kExchangeLimit = std::chrono::seconds(30);
+  static constexpr Duration kExpiryGrace = std::chrono::seconds(30);  // for requests that arrived in time
   static constexpr Duration kMinReauthenticationInterval = std::chrono::seconds(1);
 
   SaslSession(Connection& connection, SaslListener& listener, SaslLane& shared);

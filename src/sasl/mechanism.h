@@ -30,6 +30,7 @@ struct ServerStep {
 struct Rejection {
   std::string cause;       // for the log
   std::string for_client;  // empty: Kafka's general message about invalid credentials
+  bool retriable = false;  // the connection closes without a response, so that the client tries again
 };
 
 inline std::unexpected<Rejection> reject(std::string cause, std::string for_client = {}) {

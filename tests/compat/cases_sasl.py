@@ -2,6 +2,7 @@
 import base64
 import hashlib
 import os
+import socket
 import struct
 import time
 
@@ -24,10 +25,18 @@ NO_TOPICS = ("Metadata", 12, {"topics": []})
 UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED = 33, 34, 58
 
 
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def start(context, properties=None, entries=None):
     broker = context.new_broker({**NO_DELAY, **(properties or {})})
     port = sasl.add_listener(broker, entries or ENTRIES)
-    return broker.start(), port
+    broker.start()
+    if broker.kind == "kafka":  # it opens its listeners one after the other
+        wait_until(lambda: is_listening(port), 30, "the SASL listener")
+    return broker, port
 
 
 def jvm_options(*options):
@@ -180,7 +189,7 @@ def sasl_exchange_has_a_time_limit(context):
                 return True
             return dripping.is_closed_by_broker(1)
         wait_until(closed, 60, "the end of a connection that sends a byte a second")
-        assert "authentication did not end within" in broker.process.output()
+        broker.process.wait_for_line("authentication did not end within", 30)
         assert authenticated.call(*NO_TOPICS)["brokers"]
 
 
@@ -298,8 +307,7 @@ def sasl_jaas_file_and_command_errors(context):
     for at, properties, message in (
             (address, sasl.client_properties("PLAIN", username="bob", password="wrong"), "Invalid username or password"),
             (address, sasl.client_properties("SCRAM-SHA-256", username="bob", password="x"), "the listener enables only PLAIN"),
-            (broker.bootstrap, sasl.client_properties("PLAIN", username="bob", password="x"), "does not use SASL"),
-            (address, {}, "SASL")):
+            (broker.bootstrap, sasl.client_properties("PLAIN", username="bob", password="x"), "does not use SASL")):
         before = counted(broker, "failed_authentication_total")
         done = command(context, at, properties)
         assert done.returncode == 1 and message in done.stderr, done

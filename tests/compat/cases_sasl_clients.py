@@ -10,7 +10,7 @@ from cases_sasl import NO_DELAY, PLAIN_USERS, command, create_token, jvm_options
 from cases_sasl_oauth import login_properties
 from harness import sasl
 from harness.cases import case
-from harness.client import Connection
+from harness.client import Closed, Connection
 from harness.identity_provider import IdentityProvider
 from harness.kerberos import REALM, SERVICE, GssapiClient, Kdc
 from harness.processes import run
@@ -48,7 +48,9 @@ def gssapi_checks_tickets_and_maps_principals(context):
             with Connection(port) as connection:
                 ticket = gssapi(connection)
                 assert connection.call("CreateDelegationToken", 2, {"max_lifetime_ms": -1})["principal_name"] == "alice"
-            for token in (ticket, ticket[:-1], b"", b"rubbish"):  # the first is a replay
+            with Connection(port) as connection, pytest.raises(Closed):  # a replay; a client may try again with a new ticket
+                sasl.Exchange(connection, "GSSAPI").send(ticket)
+            for token in (ticket[:-1], b"", b"rubbish"):
                 assert rejection(port, lambda connection, t=token: sasl.Exchange(connection, "GSSAPI").send(t)).code == 58
             for wrong in ({"service": OTHER_SERVICE}, {"choice": b"\4\0\1\0"}, {"choice": b"\1"}):
                 assert rejection(port, gssapi, **wrong).code == 58

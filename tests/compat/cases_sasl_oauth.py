@@ -62,7 +62,8 @@ def oauthbearer_accepts_only_tokens_that_the_provider_signed(context):
             assert not accepts(port, sasl.oauthbearer, token), name
         assert rejection(port, sasl.oauthbearer, invalid["expired"]).args == (58, '{"status":"invalid_token"}')
         assert set(provider.requests) == {"/keys"}
-        assert not any(token.split(".")[1] in broker.process.output() for token in invalid.values())
+        if broker.kind == "moldau":  # Apache Kafka logs rejected tokens
+            assert not any(token.split(".")[1] in broker.process.output() for token in invalid.values())
 
         # A token for which it has no key makes the broker fetch the key set again, but not each time.
         assert len(provider.requests) <= 3
@@ -92,6 +93,8 @@ def oauthbearer_fails_closed_and_follows_the_key_set(context):
         provider.keys, provider.behaviour = [SigningKey(context.folder, "second")], "serve"
         wait_until(lambda: not accepts(port, sasl.oauthbearer, old), 30, "the end of the old key")
         assert accepts(port, sasl.oauthbearer, provider.token("alice"))
+        last, provider.keys = provider.token("alice"), []
+        wait_until(lambda: not accepts(port, sasl.oauthbearer, last), 30, "the end of the withdrawn key")
         assert "/moved" not in provider.requests
         provider.behaviour = "hang"
         broker.stop()
@@ -127,17 +130,38 @@ def oauthbearer_uses_only_allowed_urls_and_trusted_servers(context):
         assert done.returncode == 0, done
 
 
+def oauth_cluster(context, provider, properties=None):
+    login = {key: value for key, value in login_properties(provider, "node").items() if key.startswith(("sasl.oauth", "sasl.login"))}
+    cluster = secured_cluster(context, "OAUTHBEARER", {}, {
+        **provider.listener_properties("SASL"), **provider.listener_properties("CONTROLLER"), **login, **(properties or {})})
+    for node in cluster.brokers.values():
+        node.environment = jvm_options(provider.jvm_option)
+    return cluster.start()
+
+
+def reauthentications(cluster):
+    return sum(counted(node, "successful_reauthentication_total") for node in cluster.brokers.values())
+
+
+@case(full=True, alone=True)
+def oauthbearer_nodes_do_not_wait_for_a_hanging_provider(context):
+    with IdentityProvider(context.folder / "provider") as provider:
+        provider.token_lifetime = 30
+        cluster = oauth_cluster(context, provider, {"sasl.login.refresh.window.factor": "0.5", "connections.max.reauth.ms": "1500"})
+        replicate(cluster, "first")
+        provider.behaviour, requests = "hang", len(provider.requests)
+        wait_until(lambda: len(provider.requests) >= requests + 3, 30, "refreshes")
+        before = reauthentications(cluster)
+        wait_until(lambda: reauthentications(cluster) >= before + 8, 6, "re-authentications with the old tokens")
+        cluster.stop()
+
+
 @case(full=True)
 def oauthbearer_nodes_renew_their_tokens(context):
     with IdentityProvider(context.folder / "provider") as provider:
         provider.token_lifetime = 4
-        login = {key: value for key, value in login_properties(provider, "node").items() if key.startswith(("sasl.oauth", "sasl.login"))}
-        cluster = secured_cluster(context, "OAUTHBEARER", {}, {
-            **provider.listener_properties("SASL"), **provider.listener_properties("CONTROLLER"), **login})
-        for node in cluster.brokers.values():
-            node.environment = jvm_options(provider.jvm_option)
-        cluster.start()
+        cluster = oauth_cluster(context, provider)
         replicate(cluster, "first")
-        wait_until(lambda: sum(counted(node, "successful_reauthentication_total") for node in cluster.brokers.values()) >= 12, 60, "new tokens")
+        wait_until(lambda: reauthentications(cluster) >= 12, 60, "new tokens")
         replicate(cluster, "second")
         cluster.stop()

@@ -109,6 +109,7 @@ class IdentityProvider:
                 body = json.dumps(value).encode()
                 self.send_response(status)
                 self.send_header("Location", "/moved")
+                self.send_header("Content-Type", "application/json")
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)

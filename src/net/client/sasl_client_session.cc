@@ -82,7 +82,11 @@ void SaslClientSession::step(std::string challenge) {
   if (!mechanism_->blocks()) return stepped(mechanism_->step(challenge));
   transport_.pool().call(
       lane_,
-      [mechanism = mechanism_, challenge = std::move(challenge)] { return mechanism->step(challenge); },
+      [mechanism = mechanism_, challenge = std::move(challenge),
+       session = lifetime_.watch()]() -> sasl::ClientResult {
+        if (!session.alive()) return sasl::login_failed("the connection has ended");
+        return mechanism->step(challenge);
+      },
       lifetime_.guard([this](sasl::ClientResult result) { stepped(std::move(result)); }));
 }
 

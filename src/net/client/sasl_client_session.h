@@ -48,7 +48,7 @@ class SaslClientSession {
   const io::Endpoint server_;
   std::deque<Held> held_;
   size_t held_bytes_ = 0;
-  std::string client_id_;  // of the first request: servers recognise nodes by it
+  std::string client_id_;  // of the first request
   bool authenticating_ = false;
   std::shared_ptr<void> starting_;
   std::shared_ptr<sasl::ClientMechanism> mechanism_;  // the pool may be using it

@@ -6,6 +6,9 @@
 #include <gssapi/gssapi_ext.h>
 #include <krb5.h>
 
+#include <atomic>
+#include <chrono>
+#include <mutex>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -192,7 +195,8 @@ class GssapiServer final : public ServerMechanism {
 
   ServerResult step(std::string_view message, WallMs /*now*/) override {
     auto result = next(message);
-    if (!result) return reject(std::move(result.error().message));
+    if (!result)
+      return std::unexpected(Rejection{.cause = std::move(result.error().message), .retriable = retriable_});
     return *std::move(result);
   }
   bool blocks() const override { return true; }
@@ -224,6 +228,8 @@ class GssapiServer final : public ServerMechanism {
     OM_uint32 major =
         gss().accept_sec_context(&minor, &context_.value, credential_.value, &in, GSS_C_NO_CHANNEL_BINDINGS,
                                  &client.value, nullptr, &out.value, &flags, nullptr, nullptr);
+    const auto code = static_cast<krb5_error_code>(minor);
+    retriable_ = code == KRB5KRB_AP_ERR_REPEAT || code == KRB5KRB_AP_ERR_TKT_NYV;
     TRY(check(major, minor));
     if ((major & GSS_S_CONTINUE_NEEDED) != 0) return text_of(out);
     if ((flags & GSS_C_ANON_FLAG) != 0) return login_failed("the Kerberos ticket is anonymous");
@@ -239,7 +245,22 @@ class GssapiServer final : public ServerMechanism {
   Owned<gss_ctx_id_t> context_;
   std::string principal_;  // empty until the context is established
   bool has_offered_ = false;
+  bool retriable_ = false;  // the errors for which Kafka lets the client try again
 };
+
+// One thread at a time may wait for the KDC. Once it has waited long, other logins fail at once and leave the pool free.
+Result<std::unique_lock<std::timed_mutex>> take_turn_at_kdc() {
+  using Clock = std::chrono::steady_clock;
+  constexpr auto kPatience = std::chrono::seconds(3);
+  static std::timed_mutex mutex;
+  static std::atomic<Clock::time_point> taken_at;
+  std::unique_lock turn(mutex, std::try_to_lock);
+  if (!turn && !turn.try_lock_until(
+                   std::max(taken_at.load() + kPatience, Clock::now() + std::chrono::milliseconds(20))))
+    return login_failed("another login is still waiting for the KDC");
+  taken_at = Clock::now();
+  return turn;
+}
 
 class GssapiClient final : public ClientMechanism {
  public:
@@ -256,6 +277,7 @@ class GssapiClient final : public ClientMechanism {
 
  private:
   Result<std::string> initiate(std::string_view challenge) {
+    TRY_ASSIGN(const auto turn, take_turn_at_kdc());
     if (!credential_.value) {
       TRY(acquire(login_, GSS_C_INITIATE, credential_));
       TRY(import_name(login_.service_name + "@" + host_, *gss().service_name, server_));

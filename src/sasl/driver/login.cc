@@ -16,6 +16,9 @@
 namespace moldau::sasl {
 namespace {
 
+constexpr int64_t kMinUsefulLifetimeMs = 5000;
+constexpr int64_t kRefreshRetryMs = 10000;
+
 struct AccessToken {
   std::string text;
   WallMs refresh_at = 0, expires = 0;
@@ -97,11 +100,28 @@ class LoginTransport final : public net::SaslTransport {
       return nullptr;
     }
     const UrlReader::Post post{source.authorization, source.form};
+    if (const auto token = begin_background_refresh(now)) {
+      // The connection owns this request, but does not wait for it.
+      auto request = endpoint_->read(lane, &post, [this, &source](const Result<std::string>& body) {
+        if (const auto newest = newest_token(source, body); !newest) report_failure(newest.error().message);
+      });
+      started(with_token(*token));
+      return request;
+    }
     return endpoint_->read(
         lane, &post,
         [this, &source, with_token, started = std::move(started)](const Result<std::string>& body) mutable {
           started(with_token(newest_token(source, body)));
         });
+  }
+
+  // Returns the present token if it can serve meanwhile. Other connections then begin no refresh for a while.
+  std::optional<std::string> begin_background_refresh(WallMs now) {
+    const std::scoped_lock lock(mutex_);
+    const WallMs useful_until = wall_after(token_.expires, -kMinUsefulLifetimeMs);
+    if (token_.refresh_at == 0 || now >= useful_until) return std::nullopt;
+    token_.refresh_at = std::min(wall_after(now, kRefreshRetryMs), useful_until);
+    return token_.text;
   }
 
   // While the endpoint fails, the previous token serves until it expires.

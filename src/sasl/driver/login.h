@@ -1,5 +1,5 @@
 // The login of a node or a command: it gives each connection a mechanism with the configured credentials.
-// An OAUTHBEARER token is fetched when a connection needs one, and shared until most of its lifetime has passed.
+// An OAUTHBEARER token is fetched when a connection needs one, and shared. After most of its lifetime, it is refreshed in the background.
 #pragma once
 #include <memory>
 

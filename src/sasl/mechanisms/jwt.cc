@@ -188,13 +188,13 @@ Status add_unsecured_claim(json::Object& claims, std::string_view option, const 
 
 Result<std::shared_ptr<const KeySet>> KeySet::parse(std::string_view document) {
   const auto root = json::parse(document);
-  if (!root) return invalid_config("it is not JSON");
+  const json::Value* list = root ? json::find(&*root, "keys") : nullptr;
+  if (!list || !list->is_array()) return invalid_config("it is not a JSON object with an array of keys");
   auto set = std::make_shared<KeySet>();
-  const auto entries = json::elements(json::find(&*root, "keys"));
+  const auto entries = json::elements(list);
   for (const json::Value& entry : entries.first(std::min(entries.size(), kMaxKeys)))
     if (auto key = import_key(entry)) set->keys_.push_back(std::move(key));
-  if (set->keys_.empty())
-    return invalid_config("it has no signing key of type EC, or of type RSA with at least 2048 bits");
+
   return set;
 }
 

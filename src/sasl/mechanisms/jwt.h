@@ -28,7 +28,7 @@ struct JwtRules {
 class KeySet {
  public:
   struct Key;
-  // Skips keys that cannot verify signatures. Error: none is left.
+  // Skips keys that cannot verify signatures. The set may be empty: a provider can withdraw all its keys.
   static Result<std::shared_ptr<const KeySet>> parse(std::string_view document);
   const std::vector<std::shared_ptr<const Key>>& keys() const { return keys_; }
 

@@ -144,6 +144,8 @@ TEST(ScramTest, UnknownUserGetsAStableChallenge) {
   const auto challenge = [](std::string_view first) { return example_server()->step(first, kNow)->response; };
   EXPECT_EQ(challenge("n,,n=nobody,r=x"), challenge("n,,n=nobody,r=x"));
   EXPECT_NE(challenge("n,,n=nobody,r=x"), challenge("n,,n=somebody,r=x"));
+  EXPECT_NE(challenge("n,,n=nobody,r=x"), challenge("n,,n=nobody,r=x,tokenauth=true"));
+  EXPECT_FALSE(example_server()->step("n,,n=nobody,r=" + std::string(5000, 'x'), kNow));
   EXPECT_FALSE(exchange(*example_client({"nobody", "pencil"}), *example_server()));
 }
 
@@ -210,9 +212,11 @@ TEST(OAuthBearerTest, RejectionIsFinal) {
 }
 
 TEST(JwtTest, KeySetNeedsAPublicSigningKey) {
-  for (const char* document : {"", "[]", R"({"keys":[]})", R"({"keys":[{"kty":"oct","k":"c2VjcmV0"}]})",
+  for (const char* document : {R"({"keys":[]})", R"({"keys":[{"kty":"oct","k":"c2VjcmV0"}]})",
                                R"({"keys":[{"kty":"RSA","n":"AQAB","e":"AQAB"}]})",
                                R"({"keys":[{"kty":"EC","crv":"P-256","x":"AA","y":"AA"}, 1, {"kty":"EC"}]})"})
+    EXPECT_TRUE(KeySet::parse(document).value()->keys().empty()) << document;
+  for (const char* document : {"", "[]", "{}", R"({"keys":1})"})
     EXPECT_FALSE(KeySet::parse(document)) << document;
 }
 

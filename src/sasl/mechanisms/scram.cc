@@ -13,7 +13,7 @@
 namespace moldau::sasl {
 namespace {
 
-constexpr size_t kMaxScramMessage = 64 << 10;
+constexpr size_t kMaxScramMessage = 4 << 10;  // the server keeps the first one before authentication
 constexpr size_t kMaxAttributes = 32;
 
 // NAME=VALUE, separated by commas.
@@ -58,7 +58,9 @@ class ScramServer final : public ServerMechanism {
   ServerResult step(std::string_view message, WallMs now) override {
     return transcript_.empty() ? challenge(message) : verify(message, now);
   }
-  bool blocks() const override { return identity_.token_authenticated; }  // its keys have to be derived
+  bool blocks() const override {
+    return identity_.token_authenticated && known_;
+  }  // its keys have to be derived
 
  private:
   ServerResult challenge(std::string_view message) {
@@ -104,7 +106,10 @@ class ScramServer final : public ServerMechanism {
   // Looks like the salts of Kafka's tools, and is the same in each attempt.
   std::string made_up_salt(std::string_view name) const {
     constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
-    std::string salt = scram_hmac(mechanism_, salt_key_, name).substr(0, 25);
+    std::string salt =
+        scram_hmac(mechanism_, salt_key_,
+                   fmt::format("{}:{}", identity_.token_authenticated ? "token" : "user", name))
+            .substr(0, 25);
     for (char& c : salt) c = kDigits[static_cast<uint8_t>(c) % kDigits.size()];
     return salt;
   }
@@ -123,7 +128,8 @@ class ScramServer final : public ServerMechanism {
       return reject(
           "the final SCRAM message has a wrong nonce; librdkafka before 2.6.1 sends such a message");
     }
-    if (identity_.token_authenticated)
+    // Token ids are random, so an unknown one need not cost the same time.
+    if (identity_.token_authenticated && known_)
       keys_ = derive_scram_keys(mechanism_, token_password_, keys_.salt, keys_.iterations);
     transcript_ += message.substr(0, message.rfind(','));
     const std::string key = exclusive_or(*proof, scram_hmac(mechanism_, keys_.stored_key, transcript_));

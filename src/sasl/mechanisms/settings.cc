@@ -106,7 +106,9 @@ class Scope {
             "the JAAS login module {} is not supported: Moldau cannot load Java classes. Use {} for {}.",
             quote(entry.module), module(), mechanism_));
       }
-      if (entry.module == module() && !options_) options_ = entry.options;
+      if (entry.module != module()) continue;
+      if (!options_) options_.emplace();
+      options_->insert(entry.options.begin(), entry.options.end());  // the first value counts
     }
     return {};
   }
@@ -259,8 +261,13 @@ Result<SignedTokens> read_signed_tokens(const Scope& scope) {
 }
 
 Result<UnsecuredTokens> read_unsecured_tokens(const Scope& scope) {
-  if (!scope.text("sasl.oauthbearer.jwks.endpoint.url").empty() &&
-      scope.text("sasl.server.callback.handler.class").empty()) {
+  const std::string handler = scope.text("sasl.server.callback.handler.class");
+  if (!handler.empty() && !handler.ends_with(".OAuthBearerUnsecuredValidatorCallbackHandler")) {
+    return invalid_config(fmt::format(
+        "{} cannot check OAUTHBEARER tokens. Set {}={}oauthbearer.OAuthBearerValidatorCallbackHandler.",
+        handler, scope.full_name("sasl.server.callback.handler.class"), kKafkaPackage));
+  }
+  if (handler.empty() && !scope.text("sasl.oauthbearer.jwks.endpoint.url").empty()) {
     return invalid_config(fmt::format(
         "sasl.oauthbearer.jwks.endpoint.url is set, but the listener would accept unsigned tokens. "
         "Set {}={}oauthbearer.OAuthBearerValidatorCallbackHandler.",

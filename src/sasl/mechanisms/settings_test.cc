@@ -106,6 +106,15 @@ TEST(SettingsTest, MostSpecificKeyAndSectionWin) {
   EXPECT_TRUE(read().error().message.contains("not in sasl.enabled.mechanisms"));
 }
 
+TEST(SettingsTest, UsersOfAllPlainEntriesCount) {
+  JvmSettings jvm;
+  jvm.jaas_file =
+      parse_jaas_file("KafkaServer {" + kPlainEntry + "user_a=x;" + kPlainEntry + "user_a=y user_b=z;};", {});
+  const auto settings = read_node_settings({{"sasl.enabled.mechanisms", "PLAIN"}}, {"OUT", true}, jvm);
+  EXPECT_EQ(std::get<PlainUsers>(settings.value().listener->mechanisms[0].details).passwords,
+            (config::Properties{{"a", "x"}, {"b", "z"}}));
+}
+
 TEST(SettingsTest, OtherClassesAndMechanismsAreRefused) {
   const auto error = [](const std::string& key, const std::string& value) {
     config::Properties node{{"sasl.enabled.mechanisms", "PLAIN"},
@@ -141,6 +150,8 @@ TEST(SettingsTest, SignedTokensFailClosed) {
   EXPECT_TRUE(listener_error(node, jvm).contains("expected.issuer"));
   node["sasl.oauthbearer.allow.unverified.issuer"] = "true";
   EXPECT_EQ(listener_error(node, jvm), "");
+  node[handler] = "org.apache.kafka.common.security.authenticator.SaslServerCallbackHandler";
+  EXPECT_TRUE(listener_error(node, jvm).contains("cannot check OAUTHBEARER tokens"));
   node.erase(handler);
   EXPECT_TRUE(listener_error(node, jvm).contains("would accept unsigned tokens"));
 }

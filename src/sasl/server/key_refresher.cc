@@ -32,6 +32,12 @@ void KeyRefresher::fetched(const Result<std::string>& document) {
   request_.reset();
   auto keys = document ? KeySet::parse(*document) : std::unexpected(document.error());
   if (keys) {
+    if ((*keys)->keys().empty()) {
+      runtime_.logger().limited(io::Level::kWarn, "net",
+                                fmt::format("rejecting all OAUTHBEARER tokens: {} has no signing key of type "
+                                            "EC, or of type RSA with at least 2048 bits",
+                                            settings_.key_set.url.text()));
+    }
     backoff_ = Duration::zero();
     const std::scoped_lock lock(mutex_);
     keys_ = *keys;
