@@ -9,6 +9,7 @@
 
 #include "base/escape.h"
 #include "cmd/version.h"
+#include "server/security_options.h"
 
 namespace moldau::cmd {
 namespace {
@@ -18,9 +19,11 @@ using BannerRows = std::vector<std::pair<std::string_view, std::string>>;
 std::string metrics_address(const server::Node& node) {
   const auto admin = node.admin_bound();
   if (!admin) return "off";
+  const std::string_view scheme =
+      server::uses_tls(server::admin_security(node.options()).protocol) ? "https" : "http";
   if (!admin->host.empty() && admin->host != "0.0.0.0" && admin->host != "::")
-    return fmt::format("http://{}/metrics", admin->text());
-  return fmt::format("http://localhost:{}/metrics (listening on all addresses)", admin->port);
+    return fmt::format("{}://{}/metrics", scheme, admin->text());
+  return fmt::format("{}://localhost:{}/metrics (listening on all addresses)", scheme, admin->port);
 }
 
 // The first advertised listener, with the port that was bound if it asked for any.
@@ -69,7 +72,8 @@ std::string ready_banner(const server::Node& node, bool one_line) {
     return banner;
   }
   rows.emplace_back("to stop", fmt::format("press Ctrl-C, or run kill {}", ::getpid()));
-  if (node.options().is_broker) {
+  if (node.options().is_broker &&
+      node.options().advertised.front().protocol == server::SecurityProtocol::kPlaintext) {
     const std::string address = client_address(node);
     rows.emplace_back("to try it", fmt::format("echo hello | kcat -b {} -P -t greetings", address));
     rows.emplace_back("", fmt::format("kcat -b {} -C -t greetings -o beginning -e", address));

@@ -94,18 +94,20 @@ ListenerTls::ListenerTls(io::Runtime& runtime, ListenerSecurity listener, Shared
   schedule_check();
 }
 
-void ListenerTls::reconfigure(const config::Properties& properties) {
+void ListenerTls::reconfigure(const config::Properties& properties, bool compares) {
   ASSERT(runtime_.control_lane().inside());
-  if (!lifetime_.watch().alive()) return;
+  if (!lifetime_.watch().alive() || listener_.name.empty()) return;
   auto settings = tls_settings(listener_, properties);
   if (!settings)
     return runtime_.logger().error("server",
                                    "ignoring the dynamic TLS configuration of " + settings.error().message);
+  if (*settings != wanted_) compares_ = compares;
   wanted_ = *std::move(settings);
   if (!checking_) check();
 }
 
 Status ListenerTls::validate(const config::Properties& properties) const {
+  if (listener_.name.empty()) return {};
   const auto settings = tls_settings(listener_, properties);
   if (!settings) return invalid_request(settings.error().message);
   const SharedContext before = transport_.context();
@@ -136,13 +138,13 @@ void ListenerTls::schedule_check() {
 void ListenerTls::check() {
   timer_.cancel();
   checking_ = true;
-  auto reload = [&runtime = runtime_, listener = listener_, before = transport_.context(), wanted = wanted_] {
+  auto reload = [&runtime = runtime_, listener = listener_, before = transport_.context(), wanted = wanted_,
+                 compares = compares_] {
     Reloaded reloaded{wanted, std::nullopt};
     if (wanted == before->settings() &&
         tls::store_fingerprint(wanted, runtime.files()) == before->fingerprint())
       return reloaded;
-    // New settings were validated when they were stored, perhaps in several steps before this node's last start.
-    reloaded.context = wanted == before->settings()
+    reloaded.context = compares || wanted == before->settings()
                            ? load_replacement(runtime, listener, before, wanted)
                            : tls::Context::load(wanted, roles_of(listener), runtime.files());
     return reloaded;

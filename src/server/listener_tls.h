@@ -28,8 +28,9 @@ class ListenerTls {
 
   io::Transport& transport() { return transport_; }
 
-  // `properties`: the static configuration, overlaid with the dynamic one.
-  void reconfigure(const config::Properties& properties);
+  // `properties`: the static configuration, overlaid with the dynamic one. The admin port ignores it.
+  // `compares`: whether the new stores must fit the present ones.
+  void reconfigure(const config::Properties& properties, bool compares);
   // Callable on any lane. It reads the stores only if they or their settings have changed. Error: INVALID_REQUEST.
   Status validate(const config::Properties& properties) const;
   void close();
@@ -50,6 +51,7 @@ class ListenerTls {
   tls::Transport transport_;
   tls::Settings wanted_;
   std::string last_error_;
+  bool compares_ = true;  // of wanted_
   bool checking_ = false;
   io::Timer timer_;
   io::Lifetime lifetime_;

@@ -13,6 +13,18 @@ NodeSecurity::NodeSecurity(io::Runtime& runtime, const NodeOptions& options)
 
 NodeSecurity::~NodeSecurity() = default;
 
+namespace {
+
+// A controller stores any key. As in Kafka, only a node's own values count, a store's only with a listener's prefix, and
+// those of read-only keys never.
+bool is_dynamic_tls_key(std::string_view name) {
+  const config::Key* key = config::find_broker_key(name);
+  if (!key || !key->name.starts_with("ssl.") || key->update == config::UpdateMode::kReadOnly) return false;
+  return key->name != name || !(name.contains("store.") || name == "ssl.key.password");
+}
+
+}  // namespace
+
 Status NodeSecurity::load() {
   for (const ListenerSecurity& listener : listener_securities(options_)) {
     TRY_ASSIGN(io::Transport* const transport, make_transport(listener));
@@ -53,16 +65,20 @@ Result<io::Transport*> NodeSecurity::load_sasl(const ListenerSecurity& listener,
 void NodeSecurity::reconfigure(const config::BrokerValues& values) {
   if (tls_.empty()) return;
   config::Properties properties = values.given;
-  for (const config::Values* place : {values.shared, values.own})
-    if (place)
-      place->for_each([&](const std::string& key, const std::string& value) { properties[key] = value; });
-  for (const auto& listener : tls_) listener->reconfigure(properties);
+  if (values.own)
+    values.own->for_each([&](const std::string& key, const std::string& value) {
+      if (is_dynamic_tls_key(key)) properties[key] = value;
+    });
+  // The first values may be the result of several valid steps before this node's start.
+  const bool compares = std::exchange(has_dynamic_values_, true);
+  for (const auto& listener : tls_) listener->reconfigure(properties, compares);
 }
 
 Status NodeSecurity::validate(const config::Properties& own) const {
   if (tls_.empty()) return {};
   config::Properties properties = options_.given;
-  for (const auto& [key, value] : own) properties[key] = value;
+  for (const auto& [key, value] : own)
+    if (is_dynamic_tls_key(key)) properties[key] = value;
   for (const auto& listener : tls_) TRY(listener->validate(properties));
   return {};
 }

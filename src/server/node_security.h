@@ -49,6 +49,7 @@ class NodeSecurity {
   std::vector<io::Transport*> listeners_;
   std::vector<std::unique_ptr<sasl::ListenerMechanisms>> sasl_;  // in the same order
   std::vector<std::unique_ptr<io::Transport>> logins_;
+  bool has_dynamic_values_ = false;
   io::Transport* admin_ = nullptr;
   io::Transport* to_controllers_ = nullptr;
   io::Transport* to_brokers_ = nullptr;  // null if the node is no broker

@@ -105,7 +105,8 @@ Status set_trust(SSL_CTX* context, const StoreContent& store, bool is_client, io
     ok = ok && X509_STORE_add_crl(trusted, list.get()) == 1;
   // As in Java, a trusted certificate need not be a root.
   const unsigned long flags =
-      X509_V_FLAG_PARTIAL_CHAIN | (store.revocations.empty() ? 0 : X509_V_FLAG_CRL_CHECK);
+      X509_V_FLAG_PARTIAL_CHAIN |
+      (store.revocations.empty() ? 0 : X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
   if (!ok || X509_STORE_set_flags(trusted, flags) != 1) return openssl_failure("use the trust store");
   return {};
 }

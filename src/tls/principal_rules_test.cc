@@ -17,6 +17,7 @@ TEST(PrincipalRules, TheFirstRuleThatMatchesTheWholeSubjectApplies) {
   EXPECT_EQ(mapped(kRules, "CN=Jörg,OU=ops"), "JÖRG@OPS");
   EXPECT_EQ(mapped(kRules, "CN=xx"), "CN=xx");
   EXPECT_EQ(mapped("RULE:CN=x/y/", "CN=xx"), "(no rule)");
+  EXPECT_EQ(mapped("RULE:^$/service/,DEFAULT", ""), "service");
   EXPECT_EQ(mapped("", "CN=x"), "(no rule)");
 }
 

@@ -1,4 +1,5 @@
 """Whole secured setups: the steps of docs/operate/security.md, and other people's clients with TLS and SCRAM."""
+import json
 import os
 import re
 
@@ -34,6 +35,10 @@ def the_manual_secures_a_cluster(context):
         return run(["bash", "-ec", on_loopback(script)], cwd=context.folder, env={
             **os.environ, "PATH": f"{MOLDAU.parent}:{os.environ['PATH']}", "XDG_CONFIG_HOME": str(context.folder), "MOLDAU_CONTEXT": ""})
 
+    def brokers_listed(host):
+        done = shell(f"moldau cluster describe -b {host}:9094 --command-config admin.properties --format json")
+        return done.returncode == 0 and len(json.loads(done.stdout)["brokers"])
+
     assert (done := shell(certificates)).returncode == 0, done
     for host, node in nodes.items():
         text = on_loopback(server.replace("//a:", f"//{host}:").replace("/a.pem", f"/{host}.pem"), host)
@@ -44,8 +49,7 @@ def the_manual_secures_a_cluster(context):
     (context.folder / "admin.properties").write_text(admin)
     (context.folder / "alice.properties").write_text(alice)
     for host in nodes:
-        wait_until(lambda h=host: all(f":{own['9094']}" in shell(f"moldau cluster describe -b {h}:9094 --command-config admin.properties").stdout
-                                      for own in ports.values()), 60, "three brokers")
+        wait_until(lambda h=host: brokers_listed(h) == 3, 60, "three brokers")
     assert (done := shell(administer)).returncode == 0, done
     for host in nodes:  # brokers learn of the user and its ACLs at different times
         wait_until(lambda h=host: "payments" in shell(f"moldau topic list -b {h}:9092 --command-config alice.properties").stdout, 60, "alice's topic")

@@ -123,6 +123,8 @@ def tls_client_certificates_are_verified(context):
     authority, other = Authority(context.folder / "ca"), Authority(context.folder / "other", "Other CA")
     revoked = authority.issue("revoked")
     trust = context.folder / "trust.pem"
+    below_revoked = Authority(context.folder / "intermediate", "Intermediate", parent=authority)
+    authority.revoke(below_revoked)
     trust.write_text(authority.certificate.read_text() + authority.revoke(revoked))
     broker = tls_broker(context, {**authority.issue("server").key_store(), "ssl.truststore.type": "PEM", "ssl.truststore.location": trust,
                                   "ssl.client.auth": "required", "ssl.principal.mapping.rules": "RULE:^CN=(?:revoked|client)$/user/"},
@@ -130,13 +132,14 @@ def tls_client_certificates_are_verified(context):
     refused = {"none": None, "revoked": revoked, "foreign": other.issue("client"), "unmapped": authority.issue("unmapped"),
                "expired": authority.issue("expired", "/CN=client", days=-1),
                "server only": authority.issue("usage", "/CN=client", usage="serverAuth"),
-               "self-signed": authority.issue("own", "/CN=client", self_signed=True)}
+               "of a revoked authority": below_revoked.issue("client"), "self-signed": authority.issue("own", "/CN=client", self_signed=True)}
     good = authority.issue("client")
     for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
         for name, identity in {**refused, "good": good}.items():
             tls = authority.client(identity)
             tls.maximum_version = version
             assert is_served(broker, tls) == (name == "good"), (name, version)
+    assert is_served(broker, authority.client(Authority(context.folder / "valid", "Valid", parent=authority).issue("client")))
     assert "the client showed no certificate" in broker.log.read_text()
 
 
@@ -181,7 +184,7 @@ def tls_bad_handshakes_end_only_their_connection(context):
         old.set_ciphers("ALL:@SECLEVEL=0")
         with pytest.raises(ssl.SSLError, match="PROTOCOL_VERSION"):
             Connection(broker.safe_port, tls=old)
-        renegotiated = run(["openssl", "s_client", "-tls1_2", "-connect", f"127.0.0.1:{broker.safe_port}", "-ign_eof", "-no_ign_eof"], input="R\n")
+        renegotiated = run(["openssl", "s_client", "-tls1_2", "-connect", f"127.0.0.1:{broker.safe_port}"], input=b"R\n")
         assert "RENEGOTIATING" in renegotiated.stderr and "no renegotiation" in renegotiated.stderr, renegotiated.stderr
         with Connection(broker.safe_port, tls=authority.client()) as damaged:
             os.write(damaged.socket.fileno(), b"\x17\x03\x03\x00\x20" + bytes(32))
@@ -198,7 +201,8 @@ def tls_idle_connections_hold_no_buffers(context):
     count = 300
     raise_descriptor_limit(4 * count)
     authority = Authority(context.folder / "ca")
-    broker = tls_broker(context, {**authority.issue("server").key_store(), "moldau.lanes": "1"}, kind="moldau").start()
+    broker = tls_broker(context, {**authority.issue("server").key_store(), "moldau.lanes": "1",
+                                  "socket.listen.backlog.size": "1000"}, kind="moldau").start()
     tls, held = authority.client(), []
 
     def resident_after(more, secured):
@@ -234,6 +238,25 @@ def tls_certificates_change_by_dynamic_configuration(context):
     broker.stop()
     broker.start()
     wait_until(lambda: serial_number(broker, authority) == second, 30, "the new certificate after a restart")
+
+
+@case()
+def tls_ignores_dynamic_values_that_only_a_controller_accepts(context):
+    authority = Authority(context.folder / "ca")
+    broker = tls_broker(context, {**authority.issue("server").key_store(), **authority.trust_store(), "ssl.client.auth": "required",
+                                  "moldau.admin.security.protocol": "SSL", "moldau.admin.ssl.client.auth": "required"}, kind="moldau").start()
+
+    def store(name, configs):
+        response = call(broker.controller_port, "IncrementalAlterConfigs", 1, {"resources": [{"resource_type": BROKER, "resource_name": name,
+            "configs": [{"name": key, "config_operation": SET, "value": str(value)} for key, value in configs.items()]}]})
+        assert response["responses"][0]["error_code"] == 0, response
+    store("", {"ssl.client.auth": "none", PREFIX + "ssl.client.auth": "none", "moldau.admin.ssl.client.auth": "none"})
+    wait_until(lambda: "ssl.client.auth" in str(call(broker.port, "DescribeConfigs", 4, {"resources": [
+        {"resource_type": BROKER, "resource_name": "", "configuration_keys": None}]})), 30, "the cluster's default")
+    store("1", {"moldau.admin.ssl.client.auth": "none", "ssl.allow.dn.changes": "true",
+                PREFIX + "ssl.keystore.location": authority.issue("renamed").pem})
+    broker.process.wait_for_line("keeps its previous certificates: the new certificate is for CN=renamed", 30)
+    assert "reloaded" not in broker.log.read_text() and not is_served(broker, authority.client())
 
 
 @case()

@@ -43,14 +43,16 @@ class Identity:
 
 
 class Authority:
-    def __init__(self, folder, name="Test CA"):
+    def __init__(self, folder, name="Test CA", parent=None):
+        self.parent = parent
         self.folder = pathlib.Path(folder).resolve()
         self.folder.mkdir(parents=True, exist_ok=True)
         self.certificate = self.folder / "ca.pem"
         (self.folder / "openssl.cnf").write_text(CONFIGURATION)
         (self.folder / "index").touch()
         openssl(self.folder, "req", "-config", "openssl.cnf", "-x509", "-newkey", *EC, "-nodes", "-keyout", "ca.key", "-out", "ca.pem",
-                "-subj", f"/CN={name}", "-days", "30", "-addext", "basicConstraints=critical,CA:true", "-addext", "keyUsage=keyCertSign,cRLSign")
+                "-subj", f"/CN={name}", "-days", "30", "-addext", "basicConstraints=critical,CA:true", "-addext", "keyUsage=keyCertSign,cRLSign",
+                *(("-CA", parent.certificate, "-CAkey", parent.folder / "ca.key") if parent else ()))
 
     def issue(self, name, subject=None, hosts=LOOPBACK, usage="serverAuth,clientAuth", days=30, key=EC, self_signed=False):
         """With days=-1, the certificate has expired."""
@@ -59,7 +61,7 @@ class Authority:
                 "-subj", subject or f"/CN={name}", "-addext", f"subjectAltName={hosts}", "-addext", f"extendedKeyUsage={usage}")
         signer = ("-signkey", made.key) if self_signed else ("-CA", "ca.pem", "-CAkey", "ca.key")
         openssl(self.folder, "x509", "-req", "-in", "request", *signer, "-days", str(days), "-copy_extensions", "copy", "-out", made.certificate)
-        made.pem.write_text(made.key.read_text() + made.certificate.read_text())
+        made.pem.write_text(made.key.read_text() + made.certificate.read_text() + (self.certificate.read_text() if self.parent else ""))
         return made
 
     def revoke(self, identity):
