@@ -162,7 +162,7 @@ TEST(NodeOptions, ARefusalNamesTheKeyTheValueAndTheWayOut) {
        "controller.listener.names=CONTROLLER has CONTROLLER, which listeners=PLAINTEXT://h:9092 lacks"},
       {with({{"listeners", "OTHER://h:9092,CONTROLLER://h:1"}}), "no security protocol is given for OTHER"},
       {with({{"listeners", "SSL://h:9092,CONTROLLER://h:1"}, {"inter.broker.listener.name", "SSL"}}),
-       "has CONTROLLER, but listener.security.protocol.map doesn't"},
+       "no security protocol is given for CONTROLLER"},
       {with({{"listeners", "PLAINTEXT://::1:9092,CONTROLLER://h:1"}}), "an IPv6 address must be in brackets"},
       {with({{"remote.log.storage.system.enable", "true"}}), "tiered storage is not supported"},
       {with({{"metadata.log.dir", ""}}), "metadata.log.dir is empty"},

@@ -11,12 +11,13 @@
 #include "config/value.h"
 
 namespace moldau::tls {
-namespace {
 
 struct ReplacementPart {
   std::string literal;
   int group = -1;  // follows the literal; -1: none
 };
+
+namespace {
 
 bool is_digit(char c) {
   return c >= '0' && c <= '9';

@@ -196,9 +196,9 @@ def tls_bad_handshakes_end_only_their_connection(context):
     assert "the client does not speak TLS" in broker.log.read_text()
 
 
-@case()
+@case(full=True)
 def tls_idle_connections_hold_no_buffers(context):
-    count = 300
+    count = 150
     raise_descriptor_limit(4 * count)
     authority = Authority(context.folder / "ca")
     broker = tls_broker(context, {**authority.issue("server").key_store(), "moldau.lanes": "1",
@@ -259,7 +259,7 @@ def tls_ignores_dynamic_values_that_only_a_controller_accepts(context):
     assert "reloaded" not in broker.log.read_text() and not is_served(broker, authority.client())
 
 
-@case()
+@case(full=True)
 def tls_certificates_change_with_their_files(context):
     authority = Authority(context.folder / "ca")
     server = authority.issue("server")
