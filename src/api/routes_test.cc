@@ -112,7 +112,8 @@ TEST(Routes, EveryKindOfResponseGetsTheThrottleTime) {
         sent_throttle_time(api, [&](Call& call) { call.reply_encoded(Bytes(encoded->bytes).subspan(4)); }),
         300)
         << api.name;
-    EXPECT_EQ(sent_throttle_time(api, [](Call& call) { call.refuse_whole({}); }), 300) << api.name;
+    EXPECT_EQ(sent_throttle_time(api, [](Call& call) { call.refuse_whole({ErrorCode::kNone}); }), 300)
+        << api.name;
   });
   EXPECT_GT(stamped, 60u);
 }
