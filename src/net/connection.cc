@@ -96,10 +96,11 @@ void Connection::wait_readable() {
 void Connection::on_readable() {
   reading_ = in_line_ = false;
   if (!socket_) return;
-  if (input_ended_) return account();  // the budget may have let it go ahead
+  if (input_ended_ || unmute_) return account();  // the budget may have let it go ahead
   last_activity_ = host_.lane().clock().now();
   host_.touched(*this);
   const bool more = may_read() && read_once();
+  if (unmute_) account();  // it cannot read, so another connection may go ahead
   if (!socket_) return;
   if (more && may_read()) {
     // Others get their turn before this one reads on.
@@ -182,7 +183,7 @@ void Connection::account() {
   if (!socket_) return;  // N4: another connection may have ended this one
   const MemoryBudget::Held now{.unfinished = reader_.held(), .whole = frames_bytes_ + unsent_bytes_};
   host_.budget().change(std::exchange(charged_, now), now);
-  if (now.unfinished == 0) host_.budget().step_back(this);
+  if (now.unfinished == 0 || unmute_) host_.budget().step_back(this);
 }
 
 // A frame that waits would keep its whole receive chunk, and the budget counts only the frame.
@@ -222,6 +223,8 @@ void Connection::mute(Duration time) {
   unmute_ = host_.lane().at(until, [weak = weak_from_this()] {
     if (auto self = weak.lock()) {
       self->unmute_.cancel();
+      self->last_activity_ = self->host_.lane().clock().now();  // the pause was not the client's
+      self->host_.touched(*self);
       self->handle_ready();
       self->flush();
     }

@@ -27,7 +27,7 @@ class TestHandler final : public api::RequestHandler {
   void handle(api::Request request, api::Responder responder) override {
     const std::string text(as_text(request.frame));
     seen.push_back(text);
-    if (text == "p-throttled") responder.mute(std::chrono::seconds(5));
+    if (text.starts_with("p-throttled")) responder.mute(std::chrono::seconds(5));
     if (at_once)
       answer(text, responder);
     else
@@ -377,6 +377,19 @@ TEST_P(ConnectionTest, M3_ARequestLargerThanTheBudgetArrives) {
   for (TestClient* c : {&one, &two}) c->send(framed("x" + std::string(900'000, '.')));
   ASSERT_TRUE(until([&] { return one.answers().size() == 1 && two.answers().size() == 1; }));
   EXPECT_EQ(table().budget().used(), 0u);
+}
+
+TEST_P(ConnectionTest, M3_AMutedConnectionLetsAnotherGoAhead) {
+  options.memory_limit = 50'000;
+  handler.at_once = true;
+  start();
+  TestClient& throttled = client();
+  throttled.send(framed("p-throttled" + std::string(300'000, '.')) + framed(std::string(300'000, 'p')));
+  ASSERT_TRUE(until([&] { return handler.seen.size() == 1; }));
+  TestClient& other = client();
+  other.send(framed("x" + std::string(300'000, '.')));
+  EXPECT_TRUE(until([&] { return other.answers().size() == 1; }, std::chrono::seconds(4)));
+  EXPECT_TRUE(until([&] { return throttled.answers().size() == 2; }));
 }
 
 TEST_P(ConnectionTest, M4_SmallRequestsPassWhileLargeOnesWait) {
