@@ -24,7 +24,7 @@ def _acls() -> list[dict[str, object]]:
 def _ratios(setting: Setting, name: str) -> list[float]:
     load = Load(SMALL, millions)
     options: Any = setting.options
-    plain, secured = (new_subject(name, setting.folder / f"{name}-{kind}", properties)  # type: ignore[no-untyped-call]
+    plain, secured = (new_subject(name, setting.folder / f"{name}-{kind}", properties)
                       for kind, properties in (("plain", {}), ("acls", SECURED)))
     costs: dict[Any, list[float]] = {plain: [], secured: []}
     try:

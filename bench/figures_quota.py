@@ -19,7 +19,7 @@ def set_quota(port: int, key: str) -> None:
 
 def share_of_quota(setting: Setting, broker: str, key: str) -> float:
     """On a new node, so that no earlier usage counts."""
-    subject = new_subject(broker, setting.folder / f"{broker}-{key}").start()  # type: ignore[no-untyped-call]
+    subject = new_subject(broker, setting.folder / f"{broker}-{key}").start()
     try:
         topic = subject.fresh_topic()
         loadgen(subject.port, topic, LARGE, 2)  # warms the node, and gives the consumers their records

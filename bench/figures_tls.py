@@ -32,7 +32,7 @@ class Secured:
     def __init__(self, name: str, folder: pathlib.Path) -> None:
         self.authority = Authority(folder / "ca")
         self.ssl_port, self.scram_port = free_port(), free_port()
-        self.subject: Any = new_subject(name, folder, {  # type: ignore[no-untyped-call]
+        self.subject: Any = new_subject(name, folder, {
             **self.authority.issue("server", key=RSA).key_store(), "socket.listen.backlog.size": str(2 * CLIENTS),
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL",
             "sasl.enabled.mechanisms": "SCRAM-SHA-256",
