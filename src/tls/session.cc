@@ -105,7 +105,7 @@ bool Session::begin() {
 
 std::string Session::explain() const {
   const int reason = ERR_GET_REASON(ERR_peek_error());
-  const std::string text = take_openssl_error();
+  std::string text = take_openssl_error();
   if (const long result = SSL_get_verify_result(ssl_); result != X509_V_OK)
     return explain_verification(result, host_.value_or(""));
   switch (reason) {

@@ -77,7 +77,7 @@ TEST(UrlTest, ReadsHostsPortsAndFiles) {
     EXPECT_FALSE(parse_url(text)) << text;
 }
 
-std::string listener_error(config::Properties node, const JvmSettings& jvm = {}) {
+std::string listener_error(const config::Properties& node, const JvmSettings& jvm = {}) {
   const auto settings = read_node_settings(node, {.name = "OUT", .accepts = true}, jvm);
   return settings ? "" : settings.error().message;
 }
