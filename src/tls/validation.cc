@@ -53,6 +53,12 @@ Status check_handshake(const std::shared_ptr<const Context>& client,
 Status check_replacement(const std::shared_ptr<const Context>& before,
                          const std::shared_ptr<const Context>& after, bool between_brokers, WallMs now_ms) {
   TRY(check_identities(*before, *after));
+  const auto has_expired = [now_ms](const Context::Identity& identity) {
+    return identity.expires_ms < now_ms;
+  };
+  if (std::ranges::count_if(after->identities(), has_expired) >
+      std::ranges::count_if(before->identities(), has_expired))
+    return invalid_config("the new certificate has expired");
   if (!before->settings().trust_store.is_set() && after->settings().trust_store.is_set())
     return invalid_config("a trust store cannot be added to a running listener");
   if (!between_brokers) return {};
