@@ -71,6 +71,12 @@ Status check_configuration(const config::Properties& given, const NodeListeners&
       return invalid_config(fmt::format(
           "{} has {}, which is not a principal. Write each as User:NAME, with semicolons between them.",
           kSuperUsersKey, quote(user)));
+    if (!user.starts_with("User:"))
+      warnings.push_back(fmt::format(
+          "{} has {}, which matches nobody: a principal starts with User:", kSuperUsersKey, quote(user)));
+    else if (in_upper_case(user).contains(",USER:") || in_upper_case(user).contains(" USER:"))
+      warnings.push_back(fmt::format("{} has {} as one principal: separate principals with semicolons",
+                                     kSuperUsersKey, quote(user)));
   }
   for (const std::string& name : read->early_start_listeners) {
     if (std::ranges::count(node.bound, name) + std::ranges::count(node.of_controllers, name) == 0)

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <ctime>
 #include <memory>
 #include <ostream>
 
@@ -28,9 +29,9 @@ int check_config(NodeConfiguration configuration, cli::Format format, std::ostre
   if (checked.errors.empty()) {
     io::PosixFileSystem files;
     // Only warnings: the file may be meant for another machine.
-    for (const std::string& problem : server::store_problems(checked.options, files))
-      checked.options.warnings.push_back("the node would not start on this machine: " +
-                                         escape_controls(problem));
+    for (std::string& warning :
+         server::store_warnings(checked.options, files, std::time(nullptr) * WallMs{1000}))
+      checked.options.warnings.push_back(std::move(warning));
   }
   const std::vector<std::string>& errors = checked.errors;
   const std::vector<std::string>& warnings = checked.options.warnings;

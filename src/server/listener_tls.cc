@@ -3,6 +3,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "authorizer/configuration.h"
 #include "base/assert.h"
 #include "base/escape.h"
 #include "tls/principal_rules.h"
@@ -49,18 +50,66 @@ Status refuse_placeholders(const tls::Settings& settings, const tls::Settings& b
   return {};
 }
 
+// Rounded down, so it is negative from the moment of expiry.
+int64_t days_left(const tls::Context::Identity& identity, WallMs now_ms) {
+  constexpr int64_t kDayMs = 86'400'000;
+  const int64_t left_ms = identity.expires_ms - now_ms;
+  return (left_ms / kDayMs) - (left_ms % kDayMs < 0 ? 1 : 0);
+}
+
+bool needs_renewal(const tls::Context::Identity& identity, WallMs now_ms) {
+  constexpr int64_t kWarningDays = 14;
+  return days_left(identity, now_ms) < kWarningDays;
+}
+
+std::string certificate_text(const ListenerSecurity& listener, std::string_view action,
+                             const tls::Context::Identity& identity, WallMs now_ms) {
+  return fmt::format("{} {} the certificate of {}, which {} on {:%Y-%m-%d %H:%M} UTC{}", listener.text(),
+                     action, escape_controls(identity.subject),
+                     identity.expires_ms < now_ms ? "expired" : "expires",
+                     fmt::gmtime(static_cast<std::time_t>(identity.expires_ms / 1000)),
+                     needs_renewal(identity, now_ms) ? ". Replace it" : "");
+}
+
+// Assumes that the other nodes have this node's mapping rules and super users.
+void check_own_principal(const NodeOptions& options, const ListenerSecurity& listener,
+                         const tls::Context& context, std::vector<std::string>& warnings) {
+  if (listener.protocol != SecurityProtocol::kSsl || !listener.accepts || !roles_of(listener).connects ||
+      context.settings().client_auth == tls::ClientAuth::kNone)
+    return;
+  const auto acls = authorizer::read_configuration(options.given, options.controller_listener_names);
+  const auto rules = tls::PrincipalRules::parse(
+      listener.value(options.given, "ssl.principal.mapping.rules").value_or("DEFAULT"));
+  if (!acls || !rules) return;
+  for (const tls::Context::Identity& identity : context.identities()) {
+    const std::optional<std::string> name = rules->apply(identity.subject);
+    if (name && !acls->rules.super_users.contains("User:" + *name))
+      warnings.push_back(
+          fmt::format("on {}, this node's certificate makes it User:{}, which is not in super.users",
+                      listener.text(), escape_controls(*name)));
+  }
+}
+
 }  // namespace
 
-std::vector<std::string> store_problems(const NodeOptions& options, io::FileSystem& files) {
+std::vector<std::string> store_warnings(const NodeOptions& options, io::FileSystem& files, WallMs now_ms) {
   std::vector<ListenerSecurity> listeners = listener_securities(options);
   if (options.admin_listener) listeners.push_back(admin_security(options));
-  std::vector<std::string> problems;
+  std::vector<std::string> warnings;
   for (const ListenerSecurity& listener : listeners) {
     if (!uses_tls(listener.protocol)) continue;
-    if (const auto context = load_static(options, listener, files); !context)
-      problems.push_back(context.error().message);
+    const auto context = load_static(options, listener, files);
+    if (!context) {
+      warnings.push_back("the node would not start on this machine: " +
+                         escape_controls(context.error().message));
+      continue;
+    }
+    for (const tls::Context::Identity& identity : (*context)->identities())
+      if (needs_renewal(identity, now_ms))
+        warnings.push_back(certificate_text(listener, "has", identity, now_ms));
+    check_own_principal(options, listener, **context, warnings);
   }
-  return problems;
+  return warnings;
 }
 
 Result<std::unique_ptr<ListenerTls>> ListenerTls::load(io::Runtime& runtime, const NodeOptions& options,
@@ -89,7 +138,8 @@ ListenerTls::ListenerTls(io::Runtime& runtime, ListenerSecurity listener, Shared
     : runtime_(runtime),
       listener_(std::move(listener)),
       transport_(runtime, std::move(context), std::move(options)),
-      wanted_(transport_.context()->settings()) {
+      wanted_(transport_.context()->settings()),
+      expiry_checked_ms_(runtime.clock().wall_ms()) {
   log_certificates("uses");
   schedule_check();
 }
@@ -131,7 +181,8 @@ void ListenerTls::close() {
 }
 
 void ListenerTls::schedule_check() {
-  if (wanted_.key_store.location.empty() && wanted_.trust_store.location.empty()) return;
+  // A certificate that is not in a file expires too.
+  if (!wanted_.key_store.is_set() && wanted_.trust_store.location.empty()) return;
   timer_ = runtime_.control_lane().after(kFileCheckInterval, [this] { check(); });
 }
 
@@ -165,6 +216,7 @@ void ListenerTls::on_checked(const Reloaded& reloaded) {
     runtime_.logger().error("server", fmt::format("{} keeps its previous certificates: {}", listener_.text(),
                                                   reloaded.context->error().message));
   }
+  warn_of_expiry();
   if (reloaded.settings != wanted_) return check();
   schedule_check();
 }
@@ -174,17 +226,24 @@ void ListenerTls::log_certificates(std::string_view action) const {
   if (context->identities().empty())
     return runtime_.logger().info("server",
                                   fmt::format("{} {} TLS without a certificate", listener_.text(), action));
+  const WallMs now_ms = runtime_.clock().wall_ms();
   for (const tls::Context::Identity& identity : context->identities()) {
-    const bool expired = identity.expires_ms < runtime_.clock().wall_ms();
-    const std::string line =
-        fmt::format("{} {} the certificate of {}, which {} on {:%Y-%m-%d %H:%M} UTC", listener_.text(),
-                    action, escape_controls(identity.subject), expired ? "expired" : "expires",
-                    fmt::gmtime(static_cast<std::time_t>(identity.expires_ms / 1000)));
-    if (expired)
+    const std::string line = certificate_text(listener_, action, identity, now_ms);
+    if (needs_renewal(identity, now_ms))
       runtime_.logger().warn("server", line);
     else
       runtime_.logger().info("server", line);
   }
+}
+
+// Once a day, at the time of day of the expiry.
+void ListenerTls::warn_of_expiry() {
+  const WallMs now_ms = runtime_.clock().wall_ms();
+  const WallMs before_ms = std::exchange(expiry_checked_ms_, now_ms);
+  const SharedContext context = transport_.context();
+  for (const tls::Context::Identity& identity : context->identities())
+    if (needs_renewal(identity, now_ms) && days_left(identity, now_ms) != days_left(identity, before_ms))
+      runtime_.logger().warn("server", certificate_text(listener_, "uses", identity, now_ms));
 }
 
 }  // namespace moldau::server

@@ -14,8 +14,9 @@
 
 namespace moldau::server {
 
-// For `moldau config check`: an error message for each TLS listener whose stores cannot be loaded.
-std::vector<std::string> store_problems(const NodeOptions& options, io::FileSystem& files);
+// For `moldau config check`: stores that cannot be loaded, certificates that have expired or soon will, and certificates
+// with which the node is not a super user.
+std::vector<std::string> store_warnings(const NodeOptions& options, io::FileSystem& files, WallMs now_ms);
 
 class ListenerTls {
  public:
@@ -45,12 +46,14 @@ class ListenerTls {
   void check();
   void on_checked(const Reloaded& reloaded);
   void log_certificates(std::string_view action) const;
+  void warn_of_expiry();
 
   io::Runtime& runtime_;
   const ListenerSecurity listener_;
   tls::Transport transport_;
   tls::Settings wanted_;
   std::string last_error_;
+  WallMs expiry_checked_ms_;
   bool compares_ = true;  // of wanted_
   bool checking_ = false;
   io::Timer timer_;

@@ -2,8 +2,10 @@
 import json
 import os
 
+from harness.acls import AUTHORIZER
 from harness.broker import MOLDAU
 from harness.cases import case
+from harness.certificates import Authority
 from harness.processes import run
 
 
@@ -54,6 +56,23 @@ def config_check_reports_the_errors_of_a_start(context):
         assert key in error and error in started.stderr, (error, started)
     text = check(path, environment=environment).stdout
     assert text.count("error: ") == 3 and "\x1b" not in text, text
+
+
+@case()
+def config_check_warns_of_expiry_and_wrong_super_users(context):
+    authority = Authority(context.folder / "ca")
+    broker = context.new_broker({**AUTHORIZER, **authority.trust_store(), "ssl.client.auth": "required"}, kind="moldau")
+    broker.properties["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL"
+    for days, users, expected in ((30, "User:CN=node;User:CN=admin,O=Acme", None),
+                                  (10, "User:CN=node", "CN=node, which expires on"),
+                                  (-1, "User:CN=node", "CN=node, which expired on"),
+                                  (30, "User:CN=node;User:a,User:b", "separate principals with semicolons"),
+                                  (30, "User:CN=node;user:a", "matches nobody"),
+                                  (30, "User:node", "User:CN=node, which is not in super.users")):
+        broker.properties.update({**authority.issue("node", days=days).key_store(), "super.users": users})
+        done = check(write_file(broker), "--format", "json")
+        assert done.returncode == 0, done
+        assert [expected in warning for warning in json.loads(done.stdout)["warnings"]] == ([True] if expected else []), done
 
 
 @case()

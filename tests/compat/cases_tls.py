@@ -268,9 +268,22 @@ def tls_certificates_change_with_their_files(context):
     server.pem.write_text(server.key.read_text())  # half written
     broker.process.wait_for_line("keeps its previous certificates", 30)
     assert serial_number(broker, authority) == first
+    authority.issue("expired", "/CN=server", days=-1).pem.replace(server.pem)
+    broker.process.wait_for_line("keeps its previous certificates: the new certificate has expired", 30)
+    assert serial_number(broker, authority) == first
     authority.issue("second", "/CN=server").pem.replace(server.pem)
     broker.process.wait_for_line("reloaded its stores", 30)
     assert serial_number(broker, authority) != first
+
+
+@case(full=True)
+def tls_expiry_is_logged(context):
+    server = Authority(context.folder / "ca").issue_expiring("server", 6)
+    inline = {"ssl.keystore.type": "PEM", "ssl.keystore.key": server.key.read_text().replace("\n", " "),
+              "ssl.keystore.certificate.chain": server.certificate.read_text().replace("\n", " ")}
+    broker = tls_broker(context, inline, kind="moldau").start()
+    broker.process.wait_for_line("the listener SAFE uses the certificate of CN=server, which expired on", 60)
+    assert all("WARN" in line for line in broker.log.read_text().splitlines() if "CN=server" in line)
 
 
 @case()

@@ -2,6 +2,7 @@
 import dataclasses
 import pathlib
 import ssl
+import time
 
 from .processes import run
 
@@ -20,6 +21,10 @@ certificate = ca.pem
 private_key = ca.key
 default_md = sha256
 default_crl_days = 30
+serial = serial
+policy = any_name
+[any_name]
+commonName = supplied
 """
 
 
@@ -62,6 +67,13 @@ class Authority:
         signer = ("-signkey", made.key) if self_signed else ("-CA", "ca.pem", "-CAkey", "ca.key")
         openssl(self.folder, "x509", "-req", "-in", "request", *signer, "-days", str(days), "-copy_extensions", "copy", "-out", made.certificate)
         made.pem.write_text(made.key.read_text() + made.certificate.read_text() + (self.certificate.read_text() if self.parent else ""))
+        return made
+
+    def issue_expiring(self, name, seconds):
+        made = self.issue(name)
+        openssl(self.folder, "ca", "-config", "openssl.cnf", "-batch", "-notext", "-preserveDN", "-rand_serial", "-outdir", ".", "-in", "request",
+                "-enddate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + seconds)), "-out", made.certificate)
+        made.pem.write_text(made.key.read_text() + made.certificate.read_text())
         return made
 
     def revoke(self, identity):
