@@ -172,6 +172,9 @@ Status set_quotas(Session& session, const QuotaOptions& options) {
       return invalid_request(fmt::format("{}: the value must be a number greater than 0", argument));
     changes.push_back({key, value, false});
   }
+  if (const auto user = options.entity.find(kQuotaUser);
+      user != options.entity.end() && user->second && user->second->starts_with("User:"))
+    session.warn("User: becomes part of the user's name. Only ACLs and super.users take that prefix");
   return alter_quotas(session, options, changes);
 }
 

@@ -5,6 +5,7 @@
 #include <ostream>
 #include <set>
 
+#include "authorizer/host_pattern.h"
 #include "cli/command_line.h"
 #include "cli/security/acl_selection.h"
 #include "cli/security/option_checks.h"
@@ -89,8 +90,25 @@ Status run_acl_list(Session& session, const AclSelection& selection) {
   return {};
 }
 
+// Only warnings: a Kafka cluster may have other principal types, or another authorizer.
+void warn_of_unmatched(Session& session, const AclSelection& s) {
+  for (const AclSelection::Names* principals : {&s.allow_principals, &s.deny_principals})
+    for (const std::string& principal : *principals)
+      if (!principal.starts_with("User:"))
+        session.warn(fmt::format("the principal {} matches no client of Moldau: write User:NAME",
+                                 Cell(principal).text));
+  for (const AclSelection::Names* hosts : {&s.allow_hosts, &s.deny_hosts})
+    for (const std::string& host : *hosts)
+      if (!authorizer::HostPattern(host).is_valid())
+        session.warn(
+            fmt::format("the host {} matches no client: write *, a CIDR block such as 10.0.0.0/24, or one "
+                        "full IP address",
+                        Cell(host).text));
+}
+
 Status run_acl_add(Session& session, const AclOptions& options) {
   TRY_ASSIGN(const auto acls, acls_to_add(options.selection));
+  warn_of_unmatched(session, options.selection);
   if (options.dry_run) {
     print_acls(session, AclSet(acls.begin(), acls.end()));
     session.note_dry_run();

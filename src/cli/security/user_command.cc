@@ -112,6 +112,8 @@ Status run_user_describe(Session& session, const UserOptions& options) {
 
 Status run_user_set(Session& session, const UserOptions& options) {
   const std::string& name = options.names.front();
+  if (name.starts_with("User:"))
+    session.warn("User: becomes part of the user's name. Only ACLs and super.users take that prefix");
   TRY_ASSIGN(const std::string password, read_new_password(session, options.password_file));
   Credentials changed;
   for (const ScramMechanism mechanism : options.mechanisms()) {
