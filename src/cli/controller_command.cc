@@ -87,7 +87,7 @@ Result<Told> get_from_admin_ports(Session& session, const std::string& target) {
 Result<ActiveController> find_through_brokers(Cluster& cluster) {
   TRY(cluster.metadata({}));  // for the current addresses of the brokers
   auto controller = find_active_controller(cluster);
-  if (controller) return controller;
+  if (controller || controller.error().code == ErrorCode::kClusterAuthorizationFailed) return controller;
   return fail(ErrorCode::kNotController,
               "no active controller was found; check that a majority of the controllers runs: " +
                   controller.error().message);
@@ -109,9 +109,10 @@ Result<Told> get_from_controller(Session& session, const ActiveController& contr
   return fail(
       ErrorCode::kNotController,
       fmt::format(
-          "cannot read the admin port of active controller {} ({}). By default that port accepts only local "
-          "connections: set moldau.admin.listener=0.0.0.0:{} on the controllers and restart them, or give "
-          "a reachable address with --admin",
+          "cannot read the admin port of active controller {0} ({1}). By default that port accepts only "
+          "local "
+          "connections: set moldau.admin.listener=0.0.0.0:{2} on the controllers and restart them, or give "
+          "a reachable address with --admin (on that controller's host, --admin 127.0.0.1:{2})",
           controller.id, why, admin.candidates.empty() ? 9404 : admin.candidates.front().port));
 }
 

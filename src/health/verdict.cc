@@ -119,6 +119,8 @@ Result<Verdict> judge_stop(const ClusterState& state, int32_t node) {
 }
 
 Verdict verdict_without_state(const Error& why) {
+  if (why.code == ErrorCode::kClusterAuthorizationFailed || why.code == ErrorCode::kTopicAuthorizationFailed)
+    return {{{"not_authorized", why.message}}, {}};
   return {
       {{why.code == ErrorCode::kNotController ? "no_active_controller" : "no_current_metadata", why.message}},
       {}};

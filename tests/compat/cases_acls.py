@@ -1,4 +1,5 @@
 """The authorizer over time: changing ACLs, restarts and fail-over, the audit log. tests/wire/cases_acl_matrix.py has each API."""
+import json
 import os
 import pathlib
 import re
@@ -11,7 +12,9 @@ import scenarios_groups as groups
 from harness import ROOT
 from harness.acls import AUTHORIZER, CLUSTER, EVERY_ACL, acl, add_users, count_acls, create_acls, log_in
 from harness.batches import batch
+from harness.broker import MOLDAU
 from harness.cases import case
+from harness.certificates import write_properties
 from harness.client import call
 from harness.cluster import Cluster
 from harness.processes import run
@@ -192,3 +195,42 @@ def authorizer_agrees_with_kafka_on_random_cases(context):
     done = run([ROOT / "build/release/authorizer_test", "--gtest_filter=Authorizer.AgreesWithKafka"],
                env={**os.environ, "MOLDAU_AUTHORIZER_CASES": str(cases)})
     assert done.returncode == 0 and "[  PASSED  ] 1 test" in done.stdout, done.stdout[-3000:]
+
+
+def moldau_as(node, user, *arguments):
+    properties = write_properties(node.folder / f"{user}.properties", {
+        "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN",
+        "sasl.jaas.config": f'org.apache.kafka.common.security.plain.PlainLoginModule required username="{user}" password="secret";'})
+    return run([MOLDAU, *arguments, "-b", f"127.0.0.1:{node.users_port}", "--command-config", properties], input=b"password\n",
+               env={**os.environ, "MOLDAU_CONTEXT": "none"})
+
+
+@case()
+def acls_that_an_operator_lacks_are_named(context):
+    node, s = node_with_users(context, "ops")
+    s.topic("orders")
+    for command in (("quorum", "describe"), ("controller", "status"), ("cluster", "health")):
+        done = moldau_as(node, "ops", *command)
+        assert done.returncode == 1 and "CLUSTER_AUTHORIZATION_FAILED" in done.stdout + done.stderr, done
+        assert "majority" not in done.stdout + done.stderr, done
+    create_acls([node.port], [acl("ops", "Describe", "Cluster", CLUSTER)])
+    for command in (("cluster", "health"), ("broker", "safe-to-stop", "1")):
+        done = moldau_as(node, "ops", *command, "--format", "json")
+        assert done.returncode == 1 and [r["reason"] for r in json.loads(done.stdout)["reasons"]] == ["not_authorized"], done
+        assert "1 of the cluster's topics" in done.stdout, done
+    create_acls([node.port], [acl("ops", operation, "Topic", "*") for operation in ("Describe", "DescribeConfigs")])
+    done = moldau_as(node, "ops", "cluster", "health", "--format", "json")
+    assert done.returncode == 0 and json.loads(done.stdout)["partitions"] == 1, done
+
+
+@case()
+def acls_users_and_quotas_that_match_nobody_get_a_warning(context):
+    node, _ = node_with_users(context)
+    deny = ("acl", "add", "--topic", "orders", "--deny-principal")
+    for command, warning in (((*deny, "User:a", "--deny-host", "10.0.0.0/24"), ""),
+                             ((*deny, "User:a", "--deny-host", "10.0.0.*"), "matches no client"),
+                             ((*deny, "user:a"), "write User:NAME"),
+                             (("user", "set", "User:a"), "part of the user's name"),
+                             (("quota", "set", "--user", "User:a", "producer_byte_rate=1000"), "part of the user's name")):
+        done = moldau_as(node, "admin", *command)
+        assert done.returncode == 0 and (warning in done.stderr if warning else not done.stderr), done

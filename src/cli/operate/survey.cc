@@ -7,8 +7,10 @@
 #include "cli/client/configs.h"
 #include "config/value.h"
 #include "metadata/topic_names.h"
+#include "protocol/messages/describe_acls.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_configs.h"
+#include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
@@ -23,8 +25,10 @@ Duration step_limit(const Cluster& cluster) {
   return cluster.timeout() / 4;
 }
 
-// The views of those brokers that return one in time.
-std::map<int32_t, health::QuorumView> describe_quorum(Cluster& cluster, const std::vector<int32_t>& brokers) {
+using QuorumViews = std::map<int32_t, health::QuorumView>;
+
+// The views of those brokers that return one in time. Error: there is none, and a broker denied the request.
+Result<QuorumViews> describe_quorum(Cluster& cluster, const std::vector<int32_t>& brokers) {
   using Ask = Cluster::Ask<protocol::DescribeQuorumRequest>;
   protocol::DescribeQuorumRequest request;
   request.topics.push_back({kClusterMetadataTopic, {{0}}});
@@ -32,10 +36,15 @@ std::map<int32_t, health::QuorumView> describe_quorum(Cluster& cluster, const st
   asks.reserve(brokers.size());
   for (const int32_t id : brokers) asks.push_back({BrokerId(id), request});
   const auto replies = cluster.ask_each(std::span<const Ask>(asks), {1, 2}, step_limit(cluster));
-  std::map<int32_t, health::QuorumView> views;
+  QuorumViews views;
   for (size_t i = 0; i < replies.size(); ++i)
     if (auto view = replies[i] ? health::read_quorum(replies[i]->message) : std::nullopt)
       views.emplace(brokers[i], std::move(*view));
+  constexpr auto kDenied = static_cast<int16_t>(ErrorCode::kClusterAuthorizationFailed);
+  const auto is_denied = [](const auto& reply) { return reply && reply->message.error_code == kDenied; };
+  if (views.empty() && std::ranges::any_of(replies, is_denied))
+    return std::unexpected(
+        answer_error("the quorum", kDenied, "not authorized; this command needs Describe on the cluster"));
   return views;
 }
 
@@ -45,7 +54,7 @@ Result<health::QuorumView> confirm_quorum(Cluster& cluster, int32_t broker, heal
                                           std::max(step_limit(cluster), kMinFetchWindow));
   for (;;) {
     cluster.wire().pause(health::QuorumConfirmation::kPollInterval);
-    const auto views = describe_quorum(cluster, {broker});
+    TRY_ASSIGN(const QuorumViews views, describe_quorum(cluster, {broker}));
     if (views.empty())
       return health::no_controller(fmt::format("controller {} has stopped responding", leader));
     if (auto result = confirmation.add(views.begin()->second, cluster.wire().now()))
@@ -63,6 +72,7 @@ class StateReader {
     state_.quorum = quorum_.view;
     TRY(read_brokers());
     TRY(read_partitions());
+    if (has_authorizer()) TRY(refuse_hidden_topics());
     TRY(read_reassignments());
     TRY(read_min_isr());
     return std::move(state_);
@@ -112,6 +122,53 @@ class StateReader {
     std::ranges::sort(state_.partitions, {},
                       [](const health::SurveyedPartition& p) { return std::tie(p.topic, p.index); });
     return {};
+  }
+
+  bool has_authorizer() {
+    constexpr int8_t kAny = 1;
+    // Only the error code matters, so the filter matches no ACL. Older brokers lack this API.
+    const auto reply = send(protocol::DescribeAclsRequest{kAny, "", kAny, "", "", kAny, kAny});
+    return reply && reply->message.error_code != static_cast<int16_t>(ErrorCode::kSecurityDisabled);
+  }
+
+  // The topics that a responding broker stores, and that Metadata did not list.
+  std::set<std::string> unlisted_topics() {
+    using Request = protocol::DescribeLogDirsRequest;
+    std::vector<Cluster::Ask<Request>> asks;
+    asks.reserve(quorum_.responding.size());
+    for (const int32_t id : quorum_.responding) asks.push_back({BrokerId(id), {.topics = std::nullopt}});
+    std::set<std::string> names;
+    for (const auto& reply :
+         cluster_.ask_each(std::span(std::as_const(asks)), Request::kVersions, step_limit(cluster_))) {
+      if (!reply) continue;
+      for (const auto& dir : reply->message.results)
+        for (const auto& topic : dir.topics)
+          if (!topic.partitions.empty() && topic.name != kClusterMetadataTopic &&
+              partitions_of(topic.name).empty())
+            names.emplace(topic.name);
+    }
+    return names;
+  }
+
+  // Metadata leaves out the topics that the user may not describe, and DescribeLogDirs does not. An unlisted topic may
+  // also have just been created or deleted, so only a denial of a request for it by name counts.
+  Status refuse_hidden_topics() {
+    const std::set<std::string> names = unlisted_topics();
+    if (names.empty()) return {};
+    protocol::MetadataRequest request;
+    request.allow_auto_topic_creation = false;
+    request.topics.emplace();
+    for (const std::string& name : names) request.topics->emplace_back().name = name;
+    TRY_ASSIGN(const auto reply, send(std::move(request)));
+    const auto hidden = std::ranges::count_if(reply->topics, [](const auto& topic) {
+      return topic.error_code == static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed);
+    });
+    if (hidden == 0) return {};
+    return fail(
+        ErrorCode::kTopicAuthorizationFailed,
+        fmt::format("not authorized to describe {} of the cluster's topics; this command needs Describe "
+                    "and DescribeConfigs on all topics",
+                    hidden));
   }
 
   Status read_reassignments() {
@@ -170,7 +227,7 @@ Result<QuorumSurvey> survey_quorum(Cluster& cluster) {
   TRY_ASSIGN(const auto listed, cluster.metadata({}));  // only for addresses: it may be stale
   std::vector<int32_t> brokers;
   for (const auto& broker : listed->brokers) brokers.push_back(broker.node_id);
-  const auto views = describe_quorum(cluster, brokers);
+  TRY_ASSIGN(const QuorumViews views, describe_quorum(cluster, brokers));
   if (views.empty()) return health::no_controller("no broker gets a response from one");
   // Of the brokers that know the newest leader, that leader itself is the least likely to be in trouble.
   const auto best = std::ranges::max_element(views, {}, [](const auto& entry) {
