@@ -177,6 +177,19 @@ TEST(PosixRuntime, ASignalIsACallOnLaneZero) {
   EXPECT_TRUE(inside);
 }
 
+TEST(PosixRuntime, ASecondSignalAfterTheStopIsIgnored) {
+  {
+    std::atomic<int> got = 0;
+    PosixWorld world({.lanes = 1, .log_level = Level::kError, .on_stop_signal = [&](int signal) {
+                        got = signal;
+                        got.notify_all();
+                      }});
+    ::kill(::getpid(), SIGTERM);
+    world.wait(got, 1);
+  }
+  EXPECT_EQ(::signal(SIGTERM, SIG_DFL), SIG_IGN);
+}
+
 TEST(PosixRuntime, AsManyLanesAsThereAreCores) {
   const auto runtime = make_posix_runtime({});
   EXPECT_EQ(runtime->lanes().size(), static_cast<size_t>(useful_lanes()));

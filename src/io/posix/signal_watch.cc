@@ -12,9 +12,19 @@ SignalWatch::SignalWatch(PosixLane& lane, Handler handler)
   wait();
 }
 
+SignalWatch::~SignalWatch() {
+  if (!signalled_) return;
+  for (const int number : {SIGTERM, SIGINT, SIGHUP}) {
+    boost::system::error_code ignored;
+    signals_.remove(number, ignored);  // restores the default action
+    ::signal(number, SIG_IGN);
+  }
+}
+
 void SignalWatch::wait() {
   signals_.async_wait([this](boost::system::error_code error, int signal) {
     if (error) return;
+    signalled_ = true;
     handler_(signal);
     wait();
   });
