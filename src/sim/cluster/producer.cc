@@ -6,6 +6,7 @@
 #include "base/endian.h"
 #include "protocol/messages/init_producer_id.h"
 #include "record/batch_builder.h"
+#include "sim/cluster/compression.h"
 
 namespace moldau::sim {
 
@@ -72,6 +73,7 @@ void Producer::make_batch() {
   how.base_sequence = next_sequence_;
   how.codec = static_cast<Codec>(prng_.below(5));
   if (options_.version < 7 && how.codec == Codec::kZstd) how.codec = Codec::kNone;
+  how.level = repeatable_level(how.codec);
   BatchBuilder builder(how);
   Batch batch;
   const auto records = 1 + static_cast<int>(prng_.below(static_cast<uint64_t>(options_.records_per_batch)));

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "protocol/messages/create_topics.h"
+#include "sim/cluster/compression.h"
 #include "sim/cluster/consumer.h"
 #include "sim/cluster/group_member.h"
 #include "sim/cluster/node_process.h"
@@ -36,6 +37,7 @@ Plan draw_plan(Prng& prng) {
   plan.topic_configs["index.interval.bytes"] = std::to_string(prng.below(2000));
   if (prng.chance(20)) plan.topic_configs["message.timestamp.type"] = "LogAppendTime";
   if (prng.chance(20)) plan.topic_configs["compression.type"] = prng.chance(50) ? "zstd" : "gzip";
+  plan.topic_configs["compression.gzip.level"] = std::to_string(kRepeatableGzipLevel);
   plan.members = static_cast<int>(prng.below(4));
   plan.between_faults = std::chrono::milliseconds(200 + prng.below(4000));
   return plan;

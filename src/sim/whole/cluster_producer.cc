@@ -7,6 +7,7 @@
 #include "base/error_code.h"
 #include "protocol/messages/init_producer_id.h"
 #include "record/batch_builder.h"
+#include "sim/cluster/compression.h"
 
 namespace moldau::sim {
 
@@ -67,6 +68,7 @@ void ClusterProducer::make_batch() {
     how.base_sequence = next_sequence_;
   }
   how.codec = world_.prng.chance(80) ? Codec::kNone : static_cast<Codec>(world_.prng.below(5));
+  how.level = repeatable_level(how.codec);
   BatchBuilder builder(how);
   HistoryEvent sent{.kind = HistoryEvent::Kind::kSend,
                     .client = options_.client,
