@@ -43,10 +43,11 @@ void Dispatcher::handle(Request request, Responder responder) {
   const size_t body = in.position();
   const bool served = protocol::is_served(*api, version, kind_, services_.unstable_api_versions);
   request.kind = kind_;
+  const bool charged = services_.quotas && services_.quotas->any() && !request.before_authentication;
   Call call(*api, version, correlation_id, client_id.value_or(std::string_view{}), body, std::move(request),
             std::move(responder));
   std::optional<QuotaScope> quota_scope;
-  if (served && services_.quotas && services_.quotas->any()) quota_scope.emplace(services_, call);
+  if (served && charged) quota_scope.emplace(services_, call);
   if (served && must_forward(services_, call)) return forward(services_, std::move(call));
   if (served && services_.authorization && !admit(services_, call, route->access)) return;
   if (served) return route->handler_(services_, std::move(call));

@@ -87,6 +87,7 @@ struct Request {
   Instant received;
   protocol::ListenerKind kind = protocol::ListenerKind::kBroker;  // of the listener; the dispatcher says it
   bool from_envelope = false;                                     // a broker passed it on
+  bool before_authentication = false;  // ApiVersions on a SASL listener; no quota applies
 };
 
 // Takes frames and sees to it that each is answered.

@@ -128,6 +128,7 @@ void SaslSession::handle_versions(api::Request request, api::Responder responder
   // A client that is ahead of this node repeats the request in an older version.
   const auto version = load_be<int16_t>(request.frame.data() + 2);
   if (version <= protocol::api_info(protocol::ApiKey::kApiVersions).last_stable) state_ = State::kHandshake;
+  request.before_authentication = true;
   shared_.handler.handle(std::move(request), std::move(responder));
 }
 

@@ -8,6 +8,7 @@ import time
 import urllib.request
 
 import bodies
+from harness.acls import add_users, log_in
 from harness.batches import batch
 from harness.broker import MOLDAU
 from harness.cases import case
@@ -137,6 +138,18 @@ def quota_on_request_time_throttles_for_one_window(context):
         busy.call(*METADATA, "")
         assert time.monotonic() - sent >= 0.99, "the connection is muted, and resumes"
         assert throttle_of(port, METADATA, "other") == 0
+
+
+@case()
+def quota_spares_api_versions_before_authentication(context):
+    broker = add_users(context.new_broker(LONG_WINDOWS), ["alice"]).start()
+    versions = ("ApiVersions", 2, {})
+    with Connection(broker.port) as admin:
+        set_quota(admin, {"client-id": "busy"}, "request_percentage", 1e-9)
+    wait_until(lambda: throttle_of(broker.port, versions, "busy") > 0, 30, "a throttled response")
+    assert throttle_of(broker.users_port, versions, "busy") == 0
+    with log_in(broker.users_port, "alice") as alice:
+        assert alice.call(*versions, "busy")["throttle_time_ms"] > 0
 
 
 def check_mutations(port, admin):
