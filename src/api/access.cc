@@ -115,9 +115,9 @@ std::shared_ptr<const TopicAccess> Access::topic_changes() const {
 std::shared_ptr<const TopicAccess> Access::visible_topics() const {
   if (!authorization_) return nullptr;
   auto topics = std::make_shared<TopicAccess>();
-  topics->describe = [acls = authorization_->decisions(*lane_).authorizer(),
+  topics->describe = [acls = authorization_->decisions(*lane_).snapshot(),
                       client = client_](std::string_view topic) {
-    return (acls.decide(sender_of(*client).requester(), ResourceType::kTopic, topic).allowed &
+    return (acls->decide(sender_of(*client).requester(), ResourceType::kTopic, topic).allowed &
             authorizer::bit(AclOperation::kDescribe)) != 0;
   };
   return topics;

@@ -101,6 +101,16 @@ TEST(DecisionCache, KeepsThePartsOfItsKeyApart) {
   EXPECT_EQ(cache.decide(kAlice, ResourceType::kGroup, "1t").allowed, 0);
 }
 
+TEST(DecisionCache, SnapshotsShareOneAuthorizerAndOutliveIt) {
+  DecisionCache cache(with_acls({on_topic("t", AclOperation::kCreate, kAllow)}));
+  const auto snapshot = cache.snapshot();
+  EXPECT_EQ(snapshot, cache.snapshot());
+  cache.replace(with_acls({}));
+  EXPECT_EQ(snapshot->decide(kAlice.requester(), ResourceType::kTopic, "t").allowed,
+            bit(AclOperation::kCreate));
+  EXPECT_EQ(cache.snapshot()->decide(kAlice.requester(), ResourceType::kTopic, "t").allowed, 0);
+}
+
 TEST(DecisionCache, StaysBounded) {
   DecisionCache cache(with_acls({on_topic("*", AclOperation::kCreate, kAllow)}));
   for (size_t i = 0; i < 5000; ++i) {

@@ -19,7 +19,7 @@ Requester Sender::requester() const {
 }
 
 void DecisionCache::replace(Authorizer authorizer) {
-  authorizer_ = std::move(authorizer);
+  authorizer_ = std::make_shared<const Authorizer>(std::move(authorizer));
   verdicts_.clear();
   older_.clear();
   bytes_ = 0;
@@ -57,12 +57,12 @@ Verdict DecisionCache::cached(const Sender& sender, ResourceType type, int8_t an
 }
 
 Verdict DecisionCache::decide(const Sender& sender, ResourceType type, std::string_view name) {
-  return cached(sender, type, 0, name, [&] { return authorizer_.decide(sender.requester(), type, name); });
+  return cached(sender, type, 0, name, [&] { return authorizer_->decide(sender.requester(), type, name); });
 }
 
 bool DecisionCache::allows_on_any(const Sender& sender, AclOperation operation, ResourceType type) {
   const auto decide = [&] {
-    return Verdict{authorizer_.allows_on_any(sender.requester(), operation, type) ? bit(operation) : 0};
+    return Verdict{authorizer_->allows_on_any(sender.requester(), operation, type) ? bit(operation) : 0};
   };
   return cached(sender, type, static_cast<int8_t>(operation), {}, decide).allowed != 0;
 }

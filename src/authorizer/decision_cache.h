@@ -6,6 +6,7 @@
 #pragma once
 #include <absl/container/flat_hash_map.h>
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -24,9 +25,12 @@ class DecisionCache {
  public:
   static constexpr size_t kMaxBytes = 2 << 20;
 
-  explicit DecisionCache(Authorizer authorizer) : authorizer_(std::move(authorizer)) {}
+  explicit DecisionCache(Authorizer authorizer)
+      : authorizer_(std::make_shared<const Authorizer>(std::move(authorizer))) {}
 
-  const Authorizer& authorizer() const { return authorizer_; }
+  const Authorizer& authorizer() const { return *authorizer_; }
+  // The current authorizer, for use on any lane and after replace().
+  std::shared_ptr<const Authorizer> snapshot() const { return authorizer_; }
   void replace(Authorizer authorizer);
 
   Verdict decide(const Sender& sender, ResourceType type, std::string_view name);
@@ -38,7 +42,7 @@ class DecisionCache {
   Verdict cached(const Sender& sender, ResourceType type, int8_t any_with_operation, std::string_view name,
                  const Decide& decide);
 
-  Authorizer authorizer_;
+  std::shared_ptr<const Authorizer> authorizer_;
   absl::flat_hash_map<std::string, Verdict> verdicts_, older_;
   size_t bytes_ = 0;  // of verdicts_
   std::string key_;   // reused
