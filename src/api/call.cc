@@ -8,6 +8,13 @@
 #include "protocol/messages/produce.h"
 
 namespace moldau::api {
+namespace {
+
+int32_t* throttle_time_of(const protocol::MessageInfo& info, void* response) {
+  return protocol::top_level_field<int32_t>(info, response, "throttleTimeMs");
+}
+
+}  // namespace
 
 bool Call::decode_into(const protocol::MessageInfo& info, void* message) {
   protocol::Decoder in(Bytes(request_.frame).subspan(body_position_));
@@ -31,17 +38,14 @@ void Call::throttle(int32_t time_ms) {
 }
 
 void Call::reply(protocol::AnyMessage& response) {
-  if (const auto* time_ms =
-          protocol::top_level_field<int32_t>(response.info(), response.get(), "throttleTimeMs"))
-    throttle(*time_ms);
+  if (const int32_t* time_ms = throttle_time_of(response.info(), response.get())) throttle(*time_ms);
   respond(response.info(), response.get(), version_, {});
 }
 
 void Call::respond(const protocol::MessageInfo& info, void* message, int16_t version,
                    std::vector<io::FileRange> ranges) {
   if (throttle_time_ms_ > 0) {
-    if (auto* time_ms = protocol::top_level_field<int32_t>(info, message, "throttleTimeMs"))
-      *time_ms = std::max(*time_ms, throttle_time_ms_);
+    if (int32_t* time_ms = throttle_time_of(info, message)) *time_ms = std::max(*time_ms, throttle_time_ms_);
     responder_.mute(from_ms(throttle_time_ms_));
   }
   protocol::Encoder out(256);
@@ -67,14 +71,12 @@ void Call::respond(const protocol::MessageInfo& info, void* message, int16_t ver
 }
 
 void Call::reply_encoded(Bytes response) {
-  protocol::Decoder in(response);
-  protocol::AnyMessage message(*api_->response);
-  if (protocol::decode_response_header(in, *api_, version_) &&
-      protocol::decode(message.info(), in, version_, message.get())) {
-    if (is_throttled()) return reply(message);
-    if (const auto* time_ms =
-            protocol::top_level_field<int32_t>(message.info(), message.get(), "throttleTimeMs"))
-      throttle(*time_ms);
+  if (quotas_) {  // otherwise neither this node nor the controller throttles
+    protocol::Decoder in(response);
+    protocol::AnyMessage message(*api_->response);
+    if (protocol::decode_response_header(in, *api_, version_) &&
+        protocol::decode(message.info(), in, version_, message.get()))
+      return reply(message);
   }
   protocol::Encoder out(4 + response.size());
   out.i32(0);  // the length, which net fills in

@@ -7,6 +7,7 @@
 #include "protocol/field_access.h"
 #include "protocol/frame.h"
 #include "protocol/messages/produce.h"
+#include "quota/driver/node_quotas.h"
 
 namespace moldau::api::testing {
 namespace {
@@ -40,6 +41,8 @@ std::optional<int32_t> sent_throttle_time(const protocol::ApiInfo& api,
                                           const std::function<void(Call&)>& respond) {
   TestBench bench;
   Call call = call_on(bench, api, api.versions.last);
+  quota::NodeQuotas quotas({}, {});
+  call.set_quotas(quotas);
   call.throttle(300);
   call.throttle(100);
   respond(call);
