@@ -14,6 +14,13 @@ int32_t* throttle_time_of(const protocol::MessageInfo& info, void* response) {
   return protocol::top_level_field<int32_t>(info, response, "throttleTimeMs");
 }
 
+// Also true for the versions before the field was added. Kafka sends them an empty response too, as for Fetch v6.
+bool has_top_level_error(const protocol::MessageInfo& response, int16_t version) {
+  return std::ranges::any_of(response.root->all(), [version](const protocol::FieldInfo& field) {
+    return std::string_view(field.name) == "errorCode" && version <= field.versions.last;
+  });
+}
+
 }  // namespace
 
 bool Call::decode_into(const protocol::MessageInfo& info, void* message) {
@@ -89,14 +96,10 @@ void Call::refuse(const Error& error) {
 }
 
 void Call::refuse_whole(const Error& error) {
+  if (!has_top_level_error(*api_->response, version_))
+    return close(fmt::format("a {} request failed: {}", api_->name, error_name(error.code)));
   const protocol::AnyMessage names_nothing(*api_->request);
-  protocol::AnyMessage response(*api_->response);
-  protocol::fill_error_response(api_->key, names_nothing.get(), version_, error, response.get());
-  if (error.code == ErrorCode::kNone ||
-      protocol::has_error(*api_->response->root, response.get(), error.code))
-    return reply(response);
-  if (request_.frame.size() > 0) return refuse(error);
-  close(fmt::format("a {} request failed: {}", api_->name, error_name(error.code)));
+  respond_with_error(names_nothing.get(), error);
 }
 
 void Call::respond_with_error(const void* request, const Error& error) {

@@ -88,8 +88,8 @@ class Call {
     respond_with_error(&request, error);
   }
   void refuse(const Error& error);  // decodes the request from the frame, which the call still has
-  // Names no topic or resource: for a response with a top-level error code. For another one it does what refuse() does, or
-  // closes the connection if the frame is gone: an error never looks like an empty success.
+  // Names no topic or resource: for a response with a top-level error code. For another one it closes the connection, because
+  // the error would look like an empty success.
   void refuse_whole(const Error& error);
 
   void reply_nothing() { responder_.send_nothing(); }

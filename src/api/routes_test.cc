@@ -115,9 +115,10 @@ TEST(Routes, EveryKindOfResponseGetsTheThrottleTime) {
         sent_throttle_time(api, [&](Call& call) { call.reply_encoded(Bytes(encoded->bytes).subspan(4)); }),
         300)
         << api.name;
-    EXPECT_EQ(sent_throttle_time(api, [](Call& call) { call.refuse_whole({ErrorCode::kNone}); }), 300)
-        << api.name;
   });
+  EXPECT_EQ(sent_throttle_time(protocol::api_info(ApiKey::kHeartbeat),
+                               [](Call& call) { call.refuse_whole({ErrorCode::kNone}); }),
+            300);
   EXPECT_GT(stamped, 60u);
 }
 

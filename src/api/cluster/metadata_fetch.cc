@@ -146,11 +146,7 @@ void handle_metadata_fetch(Services& services, Call call) {
   const auto request = call.decode<FetchRequest>();
   if (!request) return;
   const auto* partition = metadata_partition(*request);
-  if (!partition) {
-    FetchResponse response;  // as in Kafka, it names no partition, even in the versions without an error code
-    response.error_code = static_cast<int16_t>(error_of_malformed(services, call, request->cluster_id));
-    return call.reply(response);
-  }
+  if (!partition) return call.refuse_whole({error_of_malformed(services, call, request->cluster_id)});
   ports::MetadataFetch fetch = to_port(*request, *partition, services.fetch_limits.max_bytes);
   fetch.cluster = cluster_claim(call, *request);
   call.take_frame();  // nothing points into it any more; the wait may be long
