@@ -1,10 +1,12 @@
 #include "sim/whole/cluster_admin.h"
 
 #include <algorithm>
+#include <cmath>
 #include <numeric>
 #include <utility>
 
 #include "base/error_code.h"
+#include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_records.h"
@@ -22,6 +24,7 @@ void ClusterAdmin::begin_to_disturb(std::function<int64_t(int32_t)> readable_fro
 
 void ClusterAdmin::next() {
   if (plan_.quorum_acks && !has_quorum_feature_) return enable_quorum_feature();
+  if (plan_.byte_rate_quota > 0 && !has_quotas_) return set_quotas();
   if (!has_topics()) return create(topic(next_topic_), plan_.partitions);
   if (one_more_) return create("scratch" + std::to_string(scratch_), 1);
   if (disturbing_ && world_.prng.chance(40)) return disturb();
@@ -39,6 +42,21 @@ void ClusterAdmin::enable_quorum_feature() {
   request.feature_updates.push_back({.feature = "quorum.acks.version", .max_version_level = 1});
   call(request, 2, [this](const Reply<protocol::UpdateFeaturesResponse>& reply) {
     has_quorum_feature_ = reply.message.error_code == 0;
+    idle();
+  });
+}
+
+// For the default user, which also matches the nodes. Handlers take no virtual time, so the request quota is never exceeded.
+void ClusterAdmin::set_quotas() {
+  busy_ = true;
+  const auto rate = static_cast<double>(plan_.byte_rate_quota);
+  protocol::AlterClientQuotasRequest request;
+  request.entries.push_back({.entity = {{"user", std::nullopt}},
+                             .ops = {{"producer_byte_rate", rate},
+                                     {"consumer_byte_rate", std::floor(1.5 * rate)},
+                                     {"request_percentage", 10}}});
+  call(request, 1, [this](const Reply<protocol::AlterClientQuotasResponse>& reply) {
+    has_quotas_ = reply.message.entries.at(0).error_code == 0;
     idle();
   });
 }

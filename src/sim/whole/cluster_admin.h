@@ -33,6 +33,7 @@ class ClusterAdmin final : public ClusterClient {
   void reassign();
   void elect();
   void enable_quorum_feature();
+  void set_quotas();
   void change_quorum();
   void delete_records();
 
@@ -46,6 +47,7 @@ class ClusterAdmin final : public ClusterClient {
   bool one_more_ = false;
   bool busy_ = false;
   bool has_quorum_feature_ = false;
+  bool has_quotas_ = false;
 };
 
 }  // namespace moldau::sim

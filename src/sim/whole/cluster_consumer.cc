@@ -43,6 +43,11 @@ void ClusterConsumer::poll() {
   partition.fetch_offset = position_;
   partition.partition_max_bytes = options_.max_bytes;
   call(request, 12, [this](const Reply<protocol::FetchResponse>& reply) {
+    if (reply.message.throttle_time_ms > 0 && reply.message.responses.empty()) {
+      world_.rare.met("fetch: throttled");
+      world_.end(std::exchange(operation_, 0), HistoryEvent::Kind::kUnknown);
+      return poll();  // the broker has muted the connection
+    }
     if (reply.message.error_code != 0 || reply.message.responses.empty()) return lose();
     on_polled(reply.message.responses[0].partitions[0]);
   });

@@ -45,6 +45,11 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
   plan.transactions = prng.chance(30);
   plan.groups = prng.chance(25);
   if (plan.groups) plan.node_configs = GroupWorkload::broker_configs();
+  if (prng.chance(15)) {
+    // A partition's producers send about 5 KB/s. Throttle times stay far below kClientPatience.
+    plan.byte_rate_quota = plan.topics * plan.partitions * (2000 + static_cast<int>(prng.below(4000)));
+    plan.node_configs["quota.window.num"] = "2";  // a burst of one second
+  }
   return plan;
 }
 

@@ -41,6 +41,8 @@ struct ClusterPlan {
   int members = 0;                  // of a group
   bool transactions = false;
   bool groups = false;  // another group, whose members use both protocols (sim/groups)
+  int byte_rate_quota =
+      0;  // of all producers together on each broker, and half as much again for consumers; 0: no quotas
   bool administration = false;
   bool clock_faults = false;
   bool disk_full = false;

@@ -107,6 +107,7 @@ void ClusterProducer::send(Batch& batch) {
 void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceResponse& response) {
   const auto batch = std::ranges::find(window_, operation, &Batch::operation);
   if (batch == window_.end() || response.responses.empty()) return lose();
+  if (response.throttle_time_ms > 0) world_.rare.met("produce: throttled");
   const auto& partition = response.responses[0].partition_responses[0];
   const auto error = static_cast<ErrorCode>(partition.error_code);
   if (error == ErrorCode::kNone) {

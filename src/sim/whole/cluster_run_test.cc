@@ -89,7 +89,9 @@ constexpr const char* kMustBeMet[] = {
     "lasting: isolated",
     "produce: NOT_ENOUGH_REPLICAS",
     "produce: NOT_LEADER_OR_FOLLOWER",
+    "produce: throttled",
     "fetch: FENCED_LEADER_EPOCH",
+    "fetch: throttled",
 };
 
 TEST(ClusterRunTest, equal_seeds_give_equal_traces) {
