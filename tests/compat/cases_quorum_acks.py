@@ -403,6 +403,27 @@ def an_operator_can_elect_the_last_replica_of_a_quorum_topic(context):
     assert elections(cluster) == {"clean": 0, "unclean": 1}
 
 
+@case(full=True)
+def lowering_k_beside_a_lone_leader_keeps_the_other_replicas_electable(context):
+    cluster = start(context)
+    leader, topic = cluster.brokers[1], context.topic()
+    create(cluster, topic, [1, 2, 3], configs={"quorum.required.acks": "3"})
+    assert produce(leader, topic)["error_code"] == 0
+    for number in (2, 3):
+        cluster.brokers[number].stop()
+    cluster.in_sync(topic, 1)
+    moldau(leader, "config", "alter", "topic", topic, "--set", "quorum.required.acks=2")
+    refused = moldau(leader, "config", "alter", "topic", topic, "--delete", "quorum.required.acks", check=False)
+    assert refused.returncode == 1 and "min.insync.replicas=1" in refused.stderr, refused.stderr
+    leader.kill9()
+    [segment] = leader.folder.glob(f"**/{topic}-0/*.log")
+    segment.write_bytes(b"")  # as after a power loss
+    leader.start()
+    cluster.brokers[2].start()
+    cluster.in_sync(topic, 2)
+    assert len(rdkafka.read(cluster, topic, 1)) == 1
+
+
 @case()
 def a_member_whose_directory_was_removed_does_not_count_for_the_election(context):
     """Broker 2 registers as cleanly stopped, with an empty log. Broker 3 alone must not be elected."""

@@ -7,9 +7,9 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "controller/admin/config_validation.h"
+#include "controller/admin/min_isr_changes.h"
 #include "controller/state/topic_configs.h"
 #include "metadata/quorum_acks.h"
-#include "protocol/metadata/clear_elr_record.h"
 #include "protocol/metadata/config_record.h"
 
 namespace moldau {
@@ -20,12 +20,11 @@ using Changes = std::vector<Change>;
 
 constexpr std::string_view kMinIsr = "min.insync.replicas";
 
-// What a request writes. Which leaders are eligible was counted by the former min.insync.replicas, so they are forgotten
-// when all has changed.
+// What a request writes.
 struct Records {
   RecordBuffer configs;
-  RecordBuffer clear_elr;
-  size_t size() const { return configs.size() + clear_elr.size(); }
+  MinIsrChanges min_isr;
+  size_t size() const { return configs.size() + min_isr.clears(); }
 };
 
 const config::Key* find_key(ConfigType type, std::string_view name) {
@@ -89,6 +88,7 @@ class Resource {
   void change(std::string_view key, std::optional<std::string> value) {
     if (value && which_.type == ConfigType::kTopic && lists_replicas(key))
       value = without_placeholders(*std::move(value));
+    if (key == kMinIsr) accepts_one_copy_ = value && config::parse_integer(*value) == 1;
     const std::string* have = now(key);
     const bool same = have ? value && *value == *have : !value;
     if (value)
@@ -119,19 +119,28 @@ class Resource {
     };
     const auto clears = elr ? static_cast<size_t>(std::ranges::count_if(changes_, changes_min_isr)) : 0;
     if (records.size() + changes_.size() + clears > kMaxRecordsPerPlan) return too_many_records();
+    RecordBuffer configs;
     for (const auto& [key, value] : changes_)
-      records.configs.add(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(which_.type),
-                                                 .resource_name = which_.name,
-                                                 .name = key,
-                                                 .value = value},
-                          0);
-    const std::string_view topic = which_.type == ConfigType::kTopic ? which_.name : std::string_view{};
-    for (size_t i = 0; i < clears; ++i)
-      records.clear_elr.add(protocol::ClearElrRecord{.topic_name = topic}, 0);
+      configs.add(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(which_.type),
+                                         .resource_name = which_.name,
+                                         .name = key,
+                                         .value = value},
+                  0);
+    if (elr && (changes(kMinIsr) || changes(kQuorumRequiredAcks)))
+      TRY(records.min_isr.add({.topic = which_.type == ConfigType::kTopic ? which_.name : std::string_view{},
+                               .clears = clears,
+                               .changes_min_insync = changes(kMinIsr),
+                               .accepts_one_copy = accepts_one_copy_},
+                              configs));
+    for (size_t i = 0; i < configs.size(); ++i) records.configs.add_framed(configs[i]);
     return {};
   }
 
  private:
+  bool changes(std::string_view key) const {
+    return std::ranges::find(changes_, key, &Change::first) != changes_.end();
+  }
+
   // Whether this quorum.required.acks may let a leader commit with a smaller ISR. Otherwise the ELR stays true, and it may
   // hold the only complete log.
   bool lowers_min_isr(const std::optional<std::string>& acks) const {
@@ -186,12 +195,13 @@ class Resource {
   const ConfigValues* now_;
   TopicConfigs after_;  // to validate: without obsolete entries that the request leaves alone
   Changes changes_;
+  bool accepts_one_copy_ = false;  // the request sets min.insync.replicas=1, even if that is no change
 };
 
 template <class Response, class Request, class Alter>
-Result<Plan<Response>> plan(const Request& request, Alter&& alter) {
+Result<Plan<Response>> plan(const ControllerView& view, const Request& request, Alter&& alter) {
   Plan<Response> plan;
-  Records records;
+  Records records{.min_isr = MinIsrChanges(view)};
   for (const auto& resource : request.resources) {
     const Status altered = alter(resource, records);
     if (!altered && (altered.error().code == ErrorCode::kPolicyViolation ||
@@ -205,9 +215,8 @@ Result<Plan<Response>> plan(const Request& request, Alter&& alter) {
     answer.error_code = static_cast<int16_t>(altered.error().code);
     answer.error_message = plan.arena.keep(altered.error().message);
   }
-  if (request.validate_only) return plan;
-  plan.records = std::move(records.configs);
-  for (size_t i = 0; i < records.clear_elr.size(); ++i) plan.records.add_framed(records.clear_elr[i]);
+  TRY(records.min_isr.add_records(records.configs));
+  if (!request.validate_only) plan.records = std::move(records.configs);
   return plan;
 }
 
@@ -221,7 +230,7 @@ ConfigResourceView which(const AlterConfigsResource& resource) {
 Result<Plan<protocol::IncrementalAlterConfigsResponse>> plan_incremental_alter_configs(
     const ControllerView& view, const protocol::IncrementalAlterConfigsRequest& request) {
   return plan<protocol::IncrementalAlterConfigsResponse>(
-      request, [&](const auto& wish, Records& records) -> Status {
+      view, request, [&](const auto& wish, Records& records) -> Status {
         Resource resource(view, which(wish));
         for (const auto& c : wish.configs) {
           if (!config::is_operation(c.config_operation)) return fail(ErrorCode::kUnknownServerError);
@@ -237,16 +246,17 @@ Result<Plan<protocol::IncrementalAlterConfigsResponse>> plan_incremental_alter_c
 
 Result<Plan<protocol::AlterConfigsResponse>> plan_alter_configs(
     const ControllerView& view, const protocol::AlterConfigsRequest& request) {
-  return plan<protocol::AlterConfigsResponse>(request, [&](const auto& wish, Records& records) -> Status {
-    Resource resource(view, which(wish));
-    std::set<std::string_view> kept;
-    for (const auto& c : wish.configs) {
-      resource.change(c.name, std::string(c.value.value_or(std::string_view{})));
-      kept.insert(c.name);
-    }
-    resource.delete_all_but(kept);
-    return resource.finish(records);
-  });
+  return plan<protocol::AlterConfigsResponse>(
+      view, request, [&](const auto& wish, Records& records) -> Status {
+        Resource resource(view, which(wish));
+        std::set<std::string_view> kept;
+        for (const auto& c : wish.configs) {
+          resource.change(c.name, std::string(c.value.value_or(std::string_view{})));
+          kept.insert(c.name);
+        }
+        resource.delete_all_but(kept);
+        return resource.finish(records);
+      });
 }
 
 }  // namespace moldau
