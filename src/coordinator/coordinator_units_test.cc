@@ -1,9 +1,13 @@
 // The small parts: records as Apache Kafka writes them, deadlines, subscriptions.
 #include <gtest/gtest.h>
 
+#include <map>
+#include <random>
+
 #include "base/java_text.h"
 #include "coordinator/common/deadline_queue.h"
 #include "coordinator/group_record.h"
+#include "coordinator/offset_store.h"
 #include "coordinator/subscription.h"
 
 namespace moldau {
@@ -54,6 +58,44 @@ TEST(GroupRecord, WhatItCantReadIsAnError) {
   const auto other = decode_group_record(as_bytes(std::string_view("\0\5\0\1a", 5)), std::nullopt);
   ASSERT_TRUE(other);
   EXPECT_EQ(std::get<OtherRecord>(*other).type, 5);
+}
+
+TEST(PartitionOffsets, BehavesAsAnOrderedMapForAnyPartitionNumbers) {
+  std::minstd_rand random(1);
+  PartitionOffsets offsets;
+  std::map<int32_t, int64_t> model;
+  for (int64_t step = 0; step < 5000; ++step) {
+    const int32_t starts[] = {INT32_MIN, -20, INT32_MAX - 39};
+    const int32_t start = starts[random() % 3];
+    const int32_t partition = start + static_cast<int32_t>(random() % 40);
+    const CommittedOffset* found = offsets.find(partition);
+    ASSERT_EQ(found ? found->offset : -1, model.contains(partition) ? model[partition] : -1);
+    if (random() % 2 == 0)
+      ASSERT_EQ(offsets.put(partition, {.offset = step}), model.insert_or_assign(partition, step).second);
+    else
+      ASSERT_EQ(offsets.erase(partition), model.erase(partition) == 1);
+    ASSERT_EQ(offsets.size(), model.size());
+  }
+  std::vector<std::pair<int32_t, int64_t>> all;
+  for (const auto& [partition, offset] : offsets.all()) all.emplace_back(partition, offset.offset);
+  EXPECT_EQ(all, decltype(all)(model.begin(), model.end()));
+}
+
+TEST(OffsetStore, ConsecutiveRecordsOfOneTopicSurviveTombstonesAndMarkers) {
+  OffsetStore store;
+  const protocol::OffsetCommitKey key{"g", "t", 0};
+  const ProducerId producer(7);
+  store.put(key, {.offset = 1}, Offset(0), kNoProducerId);
+  store.remove(key);
+  store.put(key, {.offset = 2}, Offset(2), kNoProducerId);
+  store.put(key, {.offset = 3}, Offset(3), producer);
+  store.end_transaction(producer, false);
+  store.put(key, {.offset = 4}, Offset(5), producer);
+  ASSERT_EQ(store.size(), 1u);
+  EXPECT_EQ(store.find("g", "t", 0)->offset, 2);
+  store.end_transaction(producer, true);
+  ASSERT_EQ(store.size(), 1u);
+  EXPECT_EQ(store.find("g", "t", 0)->offset, 4);
 }
 
 TEST(JavaText, HashesAndCountsAsJavaDoes) {

@@ -72,7 +72,7 @@ protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(
   out.atomic = false;  // they may exceed one batch; a group's own tombstone follows those of its offsets
   if (const OffsetStore::Topics* committed = offsets_.of_group(group)) {
     for (const auto& [topic, partitions] : *committed)
-      for (const auto& [partition, offset] : partitions)
+      for (const auto& [partition, offset] : partitions.all())
         out.records.push_back(offset_tombstone(group, topic, partition));
   }
   offsets_.each_pending(group, [&](std::string_view topic, int32_t partition) {

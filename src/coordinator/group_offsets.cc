@@ -140,7 +140,7 @@ protocol::OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
     for (const auto& [topic, partitions] : *committed) {
       auto& answered = out.topics.emplace_back();
       answered.name = arena.keep(topic);
-      for (const auto& [partition, offset] : partitions)
+      for (const auto& [partition, offset] : partitions.all())
         answer(topic, partition, &offset, answered.partitions);
     }
     return out;
@@ -201,9 +201,13 @@ Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
   for (const auto& [group, of_group] : offsets_.groups()) {
     const size_t before = out.records.size();
     for (const auto& [topic, partitions] : of_group) {
-      for (const auto& [partition, offset] : partitions)
-        if (is_deleted(topic, offset.topic_id))
-          out.records.push_back(offset_tombstone(group, topic, partition));
+      std::optional<Uuid> checked;  // a topic's offsets nearly always have the same id
+      bool deleted = false;
+      for (const auto& [partition, offset] : partitions.all()) {
+        if (std::exchange(checked, offset.topic_id) != offset.topic_id)
+          deleted = is_deleted(topic, offset.topic_id);
+        if (deleted) out.records.push_back(offset_tombstone(group, topic, partition));
+      }
     }
     if (out.records.size() > before)
       out.events.push_back(offsets_of_deleted_topics_removed(group, out.records.size() - before));
@@ -234,7 +238,7 @@ bool GroupShard::expire_group_offsets(AnyGroup group, WallMs now, std::vector<Gr
       all = false;
       continue;
     }
-    for (const auto& [partition, offset] : partitions) {
+    for (const auto& [partition, offset] : partitions.all()) {
       // The retention begins when the last member has left, or with the commit where there are none to leave.
       const WallMs since =
           since_commit ? offset.committed_ms : classic->state_since().value_or(offset.committed_ms);

@@ -18,7 +18,7 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
       GroupSample::Topic& topic = group.topics.emplace_back();
       topic.name = name;
       topic.offsets.reserve(partitions.size());
-      for (const auto& [partition, committed] : partitions) {
+      for (const auto& [partition, committed] : partitions.all()) {
         if (!committed.topic_id.is_zero()) topic.id = committed.topic_id;
         // Clients treat a negative offset as no offset.
         if (committed.offset >= 0)

@@ -36,13 +36,15 @@ Status GroupShard::replay(Bytes key, std::optional<Bytes> value, Offset offset, 
   TRY_ASSIGN(const AnyGroupRecord record, decode_group_record(key, value));
   if (const auto* o = std::get_if<OffsetRecordView>(&record)) {
     if (o->value) {
-      // Offsets without a group are those of a simple consumer, which has no membership: a group is made for it.
-      if (!find_any(o->key.group)) groups_.try_emplace(std::string(o->key.group), std::string(o->key.group));
+      ensure_group(o->key.group);
       offsets_.put(o->key, *o->value, offset, producer);
     } else {
       offsets_.remove(o->key);
     }
-  } else if (const auto* g = std::get_if<GroupRecordView>(&record)) {
+    return {};
+  }
+  ensured_group_.reset();
+  if (const auto* g = std::get_if<GroupRecordView>(&record)) {
     const auto at = groups_.find(g->key.group);
     if (at != groups_.end()) groups_.erase(at);
     consumers_.erase(g->key.group);
@@ -52,6 +54,13 @@ Status GroupShard::replay(Bytes key, std::optional<Bytes> value, Offset offset, 
     return replay_consumer_record(std::get<OtherRecord>(record).type, key, value);
   }
   return {};
+}
+
+// Offsets without a group are those of a simple consumer, which has no membership: a group is made for it.
+void GroupShard::ensure_group(std::string_view group) {
+  if (ensured_group_ == group) return;
+  if (!find_any(group)) groups_.try_emplace(std::string(group), std::string(group));
+  ensured_group_ = group;
 }
 
 Status GroupShard::replay_consumer_record(int16_t type, Bytes key, std::optional<Bytes> value) {

@@ -198,6 +198,7 @@ class GroupShard {
   Effects consumer_write_stored(const ConsumerGroupWrite& what, ErrorCode error, Moment now);
 
   // offsets
+  void ensure_group(std::string_view group);
   // For a group of either kind. It also extends the session of a classic group's member.
   Result<consumer::CommitPermit> permit_commit(const consumer::Committer& committer, Moment now);
   bool expire_some_offsets(Moment now, Effects& out);
@@ -212,6 +213,8 @@ class GroupShard {
   std::map<std::string, ClassicGroup, std::less<>> groups_;
   consumer::ConsumerGroups consumers_;
   OffsetStore offsets_;
+  // The group of the last replayed offset. It exists until a record of another type is replayed (GS1).
+  std::optional<std::string> ensured_group_;
   DeadlineQueue<Deadline> deadlines_;
   std::string expired_up_to_;  // the group at which the expiry under way goes on
 };

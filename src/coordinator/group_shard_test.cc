@@ -33,6 +33,16 @@ TEST(GroupShard, DeletingATopicKeepsTheOffsetsOfItsSuccessor) {
   EXPECT_NE(shard.offsets().find("g", "t", 1), nullptr);
 }
 
+TEST(GroupShard, AnOffsetAfterItsGroupsTombstoneCreatesTheGroupAgain) {
+  GroupShard shard({});
+  const Effects commit = shard.commit(commit_of(kOldTopicId, 0), kTestClient, {}).effects;
+  replay_all(shard, commit);
+  ASSERT_TRUE(shard.replay(as_bytes(group_tombstone("g").key), std::nullopt, Offset(1)));
+  EXPECT_FALSE(shard.find_any("g"));
+  replay_all(shard, commit);
+  EXPECT_TRUE(shard.find_any("g"));
+}
+
 TEST(GroupShard, ACommitThatRacesWithTheDeletionOfItsTopicStoresNothing) {
   GroupShard shard({});
   const auto late = shard.commit(commit_of(kOldTopicId, 0), kTestClient, {}, {kOldTopicId});

@@ -10,9 +10,13 @@ const CommittedOffset* find_in(const OffsetStore::Groups& groups, std::string_vi
   const auto of_group = groups.find(group);
   if (of_group == groups.end()) return nullptr;
   const auto of_topic = of_group->second.find(topic);
-  if (of_topic == of_group->second.end()) return nullptr;
-  const auto at = of_topic->second.find(partition);
-  return at == of_topic->second.end() ? nullptr : &at->second;
+  return of_topic == of_group->second.end() ? nullptr : of_topic->second.find(partition);
+}
+
+template <class Map>
+typename Map::value_type& find_or_add(Map& map, std::string_view key) {
+  const auto at = map.lower_bound(key);
+  return at != map.end() && at->first == key ? *at : *map.try_emplace(at, std::string(key));
 }
 
 // Whether there was such an offset. Leaves no empty maps behind.
@@ -21,7 +25,7 @@ bool erase_in(OffsetStore::Groups& groups, const protocol::OffsetCommitKey& key)
   if (of_group == groups.end()) return false;
   const auto of_topic = of_group->second.find(key.topic);
   if (of_topic == of_group->second.end()) return false;
-  const bool erased = of_topic->second.erase(key.partition) > 0;
+  const bool erased = of_topic->second.erase(key.partition);
   if (of_topic->second.empty()) of_group->second.erase(of_topic);
   if (of_group->second.empty()) groups.erase(of_group);
   return erased;
@@ -61,31 +65,37 @@ void OffsetStore::put(const protocol::OffsetCommitKey& key, const protocol::Offs
   offset.expires_ms = value.expire_timestamp;
   offset.topic_id = value.topic_id;
   offset.record = record;
-  const std::string group(key.group), topic(key.topic);
-  if (producer == kNoProducerId)
-    store(group, topic, key.partition, std::move(offset));
-  else
-    pending_[producer][group][topic].insert_or_assign(key.partition, std::move(offset));
+  const bool added = partitions_of(producer, key.group, key.topic).put(key.partition, std::move(offset));
+  if (added && producer == kNoProducerId) ++size_;
 }
 
-void OffsetStore::store(const std::string& group, const std::string& topic, int32_t partition,
-                        CommittedOffset offset) {
-  if (committed_[group][topic].insert_or_assign(partition, std::move(offset)).second) ++size_;
+PartitionOffsets& OffsetStore::partitions_of(ProducerId producer, std::string_view group,
+                                             std::string_view topic) {
+  if (last_.partitions && last_.producer == producer && last_.group == group && last_.topic == topic)
+    return *last_.partitions;
+  auto& [group_id, topics] = find_or_add(producer == kNoProducerId ? committed_ : pending_[producer], group);
+  auto& [topic_name, partitions] = find_or_add(topics, topic);
+  last_ = {producer, group_id, topic_name, &partitions};
+  return partitions;
 }
 
 void OffsetStore::remove(const protocol::OffsetCommitKey& key) {
+  last_ = {};
   if (erase_in(committed_, key)) --size_;
   for (auto& [producer, groups] : pending_) erase_in(groups, key);
 }
 
 void OffsetStore::end_transaction(ProducerId producer, bool committed) {
-  auto pending = pending_.extract(producer);
+  last_ = {};
+  const auto pending = pending_.extract(producer);
   if (pending.empty() || !committed) return;
-  for (auto& [group, topics] : pending.mapped()) {
-    for (auto& [topic, partitions] : topics) {
-      for (auto& [partition, offset] : partitions) {
-        const CommittedOffset* now = find(group, topic, partition);
-        if (!now || now->record < offset.record) store(group, topic, partition, std::move(offset));
+  for (const auto& [group, topics] : pending.mapped()) {
+    for (const auto& [topic, partitions] : topics) {
+      PartitionOffsets& target = partitions_of(kNoProducerId, group, topic);
+      for (const auto& [partition, offset] : partitions.all()) {
+        const CommittedOffset* now = target.find(partition);
+        if (now && now->record >= offset.record) continue;
+        if (target.put(partition, CommittedOffset(offset))) ++size_;
       }
     }
   }

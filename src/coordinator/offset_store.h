@@ -9,29 +9,18 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "base/time.h"
-#include "base/uuid.h"
+#include "coordinator/partition_offsets.h"
 #include "protocol/coordinator/offset_commit.h"
 
 namespace moldau {
 
-struct CommittedOffset {
-  int64_t offset = -1;
-  int32_t leader_epoch = -1;
-  std::string metadata;
-  WallMs committed_ms = -1;
-  WallMs expires_ms = -1;  // -1: when the retention says so
-  Uuid topic_id;           // of the topic when it was committed; zero: unknown
-  Offset record{-1};       // where in the log the commit is: of two, the later one counts
-
-  bool operator==(const CommittedOffset&) const = default;
-};
-
 class OffsetStore {
  public:
-  using Partitions = std::map<int32_t, CommittedOffset>;
-  using Topics = std::map<std::string, Partitions, std::less<>>;
+  using Topics = std::map<std::string, PartitionOffsets, std::less<>>;
   using Groups = std::map<std::string, Topics, std::less<>>;
+
+  OffsetStore() = default;
+  OffsetStore(OffsetStore&&) = default;  // no copy: `last_` points into the maps
 
   const Groups& groups() const { return committed_; }
   const Topics* of_group(std::string_view group) const;  // null: none
@@ -47,7 +36,7 @@ class OffsetStore {
       const auto of_group = groups.find(group);
       if (of_group == groups.end()) continue;
       for (const auto& [topic, partitions] : of_group->second) {
-        for (const auto& [partition, offset] : partitions)
+        for (const auto& [partition, offset] : partitions.all())
           if (seen.emplace(topic, partition).second) visit(std::string_view(topic), partition);
       }
     }
@@ -58,7 +47,7 @@ class OffsetStore {
     for (const auto& [producer, groups] : pending_)
       for (const auto& [group, topics] : groups)
         for (const auto& [topic, partitions] : topics)
-          for (const auto& [partition, offset] : partitions) visit(group, topic, partition, offset);
+          for (const auto& [partition, offset] : partitions.all()) visit(group, topic, partition, offset);
   }
   size_t size() const { return size_; }  // committed offsets
 
@@ -69,11 +58,21 @@ class OffsetStore {
   void end_transaction(ProducerId producer, bool committed);
 
  private:
-  void store(const std::string& group, const std::string& topic, int32_t partition, CommittedOffset offset);
+  struct LastTopic {
+    ProducerId producer = kNoProducerId;
+    std::string_view group;  // the keys in the maps
+    std::string_view topic;
+    PartitionOffsets* partitions = nullptr;  // null: none
+  };
+
+  // Creates them if needed.
+  PartitionOffsets& partitions_of(ProducerId producer, std::string_view group, std::string_view topic);
 
   Groups committed_;
   std::map<ProducerId, Groups> pending_;
   size_t size_ = 0;
+  LastTopic
+      last_;  // consecutive records mostly have the same group and topic; reset before anything is erased
 };
 
 }  // namespace moldau
