@@ -3,7 +3,7 @@ from pathlib import Path
 
 from .model import EMPTY, NULLABLE_SCALARS, SCALARS, Api, Field, Message, Range, SchemaError, Struct, Unit, camel
 
-ALWAYS_HOT = {"Header", "MetadataRecord"}
+ALWAYS_HOT = {"Header", "MetadataRecord", "CoordinatorKey", "CoordinatorValue"}
 RECORD_KINDS = {"metadata": "MetadataRecord", "remote_log": "RemoteLogRecord"}
 
 
