@@ -18,8 +18,8 @@ constexpr std::array kCompanionSuffixes{kOffsetIndexSuffix, kTimeIndexSuffix, kT
                                         kSnapshotSuffix};
 
 template <class T>
-CopyResult<T> in_source(io::IoResult<T> result) {
-  if (!result) return std::unexpected(CopyError{CopyError::Side::kSource, std::move(result).error()});
+CopyResult<T> on_side(CopyError::Side side, io::IoResult<T>& result) {
+  if (!result) return std::unexpected(CopyError{side, std::move(result.error())});
   if constexpr (std::is_void_v<T>)
     return {};
   else
@@ -27,10 +27,13 @@ CopyResult<T> in_source(io::IoResult<T> result) {
 }
 
 template <class T>
+CopyResult<T> in_source(io::IoResult<T> result) {
+  return on_side(CopyError::Side::kSource, result);
+}
+
+template <class T>
 CopyResult<T> in_target(io::IoResult<T> result) {
-  CopyResult<T> out = in_source(std::move(result));
-  if (!out) out.error().side = CopyError::Side::kTarget;
-  return out;
+  return on_side(CopyError::Side::kTarget, result);
 }
 
 template <class T>
