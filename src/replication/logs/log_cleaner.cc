@@ -45,7 +45,7 @@ void LogCleaner::stop() {
 void LogCleaner::pause() {
   fruitless_.clear();
   if (std::exchange(progress_, false)) p_.on_progress();
-  timer_ = p_.lane.after(from_ms(std::max<int64_t>(options_.backoff_ms, 1)), [this] { look(); });
+  timer_ = p_.lane.after(from_ms(std::max(options_.backoff_ms, kMinWalkPauseMs)), [this] { look(); });
 }
 
 // ---- looking

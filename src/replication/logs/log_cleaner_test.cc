@@ -185,6 +185,17 @@ TEST(LogCleaner, ANewBackoffEndsTheOldOne) {
   EXPECT_TRUE(broker.world.run_until([&] { return broker.progress > 0; }, 5s));
 }
 
+TEST(LogCleaner, ABackoffOfZeroStillPauses) {
+  Broker broker(2);
+  broker.fill(broker.add(0, compacted()), 100, 10);
+  const auto reads = broker.node.disk().calls(sim::DiskCall::kRead);
+  const auto began = [&] { return broker.node.disk().calls(sim::DiskCall::kRead) > reads; };
+  const Instant start = broker.world.now();
+  broker.start_cleaner({.backoff_ms = 0});
+  ASSERT_TRUE(broker.world.run_until(began, 5s));
+  EXPECT_GE(broker.world.now() - start, 50ms);
+}
+
 TEST(LogCleaner, APartitionThatRetiresDoesNotWaitForIt) {
   for (const double rate : {1.0, 1e6}) {
     Broker broker(3);

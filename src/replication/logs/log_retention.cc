@@ -1,5 +1,6 @@
 #include "replication/logs/log_retention.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 
@@ -25,7 +26,8 @@ void LogRetention::stop() {
 }
 
 void LogRetention::wait(Walk& walk, int64_t delay_ms) {
-  if (!stopped_) walk.timer = lane_.after(from_ms(delay_ms), [this, &walk] { check(walk); });
+  if (!stopped_)
+    walk.timer = lane_.after(from_ms(std::max(delay_ms, kMinWalkPauseMs)), [this, &walk] { check(walk); });
 }
 
 // One log after another: old files are no reason to keep the disks busy.

@@ -9,6 +9,9 @@
 
 namespace moldau {
 
+// The shortest pause between periodic walks. Their keys allow 0 or 1 ms, which would keep an idle node busy.
+inline constexpr int64_t kMinWalkPauseMs = 50;
+
 class LaneWalk : public std::enable_shared_from_this<LaneWalk> {
  public:
   // Calls `next` when it is done with the partition, at once or later, on the lane.
