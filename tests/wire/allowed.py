@@ -20,6 +20,19 @@ ALLOWED = {
     "JoinGroup": [
         (r"protocols = doubled: ", "Kafka's coordinator fails at a protocol that is named twice, and leaves the group rebalancing"),
     ],
+    "AddPartitionsToTxn": [
+        (r"transactions = empty: .*Kafka's \"none in time\"", SILENT),
+        (r"^verify, .*(= doubled|partitions = empty|partitions\[0\] = 1): \S+ has \d rows",
+         "docs/reference/differences.md: a verification has a result for each entry of the request"),
+    ],
+    "TxnOffsetCommit": [
+        (r"^unknown: producer_epoch = -\d+: \S+ is 47, Kafka's 49", "docs/reference/differences.md: a negative epoch is refused first"),
+    ],
+    "WriteTxnMarkers": [
+        (r"producer_(id|epoch) = -(?!1:)\d+: ", "docs/reference/differences.md: a marker needs a producer id and an epoch"),
+        (r"(topics|partition_indexes) = doubled: .*Kafka's \"none in time\"", SILENT),
+        (r"transaction_version = -1: ", "Kafka throws at its own value for an unknown version; Moldau treats it like any version below 2"),
+    ],
     "AlterConfigs": [
         (r"resources = doubled: .*Kafka's \"none in time\"", SILENT),
     ],
@@ -43,5 +56,12 @@ OF_CONTROLLERS = {
         (r"configs = doubled: ", "a key twice: Kafka's controllers take the last, its brokers refuse it; ours refuse it"),
         (r"resources = doubled: ", "Kafka's controllers answer once, its brokers for each; ours always for each"),
         (r"resource_type = ", "Kafka's controllers say UNSUPPORTED_VERSION, its brokers INVALID_REQUEST; ours always that"),
+    ],
+}
+
+# On brokers with an authorizer and a key for delegation tokens.
+OF_SECURED_BROKERS = {
+    "CreateDelegationToken": [
+        (r"owner_principal_type = None: ", "Kafka throws at an owner without a type; Moldau returns INVALID_PRINCIPAL_TYPE"),
     ],
 }

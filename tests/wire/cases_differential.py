@@ -1,20 +1,41 @@
 """The broker under test beside Apache Kafka: both get the same requests, right ones and wrong ones, and the answers are compared
 field by field. With --broker kafka two of Kafka are compared: what differs there can't be expected of anybody."""
+from harness.acls import add_users
 from harness.cases import case
+from harness.client import call
+from harness.messages import Apis
 from pair import PROPERTIES, Pair
 import allowed
 import requests_admin
 import requests_cluster
+import requests_consumer_groups
 import requests_controller
 import requests_data
 import requests_groups
+import requests_security
+import requests_transactions
 
 SHOWN = 200
+ALL_ROWS = []
+# These have no row. Voters send the first four to each other, in the cases with both kinds of controller; acl_matrix compares Envelope.
+WITHOUT_ROWS = {"Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "UpdateRaftVoter", "Envelope"}
 
 
 def brokers(context):
     kafka = context.new_broker(PROPERTIES, "kafka", "kafka").start()
     return Pair(context.new_broker(PROPERTIES).start(), kafka)
+
+
+def coordinators(context):
+    properties = PROPERTIES | requests_transactions.PROPERTIES | requests_consumer_groups.PROPERTIES
+    kafka = context.new_broker(properties, "kafka", "kafka").start()
+    return Pair(context.new_broker(properties).start(), kafka)
+
+
+def secured_brokers(context):
+    properties = PROPERTIES | requests_security.PROPERTIES
+    kafka = add_users(context.new_broker(properties, "kafka", "kafka"), ()).start()
+    return Pair(add_users(context.new_broker(properties), ()).start(), kafka, allowed.OF_SECURED_BROKERS)
 
 
 def controllers(context):
@@ -35,12 +56,26 @@ def differential(name, prepare, rows, within, of=brokers):
             print(f"  {line}")
         print(f"  {pair.compared} requests compared, {len(found)} differences", flush=True)
         assert not found, f"{len(found)} differences from Apache Kafka, the first: {found[0]}"
+    ALL_ROWS.extend(rows)
     run.__name__ = name
     case(full=True, within=within)(run)
 
 
 differential("differential_data", requests_data.prepare, requests_data.ROWS, 900)
 differential("differential_groups", requests_groups.prepare, requests_groups.ROWS, 900)
+differential("differential_consumer_groups", requests_consumer_groups.prepare, requests_consumer_groups.ROWS, 900, coordinators)
+differential("differential_transactions", requests_transactions.prepare, requests_transactions.ROWS, 900, coordinators)
+differential("differential_security", requests_security.prepare, requests_security.ROWS, 900, secured_brokers)
 differential("differential_admin", requests_admin.prepare, requests_admin.ROWS, 900)
 differential("differential_cluster", requests_cluster.prepare, requests_cluster.ROWS, 900)
 differential("differential_controller", requests_controller.prepare, requests_controller.ROWS, 900, controllers)
+
+
+@case()
+def every_advertised_version_has_a_differential_row(context):
+    node = context.new_broker(kind="moldau").start()
+    names = {api.key: api.name for api in Apis.all()}
+    advertised = {(names[api["api_key"]], version) for port in (node.port, node.controller_port)
+                  for api in call(port, "ApiVersions", 0, {})["api_keys"] for version in range(api["min_version"], api["max_version"] + 1)}
+    missing = advertised - {(row.api, version) for row in ALL_ROWS for version in row.versions}
+    assert {api for api, _ in missing} == WITHOUT_ROWS, sorted(missing)

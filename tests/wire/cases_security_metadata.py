@@ -5,12 +5,10 @@ from harness.acls import add_users, count_acls, create_acls, log_in
 from harness.cases import case
 from harness.client import Connection
 from harness.waiting import wait_until
-from recording import Scenario, compare, load, save
+from recording import HOUR_MS, Scenario, compare, load, save
 from scenarios_cluster import ACL, FILTER
 
 USERS = ("alice", "bob", "carol", "dave")
-TIMES = ("issue_timestamp", "expiry_timestamp", "max_timestamp")
-HOUR_MS = 3_600_000
 
 
 def in_order(value):
@@ -85,7 +83,7 @@ def scram_users(s):
 
 
 class Tokens:
-    """Token requests of several users. Notes ids and HMACs by the order of their appearance, and times in hours from now."""
+    """Token requests of several users. Notes ids and HMACs by the order of their appearance."""
 
     def __init__(self, s):
         self.s, self.names = s, {"": "", b"": ""}
@@ -97,8 +95,6 @@ class Tokens:
         for key, value in token.items():
             if key in ("token_id", "hmac"):
                 out[key] = self.names.setdefault(value, f"secret {len(self.names)}")
-            elif key.startswith(TIMES) and value > 0:
-                out[key] = f"{round((value - self.s.base_time) / HOUR_MS)} h"
         return out
 
     def call(self, label, user, api, version, request):

@@ -9,6 +9,7 @@ import re
 import time
 import typing
 
+from harness.acls import log_in
 from harness.client import Connection
 from harness.messages import Apis
 import allowed
@@ -21,11 +22,14 @@ NO_ANSWER = "none in time"
 PROPERTIES = {"group.initial.rebalance.delay.ms": "0", "auto.create.topics.enable": "false",  # they cost time, and blur
               "max.incremental.fetch.session.cache.slots": "100000"}
 
-UNORDERED = {"Metadata", "DescribeLogDirs", "ListOffsets", "ListConfigResources", "ListPartitionReassignments"}  # Kafka's order is that of its hash maps
+UNORDERED = {"Metadata", "DescribeLogDirs", "ListOffsets", "ListConfigResources", "ListPartitionReassignments",  # Kafka's order is that of its hash maps
+             "AddPartitionsToTxn", "TxnOffsetCommit", "WriteTxnMarkers", "DescribeTransactions", "ListTransactions", "DescribeAcls",
+             "AlterUserScramCredentials", "DescribeUserScramCredentials", "DescribeClientQuotas", "DescribeDelegationToken"}
 UNEQUAL = {"DescribeLogDirs": {"usable_bytes", "total_bytes"},  # of the disk, at two moments
            "ApiVersions": {"api_keys", "supported_features", "finalized_features", "finalized_features_epoch"},  # ours are fewer
            "DescribeQuorum": {"high_watermark", "log_end_offset"}}  # the active controller writes records that do nothing
-KEYS = ("name", "resource_type", "resource_name", "topic", "topic_name", "group_id", "partition_index", "index", "partition", "error_code")
+KEYS = ("name", "resource_type", "resource_name", "topic", "topic_name", "group_id", "partition_index", "index", "partition", "error_code",
+        "transactional_id", "pattern_type", "principal", "principal_name", "user", "mechanism", "key", "entity_type", "entity")
 
 
 @dataclasses.dataclass
@@ -43,9 +47,15 @@ class Row:
     plain: bool = False  # only the body as it is
     unequal: set = dataclasses.field(default_factory=set)  # fields of the answer that needn't be the same
 
+    @property
+    def versions(self):
+        return self.only or Apis.get(self.api).advertised
+
 
 class Side(Scenario):
     """One of the brokers, with what the table's bodies need: topics by name, kept over the rows."""
+
+    user = None  # who sends the compared requests, on a node of add_users()
 
     def __init__(self, broker, base_time=None):
         super().__init__(broker)
@@ -74,7 +84,13 @@ class Side(Scenario):
             return f"unreadable: {e}"
         return json.loads(json.dumps(self.notes.pop()[1]))
 
+    def log_in(self, user):
+        self.user = user
+        self._reconnect()
+
     def connect(self):
+        if self.user:
+            return log_in(self.broker.users_port, self.user).within(ANSWER_WITHIN_S)
         return Connection(self.broker.port, ANSWER_WITHIN_S)
 
     def _reconnect(self):
@@ -99,7 +115,7 @@ class Pair:
     def run(self, row):
         api = Apis.get(row.api)
         self.apis.add(row.api)
-        for version in row.only or api.advertised:
+        for version in row.versions:
             bodies = self.bodies(row)
             self.compare(row, version, "as it is", bodies)
             if row.plain:

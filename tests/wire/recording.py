@@ -20,6 +20,8 @@ from harness.waiting import wait_until  # noqa: E402
 
 RECORDED = pathlib.Path(__file__).resolve().parent / "recorded"
 TEXTS = ("error_message", "batch_index_error_message")
+TOKEN_TIMES = ("issue_timestamp", "expiry_timestamp", "max_timestamp")
+HOUR_MS = 3_600_000
 # Configuration keys that Apache Kafka doesn't have.
 OURS = {"enable.under.replicated.topic.creation", "moldau.admin.listener", "quorum.acks.version"}
 # Kafka builds these from hash maps: their order says nothing.
@@ -86,6 +88,8 @@ class Normaliser:
             return self.sessions.setdefault(v, f"session {len(self.sessions)}")
         if key == "finalized_features_epoch" and v > 0:
             return "POSITIVE"
+        if key.startswith(TOKEN_TIMES) and v > 0:
+            return f"{round((v - self.base_time) / HOUR_MS)} h"
         return self.time(v) if v > 1_500_000_000_000 else v
 
     def time(self, v):

@@ -1,6 +1,5 @@
 """Right requests of the groups' APIs. Each that changes a group has one of its own."""
 from pair import Row
-from scenarios_consumer_groups import joining
 from scenarios_groups import beat, commit, fetch, join, leave, ready, sync
 
 NO_NAMES = ("", None)  # other names would be the same group in later requests, with members that have to be waited for
@@ -68,7 +67,4 @@ ROWS = [
     Row("DeleteGroups", in_group(lambda group, member, _: {"groups_names": [group, group + "-none"]}), again=True),
     Row("OffsetDelete", lambda side, _: {"group_id": "sweep-simple", "topics": [{"name": "sweep-group", "partitions": [
         {"partition_index": 5}]}]}),
-    Row("ConsumerGroupHeartbeat", lambda side, name: joining(name, "m", ["sweep-group"]), {"group_id": NO_NAMES, "member_id": (" ", "n")},
-        again=True),
-    Row("ConsumerGroupDescribe", lambda side, _: {"group_ids": ["sweep"]}),
 ]
