@@ -25,9 +25,6 @@ ALLOWED = {
         (r"^verify, .*(= doubled|partitions = empty|partitions\[0\] = 1): \S+ has \d rows",
          "docs/reference/differences.md: a verification has a result for each entry of the request"),
     ],
-    "TxnOffsetCommit": [
-        (r"^unknown: producer_epoch = -\d+: \S+ is 47, Kafka's 49", "docs/reference/differences.md: a negative epoch is refused first"),
-    ],
     "WriteTxnMarkers": [
         (r"producer_(id|epoch) = -(?!1:)\d+: ", "docs/reference/differences.md: a marker needs a producer id and an epoch"),
         (r"(topics|partition_indexes) = doubled: .*Kafka's \"none in time\"", SILENT),

@@ -169,10 +169,11 @@ ShardScheduler ShardHost::scheduler() {
 void ShardHost::operate_in_transaction(
     TransactionalWriter writer, std::move_only_function<void(std::expected<Active, ErrorCode>)> operation) {
   if (writer.producer.id.value < 0) return operation(std::unexpected(ErrorCode::kInvalidProducerIdMapping));
-  if (writer.producer.epoch.value < 0) return operation(std::unexpected(ErrorCode::kInvalidProducerEpoch));
   auto verified = [this, watch = lifetime_.watch(), producer = writer.producer,
                    operation = std::move(operation)](ErrorCode error, VerificationGuard guard) mutable {
     if (!watch.alive()) error = ErrorCode::kNotCoordinator;
+    // As in Kafka, the coordinator's error comes first. A negative epoch gets this far only if verification is off.
+    if (error == ErrorCode::kNone && producer.epoch.value < 0) error = ErrorCode::kInvalidProducerEpoch;
     if (error != ErrorCode::kNone) return operation(std::unexpected(error));
     operate([&](Shard& shard, ShardOperation& running) {
       transaction_ = Transaction{producer, guard};
