@@ -50,9 +50,9 @@ class JaasReader {
       at_ = std::min(text_.find_first_not_of(kBlanks, at_), text_.size());
       const std::string_view rest = text_.substr(at_);
       if (!rest.starts_with("//") && !rest.starts_with("/*")) return;
-      const std::string_view close = rest[1] == '/' ? "\n" : "*/";
-      const size_t end = rest.find(close, 2);
-      at_ = end == std::string_view::npos ? text_.size() : at_ + end + close.size();
+      const bool is_line = rest[1] == '/';
+      const size_t end = is_line ? rest.find_first_of("\r\n") : rest.find("*/", 2);
+      at_ = end == std::string_view::npos ? text_.size() : at_ + end + (is_line ? 1 : 2);
     }
   }
 
