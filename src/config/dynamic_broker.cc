@@ -30,6 +30,13 @@ constexpr std::pair<std::string_view, std::string_view> kOnlyClass[] = {
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"},
     {"metric.reporters", "org.apache.kafka.common.metrics.JmxReporter"}};
 
+// With a listener's prefix, Kafka accepts even read-only keys, and applies them at its next start. Here they would never apply.
+bool is_security_key_of_start(const Key& key) {
+  return key.update == UpdateMode::kReadOnly &&
+         (key.name.starts_with("sasl.") || key.name.starts_with("ssl.") ||
+          key.name == "connections.max.reauth.ms" || key.name == "connection.failed.authentication.delay.ms");
+}
+
 class Validation {
  public:
   Validation(const BrokerChange& change, const BrokerValues& now)
@@ -105,7 +112,7 @@ class Validation {
       if (key.name == name && !trim(value).empty() && trim(value) != only)
         return invalid_request(fmt::format(
             "{}={}: Moldau cannot load Java classes; the only accepted value is {}", name, value, only));
-    if (key.effect == Effect::kAtStart)
+    if (key.effect == Effect::kAtStart || is_security_key_of_start(key))
       return invalid_request(fmt::format(
           "{} can't be changed while the node runs; change the node's configuration file and restart it",
           key.name));

@@ -37,5 +37,20 @@ TEST(DynamicBrokerTest, AChangeMayNotBreakARuleBetweenKeys) {
   EXPECT_TRUE(is_valid({{"max.connections.per.ip", "0"}, {"max.connections.per.ip.overrides", "a:1"}}));
 }
 
+TEST(DynamicBrokerTest, SecurityKeysThatWouldNotApplyAreRefused) {
+  const Properties given;
+  for (const std::string key :
+       {"sasl.enabled.mechanisms", "listener.name.a.plain.sasl.jaas.config",
+        "listener.name.a.sasl.server.max.receive.size", "listener.name.a.plain.connections.max.reauth.ms",
+        "listener.name.a.ssl.principal.mapping.rules",
+        "listener.name.a.oauthbearer.sasl.oauthbearer.expected.issuer",
+        "listener.name.a.sasl.oauthbearer.assertion.file"}) {
+    const DynamicValues values = {{key, "1"}};
+    const Status valid = validate_broker_change({values, true}, {given});
+    ASSERT_FALSE(valid) << key;
+    EXPECT_TRUE(valid.error().message.contains("configuration file and restart")) << valid.error().message;
+  }
+}
+
 }  // namespace
 }  // namespace moldau::config
