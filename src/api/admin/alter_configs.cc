@@ -8,6 +8,7 @@
 #include "api/access.h"
 #include "api/admin/broker_loggers.h"
 #include "api/forward.h"
+#include "api/waiting_call.h"
 #include "config/alteration.h"
 #include "config/dynamic_broker.h"
 #include "config/value.h"
@@ -81,6 +82,22 @@ struct Kind<protocol::AlterConfigsRequest> {
   }
 };
 
+// By the name of a broker resource.
+using StoreResults = std::map<std::string, Status, std::less<>>;
+
+template <class Resource>
+bool changes_stores(const Call& call, const Resource& resource) {
+  return static_cast<ConfigType>(resource.resource_type) == ConfigType::kBroker &&
+         call.kind() == protocol::ListenerKind::kBroker && !resource.resource_name.empty() &&
+         std::ranges::any_of(resource.configs, [](const auto& entry) { return entry.name.contains("ssl."); });
+}
+
+Status store_result(const StoreResults& results, std::string_view name) {
+  const auto found = results.find(name);
+  if (found != results.end()) return found->second;
+  return invalid_request("The broker's configuration or ACLs changed during the request. Try again.");
+}
+
 template <class Request>
 class Preparation {
  public:
@@ -92,9 +109,7 @@ class Preparation {
   // true: the controller goes on with it; false: it is done, with all that there was to do.
   template <class Resource>
   Result<bool> prepare(const Resource& resource) {
-    if (times_[{resource.resource_type, resource.resource_name}] > 1)
-      return invalid_request("Each resource must appear at most once.");
-    TRY(check_entries(resource));
+    TRY(check_form(resource));
     switch (static_cast<ConfigType>(resource.resource_type)) {
       case ConfigType::kTopic:
       case ConfigType::kClientMetrics:
@@ -102,11 +117,7 @@ class Preparation {
         if (!goes_in_envelope())
           TRY(authorize(resource));  // otherwise the controller does, with its own ACLs and super users
         return true;
-      case ConfigType::kBroker:
-        TRY(authorize(resource));  // first: validation may reveal the broker's settings and files
-        if (call_.kind() == protocol::ListenerKind::kBroker)
-          TRY(check_broker(resource));  // a controller doesn't know its values
-        return true;
+      case ConfigType::kBroker: TRY(prepare_broker(resource)); return true;
       case ConfigType::kBrokerLogger:
         TRY(Kind<Request>::loggers(services_, call_, resource, request_.validate_only));
         return false;
@@ -114,7 +125,30 @@ class Preparation {
     return invalid_request(fmt::format("Unknown resource type {}", resource.resource_type));
   }
 
+  // The broker's values after the change, if the resource passes all other checks and its stores have to be validated.
+  template <class Resource>
+  std::optional<DynamicValues> values_with_stores(const Resource& resource) {
+    if (!changes_stores(call_, resource) || !check_form(resource) || !prepare_broker(resource))
+      return std::nullopt;
+    return Kind<Request>::broker_values(resource, image_.configs(ConfigType::kBroker, resource.resource_name))
+        .value();
+  }
+
  private:
+  template <class Resource>
+  Status check_form(const Resource& resource) {
+    if (times_[{resource.resource_type, resource.resource_name}] > 1)
+      return invalid_request("Each resource must appear at most once.");
+    return check_entries(resource);
+  }
+
+  template <class Resource>
+  Status prepare_broker(const Resource& resource) const {
+    TRY(authorize(resource));  // first: validation may reveal the broker's settings and files
+    // A controller doesn't know the broker's values.
+    return call_.kind() == protocol::ListenerKind::kBroker ? check_broker(resource) : Status();
+  }
+
   // This cannot change before the command is submitted, which happens in the same task.
   bool goes_in_envelope() const {
     return call_.kind() == protocol::ListenerKind::kBroker && services_.forwarding &&
@@ -153,11 +187,8 @@ class Preparation {
     }
     TRY_ASSIGN(const DynamicValues values,
                Kind<Request>::broker_values(resource, image_.configs(ConfigType::kBroker, name)));
-    TRY(config::validate_broker_change(
-        {values, !name.empty()}, ports::broker_values(services_.configs.given(), image_, services_.node.id)));
-    const bool changes_tls =
-        std::ranges::any_of(resource.configs, [](const auto& entry) { return entry.name.contains("ssl."); });
-    return changes_tls && !name.empty() ? services_.configs.validate_stores(values) : Status();
+    return config::validate_broker_change(
+        {values, !name.empty()}, ports::broker_values(services_.configs.given(), image_, services_.node.id));
   }
 
   Services& services_;
@@ -190,7 +221,7 @@ void reply(Call& call, const std::vector<Outcome>& outcomes) {
 }
 
 template <class Request>
-void handle(Services& services, Call call) {
+void alter(Services& services, Call call, const StoreResults& stores) {
   using Response = typename Kind<Request>::Response;
   auto request = call.decode<Request>();
   if (!request) return;
@@ -200,7 +231,11 @@ void handle(Services& services, Call call) {
   Preparation<Request> preparation(services, call, *request);
   for (auto& resource : request->resources) {
     Outcome& outcome = outcomes->emplace_back(resource.resource_type, std::string(resource.resource_name));
-    const Result<bool> prepared = preparation.prepare(resource);
+    Result<bool> prepared = preparation.prepare(resource);
+    if (prepared && changes_stores(call, resource)) {
+      if (Status valid = store_result(stores, resource.resource_name); !valid)
+        prepared = std::unexpected(std::move(valid.error()));
+    }
     if (!prepared)
       outcome.done = std::unexpected(prepared.error());
     else if (!*prepared)
@@ -243,6 +278,35 @@ void handle(Services& services, Call call) {
                          if (!response) return refuse(open, response.error());
                          succeed(open, response->message.as<Response>());
                        });
+}
+
+// Stores are validated first, in the pool, because that reads files and derives keys.
+template <class Request>
+void handle(Services& services, Call call) {
+  std::map<std::string, DynamicValues> changes;
+  {
+    const auto request = call.decode<Request>();
+    if (!request) return;
+    Preparation<Request> preparation(services, call, *request);
+    for (const auto& resource : request->resources)
+      if (auto values = preparation.values_with_stores(resource))
+        changes.emplace(resource.resource_name, *std::move(values));
+  }
+  if (changes.empty()) return alter<Request>(services, std::move(call), {});
+  io::Lane& lane = call.lane();
+  auto waiting = WaitingCall::start(std::move(call), from_ms(kForwardTimeoutMs), [](Call& late) {
+    late.refuse({ErrorCode::kRequestTimedOut, "The broker could not read the stores in time."});
+  });
+  services.runtime.pool().call(
+      lane,
+      [&configs = services.configs, changes = std::move(changes)] {
+        StoreResults results;
+        for (const auto& [name, values] : changes) results.emplace(name, configs.validate_stores(values));
+        return results;
+      },
+      [&services, waiting](const StoreResults& results) {
+        if (Call* open = waiting->settle()) alter<Request>(services, std::move(*open), results);
+      });
 }
 
 }  // namespace
