@@ -21,7 +21,7 @@ ConnectionTable::ConnectionTable(io::Lane& lane, io::Runtime& runtime, Connectio
       handler_(handler),
       budget_(options_.memory_limit),
       responses_(lane, std::max(options_.memory_limit / 2, Connection::kMaxUnsent)),
-      sasl_{lane, runtime.pool(), handler, options_.memory_limit / 8} {}
+      sasl_{lane, {lane, runtime.pool()}, handler, options_.memory_limit / 8} {}
 
 ConnectionTable::~ConnectionTable() {
   close_all();

@@ -138,6 +138,29 @@ class TestClient {
   bool connected_ = false, reading_ = true, closed_ = false, waiting_ = false;
 };
 
+// Its mechanism M accepts any token, in the pool.
+class TestSasl final : public SaslListener {
+ public:
+  static std::string handshake() { return framed(std::string_view("\0\x11\0\1\0\0\0\0\0\0\0\1M", 13)); }
+  static std::string token() { return framed(std::string_view("\0\x24\0\1\0\0\0\0\0\0\0\0\0\0", 14)); }
+
+  const Options& options() const override { return options_; }
+  void start(std::string_view, io::Lane&, Started started) override {
+    started(std::make_unique<Mechanism>());
+  }
+
+ private:
+  struct Mechanism final : sasl::ServerMechanism {
+    sasl::ServerResult step(std::string_view, WallMs) override {
+      return sasl::ServerStep{std::nullopt, sasl::Identity{.name = "alice"}};
+    }
+    bool blocks() const override { return true; }
+  };
+  Options options_{.max_session = {{"M", std::chrono::seconds(10)}},
+                   .max_receive_size = 100,
+                   .exchange_limit = std::chrono::seconds(30)};
+};
+
 class ConnectionTest : public testing::TestWithParam<uint64_t> {
  protected:
   struct Server final : sim::Process {
@@ -146,8 +169,9 @@ class ConnectionTest : public testing::TestWithParam<uint64_t> {
           std::make_unique<ConnectionTable>(*runtime.lanes()[0], runtime, test.options,
                                             std::make_shared<ConnectionLimits>(test.limits), test.handler);
       listener = std::move(*runtime.transport().listen(
-          {"server", kPort}, runtime.lanes(),
-          [this](io::Lane&, std::unique_ptr<io::Socket> s) { table->add(std::move(s), "PLAINTEXT"); }));
+          {"server", kPort}, runtime.lanes(), [this, &test](io::Lane&, std::unique_ptr<io::Socket> s) {
+            table->add(std::move(s), "PLAINTEXT", test.sasl.get());
+          }));
     }
     std::unique_ptr<ConnectionTable> table;
     std::unique_ptr<io::Listener> listener;
@@ -180,6 +204,7 @@ class ConnectionTest : public testing::TestWithParam<uint64_t> {
   }
 
   TestHandler handler;
+  std::unique_ptr<TestSasl> sasl;
   ConnectionOptions options;
   ConnectionLimits::Options limits;
   std::vector<std::string> log;
@@ -199,6 +224,53 @@ TEST_P(ConnectionTest, N1_AnswersLeaveInTheOrderOfRequests) {
   });
   ASSERT_TRUE(until([&] { return c.answers().size() == 20; }));
   for (int i = 0; i < 20; ++i) EXPECT_EQ(c.answers()[static_cast<size_t>(i)], "p" + std::to_string(i));
+}
+
+TEST_P(ConnectionTest, A5_ARequestThatArrivedInTimeIsHandledFor30SecondsAfterExpiry) {
+  sasl = std::make_unique<TestSasl>();
+  start();
+  TestClient& c = client();
+  c.send(TestSasl::handshake() + TestSasl::token() + framed("x1") + framed("x2") + framed("x3"));
+  ASSERT_TRUE(until([&] { return handler.pending.size() == 1; }));
+  world.run_for(std::chrono::seconds(10 + 28));
+  on_server([this] { handler.answer_nth(0); });
+  ASSERT_TRUE(until([&] { return handler.seen.size() == 2; }));
+  world.run_for(std::chrono::seconds(3));
+  on_server([this] { handler.answer_nth(0); });
+  ASSERT_TRUE(until([&] { return c.closed(); }));
+  EXPECT_EQ(handler.seen, (std::vector<std::string>{"x1", "x2"}));
+}
+
+TEST_P(ConnectionTest, A2_TheLimitOfAnExchangeBeginsWithItsFirstRequest) {
+  sasl = std::make_unique<TestSasl>();
+  start();
+  TestClient &silent = client(), &unfinished = client(), &slow = client();
+  world.run_for(std::chrono::seconds(25));
+  for (TestClient* c : {&unfinished, &slow}) c->send(TestSasl::handshake());
+  world.run_for(std::chrono::seconds(25));
+  EXPECT_TRUE(silent.closed());
+  slow.send(TestSasl::token());
+  ASSERT_TRUE(until([&] { return unfinished.closed(); }, std::chrono::seconds(7)));
+  EXPECT_EQ(slow.answers().size(), 2U);
+  EXPECT_FALSE(slow.closed());
+}
+
+TEST_P(ConnectionTest, Q1_Q2_SaslStepsRunOneAtATimeAndTheirQueueIsBounded) {
+  start();
+  std::optional<SaslStepQueue> queue;
+  size_t begun = 0, done = 0;
+  on_server([&] {
+    queue.emplace(*server->runtime().lanes()[0], server->runtime().pool());
+    SaslStepQueue::Ticket last = 0;
+    for (size_t i = 0; i <= SaslStepQueue::kMaxWaiting; ++i)
+      last = queue->add([&] { EXPECT_EQ(begun++, done); }, [&] { ++done; });
+    EXPECT_TRUE(queue->is_full());
+    queue->cancel(last);
+    EXPECT_FALSE(queue->is_full());
+  });
+  ASSERT_TRUE(until([&] { return done == SaslStepQueue::kMaxWaiting; }, std::chrono::hours(1)));
+  world.run_for(std::chrono::seconds(10));
+  EXPECT_EQ(begun, SaslStepQueue::kMaxWaiting);
 }
 
 TEST_P(ConnectionTest, N2_OnlyRequestsThatMayOverlapAreHandledTogether) {

@@ -71,9 +71,10 @@ SaslSession::SaslSession(Connection& connection, SaslListener& listener, SaslLan
 }
 
 void SaslSession::limit_exchange() {
-  timer_ = shared_.lane.after(kExchangeLimit, [this] {
+  timer_ = shared_.lane.after(listener_.options().exchange_limit, [this] {
     ++(identity_ ? counts_.reauthentications_failed : counts_.failed);
-    connection_.end(fmt::format("its SASL {} did not end within {} ms", activity(), to_ms(kExchangeLimit)));
+    connection_.end(fmt::format("its SASL {} did not end within {} ms", activity(),
+                                to_ms(listener_.options().exchange_limit)));
   });
 }
 
@@ -82,6 +83,7 @@ void SaslSession::stop() {
   lifetime_.end();
   may_hold(0);
   timer_.cancel();
+  shared_.steps.cancel(last_step_);
 }
 
 bool SaslSession::may_hold(size_t bytes) {
@@ -93,6 +95,7 @@ void SaslSession::handle(api::Request request, api::Responder responder) {
   if (state_ == State::kSession) [[likely]]
     return handle_in_session(std::move(request), std::move(responder));
   ASSERT(state_ != State::kFailed, "A3");
+  if (!std::exchange(has_request_, true)) limit_exchange();  // A2
   if (request.frame.size() > max_receive_size())
     return fail(std::move(responder), "a request is larger than sasl.server.max.receive.size");
   if (state_ == State::kExchange) return handle_token({std::move(request.frame), std::move(responder)});
@@ -194,16 +197,14 @@ void SaslSession::step(Turn turn, std::string token) {
   if (changed_mechanism_) return reject(std::move(turn), *changed_mechanism_);
   const WallMs now = shared_.lane.clock().wall_ms();
   if (!mechanism_->blocks()) return stepped(std::move(turn), mechanism_->step(token, now));
-  shared_.pool.call(
-      shared_.lane,
-      [mechanism = mechanism_, token = std::move(token), now,
-       session = lifetime_.watch()]() -> sasl::ServerResult {
-        if (!session.alive()) return sasl::reject("the connection has ended");
-        return mechanism->step(token, now);
-      },
-      lifetime_.guard([this, turn = std::move(turn)](sasl::ServerResult result) mutable {
-        stepped(std::move(turn), std::move(result));
-      }));
+  if (shared_.steps.is_full())
+    return reject(std::move(turn), {.cause = "too many other exchanges are waiting", .retriable = true});
+  auto result = std::make_shared<sasl::ServerResult>();
+  last_step_ = shared_.steps.add([result, mechanism = mechanism_, token = std::move(token),
+                                  now] { *result = mechanism->step(token, now); },
+                                 lifetime_.guard([this, result, turn = std::move(turn)]() mutable {
+                                   stepped(std::move(turn), std::move(*result));
+                                 }));
 }
 
 void SaslSession::stepped(Turn turn, sasl::ServerResult result) {

@@ -3,7 +3,8 @@
 //
 // Invariants
 //   A1  outside a session, only ApiVersions reaches the handler, and only before the first handshake
-//   A2  an exchange ends within kExchangeLimit, and its frames have at most sasl.server.max.receive.size bytes
+//   A2  the first request arrives within the exchange limit, and the exchange ends within that limit after it. So the time of a
+//       TLS handshake does not shorten the exchange. Its frames have at most sasl.server.max.receive.size bytes
 //   A3  a failure is reported after connection.failed.authentication.delay.ms. No later request is handled
 //   A4  re-authentication changes neither the mechanism nor the principal
 //   A5  a request that arrives after the session has expired closes the connection, unless it begins a re-authentication.
@@ -18,9 +19,9 @@
 #include <vector>
 
 #include "api/exchange.h"
-#include "io/blocking_pool.h"
 #include "io/lifetime.h"
 #include "metrics/authentication_counts.h"
+#include "net/sasl_step_queue.h"
 #include "sasl/mechanism.h"
 
 namespace moldau::net {
@@ -34,6 +35,7 @@ class SaslListener {
     std::map<std::string, Duration, std::less<>> max_session;  // by enabled mechanism; zero: no limit
     size_t max_receive_size = 0;
     Duration failure_delay{};
+    Duration exchange_limit{};
   };
   using Started = std::move_only_function<void(std::unique_ptr<sasl::ServerMechanism>)>;
 
@@ -46,7 +48,7 @@ class SaslListener {
 // What the sessions of a lane share.
 struct SaslLane {
   io::Lane& lane;
-  io::BlockingPool& pool;
+  SaslStepQueue steps;
   api::RequestHandler& handler;
   size_t max_unfinished_bytes = 0;
   size_t unfinished_bytes = 0;  // of frames that unauthenticated clients have begun
@@ -55,7 +57,6 @@ struct SaslLane {
 
 class SaslSession final : public api::RequestHandler {
  public:
-  static constexpr Duration kExchangeLimit = std::chrono::seconds(30);
   static constexpr Duration kExpiryGrace = std::chrono::seconds(30);  // for requests that arrived in time
   static constexpr Duration kMinReauthenticationInterval = std::chrono::seconds(1);
 
@@ -95,12 +96,14 @@ class SaslSession final : public api::RequestHandler {
   SaslLane& shared_;
   metrics::AuthenticationCounts& counts_;
   State state_ = State::kVersionsOrHandshake;
+  bool has_request_ = false;
   bool raw_tokens_ = false;
   std::string mechanism_name_;
   std::shared_ptr<sasl::ServerMechanism> mechanism_;  // during an exchange; the pool may be using it
   std::optional<sasl::Rejection> changed_mechanism_;  // A4: Kafka reports it after the handshake
   std::optional<sasl::Identity> identity_;
   std::optional<Instant> expires_, last_reauthentication_;
+  SaslStepQueue::Ticket last_step_ = 0;
   size_t held_ = 0;
   io::Timer timer_;  // the limit of an exchange, or the delay of a failure
   io::Lifetime lifetime_;

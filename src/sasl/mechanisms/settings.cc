@@ -329,7 +329,8 @@ void add_warnings(ListenerSettings& settings, std::string_view listener) {
 
 Status read_client_credentials(const Scope& scope, const config::Properties& options, TokenSource& source) {
   for (const std::string_view key :
-       {"sasl.oauthbearer.assertion.file", "sasl.oauthbearer.assertion.private.key.file"}) {
+       {"sasl.oauthbearer.assertion.file", "sasl.oauthbearer.assertion.private.key.file",
+        "sasl.oauthbearer.assertion.claim.iss"}) {
     if (!scope.text(key).empty())
       return invalid_config(fmt::format("{} is not supported; use a client id and a client secret.", key));
   }
@@ -415,6 +416,10 @@ Result<ListenerSettings> read_listener(const config::Properties& node, std::stri
   TRY_ASSIGN(const int64_t max_size, scope.number("sasl.server.max.receive.size", 524288, 1));
   settings.max_receive_size = static_cast<size_t>(max_size);
   TRY_ASSIGN(settings.failure_delay, scope.duration("connection.failed.authentication.delay.ms", 100));
+  // A lower value is meant for the node's own connections, and a client may need time to get a ticket or a token.
+  TRY_ASSIGN(const Duration setup_limit,
+             scope.duration("socket.connection.setup.timeout.max.ms", 0, INT64_MIN));
+  settings.exchange_limit = std::max<Duration>(setup_limit, std::chrono::seconds(30));
   if (!scope.text("sasl.jaas.config").empty()) {
     settings.warnings.push_back(fmt::format("the listener {} ignores sasl.jaas.config without the prefix {}",
                                             listener, scope.full_name("MECHANISM.")));

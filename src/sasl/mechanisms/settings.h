@@ -70,6 +70,7 @@ struct ListenerSettings {
   std::vector<MechanismSettings> mechanisms;
   size_t max_receive_size = 0;
   Duration failure_delay{};
+  Duration exchange_limit{};
   std::vector<std::string> warnings;
 };
 

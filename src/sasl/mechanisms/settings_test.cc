@@ -17,6 +17,10 @@ TEST(JaasTest, ReadsQuotesEscapesAndComments) {
             (config::Properties{{"one", "a;\"b\\A"}, {"two", "c d"}, {"three", "true"}, {"user_a-b.c", ""}}));
 }
 
+TEST(JaasTest, ACarriageReturnEndsAComment) {
+  EXPECT_TRUE(parse_jaas_file("// users\rKafkaServer {\r};\r", {}).value().contains("KafkaServer"));
+}
+
 TEST(JaasTest, ErrorsQuoteNothing) {
   for (const char* text :
        {"", "canary", "a.B canary;", "a.B required password=\"canary\"", "a.B required canary;",
@@ -132,6 +136,29 @@ TEST(SettingsTest, OtherClassesAndMechanismsAreRefused) {
                   .contains("my.Handler"));
   EXPECT_TRUE(error("sasl.login.class", "my.Login").contains("my.Login"));
   EXPECT_TRUE(error("sasl.enabled.mechanisms", "PLAIN,DIGEST-MD5").contains("DIGEST-MD5"));
+}
+
+TEST(SettingsTest, ANodeRefusesClientAssertionsEvenBesideASecret) {
+  const JvmSettings jvm{
+      .system_properties = {{std::string(kAllowedUrlsProperty), "https://localhost/token"}}};
+  const auto error = [&](const std::string& key, const std::string& value) {
+    config::Properties node{{"sasl.mechanism.controller.protocol", "OAUTHBEARER"},
+                            {"sasl.login.callback.handler.class",
+                             "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler"},
+                            {"sasl.oauthbearer.token.endpoint.url", "https://localhost/token"},
+                            {"sasl.oauthbearer.client.credentials.client.id", "node"},
+                            {"sasl.oauthbearer.client.credentials.client.secret", "secret"},
+                            {"listener.name.out.oauthbearer.sasl.jaas.config", kOAuthEntry}};
+    node["listener.name.out.oauthbearer." + key] = value;
+    const auto settings = read_node_settings(node, {.name = "OUT", .to_controllers = true}, jvm);
+    return settings ? "" : settings.error().message;
+  };
+  EXPECT_EQ(error("sasl.oauthbearer.scope", "x"), "");
+  for (const std::string key : {"file", "private.key.file", "claim.iss"})
+    EXPECT_TRUE(error("sasl.oauthbearer.assertion." + key, "x").contains(key + " is not supported")) << key;
+  EXPECT_TRUE(error("sasl.oauthbearer.jwt.retriever.class",
+                    "org.apache.kafka.common.security.oauthbearer.JwtBearerJwtRetriever")
+                  .contains("JwtBearerJwtRetriever is not supported"));
 }
 
 TEST(SettingsTest, SignedTokensFailClosed) {
