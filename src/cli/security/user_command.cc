@@ -13,6 +13,7 @@
 #include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
 #include "sasl/scram_keys.h"
+#include "sasl/scram_salt.h"
 
 namespace moldau::cli {
 namespace {
@@ -117,7 +118,7 @@ Status run_user_set(Session& session, const UserOptions& options) {
   TRY_ASSIGN(const std::string password, read_new_password(session, options.password_file));
   Credentials changed;
   for (const ScramMechanism mechanism : options.mechanisms()) {
-    const std::string salt = io::PosixRandom().uuid().text();
+    const std::string salt = sasl::scram_salt(io::PosixRandom().uuid().text());
     const std::string salted = sasl::salted_password(mechanism, password, salt, options.iterations);
     protocol::AlterUserScramCredentialsRequest request;
     request.upsertions.push_back(

@@ -69,7 +69,7 @@ class ExampleUsers final : public ScramUsers {
 
 std::unique_ptr<ServerMechanism> example_server(ScramMechanism mechanism = ScramMechanism::kSha256,
                                                 std::string_view nonce = kServerNonce) {
-  return scram_server(mechanism, std::make_unique<ExampleUsers>(), std::string(nonce), "key");
+  return scram_server(mechanism, std::make_unique<ExampleUsers>(), std::string(nonce), {"key"});
 }
 
 std::unique_ptr<ClientMechanism> example_client(ScramLogin login = {"user", "pencil"},

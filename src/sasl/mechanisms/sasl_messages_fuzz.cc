@@ -44,7 +44,7 @@ void fuzz_messages(uint8_t choice, std::string_view input) {
     case 0: authenticates(*plain_server(passwords), messages); break;
     case 1:
     case 2: {
-      const auto server = scram_server(ScramMechanism::kSha256, std::make_unique<OneUser>(), "s", "k");
+      const auto server = scram_server(ScramMechanism::kSha256, std::make_unique<OneUser>(), "s", {"k"});
       if (choice % 7 == 2) ASSERT(server->step("n,,n=u,r=c", 0).has_value());
       ASSERT(!authenticates(*server, messages));
       break;

@@ -9,6 +9,7 @@
 #include "config/value.h"
 #include "protocol/base64.h"
 #include "sasl/mechanisms/text.h"
+#include "sasl/scram_salt.h"
 
 namespace moldau::sasl {
 namespace {
@@ -49,11 +50,8 @@ std::string exclusive_or(std::string a, std::string_view b) {
 class ScramServer final : public ServerMechanism {
  public:
   ScramServer(ScramMechanism mechanism, std::unique_ptr<ScramUsers> users, std::string nonce,
-              std::string salt_key)
-      : mechanism_(mechanism),
-        users_(std::move(users)),
-        nonce_(std::move(nonce)),
-        salt_key_(std::move(salt_key)) {}
+              ScramDecoy decoy)
+      : mechanism_(mechanism), users_(std::move(users)), nonce_(std::move(nonce)), decoy_(std::move(decoy)) {}
 
   ServerResult step(std::string_view message, WallMs now) override {
     return transcript_.empty() ? challenge(message) : verify(message, now);
@@ -88,7 +86,8 @@ class ScramServer final : public ServerMechanism {
 
   void look_up(const std::string& name) {
     const std::string no_key(key_size(mechanism_), '\0');
-    keys_ = {made_up_salt(name), no_key, no_key, kMinScramIterations};  // S1
+    keys_ = {made_up_salt(name), no_key, no_key,
+             identity_.token_authenticated ? kMinScramIterations : decoy_.iterations};  // S1
     if (identity_.token_authenticated) {
       const auto token = users_->token(name);
       if (!token) return;
@@ -103,15 +102,10 @@ class ScramServer final : public ServerMechanism {
     }
   }
 
-  // Looks like the salts of Kafka's tools, and is the same in each attempt.
   std::string made_up_salt(std::string_view name) const {
-    constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
-    std::string salt =
-        scram_hmac(mechanism_, salt_key_,
-                   fmt::format("{}:{}", identity_.token_authenticated ? "token" : "user", name))
-            .substr(0, 25);
-    for (char& c : salt) c = kDigits[static_cast<uint8_t>(c) % kDigits.size()];
-    return salt;
+    return scram_salt(
+        scram_hmac(mechanism_, decoy_.key,
+                   fmt::format("{}:{}", identity_.token_authenticated ? "token" : "user", name)));
   }
 
   ServerResult verify(std::string_view message, WallMs now) {
@@ -149,7 +143,8 @@ class ScramServer final : public ServerMechanism {
 
   ScramMechanism mechanism_;
   std::unique_ptr<ScramUsers> users_;
-  std::string nonce_, salt_key_;
+  std::string nonce_;
+  ScramDecoy decoy_;
   std::string transcript_;  // RFC 5802's AuthMessage so far
   std::string channel_binding_;
   std::string token_password_;
@@ -215,8 +210,8 @@ ScramKeys derive_scram_keys(ScramMechanism mechanism, std::string_view password,
 }
 
 std::unique_ptr<ServerMechanism> scram_server(ScramMechanism mechanism, std::unique_ptr<ScramUsers> users,
-                                              std::string nonce, std::string salt_key) {
-  return std::make_unique<ScramServer>(mechanism, std::move(users), std::move(nonce), std::move(salt_key));
+                                              std::string nonce, ScramDecoy decoy) {
+  return std::make_unique<ScramServer>(mechanism, std::move(users), std::move(nonce), std::move(decoy));
 }
 
 std::unique_ptr<ClientMechanism> scram_client(ScramMechanism mechanism, ScramLogin login, std::string nonce) {

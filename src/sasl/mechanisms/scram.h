@@ -35,10 +35,15 @@ class ScramUsers {
   virtual std::optional<TokenSecret> token(const std::string& id) const = 0;
 };
 
-// Nonces are random, printable and without commas. `salt_key` is a secret of the node, from which the salts of tokens and of
-// unknown users are made.
+// What the challenges for unknown users are made from. The key also makes the salts of tokens.
+struct ScramDecoy {
+  std::string key;  // a secret
+  int32_t iterations = kMinScramIterations;
+};
+
+// Nonces are random, printable and without commas.
 std::unique_ptr<ServerMechanism> scram_server(ScramMechanism mechanism, std::unique_ptr<ScramUsers> users,
-                                              std::string nonce, std::string salt_key);
+                                              std::string nonce, ScramDecoy decoy);
 
 struct ScramLogin {
   std::string user, password;

@@ -8,6 +8,7 @@
 #include "sasl/driver/nonce.h"
 #include "sasl/mechanisms/oauthbearer.h"
 #include "sasl/mechanisms/plain.h"
+#include "sasl/scram_salt.h"
 
 namespace moldau::sasl {
 
@@ -44,11 +45,12 @@ ListenerMechanisms::ListenerMechanisms(io::Runtime& runtime, ListenerSettings se
     : runtime_(runtime),
       settings_(std::move(settings)),
       token_secret_(std::move(token_secret)),
-      salt_key_(make_nonce(runtime.random())) {
+      own_decoy_key_(make_nonce(runtime.random())) {
   for (const MechanismSettings& mechanism : settings_.mechanisms)
     options_.max_session[mechanism.name] = mechanism.max_session;
   options_.max_receive_size = settings_.max_receive_size;
   options_.failure_delay = settings_.failure_delay;
+  options_.exchange_limit = settings_.exchange_limit;
 }
 
 Result<std::unique_ptr<ListenerMechanisms>> ListenerMechanisms::load(io::Runtime& runtime,
@@ -70,9 +72,9 @@ void ListenerMechanisms::accept_own_login(const LoginSettings& login) {
   const auto mechanism = scram_mechanism_named(login.mechanism);
   const auto* user = std::get_if<ScramLogin>(&login.details);
   if (!mechanism || !user || user->is_token) return;
-  own_login_ = {
-      *mechanism, user->user,
-      derive_scram_keys(*mechanism, user->password, make_nonce(runtime_.random()), kMinScramIterations)};
+  own_login_ = {*mechanism, user->user,
+                derive_scram_keys(*mechanism, user->password, scram_salt(make_nonce(runtime_.random())),
+                                  kMinScramIterations)};
 }
 
 void ListenerMechanisms::close() {
@@ -89,11 +91,31 @@ void ListenerMechanisms::start(std::string_view mechanism, io::Lane& lane, Start
       lane, [started = std::move(started), made = std::move(made)]() mutable { started(std::move(made)); });
 }
 
+// The key has to be the same on all nodes and after restarts, as real salts are. It is a directory id of the first broker: that
+// is random, and the only API that shows it to users needs the same ACL as the list of users. A key from a credential or from
+// delegation.token.secret.key would let any client test guesses of that secret offline.
+ScramDecoy ListenerMechanisms::decoy(ScramMechanism mechanism, const ClusterImage& image) const {
+  ScramDecoy decoy{own_decoy_key_};
+  image.brokers().for_each_from(kNoBroker, [&](BrokerId /*id*/, const BrokerRegistration& broker) {
+    // Before metadata.version 3.7-IV2 brokers register no directories.
+    decoy.key = (broker.log_dirs.empty() ? broker.incarnation : std::ranges::min(broker.log_dirs)).text();
+    return false;
+  });
+  int credentials_left = 64;  // bounds the search if few users have this mechanism
+  image.security().scram_credentials.for_each_from(
+      ScramKeyView{}, [&](const ScramKey& key, const StoredScramCredential& credential) {
+        if (key.second != static_cast<int8_t>(mechanism)) return --credentials_left > 0;
+        decoy.iterations = std::max(credential.iterations, kMinScramIterations);
+        return false;
+      });
+  return decoy;
+}
+
 std::unique_ptr<ServerMechanism> ListenerMechanisms::make(const MechanismSettings& mechanism,
                                                           const io::Lane& lane) {
   if (const auto* scram = std::get_if<ScramMechanism>(&mechanism.details))
     return scram_server(*scram, std::make_unique<Users>(*this, lane), make_nonce(runtime_.random()),
-                        salt_key_);
+                        decoy(*scram, images_->current(lane)));
   if (const auto* users = std::get_if<PlainUsers>(&mechanism.details)) return plain_server(users->passwords);
   if (const auto* service = std::get_if<KerberosService>(&mechanism.details))
     return gssapi_server(*service, default_realm_);

@@ -38,12 +38,13 @@ class ListenerMechanisms final : public net::SaslListener {
     ScramKeys keys;
   };
 
+  ScramDecoy decoy(ScramMechanism mechanism, const ClusterImage& image) const;
   std::unique_ptr<ServerMechanism> make(const MechanismSettings& mechanism, const io::Lane& lane);
 
   io::Runtime& runtime_;
   const ListenerSettings settings_;
   const std::string token_secret_;
-  const std::string salt_key_;
+  const std::string own_decoy_key_;  // until a broker has registered
   Options options_;
   std::optional<OwnLogin> own_login_;
   const ports::ImagesPort* images_ = nullptr;

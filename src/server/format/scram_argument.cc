@@ -9,6 +9,7 @@
 #include "protocol/base64.h"
 #include "protocol/metadata/user_scram_credential_record.h"
 #include "sasl/scram_keys.h"
+#include "sasl/scram_salt.h"
 
 namespace moldau::server {
 namespace {
@@ -87,8 +88,9 @@ Status add_scram_argument(std::string_view argument, io::Random& random, RecordB
   if (name.empty() || name.size() > kMaxRecordStringBytes)
     return invalid_scram_argument("the name is missing, empty or too long");
   TRY_ASSIGN(const int32_t iterations, scram_iterations(fields));
-  TRY_ASSIGN(const std::string salt, fields.contains("salt") ? base64_field(fields, "salt")
-                                                             : Result<std::string>(random.uuid().text()));
+  TRY_ASSIGN(const std::string salt, fields.contains("salt")
+                                         ? base64_field(fields, "salt")
+                                         : Result<std::string>(sasl::scram_salt(random.uuid().text())));
   TRY_ASSIGN(const std::string salted, salted_password_of(fields, *mechanism, salt, iterations));
   const std::string stored_key = sasl::stored_key(*mechanism, salted),
                     server_key = sasl::server_key(*mechanism, salted);
