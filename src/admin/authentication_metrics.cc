@@ -30,4 +30,12 @@ void write_authentications(metrics::PrometheusText& out, const NodeSample& sampl
         "connections closed for a request after their SASL session expired", &Counts::expired);
 }
 
+void write_certificates(metrics::PrometheusText& out, const NodeSample& sample) {
+  if (sample.certificate_expiries.empty()) return;
+  out.family("moldau_tls_certificate_expiry_timestamp_seconds", "gauge",
+             "when the listener's certificate expires, in seconds since 1970");
+  for (const auto& [listener, expires_ms] : sample.certificate_expiries)
+    out.sample().label("listener", listener).value(expires_ms / 1000);
+}
+
 }  // namespace moldau::admin

@@ -1,4 +1,4 @@
-// The counters of SASL exchanges, with the names of Kafka's socket-server-metrics.
+// The counters of SASL exchanges, with the names of Kafka's socket-server-metrics, and the expiry of certificates.
 #pragma once
 #include "admin/node_sample.h"
 #include "metrics/prometheus_text.h"
@@ -7,5 +7,6 @@ namespace moldau::admin {
 
 // Writes nothing before the first connection to a SASL listener.
 void write_authentications(metrics::PrometheusText& out, const NodeSample& sample);
+void write_certificates(metrics::PrometheusText& out, const NodeSample& sample);
 
 }  // namespace moldau::admin

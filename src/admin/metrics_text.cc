@@ -203,6 +203,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
   write_stalls(out, sample);
   if (sample.raft) write_raft(out, *sample.raft);
   if (sample.image) write_controller(out, sample);
+  write_certificates(out, sample);
   if (sample.without_lanes) return out.take();
   write_requests(out, requests);
   write_connections(out, sample);

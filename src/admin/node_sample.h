@@ -77,6 +77,7 @@ struct NodeSample {
   std::vector<StallSample> stalls;
   bool without_lanes = false;  // one is stalled; sums over the others would look like counter resets
   metrics::ThrottleSample throttles;
+  std::map<std::string, WallMs> certificate_expiries;  // by TLS listener
   ProcessSample process;
   std::optional<double> idle;  // share of one core a lane that was not used since the sample before
 };

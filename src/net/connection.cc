@@ -131,8 +131,8 @@ bool Connection::read_once() {
   // The SASL requests of Apache Kafka's nodes lack their client ids, and an unauthenticated client could claim any.
   if (socket_ && next_to_handle_ < slots_.size() && !authenticating() &&
       !std::exchange(has_requested_, true)) {
-    if (const std::string_view name = socket_->peer_principal(); !name.empty() && !sasl_)
-      client_->principal.name = name;
+    if (const std::string_view principal = socket_->peer_principal(); !principal.empty() && !sasl_)
+      client_->principal.name = principal.substr(principal.find(':') + 1);
     host_.first_request(*this, slots_[next_to_handle_].frame);
   }
   if (!socket_) return false;

@@ -30,10 +30,12 @@ struct AdminSide::Collection {
   std::string group_text;
 };
 
-AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors)
+AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, const NodeSecurity& security,
+                     size_t descriptors)
     : runtime_(runtime),
       home_(runtime.control_lane()),
       options_(options),
+      security_(security),
       start_time_s_(static_cast<double>(runtime.clock().wall_ms()) / 1000),
       sampled_at_(runtime.clock().now()),
       server_(home_, *this, descriptors),
@@ -42,7 +44,8 @@ AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t de
 
 AdminSide::~AdminSide() = default;
 
-Status AdminSide::listen(io::Transport& transport) {
+Status AdminSide::listen() {
+  io::Transport& transport = security_.of_admin_port();
   if (!options_.admin_listener) return {};
   auto bound = server_.listen(transport, *options_.admin_listener);
   if (bound) {
@@ -155,6 +158,7 @@ admin::NodeSample AdminSide::sample_control_lane() const {
   sample.start_time_s = start_time_s_;
   sample.running = parts_.has_value() && !shutting_down_;
   sample.min_insync_replicas = static_cast<int32_t>(options_.integer("min.insync.replicas"));
+  sample.certificate_expiries = security_.certificate_expiries();
   const io::StallWatch* watch = runtime_.stall_watch();
   for (size_t lane = 0; watch && lane < watch->lanes(); ++lane) {
     sample.stalls.push_back({watch->is_stalled(lane), watch->stalls(lane)});

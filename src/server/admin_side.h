@@ -18,6 +18,7 @@
 #include "ports/quorum.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"
+#include "server/node_security.h"
 
 namespace moldau::server {
 
@@ -38,11 +39,12 @@ class AdminSide final : public admin::HttpHandler {
     const api::Authorization* authorization;  // null: there is no authorizer
   };
 
-  AdminSide(io::Runtime& runtime, const NodeOptions& options, size_t descriptors);
+  AdminSide(io::Runtime& runtime, const NodeOptions& options, const NodeSecurity& security,
+            size_t descriptors);
   ~AdminSide() override;
 
   // An address that was asked for and can't be had is an error; the default one is done without.
-  Status listen(io::Transport& transport);
+  Status listen();
   std::optional<io::Endpoint> bound() const { return bound_; }
   // Until then: what the start waits for, as a part of a sentence.
   void say_while_starting(std::function<std::string()> what) { starting_ = std::move(what); }
@@ -73,6 +75,7 @@ class AdminSide final : public admin::HttpHandler {
   io::Runtime& runtime_;
   io::Lane& home_;
   const NodeOptions& options_;
+  const NodeSecurity& security_;
   const double start_time_s_;
   Instant sampled_at_;  // the pool's while it renders, as the next two
   double cpu_seconds_ = 0;

@@ -27,9 +27,12 @@ Result<SharedContext> load_static(const NodeOptions& options, const ListenerSecu
 }
 
 Result<SharedContext> load_replacement(io::Runtime& runtime, const ListenerSecurity& listener,
-                                       const SharedContext& before, const tls::Settings& settings) {
+                                       const SharedContext& before, const tls::Settings& settings,
+                                       bool compares) {
   TRY_ASSIGN(SharedContext after, tls::Context::load(settings, roles_of(listener), runtime.files()));
-  TRY(tls::check_replacement(before, after, listener.to_brokers, runtime.clock().wall_ms()));
+  const WallMs now_ms = runtime.clock().wall_ms();
+  TRY(compares ? tls::check_replacement(before, after, listener.to_brokers, now_ms)
+               : tls::check_validity(*before, *after, now_ms));
   return after;
 }
 
@@ -169,10 +172,16 @@ Status ListenerTls::validate(const config::Properties& properties) const {
     return {};
   Status valid = refuse_placeholders(*settings, before->settings());
   if (valid) {
-    if (auto after = load_replacement(runtime_, listener_, before, *settings); !after)
+    if (auto after = load_replacement(runtime_, listener_, before, *settings, true); !after)
       valid = std::unexpected(std::move(after.error()));
   }
   return valid ? Status() : invalid_request(fmt::format("{}: {}", listener_.text(), valid.error().message));
+}
+
+std::optional<WallMs> ListenerTls::expiry() const {
+  const SharedContext context = transport_.context();
+  if (context->identities().empty()) return std::nullopt;
+  return std::ranges::min(context->identities(), {}, &tls::Context::Identity::expires_ms).expires_ms;
 }
 
 void ListenerTls::close() {
@@ -195,9 +204,8 @@ void ListenerTls::check() {
     if (wanted == before->settings() &&
         tls::store_fingerprint(wanted, runtime.files()) == before->fingerprint())
       return reloaded;
-    reloaded.context = compares || wanted == before->settings()
-                           ? load_replacement(runtime, listener, before, wanted)
-                           : tls::Context::load(wanted, roles_of(listener), runtime.files());
+    reloaded.context =
+        load_replacement(runtime, listener, before, wanted, compares || wanted == before->settings());
     return reloaded;
   };
   runtime_.pool().call(runtime_.control_lane(), std::move(reload),

@@ -28,11 +28,13 @@ class ListenerTls {
               tls::TransportOptions options);
 
   io::Transport& transport() { return transport_; }
+  const ListenerSecurity& listener() const { return listener_; }
+  std::optional<WallMs> expiry() const;  // of the certificate in use that expires first
 
   // `properties`: the static configuration, overlaid with the dynamic one. The admin port ignores it.
   // `compares`: whether the new stores must fit the present ones.
   void reconfigure(const config::Properties& properties, bool compares);
-  // Callable on any lane. It reads the stores only if they or their settings have changed. Error: INVALID_REQUEST.
+  // Call it in a pool. It reads the stores only if they or their settings have changed. Error: INVALID_REQUEST.
   Status validate(const config::Properties& properties) const;
   void close();
 

@@ -46,7 +46,7 @@ class Node::Core : public ImageSubscriber,
         events_(std::move(events)),
         security_(runtime, options_),
         clients_(runtime, options_, descriptors_),
-        admin_(runtime, options_, static_cast<size_t>(descriptors_.admin)) {}
+        admin_(runtime, options_, security_, static_cast<size_t>(descriptors_.admin)) {}
 
   void start();
   void stop();
@@ -119,7 +119,7 @@ void Node::Core::start() {
   controller_peers_.emplace(runtime_, security_.to_controllers(), options_.version);
   if (options_.is_broker) broker_peers_.emplace(runtime_, security_.to_brokers(), options_.version);
   if (auto bound = clients_.listen(security_); !bound) return fail(bound.error());
-  if (auto bound = admin_.listen(security_.of_admin_port()); !bound) return fail(bound.error());
+  if (auto bound = admin_.listen(); !bound) return fail(bound.error());
   limit_start();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
   runtime_.metadata_pool().call(

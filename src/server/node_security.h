@@ -1,6 +1,7 @@
 // NodeSecurity: the transports that a node listens and connects with, one for each security protocol in use.
 // Owner: the control lane. The transports may be used on any lane.
 #pragma once
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -33,15 +34,19 @@ class NodeSecurity {
   io::Transport& to_controllers() const { return *to_controllers_; }
   io::Transport& to_brokers() const { return *to_brokers_; }
 
+  // By listener. The admin port is "admin"; the names of listeners are in upper case.
+  std::map<std::string, WallMs> certificate_expiries() const;
+
   // The node's dynamic configuration has changed.
   void reconfigure(const config::BrokerValues& values);
-  // Whether the listeners could work with `own` as this node's dynamic configuration. Callable on any lane.
+  // Whether the listeners could work with `own` as this node's dynamic configuration. Call it in a pool.
   Status validate(const config::Properties& own) const;
   void close();
 
  private:
   Result<io::Transport*> make_transport(const ListenerSecurity& listener);
   Result<io::Transport*> load_sasl(const ListenerSecurity& listener, io::Transport& below);
+  void warn_of_sasl_values(const config::BrokerValues& values);
 
   io::Runtime& runtime_;
   const NodeOptions& options_;
@@ -49,6 +54,7 @@ class NodeSecurity {
   std::vector<io::Transport*> listeners_;
   std::vector<std::unique_ptr<sasl::ListenerMechanisms>> sasl_;  // in the same order
   std::vector<std::unique_ptr<io::Transport>> logins_;
+  std::vector<std::string> ignored_keys_;  // that the last warning named
   bool has_dynamic_values_ = false;
   io::Transport* admin_ = nullptr;
   io::Transport* to_controllers_ = nullptr;

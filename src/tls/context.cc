@@ -154,7 +154,9 @@ Context::Identity identity_of(const X509* certificate) {
     identity.alternative_names.emplace_back(text, static_cast<size_t>(size));
   }
   std::ranges::sort(identity.alternative_names);
-  std::tm expiry{};
+  std::tm begin{}, expiry{};
+  if (ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &begin) == 1)
+    identity.valid_from_ms = timegm(&begin) * 1000;
   if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &expiry) == 1)
     identity.expires_ms = timegm(&expiry) * 1000;
   return identity;

@@ -35,7 +35,7 @@ class Context {
   struct Identity {  // of one certificate of the key store
     std::string subject;
     std::vector<std::string> alternative_names;  // sorted
-    WallMs expires_ms = 0;
+    WallMs valid_from_ms = 0, expires_ms = 0;
   };
   const std::vector<Identity>& identities() const { return identities_; }
 

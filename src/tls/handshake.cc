@@ -32,8 +32,9 @@ struct Handshake::State {
     if (!finished.value_or(false) || !principal_rules) return;
     const auto subject = established.session->peer_subject();
     if (!subject) return;
-    established.principal = principal_rules->apply(*subject).value_or("");
-    if (established.principal.empty())
+    if (const auto name = principal_rules->apply(*subject))
+      established.principal = "User:" + *name;
+    else
       finished =
           denied(fmt::format("ssl.principal.mapping.rules gives no name for the subject '{}'", *subject));
   }

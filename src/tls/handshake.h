@@ -15,7 +15,7 @@ namespace moldau::tls {
 struct Established {
   std::unique_ptr<Session> session;
   std::string unread;     // received after the handshake's last record
-  std::string principal;  // empty: none
+  std::string principal;  // as Socket::peer_principal()
 };
 
 struct HandshakeOptions {

@@ -35,6 +35,7 @@ class Socket final : public io::Socket {
   void when_writable(io::Task task) override;
   io::Endpoint peer() const override { return below_->peer(); }
   io::Endpoint local() const override { return below_->local(); }
+  // With its type, as in "User:alice": the name of a certificate without a subject is empty.
   std::string_view peer_principal() const override { return principal_; }
 
  private:

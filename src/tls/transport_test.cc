@@ -146,7 +146,7 @@ using TlsHandshake = TlsTransport;
 TEST_P(TlsHandshake, TheRulesMakeThePrincipal) {
   listen(with(server_keys_, {{"ssl.client.auth", "required"}}), "RULE:^CN=(.*)$/$1/U");
   ASSERT_EQ(connect(authority_.stores("alice", "client")), "connected");
-  EXPECT_EQ(accepted_.socket->peer_principal(), "ALICE");
+  EXPECT_EQ(accepted_.socket->peer_principal(), "User:ALICE");
 }
 
 TEST_P(TlsHandshake, ASubjectWithoutARuleIsRefused) {
@@ -203,6 +203,18 @@ TEST_P(TlsHandshake, AReplacementKeepsTheNamesAndTheTrust) {
   const test::Keys foreign = test::Authority("Other CA").stores("server", "server");
   EXPECT_EQ(result(foreign, false), "valid");
   EXPECT_TRUE(result(foreign, true).contains("brokers could not connect"));
+}
+
+TEST_P(TlsHandshake, AReplacementIsValidNow) {
+  constexpr WallMs kIn2026 = 1'767'225'600'000;
+  const auto valid = load(server_keys_).value();
+  const auto early = load(authority_.stores("server", "server", "20270101000000Z")).value();
+  const auto expired =
+      load(authority_.stores("server", "server", "20200101000000Z", "20210101000000Z")).value();
+  EXPECT_TRUE(check_replacement(valid, early, false, kIn2026).error().message.contains("not valid yet"));
+  EXPECT_TRUE(check_replacement(valid, expired, false, kIn2026).error().message.contains("has expired"));
+  EXPECT_TRUE(check_replacement(valid, early, false, kIn2026 + to_ms(std::chrono::years(2))));
+  EXPECT_TRUE(check_replacement(expired, valid, true, kIn2026));
 }
 
 TEST_P(TlsHandshake, UnsupportedSettingsAreRefusedByName) {

@@ -50,15 +50,25 @@ Status check_handshake(const std::shared_ptr<const Context>& client,
   return finished == 2 ? Status() : invalid_config("the TLS handshake does not end");
 }
 
+Status check_validity(const Context& before, const Context& after, WallMs now_ms) {
+  const auto is_early = [now_ms](const Context::Identity& identity) {
+    return now_ms < identity.valid_from_ms;
+  };
+  const auto is_invalid = [&](const Context::Identity& identity) {
+    return is_early(identity) || identity.expires_ms < now_ms;
+  };
+  if (std::ranges::count_if(after.identities(), is_invalid) <=
+      std::ranges::count_if(before.identities(), is_invalid))
+    return {};
+  return invalid_config(std::ranges::any_of(after.identities(), is_early)
+                            ? "the new certificate is not valid yet"
+                            : "the new certificate has expired");
+}
+
 Status check_replacement(const std::shared_ptr<const Context>& before,
                          const std::shared_ptr<const Context>& after, bool between_brokers, WallMs now_ms) {
   TRY(check_identities(*before, *after));
-  const auto has_expired = [now_ms](const Context::Identity& identity) {
-    return identity.expires_ms < now_ms;
-  };
-  if (std::ranges::count_if(after->identities(), has_expired) >
-      std::ranges::count_if(before->identities(), has_expired))
-    return invalid_config("the new certificate has expired");
+  TRY(check_validity(*before, *after, now_ms));
   if (!before->settings().trust_store.is_set() && after->settings().trust_store.is_set())
     return invalid_config("a trust store cannot be added to a running listener");
   if (!between_brokers) return {};
