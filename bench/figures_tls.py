@@ -23,6 +23,7 @@ from subjects import new_subject
 CLIENTS = 2000
 USER, PASSWORD = "bench", "bench-secret"
 WARMUP_SECS = 1.0
+BURST_LIMIT_SECS = 120  # one process plays all clients, so each login lasts about as long as the whole burst
 Runs = dict[str, list[float]]
 
 
@@ -35,7 +36,7 @@ class Secured:
         self.subject: Any = new_subject(name, folder, {
             **self.authority.issue("server", key=RSA).key_store(), "socket.listen.backlog.size": str(2 * CLIENTS),
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL",
-            "sasl.enabled.mechanisms": "SCRAM-SHA-256",
+            "sasl.enabled.mechanisms": "SCRAM-SHA-256", "socket.connection.setup.timeout.max.ms": str(BURST_LIMIT_SECS * 1000),
             "listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config": "org.apache.kafka.common.security.scram.ScramLoginModule required;"})
         broker = self.subject.broker
         broker.format_arguments = ("--add-scram", f"SCRAM-SHA-256=[name={USER},password={PASSWORD}]")
@@ -85,7 +86,7 @@ def _client_key(salt: str, iterations: str) -> bytes:
 
 
 async def _log_in(port: int, tls: ssl.SSLContext) -> asyncio.StreamWriter:
-    reader, writer = await asyncio.open_connection("127.0.0.1", port, ssl=tls, ssl_handshake_timeout=120)
+    reader, writer = await asyncio.open_connection("127.0.0.1", port, ssl=tls, ssl_handshake_timeout=BURST_LIMIT_SECS)
 
     async def call(name: str, body: dict[str, Any]) -> Any:
         api = Apis.get(name)
@@ -110,7 +111,8 @@ async def _log_in(port: int, tls: ssl.SSLContext) -> asyncio.StreamWriter:
 async def _burst(broker: Secured) -> float:
     """Seconds until all clients have logged in."""
     tls, began = broker.authority.client(), time.monotonic()
-    writers = await asyncio.gather(*(_log_in(broker.scram_port, tls) for _ in range(CLIENTS)))
+    async with asyncio.timeout(BURST_LIMIT_SECS):
+        writers = await asyncio.gather(*(_log_in(broker.scram_port, tls) for _ in range(CLIENTS)))
     took = time.monotonic() - began
     for writer in writers:
         writer.transport.abort()
@@ -142,6 +144,8 @@ def _burst_p99(setting: Setting) -> Runs:
                 runs[name].append(_p99_during_burst(broker, options.secs))
     longest = ", ".join(f"{name} {max(took for _, took in results):.1f} s" for name, results in runs.items())
     notes.append(f"The longest time until {CLIENTS:,} clients had logged in: {longest}.")
+    if any(took > options.secs for results in runs.values() for _, took in results):
+        notes.append("A burst outlasted the producer, so its p99 covers only the beginning. Raise --secs.")
     return {name: [p99 for p99, _ in results] for name, results in runs.items()}
 
 
