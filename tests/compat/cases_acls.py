@@ -17,6 +17,7 @@ from harness.cases import case
 from harness.certificates import write_properties
 from harness.client import call
 from harness.cluster import Cluster
+from harness.messages import Apis, request_frame
 from harness.processes import run
 from harness.waiting import wait_until
 from kafka import kafka
@@ -234,3 +235,40 @@ def acls_users_and_quotas_that_match_nobody_get_a_warning(context):
                              (("quota", "set", "--user", "User:a", "producer_byte_rate=1000"), "part of the user's name")):
         done = moldau_as(node, "admin", *command)
         assert done.returncode == 0 and (warning in done.stderr if warning else not done.stderr), done
+
+
+@case()
+def acls_are_not_bypassed_by_crafted_requests(context):
+    """Alice may read and write the topic, and nothing else."""
+    node, s = node_with_users(context, "alice")
+    s.topic("orders")
+    create_acls([node.port], [acl("alice", operation, "Topic", "orders") for operation in ("Read", "Write")])
+    plain, transactional = batch([b"v"], -1), batch([b"v"], -1, attributes=0x10, producer_id=7, producer_epoch=0, base_sequence=0)
+    with log_in(node.users_port, "alice") as alice:
+        def produced(records, **named):
+            return alice.call("Produce", 9, bodies.produce("orders", records, **named))["responses"][0]["partition_responses"][0]
+        assert [produced(transactional, transactional_id=name)["error_code"] for name in (None, "other")] == [53, 53]
+        assert produced(plain + transactional)["error_code"] == 87
+        assert produced(plain)["base_offset"] == 0
+        assert fetch_errors(alice.call("Fetch", 12, {**bodies.fetch("orders"), "replica_id": 2})) == [TOPIC_DENIED]
+    with log_in(node.controller_users_port, "alice") as alice:
+        envelope = {"request_data": request_frame(Apis.get("CreateTopics"), 7, 1, bodies.create("forged")),
+                    "request_principal": b"\0\0\5User\6admin\0\0", "client_host_address": bytes([127, 0, 0, 1])}
+        assert alice.call("Envelope", 0, envelope)["error_code"] == 31
+    assert call(node.port, "CreateTopics", 7, bodies.create("forged"))["topics"][0]["error_code"] == 0
+
+
+@case()
+def acls_and_owners_limit_who_sees_and_renews_a_token(context):
+    node = add_users(context.new_broker({"delegation.token.secret.key": "key"}), ("alice", "bob", "carol")).start()
+    with log_in(node.users_port, "alice") as alice, log_in(node.users_port, "bob") as bob, log_in(node.users_port, "carol") as carol:
+        token = alice.call("CreateDelegationToken", 3, {"owner_principal_type": None, "owner_principal_name": None, "max_lifetime_ms": -1,
+                                                        "renewers": [{"principal_type": "User", "principal_name": "bob"}]})
+
+        def sees(user):
+            return bool(user.call("DescribeDelegationToken", 3, {"owners": None})["tokens"])
+        wait_until(lambda: sees(alice) and sees(bob), 30, "the token")
+        assert not sees(carol)
+        renew, expire = {"hmac": token["hmac"], "renew_period_ms": -1}, {"hmac": token["hmac"], "expiry_time_period_ms": -1}
+        assert [user.call("RenewDelegationToken", 2, renew)["error_code"] for user in (alice, bob, carol)] == [0, 0, 63]
+        assert carol.call("ExpireDelegationToken", 2, expire)["error_code"] == 63

@@ -2,6 +2,7 @@
 import base64
 import hashlib
 import os
+import re
 import socket
 import struct
 import time
@@ -113,6 +114,66 @@ def sasl_accepts_the_right_password_only(context):
     assert rejection(port, lambda connection: sasl.Exchange(connection, "SCRAM-SHA-256").send(b"\0alice\0alice-canary"))
     disabled = rejection(port, sasl.Exchange, "GSSAPI")
     assert (disabled.code, sorted(disabled.message)) == (UNSUPPORTED_SASL_MECHANISM, sorted(ENTRIES))
+
+
+def challenge(port, user):
+    """The salt and the iterations."""
+    with Connection(port) as connection:
+        fields = dict(field.split(b"=", 1) for field in sasl.Exchange(connection, "SCRAM-SHA-256").send(f"n,,n={user},r=x".encode()).split(b","))
+    return base64.b64decode(fields[b"s"]), int(fields[b"i"])
+
+
+@case()
+def sasl_unknown_users_get_the_same_challenge_everywhere(context):
+    users = ("--add-scram", "SCRAM-SHA-256=[name=alice,password=secret,iterations=5000]")
+    cluster = Cluster(context, ["moldau"] * 3, controller=None)
+    ports = [sasl.add_listener(node, {"SCRAM-SHA-256": {}}, name) for node in cluster.brokers.values() for name in ("ONE", "TWO")]
+    for node in cluster.brokers.values():
+        node.format_arguments = users
+    cluster.start()
+
+    def agreed(user):
+        return len(seen := {challenge(port, user) for port in ports}) == 1 and seen.pop()
+    challenges = {user: agreed(user) for user in ("alice", "nobody", "somebody")}
+    assert all(challenges.values()) and len(set(challenges.values())) == 3, challenges
+    assert all(re.fullmatch(b"[0-9a-z]{18,26}", salt) and iterations == 5000 for salt, iterations in challenges.values()), challenges
+    cluster.brokers[1].stop()
+    cluster.brokers[1].start()
+    assert agreed("nobody") == challenges["nobody"]
+
+    # Public values do not decide it: this cluster has the same id, user and password.
+    twin = context.new_broker(folder="twin", kind="moldau")
+    twin.format_arguments = users
+    port = sasl.add_listener(twin, {"SCRAM-SHA-256": {}})
+    twin.start()
+    assert challenge(port, "nobody") != challenges["nobody"]
+
+
+@case()
+def sasl_dynamic_keys_are_refused_or_reported(context):
+    broker = context.new_broker(kind="moldau").start()
+    key = "listener.name.plaintext.plain.connections.max.reauth.ms"
+    request = {"resources": [{"resource_type": 4, "resource_name": "1", "configs": [{"name": key, "config_operation": 0, "value": "1"}]}]}
+    assert "restart" in call(broker.port, "IncrementalAlterConfigs", 1, request)["responses"][0]["error_message"]
+    assert call(broker.controller_port, "IncrementalAlterConfigs", 1, request)["responses"][0]["error_code"] == 0
+    broker.process.wait_for_line(f"ignoring the dynamic values of {key}", 30)
+
+
+@case()
+def sasl_command_config_has_config_providers(context):
+    _, port = start(context)
+    secrets = context.folder / "secrets"
+    providers = {"config.providers": "file,env", "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
+                 "config.providers.env.class": "org.apache.kafka.common.config.provider.EnvVarConfigProvider"}
+    login = {**providers, **sasl.client_properties("PLAIN", username="${env:LOGIN}", password=f"${{file:{secrets}:password}}")}
+
+    def attempt():
+        return command(context, f"127.0.0.1:{port}", login, environment={**os.environ, "LOGIN": "alice"})
+    assert str(secrets) in attempt().stderr
+    for password, code in (("alice-canary", 0), ("wrong-canary", 1), ('broken"canary', None)):
+        secrets.write_text(f"password={password}\n")
+        done = attempt()
+        assert (done.returncode == code or (code is None and "sasl.jaas.config" in done.stderr)) and "canary" not in done.stderr, done
 
 
 @case()

@@ -73,6 +73,22 @@ def gssapi_checks_tickets_and_maps_principals(context):
 
 
 @case(full=True)
+def gssapi_needs_the_kdc_only_for_new_tickets(context):
+    with Kdc(context.folder / "kdc", (SERVICE, ALICE)) as kdc:
+        broker, port = new_broker(context, kdc)
+        broker.start()
+        with mock.patch.dict(os.environ, kdc.client_environment(ALICE)):
+            sasl.connect(port, gssapi).close()
+    # The KDC has ended, so its port on loopback is closed.
+    address, service = f"localhost:{port}", {"sasl.kerberos.service.name": "kafka"}
+    done = command(context, address, {**sasl.client_properties("GSSAPI", **kdc.jaas_options(ALICE)), **service}, environment=kdc.environment())
+    assert done.returncode == 1 and "Cannot contact any KDC" in done.stderr, done
+    from_cache = sasl.client_properties("GSSAPI", useTicketCache="true", ticketCache=f"{kdc.keytab(ALICE)}.tickets")
+    done = command(context, address, {**from_cache, **service}, environment=kdc.environment())
+    assert done.returncode == 0, done
+
+
+@case(full=True)
 def gssapi_nodes_authenticate_to_each_other(context):
     with Kdc(context.folder / "kdc", (SERVICE,)) as kdc:
         cluster = secured_cluster(context, "GSSAPI", kdc.jaas_options(SERVICE), RULES, host="localhost")

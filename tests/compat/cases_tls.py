@@ -9,6 +9,7 @@ import warnings
 
 import bodies
 import pytest
+from cases_admin import metrics
 from harness.batches import batch, read_batches
 from harness.broker import MOLDAU
 from harness.cases import case
@@ -150,11 +151,25 @@ def tls_subjects_are_principals_as_java_writes_them(context):
     written = r"1.2.840.113549.1.9.1=#1603614062,CN=Doe\, J\u00f6rg,O=Acme".replace("\\,", "\\\\,")
     broker = tls_broker(context, {
         **authority.issue("server").key_store(), **authority.trust_store(), "ssl.client.auth": "requested",
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": f"User:ANONYMOUS;User:{written}"}).start()
-    subjects = {"/O=Acme/CN=Doe, Jörg/emailAddress=a@b": 0, "/O=Acme/CN=Doe": 29, None: 0}
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": f"User:ANONYMOUS;User:{written};User:CN=a+OU=b"}).start()
+    subjects = {"/O=Acme/CN=Doe, Jörg/emailAddress=a@b": 0, "/O=Acme/CN=Doe": 29, "/CN=a+OU=b": 0, None: 0}
     for number, (subject, code) in enumerate(subjects.items()):
         with Connection(broker.safe_port, tls=authority.client(subject and authority.issue("client", subject))) as connection:
             assert connection.call("CreateTopics", 7, bodies.create(f"topic-{number}"))["topics"][0]["error_code"] == code, subject
+
+
+@case()
+def tls_certificate_without_a_subject_is_the_user_without_a_name(context):
+    authority = Authority(context.folder / "ca")
+    broker = tls_broker(context, {
+        **authority.issue("server").key_store(), **authority.trust_store(), "ssl.client.auth": "requested",
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}).start()
+    with Connection(broker.safe_port, tls=authority.client(authority.issue("client", "/", hosts="critical,URI:spiffe://test/a"))) as connection:
+        assert connection.call("CreateTopics", 7, bodies.create("orders"))["topics"][0]["error_code"] == 29
+        allow = {"resource_type": 2, "resource_name": "orders", "resource_pattern_type": 3, "principal": "User:", "host": "*",
+                 "operation": 2, "permission_type": 3}
+        assert call(broker.port, "CreateAcls", 3, {"creations": [allow]})["results"][0]["error_code"] == 0
+        wait_until(lambda: connection.call("CreateTopics", 7, bodies.create("orders"))["topics"][0]["error_code"] == 0, 30, "the ACL")
 
 
 def client_hello(tls, name="localhost"):
@@ -219,9 +234,40 @@ def tls_idle_connections_hold_no_buffers(context):
     assert context.sanitized or (silent - warm < count * 8_000 and idle - silent < count * 30_000)  # the two record buffers take 33,000
 
 
+def alteration(configs):
+    return "IncrementalAlterConfigs", 1, {"resources": [{"resource_type": BROKER, "resource_name": "1", "configs": [
+        {"name": PREFIX + key, "config_operation": SET, "value": str(value)} for key, value in configs.items()]}]}
+
+
 def set_configs(broker, configs):
-    return call(broker.port, "IncrementalAlterConfigs", 1, {"resources": [{"resource_type": BROKER, "resource_name": "1", "configs": [
-        {"name": PREFIX + key, "config_operation": SET, "value": str(value)} for key, value in configs.items()]}]})["responses"][0]
+    return call(broker.port, *alteration(configs))["responses"][0]
+
+
+@case()
+def tls_store_that_hangs_blocks_no_other_client(context):
+    broker = tls_broker(context, {**Authority(context.folder / "ca").issue("server").key_store(), "moldau.lanes": "1"}, kind="moldau").start()
+    pipe = context.folder / "pipe"
+    os.mkfifo(pipe)  # opening it waits for a writer
+    with Connection(broker.port) as altering:
+        altering.call("Metadata", 12, {"topics": []})
+        altering.send(*alteration({"ssl.keystore.location": pipe}))
+        for _ in range(3):
+            assert call(broker.port, "Metadata", 12, {"topics": []})["brokers"]
+        writer = os.open(pipe, os.O_RDWR)
+        assert altering.receive()["responses"][0]["error_code"] == 42
+        os.close(writer)
+
+
+@case()
+def tls_expiry_is_a_metric(context):
+    authority = Authority(context.folder / "ca")
+    broker = tls_broker(context, authority.issue("server").key_store(), kind="moldau").start()
+
+    def days_left():
+        return round((float(metrics(broker)['moldau_tls_certificate_expiry_timestamp_seconds{listener="SAFE"}']) - time.time()) / 86400)
+    assert days_left() == 30
+    assert set_configs(broker, {"ssl.keystore.location": authority.issue("second", "/CN=server", days=20).pem})["error_code"] == 0
+    wait_until(lambda: days_left() == 20, 30, "the expiry of the new certificate")
 
 
 @case()

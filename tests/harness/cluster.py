@@ -116,4 +116,4 @@ def format_storage(node):
     node.folder.mkdir(parents=True, exist_ok=True)
     path = node.folder / "server.properties"
     path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
-    run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, "--ignore-formatted"], check=True)
+    run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, "--ignore-formatted", *node.format_arguments], check=True)
