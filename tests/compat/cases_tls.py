@@ -1,5 +1,7 @@
 """TLS listeners, on loopback: stores, client certificates, bad handshakes, new certificates, the admin port and the commands."""
+import fcntl
 import os
+import signal
 import socket
 import ssl
 import struct
@@ -151,7 +153,8 @@ def tls_subjects_are_principals_as_java_writes_them(context):
     written = r"1.2.840.113549.1.9.1=#1603614062,CN=Doe\, J\u00f6rg,O=Acme".replace("\\,", "\\\\,")
     broker = tls_broker(context, {
         **authority.issue("server").key_store(), **authority.trust_store(), "ssl.client.auth": "requested",
-        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": f"User:ANONYMOUS;User:{written};User:CN=a+OU=b"}).start()
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        "super.users": f"User:ANONYMOUS;User:{written};User:CN=a+OU=b"}).start()
     subjects = {"/O=Acme/CN=Doe, Jörg/emailAddress=a@b": 0, "/O=Acme/CN=Doe": 29, "/CN=a+OU=b": 0, None: 0}
     for number, (subject, code) in enumerate(subjects.items()):
         with Connection(broker.safe_port, tls=authority.client(subject and authority.issue("client", subject))) as connection:
@@ -245,17 +248,17 @@ def set_configs(broker, configs):
 
 @case()
 def tls_store_that_hangs_blocks_no_other_client(context):
-    broker = tls_broker(context, {**Authority(context.folder / "ca").issue("server").key_store(), "moldau.lanes": "1"}, kind="moldau").start()
-    pipe = context.folder / "pipe"
-    os.mkfifo(pipe)  # opening it waits for a writer
+    authority = Authority(context.folder / "ca")
+    broker = tls_broker(context, {**authority.issue("server").key_store(), "moldau.lanes": "1"}, kind="moldau").start()
+    store = authority.issue("second", "/CN=server").pem
     with Connection(broker.port) as altering:
-        altering.call("Metadata", 12, {"topics": []})
-        altering.send(*alteration({"ssl.keystore.location": pipe}))
-        for _ in range(3):
+        with store.open("r+") as leased:  # another process's open() waits until the lease ends
+            fcntl.fcntl(leased, fcntl.F_SETSIG, signal.SIGURG)  # the default, SIGIO, would end this process
+            fcntl.fcntl(leased, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+            altering.send(*alteration({"ssl.keystore.location": store}))
+            wait_until(lambda: fcntl.fcntl(leased, fcntl.F_GETLEASE) != fcntl.F_WRLCK, 30, "the broker's open()")
             assert call(broker.port, "Metadata", 12, {"topics": []})["brokers"]
-        writer = os.open(pipe, os.O_RDWR)
-        assert altering.receive()["responses"][0]["error_code"] == 42
-        os.close(writer)
+        assert altering.receive()["responses"][0]["error_code"] == 0
 
 
 @case()
