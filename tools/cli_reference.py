@@ -17,7 +17,8 @@ INTRODUCTION = """\
 `./dev build && python3 tools/cli_reference.py` generates this page from the `--help` texts.
 
 Every command has `--help`. Commands that take `--bootstrap-server` use the Kafka protocol, so they also work with Apache Kafka.
-They support only PLAINTEXT listeners. [Use the command line](../operate/command-line.md) explains contexts, completion and `consume`.
+For TLS and SASL, give them [`--command-config`](../operate/tls.md#commands).
+[Use the command line](../operate/command-line.md) explains contexts, completion and `consume`.
 
 | exit code | meaning |
 | ---: | --- |
