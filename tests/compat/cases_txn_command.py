@@ -1,9 +1,10 @@
-"""moldau txn, with an open transaction of librdkafka and hanging ones that raw requests leave behind."""
+"""moldau txn and kafka-transactions, with an open transaction of librdkafka and hanging ones that raw requests leave behind."""
 import json
 import shlex
 import time
 
 import rdkafka
+from cases_kafka_tools import tool
 from cases_migrate_check import format_at_default_levels
 from cases_transactions import read_to_end
 from harness.batches import batch
@@ -13,7 +14,6 @@ from harness.client import call, new_producer_id
 from harness.cluster import Cluster
 from harness.processes import run
 from harness.waiting import wait_until
-from kafka import kafka
 
 TOPIC = "orders"
 TRANSACTIONAL = 0x10  # in a batch's attributes
@@ -25,6 +25,13 @@ def txn(cluster, line, code=0):
     done = run([MOLDAU, "txn", *shlex.split(line), "-b", cluster.bootstrap, "--format", "json"])
     assert done.returncode == code, done
     return json.loads(done.stdout or "null"), done.stderr
+
+
+def kafka_transactions(cluster, line):
+    """The rows that Kafka's tool prints, by the names of their columns."""
+    output = tool("transactions", "--bootstrap-server", cluster.bootstrap, *line.split())
+    rows = [[cell.strip() for cell in row.rstrip("\t").split("\t")] for row in output.splitlines()]
+    return [dict(zip(rows[0], row, strict=True)) for row in rows[1:]]
 
 
 def listed(cluster, options=""):
@@ -174,13 +181,40 @@ def check_all_actions(scene):
     check_without_a_coordinator(scene)
 
 
+def check_both_find_the_same(cluster):
+    theirs = [list(row.values()) for row in kafka_transactions(cluster, f"find-hanging --topic {TOPIC}")]
+    ours = [[str(value) for value in row.values()] for row in txn(cluster, f"find-hanging --topic {TOPIC}")[0]]
+    assert len(ours) == 2 and sorted(row[:-1] for row in theirs) == [row[:-1] for row in ours]  # without the minutes, which grow
+
+
+@case(full=True, within=420)
+def tool_transactions(context):
+    scene = Transactions(context, context.options.broker)
+    cluster = scene.cluster
+
+    def columns(line, *names):
+        return sorted(tuple(row[name] for name in names) for row in kafka_transactions(cluster, line))
+    archive, billing = ({key: str(value) for key, value in row.items()} for row in txn(cluster, "describe archive billing")[0])
+    assert columns("list", "TransactionalId", "Coordinator", "ProducerId", "TransactionState") == [
+        ("archive", archive["coordinator"], str(scene.archive), "Empty"), ("billing", billing["coordinator"], billing["producer_id"], "Ongoing")]
+    assert columns("describe --transactional-id billing", "ProducerId", "TransactionState", "TransactionTimeoutMs", "CurrentTransactionStartTimeMs",
+                   "TopicPartitions") == [(billing["producer_id"], "Ongoing", "600000", billing["start_time_ms"], f"{TOPIC}-0")]
+    written = str(scene.began - HOUR_MS)
+    assert columns(f"describe-producers --topic {TOPIC} --partition 0", "CurrentTransactionStartOffset", "ProducerId", "LastSequence",
+                   "LastTimestamp") == [("0", billing["producer_id"], "0", written), ("1", str(scene.anonymous), "0", written)]
+    check_both_find_the_same(cluster)
+
+    kafka_transactions(cluster, f"abort --topic {TOPIC} --partition 0 --start-offset 1")
+    assert hanging(cluster) == [(1, scene.archive, 0)] and committed(cluster, 0) == []
+    kafka_transactions(cluster, "forceTerminateTransaction --transactionalId billing")
+    wait_until(lambda: committed(cluster, 0) == [b"plain"], 60, "the record after both aborted transactions")
+    assert rdkafka.refused(lambda: scene.billing.commit_transaction(60)) == "_FENCED"
+
+
 @case(full=True, within=420)
 def txn_command_works_against_kafka(context):
     scene = Transactions(context, "kafka")
-    arguments = ["--bootstrap-server", scene.cluster.bootstrap, "find-hanging", "--topic", TOPIC]
-    theirs = run(kafka.java("org.apache.kafka.tools.TransactionsCommand", arguments), check=True).stdout.splitlines()[1:]
-    ours = [[str(value) for value in row.values()] for row in txn(scene.cluster, f"find-hanging --topic {TOPIC}")[0]]
-    assert sorted(line.split()[:-1] for line in theirs) == [row[:-1] for row in ours]  # without the minutes, which grow
+    check_both_find_the_same(scene.cluster)
     check_all_actions(scene)
 
 

@@ -45,6 +45,7 @@ TOOLS = {
     "cluster": "org.apache.kafka.tools.ClusterTool",
     "acls": "org.apache.kafka.tools.AclCommand",
     "delegation-tokens": "org.apache.kafka.tools.DelegationTokenCommand",
+    "transactions": "org.apache.kafka.tools.TransactionsCommand",
     "leader-election": "org.apache.kafka.tools.LeaderElectionCommand",
     "reassign-partitions": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
     "client-metrics": "org.apache.kafka.tools.ClientMetricsCommand",
