@@ -1,7 +1,14 @@
 """Data directories that go from hand to hand: Apache Kafka opens ours, we open Apache Kafka's. (--all)"""
 import rdkafka
 from cases_kafka_tools import CODECS, records_in
+from cases_transactions import read_to_end
 from harness.cases import case
+from harness.client import call
+from harness.waiting import wait_until
+from raw_producer import RawProducer
+
+ABANDONED = "abandoned"  # a topic and a transactional id
+TIMEOUT_CHECK = "transaction.abort.timed.out.transaction.cleanup.interval.ms"
 
 
 def messages(round_number, count=300):
@@ -9,12 +16,32 @@ def messages(round_number, count=300):
             for n in range(count)]
 
 
+def read_committed(broker):
+    return list(read_to_end(broker, ABANDONED, 0, "read_committed")[0].values())
+
+
+def transaction_state(broker):
+    return call(broker.port, "DescribeTransactions", 0, {"transactional_ids": [ABANDONED]})["transaction_states"][0]["transaction_state"]
+
+
+def abandon_transaction(broker):
+    rdkafka.create(broker, ABANDONED)
+    RawProducer(broker, ABANDONED, ABANDONED, timeout_ms=1000).send(b"never committed")
+    rdkafka.produce_all(broker, ABANDONED, [{"value": b"plain"}])
+    assert read_committed(broker) == [] and transaction_state(broker) == "Ongoing"
+
+
+def check_transaction_timed_out(broker):
+    wait_until(lambda: transaction_state(broker) == "CompleteAbort", 60, lambda: f"the timeout; the state is {transaction_state(broker)}")
+    assert read_committed(broker) == [b"plain"]
+
+
 class Handover:
-    """Several topics, filled a round at a time; every owner reads all rounds back."""
+    """Several topics, filled a round at a time; every owner reads all rounds back. The first owner leaves a transaction open."""
 
     def __init__(self, context, kinds):
         self.context, self.kinds, self.rounds = context, kinds, []
-        first = context.new_broker(kind=kinds[0])
+        first = context.new_broker({"transaction.state.log.num.partitions": "1"}, kind=kinds[0])
         self.properties, self.data = first.properties, first.data
 
     def node(self, kind):
@@ -29,6 +56,7 @@ class Handover:
     def run(self):
         cluster = None
         for number, kind in enumerate(self.kinds):
+            self.properties[TIMEOUT_CHECK] = "100" if number else "3600000"  # the first owner must not abort the transaction
             broker = self.node(kind).start()
             now = rdkafka.admin(broker).describe_cluster().result(30).cluster_id
             assert cluster in (None, now), f"{kind} sees another cluster id"
@@ -36,6 +64,10 @@ class Handover:
             self.check(broker)
             self.fill(broker, number)
             self.check(broker)
+            if number == 0:
+                abandon_transaction(broker)
+            else:
+                check_transaction_timed_out(broker)
             broker.stop()
         for topic in {t for t, _, _ in self.rounds}:
             records_in(self.data / f"{topic}-0")
