@@ -11,6 +11,7 @@ from cases_admin import metrics
 from cases_cli import answer, moldau
 from cases_replication import move_leaders, records
 from cases_requirements import create, reassign
+from cases_transactions import STATE, read_to_end
 from harness import released
 from harness.batches import batch
 from harness.broker import MOLDAU
@@ -19,6 +20,7 @@ from harness.client import Connection, call
 from harness.cluster import Cluster
 from harness.processes import run
 from harness.waiting import wait_until
+from raw_producer import RawProducer
 from traffic import Java, Librdkafka, nothing_is_lost
 
 QUORUM = {"quorum.required.acks": "2"}
@@ -346,6 +348,39 @@ def s56_s60_the_follower_with_the_longest_log_is_elected_for_every_order_of_repl
 @case(full=True, within=300)
 def s56_s60_java_clients_outlive_the_leader_of_a_quorum_topic_for_every_order_of_replicas(context):
     leader_dies_beside_a_stalled_follower(context, [Java])
+
+
+@case(full=True, within=240)
+def transactions_on_a_quorum_topic_outlive_a_stalled_follower_and_the_leader(context):
+    """Broker 1 is the leader and the coordinator. Broker 3 is the next replica in order, and misses the transactions."""
+    cluster = start(context, session_ms=10000)
+    first, second, third = cluster.brokers.values()
+    topic = quorum_topic(context, cluster, replicas=(1, 3, 2))
+    create(cluster, STATE, [1, 3, 2], configs={**QUORUM, "cleanup.policy": "compact"})
+    wait_for_slack(cluster, STATE, 1)
+    to_commit, to_abort = (RawProducer(first, name, topic) for name in ("to-commit", "to-abort"))
+
+    def values(isolation):
+        return list(read_to_end(second, topic, 0, isolation)[0].values())
+    with stalled(third):
+        for value in (b"committed 1", b"aborted", b"committed 2"):
+            to_commit.send(value)
+            to_commit.end(commit=value != b"aborted")
+        to_abort.send(b"aborted later")
+        to_commit.send(b"committed later")
+        assert all(len(cluster.partitions(name, first)[0]["isr_nodes"]) == 3 for name in (topic, STATE)), "a request waited for broker 3"
+        first.kill9()
+    for name in (topic, STATE):
+        cluster.wait_for(name, lambda p: p["leader_id"] == 2, "broker 2 to lead")
+    wait_until(lambda: len(values("read_uncommitted")) == 5, 60, lambda: values("read_uncommitted"))
+    assert values("read_committed") == [b"committed 1", b"committed 2"]
+
+    for producer in (to_commit, to_abort):
+        producer.broker = second
+        producer.end(commit=producer is to_commit)
+    wanted = [b"committed 1", b"committed 2", b"committed later"]
+    wait_until(lambda: values("read_committed") == wanted, 60, lambda: values("read_committed"))
+    assert elections(cluster) == {"clean": 2, "unclean": 0}
 
 
 @case(within=240)
