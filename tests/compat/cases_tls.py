@@ -95,6 +95,35 @@ def tls_reads_each_kind_of_key_store(context):
             assert "canary" not in text and "PRIVATE KEY" not in text
 
 
+def make_jks_stores(authority):
+    """As in Kafka's manual: keytool makes the key, and imports the authority's certificate and the signed one."""
+    def keytool(action, store, *arguments):
+        run(["keytool", action, "-keystore", f"{store}.jks", "-storetype", "JKS", "-storepass", f"canary-{store}", "-noprompt", *arguments],
+            cwd=authority.folder, check=True)
+    key = ("-alias", "node", "-keypass", "canary-key")
+    keytool("-genkeypair", "keystore", *key, "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=node")
+    keytool("-certreq", "keystore", *key, "-ext", "SAN=IP:127.0.0.1,DNS:localhost", "-file", "node.csr")
+    openssl(authority.folder, "x509", "-req", "-in", "node.csr", "-CA", "ca.pem", "-CAkey", "ca.key", "-copy_extensions", "copy", "-out", "node.crt")
+    for store in ("keystore", "truststore"):
+        keytool("-importcert", store, "-alias", "ca", "-file", "ca.pem")
+    keytool("-importcert", "keystore", *key, "-file", "node.crt")
+    return {"ssl.keystore.location": authority.folder / "keystore.jks", "ssl.keystore.password": "canary-keystore", "ssl.key.password": "canary-key",
+            "ssl.truststore.location": authority.folder / "truststore.jks", "ssl.truststore.password": "canary-truststore"}
+
+
+@case(full=True)
+def tls_nodes_and_commands_read_jks_stores_of_keytool(context):
+    authority, other = Authority(context.folder / "ca"), Authority(context.folder / "other", "Other CA")
+    stores = make_jks_stores(authority)
+    broker = tls_broker(context, {**stores, "ssl.client.auth": "required", "inter.broker.listener.name": "SAFE"}).start()
+    assert is_served(broker, authority.client(authority.issue("client")))
+    assert not is_served(broker, authority.client(other.issue("client"))) and not is_served(broker, authority.client())
+    file = write_properties(context.folder / "client.properties", {"security.protocol": "SSL", **stores})
+    done = moldau("topic", "create", "orders", "-b", f"127.0.0.1:{broker.safe_port}", "--command-config", file)
+    assert done.returncode == 0, done
+    assert "canary" not in broker.log.read_text()
+
+
 @case()
 def tls_mistakes_stop_the_start(context):
     authority, other = Authority(context.folder / "ca"), Authority(context.folder / "other", "Other CA")
