@@ -90,6 +90,14 @@ class TestLogger final : public io::Logger {
   std::vector<std::string> lines;
 };
 
+class TestPool final : public io::BlockingPool {
+ public:
+  void run(io::Lane& back, io::Task work, io::Task done) override {
+    work();
+    back.post(std::move(done));
+  }
+};
+
 class TestRuntime final : public io::Runtime {
  public:
   explicit TestRuntime(int lanes = 2) {
@@ -105,7 +113,7 @@ class TestRuntime final : public io::Runtime {
   TestLogger& logger() override { return logger_; }
   io::FileSystem& files() override { return unused<io::FileSystem>(); }
   io::Transport& transport() override { return unused<io::Transport>(); }
-  io::BlockingPool& pool() override { return unused<io::BlockingPool>(); }
+  io::BlockingPool& pool() override { return pool_; }
 
   // Until nobody has anything to do at this time.
   void settle() {
@@ -135,11 +143,12 @@ class TestRuntime final : public io::Runtime {
  private:
   template <class T>
   T& unused() {
-    ASSERT(false, "handlers use neither files nor sockets nor a pool");
+    ASSERT(false, "handlers use neither files nor sockets");
     __builtin_unreachable();
   }
 
   TestClock clock_;
+  TestPool pool_;
   TestLane* current_ = nullptr;
   std::vector<std::unique_ptr<TestLane>> lanes_;
   std::vector<io::Lane*> pointers_;
