@@ -30,13 +30,6 @@ constexpr std::pair<std::string_view, std::string_view> kOnlyClass[] = {
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"},
     {"metric.reporters", "org.apache.kafka.common.metrics.JmxReporter"}};
 
-// With a listener's prefix, Kafka accepts even read-only keys, and applies them at its next start. Here they would never apply.
-bool is_security_key_of_start(const Key& key) {
-  return key.update == UpdateMode::kReadOnly &&
-         (key.name.starts_with("sasl.") || key.name.starts_with("ssl.") ||
-          key.name == "connections.max.reauth.ms" || key.name == "connection.failed.authentication.delay.ms");
-}
-
 class Validation {
  public:
   Validation(const BrokerChange& change, const BrokerValues& now)
@@ -205,6 +198,12 @@ class Validation {
 };
 
 }  // namespace
+
+bool is_security_key_of_start(const Key& key) {
+  return (key.update == UpdateMode::kReadOnly || key.effect == Effect::kAtStart) &&
+         (key.name.starts_with("sasl.") || key.name.starts_with("ssl.") ||
+          key.name == "connections.max.reauth.ms" || key.name == "connection.failed.authentication.delay.ms");
+}
 
 Status validate_broker_change(const BrokerChange& change, const BrokerValues& now) {
   return Validation(change, now).all();

@@ -17,6 +17,10 @@ struct BrokerChange {
   bool of_one_broker = true;  // false: the default of all
 };
 
+// A SASL or TLS key that is read only from the node's file. With a listener's prefix, Kafka accepts even the read-only ones, and
+// applies them at its next start.
+bool is_security_key_of_start(const Key& key);
+
 // INVALID_REQUEST with a sentence, as in Kafka also for a value that isn't valid. `now`: what is in force.
 // Entries that stay as they are stored aren't checked: an older Kafka may have accepted them.
 Status validate_broker_change(const BrokerChange& change, const BrokerValues& now);

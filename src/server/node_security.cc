@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/escape.h"
+#include "config/dynamic_broker.h"
 #include "sasl/driver/jvm_settings.h"
 #include "sasl/driver/login.h"
 #include "sasl/server/listener_mechanisms.h"
@@ -72,23 +73,23 @@ std::map<std::string, WallMs> NodeSecurity::certificate_expiries() const {
 }
 
 // A broker refuses such values, but a controller or Apache Kafka may have stored them.
-void NodeSecurity::warn_of_sasl_values(const config::BrokerValues& values) {
+void NodeSecurity::warn_of_ignored_values(const config::BrokerValues& values) {
   std::vector<std::string> keys;
-  if (values.own)
-    values.own->for_each([&](const std::string& name, const std::string& /*value*/) {
+  for (const auto* stored : {values.own, values.shared}) {
+    if (!stored) continue;
+    stored->for_each([&](const std::string& name, const std::string& /*value*/) {
       const config::Key* key = config::find_broker_key(name);
-      if (key && (key->name.starts_with("sasl.") || key->name == "connections.max.reauth.ms"))
-        keys.push_back(escape_controls(name));
+      if (key && config::is_security_key_of_start(*key)) keys.push_back(escape_controls(name));
     });
+  }
   if (std::exchange(ignored_keys_, keys) == keys || keys.empty()) return;
   runtime_.logger().warn(
-      "server",
-      fmt::format("ignoring the dynamic values of {}. Set SASL keys in the node's configuration file",
-                  fmt::join(keys, ", ")));
+      "server", fmt::format("ignoring the dynamic values of {}. Set them in the node's configuration file",
+                            fmt::join(keys, ", ")));
 }
 
 void NodeSecurity::reconfigure(const config::BrokerValues& values) {
-  warn_of_sasl_values(values);
+  warn_of_ignored_values(values);
   if (tls_.empty()) return;
   config::Properties properties = values.given;
   if (values.own)

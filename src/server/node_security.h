@@ -46,7 +46,7 @@ class NodeSecurity {
  private:
   Result<io::Transport*> make_transport(const ListenerSecurity& listener);
   Result<io::Transport*> load_sasl(const ListenerSecurity& listener, io::Transport& below);
-  void warn_of_sasl_values(const config::BrokerValues& values);
+  void warn_of_ignored_values(const config::BrokerValues& values);
 
   io::Runtime& runtime_;
   const NodeOptions& options_;

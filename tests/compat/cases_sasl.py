@@ -157,6 +157,10 @@ def sasl_dynamic_keys_are_refused_or_reported(context):
     assert "restart" in call(broker.port, "IncrementalAlterConfigs", 1, request)["responses"][0]["error_message"]
     assert call(broker.controller_port, "IncrementalAlterConfigs", 1, request)["responses"][0]["error_code"] == 0
     broker.process.wait_for_line(f"ignoring the dynamic values of {key}", 30)
+    rules = "listener.name.plaintext.ssl.principal.mapping.rules"
+    request["resources"][0] |= {"resource_name": "", "configs": [{"name": rules, "config_operation": 0, "value": "DEFAULT"}]}
+    assert call(broker.controller_port, "IncrementalAlterConfigs", 1, request)["responses"][0]["error_code"] == 0
+    broker.process.wait_for_line(f"ignoring the dynamic values of {key}, {rules}", 30)
 
 
 @case()
