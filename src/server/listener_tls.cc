@@ -27,12 +27,9 @@ Result<SharedContext> load_static(const NodeOptions& options, const ListenerSecu
 }
 
 Result<SharedContext> load_replacement(io::Runtime& runtime, const ListenerSecurity& listener,
-                                       const SharedContext& before, const tls::Settings& settings,
-                                       bool compares) {
+                                       const SharedContext& before, const tls::Settings& settings) {
   TRY_ASSIGN(SharedContext after, tls::Context::load(settings, roles_of(listener), runtime.files()));
-  const WallMs now_ms = runtime.clock().wall_ms();
-  TRY(compares ? tls::check_replacement(before, after, listener.to_brokers, now_ms)
-               : tls::check_validity(*before, *after, now_ms));
+  TRY(tls::check_replacement(before, after, listener.to_brokers, runtime.clock().wall_ms()));
   return after;
 }
 
@@ -172,7 +169,7 @@ Status ListenerTls::validate(const config::Properties& properties) const {
     return {};
   Status valid = refuse_placeholders(*settings, before->settings());
   if (valid) {
-    if (auto after = load_replacement(runtime_, listener_, before, *settings, true); !after)
+    if (auto after = load_replacement(runtime_, listener_, before, *settings); !after)
       valid = std::unexpected(std::move(after.error()));
   }
   return valid ? Status() : invalid_request(fmt::format("{}: {}", listener_.text(), valid.error().message));
@@ -204,8 +201,10 @@ void ListenerTls::check() {
     if (wanted == before->settings() &&
         tls::store_fingerprint(wanted, runtime.files()) == before->fingerprint())
       return reloaded;
-    reloaded.context =
-        load_replacement(runtime, listener, before, wanted, compares || wanted == before->settings());
+    // Stored values apply at the start even with an expired certificate: the file's settings may be less strict.
+    reloaded.context = compares || wanted == before->settings()
+                           ? load_replacement(runtime, listener, before, wanted)
+                           : tls::Context::load(wanted, roles_of(listener), runtime.files());
     return reloaded;
   };
   runtime_.pool().call(runtime_.control_lane(), std::move(reload),

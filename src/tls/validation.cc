@@ -32,6 +32,21 @@ Status check_identities(const Context& before, const Context& after) {
   return {};
 }
 
+Status check_validity(const Context& before, const Context& after, WallMs now_ms) {
+  const auto is_early = [now_ms](const Context::Identity& identity) {
+    return now_ms < identity.valid_from_ms;
+  };
+  const auto is_invalid = [&](const Context::Identity& identity) {
+    return is_early(identity) || identity.expires_ms < now_ms;
+  };
+  if (std::ranges::count_if(after.identities(), is_invalid) <=
+      std::ranges::count_if(before.identities(), is_invalid))
+    return {};
+  return invalid_config(std::ranges::any_of(after.identities(), is_early)
+                            ? "the new certificate is not valid yet"
+                            : "the new certificate has expired");
+}
+
 }  // namespace
 
 Status check_handshake(const std::shared_ptr<const Context>& client,
@@ -48,21 +63,6 @@ Status check_handshake(const std::shared_ptr<const Context>& client,
     finished = *done ? finished + 1 : 0;
   }
   return finished == 2 ? Status() : invalid_config("the TLS handshake does not end");
-}
-
-Status check_validity(const Context& before, const Context& after, WallMs now_ms) {
-  const auto is_early = [now_ms](const Context::Identity& identity) {
-    return now_ms < identity.valid_from_ms;
-  };
-  const auto is_invalid = [&](const Context::Identity& identity) {
-    return is_early(identity) || identity.expires_ms < now_ms;
-  };
-  if (std::ranges::count_if(after.identities(), is_invalid) <=
-      std::ranges::count_if(before.identities(), is_invalid))
-    return {};
-  return invalid_config(std::ranges::any_of(after.identities(), is_early)
-                            ? "the new certificate is not valid yet"
-                            : "the new certificate has expired");
 }
 
 Status check_replacement(const std::shared_ptr<const Context>& before,

@@ -9,9 +9,7 @@ Status check_handshake(const std::shared_ptr<const Context>& client,
                        const std::shared_ptr<const Context>& server, WallMs now_ms);
 
 // A certificate that has expired or is not valid yet does not replace a valid one.
-Status check_validity(const Context& before, const Context& after, WallMs now_ms);
-
-// Includes check_validity(). The subjects stay and no alternative name is lost, unless the settings allow it. If `between_brokers`, brokers with the old
+// The subjects stay and no alternative name is lost, unless the settings allow it. If `between_brokers`, brokers with the old
 // stores and brokers with the new ones must accept each other.
 Status check_replacement(const std::shared_ptr<const Context>& before,
                          const std::shared_ptr<const Context>& after, bool between_brokers, WallMs now_ms);

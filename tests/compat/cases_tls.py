@@ -319,6 +319,17 @@ def tls_certificates_change_by_dynamic_configuration(context):
 
 
 @case()
+def tls_stored_values_apply_at_the_start_although_their_certificate_has_expired(context):
+    authority = Authority(context.folder / "ca")
+    broker = tls_broker(context, authority.issue("server").key_store(), kind="moldau").start()
+    assert set_configs(broker, {"ssl.keystore.location": authority.issue("second", "/CN=server").pem})["error_code"] == 0
+    broker.stop()
+    authority.issue("second", "/CN=server", days=-1)
+    broker.start()
+    broker.process.wait_for_line("reloaded its stores and uses the certificate of CN=server, which expired", 30)
+
+
+@case()
 def tls_ignores_dynamic_values_that_only_a_controller_accepts(context):
     authority = Authority(context.folder / "ca")
     broker = tls_broker(context, {**authority.issue("server").key_store(), **authority.trust_store(), "ssl.client.auth": "required",
