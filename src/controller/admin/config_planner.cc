@@ -88,7 +88,8 @@ class Resource {
   void change(std::string_view key, std::optional<std::string> value) {
     if (value && which_.type == ConfigType::kTopic && lists_replicas(key))
       value = without_placeholders(*std::move(value));
-    if (key == kMinIsr) accepts_one_copy_ = value && config::parse_integer(*value) == 1;
+    if (key == kMinIsr) sets_min_isr_1_ = value && config::parse_integer(*value) == 1;
+    if (key == kQuorumRequiredAcks) names_quorum_acks_ = true;
     const std::string* have = now(key);
     const bool same = have ? value && *value == *have : !value;
     if (value)
@@ -130,7 +131,7 @@ class Resource {
       TRY(records.min_isr.add({.topic = which_.type == ConfigType::kTopic ? which_.name : std::string_view{},
                                .clears = clears,
                                .changes_min_insync = changes(kMinIsr),
-                               .accepts_one_copy = accepts_one_copy_},
+                               .accepts_one_copy = sets_min_isr_1_ && names_quorum_acks_},
                               configs));
     for (size_t i = 0; i < configs.size(); ++i) records.configs.add_framed(configs[i]);
     return {};
@@ -195,7 +196,9 @@ class Resource {
   const ConfigValues* now_;
   TopicConfigs after_;  // to validate: without obsolete entries that the request leaves alone
   Changes changes_;
-  bool accepts_one_copy_ = false;  // the request sets min.insync.replicas=1, even if that is no change
+  // What the request says, even if that is no change. AlterConfigs also deletes the keys that it does not name.
+  bool sets_min_isr_1_ = false;
+  bool names_quorum_acks_ = false;
 };
 
 template <class Response, class Request, class Alter>

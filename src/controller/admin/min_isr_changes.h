@@ -2,12 +2,12 @@
 // (KIP-966). The min ISR is the larger of the two keys.
 //
 // An ELR is valid while the ISR is below the min ISR, because nothing is committed then. It may hold the only complete log if the
-// leader loses power. Kafka clears it at every change of min.insync.replicas, and so does Moldau for topics without k.
+// leader loses power. Kafka clears it at every change of min.insync.replicas, and so does Moldau unless M2 keeps one.
 //
 // Invariants
 //   M1  a partition whose ISR reaches the new min ISR loses its ELR, in the batch that changes the configuration
 //   M2  any other partition of a topic with k, before or after the change, keeps its ELR
-//   M3  turning k off makes a single replica the only electable one only if the request sets min.insync.replicas=1
+//   M3  turning k off makes a single replica the only electable one only if the request names k and sets min.insync.replicas=1
 //
 // Owner: the planner of one request.
 #pragma once
@@ -26,7 +26,7 @@ class MinIsrChanges {
     std::string_view topic;           // empty: the cluster's default
     size_t clears = 0;                // changed keys that can make an ELR invalid
     bool changes_min_insync = false;  // min.insync.replicas is one of them
-    bool accepts_one_copy = false;    // the request sets min.insync.replicas=1
+    bool accepts_one_copy = false;    // M3
   };
 
   explicit MinIsrChanges(const ControllerView& view) : view_(view) {}
