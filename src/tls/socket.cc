@@ -1,6 +1,7 @@
 #include "tls/socket.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace moldau::tls {
@@ -12,7 +13,14 @@ constexpr size_t kMaxFileBytesInTurn = 1 << 20;  // then the lane's other connec
 
 // One for each thread that has used TLS. Nothing stays in it from one call to the next.
 struct Scratch {
-  Buffer bytes = Buffer::allocate(kMaxReceiveBytes);
+  // OpenSSL copies plain text to just after the start of a page. On AMD processors, memcpy is several times slower if its
+  // source is a few bytes before that place in another page.
+  struct alignas(4096) Pages {
+    std::array<uint8_t, 2048> gap;
+    std::array<uint8_t, kMaxReceiveBytes> bytes;
+  };
+  std::unique_ptr<Pages> pages = std::make_unique_for_overwrite<Pages>();
+  MutableBytes bytes = pages->bytes;
   std::string records;
 };
 
@@ -78,7 +86,7 @@ void Socket::when_readable(io::Task task) {
 // Receives about as much as the reader has space for, so that little is left over.
 io::IoResult<Bytes> Socket::receive(size_t wanted) {
   const MutableBytes space =
-      scratch().bytes.span().first(std::clamp(wanted, Session::kRecordBytes, kMaxReceiveBytes));
+      scratch().bytes.first(std::clamp(wanted, Session::kRecordBytes, kMaxReceiveBytes));
   TRY_ASSIGN(const size_t count, below_->read_some(space));
   return Bytes(space.first(count));
 }
@@ -184,14 +192,14 @@ io::IoResult<size_t> Socket::write_some(std::span<const Bytes> parts, bool more_
     TRY(session_->encrypt(plain, own.records));
     return send_records(own.records, plain.size());
   }
-  const size_t held = take_held(own.bytes.span());
+  const size_t held = take_held(own.bytes);
   size_t size = held;
   for (const Bytes part : parts) {
     const size_t count = std::min(part.size(), kBatchBytes - size);
     std::copy_n(part.data(), count, own.bytes.data() + size);
     size += count;
   }
-  TRY(session_->encrypt(own.bytes.span().first(size), own.records));
+  TRY(session_->encrypt(own.bytes.first(size), own.records));
   return send_records(own.records, size - held);
 }
 
@@ -210,13 +218,13 @@ io::IoResult<size_t> Socket::send_file(const io::File& file, int64_t position, i
   if (file_bytes_ >= kMaxFileBytesInTurn) return 0;
   Scratch& own = scratch();
   const size_t wanted = std::min(static_cast<size_t>(length), kBatchBytes - held_.size());
-  TRY_ASSIGN(const size_t count, file.read_at(position, own.bytes.span().subspan(held_.size(), wanted)));
+  TRY_ASSIGN(const size_t count, file.read_at(position, own.bytes.subspan(held_.size(), wanted)));
   if (count == 0)
     return std::unexpected(
         io::IoError{io::IoError::Kind::kFailed, file.path() + ": ends before the bytes that are to be sent"});
   file_bytes_ += count;
-  const size_t held = take_held(own.bytes.span());
-  TRY(session_->encrypt(own.bytes.span().first(held + count), own.records));
+  const size_t held = take_held(own.bytes);
+  TRY(session_->encrypt(own.bytes.first(held + count), own.records));
   return send_records(own.records, count);
 }
 
