@@ -40,7 +40,7 @@ class Socket {
   virtual void when_writable(Task task) = 0;
   virtual Endpoint peer() const = 0;
   virtual Endpoint local() const = 0;
-  // The name that the client's TLS certificate maps to, once a read has returned bytes. Empty if there is none.
+  // The principal that the client's TLS certificate maps to ("User:alice"), once a read has returned bytes. Empty if there is none.
   virtual std::string_view peer_principal() const { return {}; }
 
   IoResult<size_t> read_some(MutableBytes into) { return read_some(std::span<const MutableBytes>(&into, 1)); }
