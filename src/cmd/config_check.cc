@@ -28,10 +28,10 @@ int check_config(NodeConfiguration configuration, cli::Format format, std::ostre
   server::CheckedOptions checked = check_node_configuration(configuration);
   if (checked.errors.empty()) {
     io::PosixFileSystem files;
-    // Only warnings: the file may be meant for another machine.
-    for (std::string& warning :
-         server::store_warnings(checked.options, files, std::time(nullptr) * WallMs{1000}))
-      checked.options.warnings.push_back(std::move(warning));
+    server::StoreFindings found =
+        server::check_stores(checked.options, files, std::time(nullptr) * WallMs{1000});
+    checked.errors = std::move(found.errors);
+    for (std::string& warning : found.warnings) checked.options.warnings.push_back(std::move(warning));
   }
   const std::vector<std::string>& errors = checked.errors;
   const std::vector<std::string>& warnings = checked.options.warnings;

@@ -62,13 +62,46 @@ bool needs_renewal(const tls::Context::Identity& identity, WallMs now_ms) {
   return days_left(identity, now_ms) < kWarningDays;
 }
 
+bool is_valid(const tls::Context::Identity& identity, WallMs now_ms) {
+  return identity.valid_from_ms <= now_ms && now_ms <= identity.expires_ms;
+}
+
+bool needs_warning(const tls::Context::Identity& identity, WallMs now_ms) {
+  return !is_valid(identity, now_ms) || needs_renewal(identity, now_ms);
+}
+
+std::string identity_text(const tls::Context::Identity& identity, WallMs now_ms) {
+  const bool is_early = now_ms < identity.valid_from_ms;
+  const std::string_view expires = identity.expires_ms < now_ms ? "expired on" : "expires on";
+  const WallMs date_ms = is_early ? identity.valid_from_ms : identity.expires_ms;
+  return fmt::format("certificate of {}, which {} {:%Y-%m-%d %H:%M} UTC", escape_controls(identity.subject),
+                     is_early ? "is not valid before" : expires,
+                     fmt::gmtime(static_cast<std::time_t>(date_ms / 1000)));
+}
+
 std::string certificate_text(const ListenerSecurity& listener, std::string_view action,
                              const tls::Context::Identity& identity, WallMs now_ms) {
-  return fmt::format("{} {} the certificate of {}, which {} on {:%Y-%m-%d %H:%M} UTC{}", listener.text(),
-                     action, escape_controls(identity.subject),
-                     identity.expires_ms < now_ms ? "expired" : "expires",
-                     fmt::gmtime(static_cast<std::time_t>(identity.expires_ms / 1000)),
-                     needs_renewal(identity, now_ms) ? ". Replace it" : "");
+  std::string_view advice = needs_renewal(identity, now_ms) ? ". Replace it" : "";
+  if (now_ms < identity.valid_from_ms) advice = ". Clients refuse it until then";
+  return fmt::format("{} {} the {}{}", listener.text(), action, identity_text(identity, now_ms), advice);
+}
+
+// The start and `moldau config check` both use this, so that they refuse the same stores.
+Result<SharedContext> load_for_start(const NodeOptions& options, const ListenerSecurity& listener,
+                                     io::FileSystem& files, WallMs now_ms) {
+  TRY_ASSIGN(SharedContext context, load_static(options, listener, files));
+  if (!listener.to_brokers) return context;
+  const Status usable = tls::check_handshake(context, context, now_ms);
+  if (usable) return context;
+  std::string reason = "in a handshake of this node with itself, " + usable.error().message;
+  const std::string& file = context->settings().key_store.location;
+  for (const tls::Context::Identity& identity : context->identities())
+    if (!is_valid(identity, now_ms))
+      reason = fmt::format("this node's key store {}has the {}", file.empty() ? "" : file + " ",
+                           identity_text(identity, now_ms));
+  return invalid_config(fmt::format(
+      "{} is the inter-broker listener, and brokers with its stores cannot connect to each other: {}",
+      listener.text(), reason));
 }
 
 // Assumes that the other nodes have this node's mapping rules and super users.
@@ -92,36 +125,29 @@ void check_own_principal(const NodeOptions& options, const ListenerSecurity& lis
 
 }  // namespace
 
-std::vector<std::string> store_warnings(const NodeOptions& options, io::FileSystem& files, WallMs now_ms) {
+StoreFindings check_stores(const NodeOptions& options, io::FileSystem& files, WallMs now_ms) {
   std::vector<ListenerSecurity> listeners = listener_securities(options);
   if (options.admin_listener) listeners.push_back(admin_security(options));
-  std::vector<std::string> warnings;
+  StoreFindings found;
   for (const ListenerSecurity& listener : listeners) {
     if (!uses_tls(listener.protocol)) continue;
-    const auto context = load_static(options, listener, files);
+    const auto context = load_for_start(options, listener, files, now_ms);
     if (!context) {
-      warnings.push_back("the node would not start on this machine: " +
-                         escape_controls(context.error().message));
+      found.errors.push_back(escape_controls(context.error().message));
       continue;
     }
     for (const tls::Context::Identity& identity : (*context)->identities())
-      if (needs_renewal(identity, now_ms))
-        warnings.push_back(certificate_text(listener, "has", identity, now_ms));
-    check_own_principal(options, listener, **context, warnings);
+      if (needs_warning(identity, now_ms))
+        found.warnings.push_back(certificate_text(listener, "has", identity, now_ms));
+    check_own_principal(options, listener, **context, found.warnings);
   }
-  return warnings;
+  return found;
 }
 
 Result<std::unique_ptr<ListenerTls>> ListenerTls::load(io::Runtime& runtime, const NodeOptions& options,
                                                        const ListenerSecurity& listener) {
-  TRY_ASSIGN(SharedContext context, load_static(options, listener, runtime.files()));
-  if (listener.to_brokers) {
-    if (const Status usable = tls::check_handshake(context, context, runtime.clock().wall_ms()); !usable)
-      return invalid_config(
-          fmt::format("{} is the inter-broker listener, and brokers with its stores cannot "
-                      "connect to each other: {}",
-                      listener.text(), usable.error().message));
-  }
+  TRY_ASSIGN(SharedContext context,
+             load_for_start(options, listener, runtime.files(), runtime.clock().wall_ms()));
   tls::TransportOptions transport{.handshake_limit = from_ms(std::max<int64_t>(
                                       options.integer("socket.connection.setup.timeout.max.ms"), 1000)),
                                   .logs_failed_connects = true};
@@ -236,7 +262,7 @@ void ListenerTls::log_certificates(std::string_view action) const {
   const WallMs now_ms = runtime_.clock().wall_ms();
   for (const tls::Context::Identity& identity : context->identities()) {
     const std::string line = certificate_text(listener_, action, identity, now_ms);
-    if (needs_renewal(identity, now_ms))
+    if (needs_warning(identity, now_ms))
       runtime_.logger().warn("server", line);
     else
       runtime_.logger().info("server", line);

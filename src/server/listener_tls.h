@@ -14,9 +14,14 @@
 
 namespace moldau::server {
 
-// For `moldau config check`: stores that cannot be loaded, certificates that have expired or soon will, and certificates
-// with which the node is not a super user.
-std::vector<std::string> store_warnings(const NodeOptions& options, io::FileSystem& files, WallMs now_ms);
+struct StoreFindings {
+  std::vector<std::string> errors;  // the start would refuse these stores
+  // Certificates that are not valid now or expire soon, or with which the node is not a super user.
+  std::vector<std::string> warnings;
+};
+
+// For `moldau config check`.
+StoreFindings check_stores(const NodeOptions& options, io::FileSystem& files, WallMs now_ms);
 
 class ListenerTls {
  public:

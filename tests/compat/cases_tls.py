@@ -146,8 +146,31 @@ def tls_mistakes_stop_the_start(context):
         assert broker.process.wait(30) == 1
         assert expected in broker.process.output() and "canary" not in broker.process.output(), broker.process.output()
         assert not broker.data.exists()
-        if expected != "cannot connect to each other":
-            assert expected in moldau("config", "check", broker.folder / "server.properties").stdout
+        checked = moldau("config", "check", broker.folder / "server.properties")
+        assert checked.returncode == 1 and expected in checked.stdout, checked
+
+
+@case()
+def tls_certificate_outside_its_dates_is_reported_by_start_and_check(context):
+    authority = Authority(context.folder / "ca")
+    for name, server, words in (("expired", authority.issue("expired", days=-1), "expired on"),
+                                ("early", authority.issue_expiring("early", 100 * 86400, valid_in=3600), "is not valid before")):
+        expected = f"the certificate of CN={name}, which {words} 20"
+        stores = {**server.key_store(), **authority.trust_store()}
+        refused = tls_broker(context, {**stores, "inter.broker.listener.name": "SAFE"}, folder=f"refused-{name}", kind="moldau")
+        refused.formatted = False
+        refused.launch()
+        assert refused.process.wait(30) == 1
+        checked = moldau("config", "check", refused.folder / "server.properties")
+        assert checked.returncode == 1, checked
+        for output in (checked.stdout, refused.process.output()):
+            assert f"this node's key store {server.pem} has {expected}" in output, output
+
+        warned = tls_broker(context, stores, folder=f"warned-{name}", kind="moldau")
+        warned.start()
+        assert any("WARN" in line and expected in line for line in warned.process.output().splitlines()), warned.process.output()
+        checked = moldau("config", "check", warned.folder / "server.properties")
+        assert checked.returncode == 0 and f"warning: the listener SAFE has {expected}" in checked.stdout, checked
 
 
 @case()

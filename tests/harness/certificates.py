@@ -69,9 +69,10 @@ class Authority:
         made.pem.write_text(made.key.read_text() + made.certificate.read_text() + (self.certificate.read_text() if self.parent else ""))
         return made
 
-    def issue_expiring(self, name, seconds):
+    def issue_expiring(self, name, seconds, valid_in=0):
         made = self.issue(name)
         openssl(self.folder, "ca", "-config", "openssl.cnf", "-batch", "-notext", "-preserveDN", "-rand_serial", "-outdir", ".", "-in", "request",
+                "-startdate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + valid_in)),
                 "-enddate", time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + seconds)), "-out", made.certificate)
         made.pem.write_text(made.key.read_text() + made.certificate.read_text())
         return made
