@@ -193,6 +193,8 @@ In the column "valid", `a..b` is a range, `one(…)` is one of the values, `ione
 
 The column "dynamic" says whether a key can change while the node runs. A key is in effect unless its description says otherwise.
 If you set a key that has no effect to a value other than its default, the node logs that once at startup.
+DescribeConfigs and `moldau config describe` report Kafka's read-only flag. It is false for some keys that Moldau reads only at startup,
+such as `listeners` and `sasl.enabled.mechanisms`. A change of those is refused, as this table says.
 
 | key | type | default | valid | dynamic | description |
 | --- | --- | --- | --- | --- | --- |

@@ -45,6 +45,8 @@ class Validation {
     TRY(none("These security configs can be dynamically updated only per-listener using the listener prefix",
              [](std::string_view name, const Key*) { return contains(kOfListenersOnly, name); }));
     for (const auto& [name, value] : changed_)
+      if (const Key* key = find_broker_key(name)) TRY(supported(*key, value));
+    for (const auto& [name, value] : changed_)
       if (const Key* key = find_broker_key(name))
         if (Status valid = validate(*key, value); !valid) return invalid_request(valid.error().message);
     if (!change_.of_one_broker)
@@ -90,6 +92,19 @@ class Validation {
     return number_now(name);
   }
 
+  // Checked early, because neither a broker id nor a valid value would help.
+  static Status supported(const Key& key, std::string_view value) {
+    for (const auto& [name, only] : kOnlyClass)
+      if (key.name == name && !trim(value).empty() && trim(value) != only)
+        return invalid_request(fmt::format(
+            "{}={}: Moldau cannot load Java classes; the only accepted value is {}", name, value, only));
+    if (key.effect == Effect::kAtStart || is_security_key_of_start(key))
+      return invalid_request(fmt::format(
+          "{} can't be changed while the node runs; change the node's configuration file and restart it",
+          key.name));
+    return {};
+  }
+
   Status one(const Key& key, std::string_view value) const {
     if (contains(kThreads, key.name)) TRY(threads(key, value));
     if (contains(kPositive, key.name) && parse_integer(value).value_or(0) <= 0)
@@ -101,14 +116,6 @@ class Validation {
     if (key.name.ends_with(".assignment.interval.ms")) TRY(interval(key, value));
     if (key.name == "max.connections.per.ip.overrides") TRY(connection_overrides(value));
     if (key.name == "cordoned.log.dirs") TRY(directories(value));
-    for (const auto& [name, only] : kOnlyClass)
-      if (key.name == name && !trim(value).empty() && trim(value) != only)
-        return invalid_request(fmt::format(
-            "{}={}: Moldau cannot load Java classes; the only accepted value is {}", name, value, only));
-    if (key.effect == Effect::kAtStart || is_security_key_of_start(key))
-      return invalid_request(fmt::format(
-          "{} can't be changed while the node runs; change the node's configuration file and restart it",
-          key.name));
     return {};
   }
 

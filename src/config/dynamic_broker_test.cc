@@ -46,9 +46,11 @@ TEST(DynamicBrokerTest, SecurityKeysThatWouldNotApplyAreRefused) {
         "listener.name.a.oauthbearer.sasl.oauthbearer.expected.issuer",
         "listener.name.a.sasl.oauthbearer.assertion.file"}) {
     const DynamicValues values = {{key, "1"}};
-    const Status valid = validate_broker_change({values, true}, {given});
-    ASSERT_FALSE(valid) << key;
-    EXPECT_TRUE(valid.error().message.contains("configuration file and restart")) << valid.error().message;
+    for (const bool of_one_broker : {true, false}) {
+      const Status valid = validate_broker_change({values, of_one_broker}, {given});
+      ASSERT_FALSE(valid) << key;
+      EXPECT_TRUE(valid.error().message.contains("configuration file and restart")) << valid.error().message;
+    }
   }
 }
 
