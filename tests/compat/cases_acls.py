@@ -91,10 +91,13 @@ def acl_denials_are_logged_and_counted(context):
         alice.call("Metadata", 12, {"topics": None})  # filtering is no denial
         alice.call("Produce", 9, bodies.produce("orders", batch([b"v"])))
         alice.call("DescribeGroups", 5, {"groups": ["a\nb\x1b[2J" + "c" * 30000, *map(str, range(1000))]})
+        change = bodies_admin.alter(bodies_admin.BROKER, str(node.properties["node.id"]),
+                                    (bodies_admin.SET, "listener.name.users.ssl.keystore.location", "store.p12"))
+        assert alice.call("IncrementalAlterConfigs", 1, change)["responses"][0]["error_code"] == 31  # one denial, despite two passes
     node.process.wait_for_line('denied Write on Topic "orders" to "User:alice" from 127.0.0.1 in a Produce request: a DENY ACL applies', 30)
     node.process.wait_for_line('denied Describe on Group "0" to "User:alice" from 127.0.0.1 in a DescribeGroups request: no ACL allows it', 30)
     with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/metrics") as page:
-        assert re.search(r"^moldau_authorization_denials_total 1002$", page.read().decode(), re.MULTILINE)
+        assert re.search(r"^moldau_authorization_denials_total 1003$", page.read().decode(), re.MULTILINE)
     node.stop()
     lines = [line for line in node.process.output().splitlines() if " denied " in line]
     assert len(lines) < 500

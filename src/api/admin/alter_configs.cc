@@ -128,8 +128,10 @@ class Preparation {
   // The broker's values after the change, if the resource passes all other checks and its stores have to be validated.
   template <class Resource>
   std::optional<DynamicValues> values_with_stores(const Resource& resource) {
-    if (!changes_stores(call_, resource) || !check_form(resource) || !prepare_broker(resource))
-      return std::nullopt;
+    if (!changes_stores(call_, resource)) return std::nullopt;
+    // prepare() runs later and logs the denial.
+    if (!Access(services_, call_).allows_on_cluster_quietly(AclOperation::kAlterConfigs)) return std::nullopt;
+    if (!check_form(resource) || !prepare_broker(resource)) return std::nullopt;
     return Kind<Request>::broker_values(resource, image_.configs(ConfigType::kBroker, resource.resource_name))
         .value();
   }
