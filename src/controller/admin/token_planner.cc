@@ -1,7 +1,6 @@
 #include "controller/admin/token_planner.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "controller/admin/security_records.h"
 #include "metadata/security/token_principals.h"
@@ -13,11 +12,6 @@ namespace moldau {
 namespace {
 
 constexpr size_t kMaxTokenRemovalsPerPass = 1000;
-
-WallMs time_after(WallMs now, int64_t period_ms) {
-  return now > std::numeric_limits<WallMs>::max() - period_ms ? std::numeric_limits<WallMs>::max()
-                                                              : now + period_ms;
-}
 
 // A request can shorten a configured period, but not extend it.
 int64_t period_within(int64_t configured_ms, int64_t requested_ms) {
@@ -102,8 +96,8 @@ Result<Plan<protocol::CreateDelegationTokenResponse>> plan_create_token(
 
   const TokenOptions& options = view.options.tokens;
   token.max_timestamp =
-      time_after(caller.now, period_within(options.max_lifetime_ms, request.max_lifetime_ms));
-  token.expiry_timestamp = std::min(token.max_timestamp, time_after(caller.now, options.expiry_time_ms));
+      wall_after(caller.now, period_within(options.max_lifetime_ms, request.max_lifetime_ms));
+  token.expiry_timestamp = std::min(token.max_timestamp, wall_after(caller.now, options.expiry_time_ms));
   for (const auto& renewer : request.renewers)
     token.renewers.push_back(join_principal(renewer.principal_type, renewer.principal_name));
   response.token_id = plan.arena.keep(random.uuid().text());
@@ -123,7 +117,7 @@ Result<Plan<protocol::RenewDelegationTokenResponse>> plan_renew_token(
     if (token.is_expired(caller.now)) return fail(ErrorCode::kDelegationTokenExpired);
     if (!may_renew(token, caller.principal)) return fail(ErrorCode::kDelegationTokenOwnerMismatch);
     const int64_t period_ms = period_within(view.options.tokens.expiry_time_ms, request.renew_period_ms);
-    const WallMs expiry = std::min(token.max_timestamp, time_after(caller.now, period_ms));
+    const WallMs expiry = std::min(token.max_timestamp, wall_after(caller.now, period_ms));
     add_token_record(records, id, token, expiry);
     return expiry;
   };
@@ -142,7 +136,7 @@ Result<Plan<protocol::ExpireDelegationTokenResponse>> plan_expire_token(
     }
     if (token.is_expired(caller.now)) return fail(ErrorCode::kDelegationTokenExpired);
     const WallMs expiry =
-        std::min(token.max_timestamp, time_after(caller.now, request.expiry_time_period_ms));
+        std::min(token.max_timestamp, wall_after(caller.now, request.expiry_time_period_ms));
     add_token_record(records, id, token, expiry);
     return expiry;
   };

@@ -113,19 +113,22 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
   using protocol::ApiKey;
   const ControllerView view = term.view();
   const int16_t version = command.context.version;
-  TopicAccess topics = command.context.topic_access ? *command.context.topic_access : TopicAccess{};
-  topics.mutate = mutation_quota(command, term.now());
+  const auto topics = [&] {
+    TopicAccess access = command.context.topic_access ? *command.context.topic_access : TopicAccess{};
+    access.mutate = mutation_quota(command, term.now());
+    return access;
+  };
   switch (command.key()) {
     case ApiKey::kCreateTopics:
       return plan_as<protocol::CreateTopicsRequest>(command, [&](const auto& request) {
-        return plan_create_topics(view, request, topics, term.random());
+        return plan_create_topics(view, request, topics(), term.random());
       });
     case ApiKey::kDeleteTopics:
       return plan_as<protocol::DeleteTopicsRequest>(
-          command, [&](const auto& request) { return plan_delete_topics(view, request, version, topics); });
+          command, [&](const auto& request) { return plan_delete_topics(view, request, version, topics()); });
     case ApiKey::kCreatePartitions:
       return plan_as<protocol::CreatePartitionsRequest>(command, [&](const auto& request) {
-        return plan_create_partitions(view, request, topics, term.random());
+        return plan_create_partitions(view, request, topics(), term.random());
       });
     case ApiKey::kIncrementalAlterConfigs:
       return plan_as<protocol::IncrementalAlterConfigsRequest>(
