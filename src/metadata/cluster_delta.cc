@@ -60,11 +60,12 @@ ClusterDelta ClusterDelta::between(std::shared_ptr<const ClusterImage> before, c
                   [&](const ConfigResource& r) { delta.configs.insert(r); });
   each_difference(old.client_quotas(), after.client_quotas(), other_values,
                   [&](const QuotaEntity&) { delta.client_quotas = true; });
-  const auto security_changed = [&](const auto&) { delta.security = true; };
-  each_difference(old.security().acls, after.security().acls, kDifferent, security_changed);
-  each_difference(old.security().scram_credentials, after.security().scram_credentials, kDifferent,
-                  security_changed);
-  each_difference(old.security().tokens, after.security().tokens, kDifferent, security_changed);
+  const auto compare_security = [&]<class Map>(const Map& a, const Map& b) {
+    Map::for_each_difference(a, b, [&](const auto&, const auto*, const auto*) { delta.security = true; });
+  };
+  compare_security(old.security().acls, after.security().acls);
+  compare_security(old.security().scram_credentials, after.security().scram_credentials);
+  compare_security(old.security().tokens, after.security().tokens);
   delta.cluster_id = old.cluster_id() != after.cluster_id();
   delta.producer_ids = old.next_producer_id() != after.next_producer_id();
   return delta;
