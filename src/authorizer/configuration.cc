@@ -42,7 +42,7 @@ std::optional<Configuration> read_configuration(const config::Properties& given,
                                                 const std::vector<std::string>& controller_listeners) {
   if (value_of(given, kAuthorizerKey).empty()) return std::nullopt;
   Configuration out;
-  out.rules.allow_if_no_acl = in_upper_case(value_of(given, kAllowEveryoneKey)) == "TRUE";
+  out.rules.allow_if_no_acl = config::parse_boolean(value_of(given, kAllowEveryoneKey)).value_or(false);
   // Semicolons separate them, because distinguished names have commas.
   for (const auto entry : std::views::split(value_of(given, kSuperUsersKey), ';')) {
     const std::string_view user = config::trim(std::string_view(entry.begin(), entry.end()));
