@@ -69,7 +69,7 @@ class NodeOptionsReader {
     return std::move(checked.options);
   }
 
-  // Formatting storage needs no JAAS file, so only `config check` calls this. A node makes these checks when it starts.
+  // Formatting storage needs no JAAS file, so only `config check` and `migrate` call this. A node makes these checks when it starts.
   server::CheckedOptions check_with_sasl() {
     server::CheckedOptions checked = check();
     if (!checked.errors.empty()) return checked;

@@ -45,9 +45,8 @@ AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, const Nod
 AdminSide::~AdminSide() = default;
 
 Status AdminSide::listen() {
-  io::Transport& transport = security_.of_admin_port();
   if (!options_.admin_listener) return {};
-  auto bound = server_.listen(transport, *options_.admin_listener);
+  auto bound = server_.listen(security_.of_admin_port(), *options_.admin_listener);
   if (bound) {
     bound_ = *bound;
     return {};

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <climits>
 #include <utility>
 
@@ -61,11 +60,6 @@ net::AddressOverrides look_up_overrides(io::Transport& transport, std::string_vi
         {std::string(config::trim(entry.substr(0, colon))), connection_count(entry.substr(colon + 1))});
   }
   return net::resolve_overrides(hosts, [&](const std::string& host) { return transport.addresses_of(host); });
-}
-
-std::string listener_limit_key(std::string listener) {
-  for (char& c : listener) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return "listener.name." + listener + ".max.connections";
 }
 
 std::vector<std::string> listener_names(const NodeOptions& options) {
@@ -143,7 +137,8 @@ ClientSide::Settings ClientSide::settings_of(const config::BrokerValues& values)
   size_t broker_listeners = 0;
   for (size_t i = 0; i < options_.listeners.size(); ++i) {
     const std::string& name = options_.listeners[i].name;
-    if (const auto own = prefixed.find(listener_limit_key(name)); own != prefixed.end())
+    const std::string limit_key = ListenerSecurity{.name = name}.prefix() + "max.connections";
+    if (const auto own = prefixed.find(limit_key); own != prefixed.end())
       settings.limits.per_listener[name] = connection_count(own->second);
     if (is_of_controllers(i) || name == options_.inter_broker_listener_name)
       settings.limits.node_listeners.insert(name);

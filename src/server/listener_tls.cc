@@ -104,6 +104,11 @@ Result<SharedContext> load_for_start(const NodeOptions& options, const ListenerS
       listener.text(), reason));
 }
 
+Result<tls::PrincipalRules> principal_rules_of(const NodeOptions& options, const ListenerSecurity& listener) {
+  return tls::PrincipalRules::parse(
+      listener.value(options.given, "ssl.principal.mapping.rules").value_or("DEFAULT"));
+}
+
 // Assumes that the other nodes have this node's mapping rules and super users.
 void check_own_principal(const NodeOptions& options, const ListenerSecurity& listener,
                          const tls::Context& context, std::vector<std::string>& warnings) {
@@ -111,8 +116,7 @@ void check_own_principal(const NodeOptions& options, const ListenerSecurity& lis
       context.settings().client_auth == tls::ClientAuth::kNone)
     return;
   const auto acls = authorizer::read_configuration(options.given, options.controller_listener_names);
-  const auto rules = tls::PrincipalRules::parse(
-      listener.value(options.given, "ssl.principal.mapping.rules").value_or("DEFAULT"));
+  const auto rules = principal_rules_of(options, listener);
   if (!acls || !rules) return;
   for (const tls::Context::Identity& identity : context.identities()) {
     const std::optional<std::string> name = rules->apply(identity.subject);
@@ -152,8 +156,7 @@ Result<std::unique_ptr<ListenerTls>> ListenerTls::load(io::Runtime& runtime, con
                                       options.integer("socket.connection.setup.timeout.max.ms"), 1000)),
                                   .logs_failed_connects = true};
   if (listener.accepts && listener.protocol == SecurityProtocol::kSsl && !listener.name.empty()) {
-    const auto text = listener.value(options.given, "ssl.principal.mapping.rules");
-    TRY_ASSIGN(tls::PrincipalRules rules, tls::PrincipalRules::parse(text.value_or("DEFAULT")));
+    TRY_ASSIGN(tls::PrincipalRules rules, principal_rules_of(options, listener));
     transport.principal_rules = std::make_shared<const tls::PrincipalRules>(std::move(rules));
   }
   return std::make_unique<ListenerTls>(runtime, listener, std::move(context), std::move(transport));

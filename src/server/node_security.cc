@@ -35,7 +35,6 @@ Status NodeSecurity::load() {
     if (!listener.to_brokers && !listener.to_controllers) continue;
     (listener.to_brokers ? to_brokers_ : to_controllers_) = client;
   }
-  admin_ = &runtime_.transport();
   if (!options_.admin_listener) return {};
   TRY_ASSIGN(admin_, make_transport(admin_security(options_)));
   return {};

@@ -18,7 +18,7 @@ constexpr std::string_view kClientAuthKey = "ssl.client.auth";
 Status check_tls_options(NodeOptions& options, const ListenerSecurity& listener) {
   TRY_ASSIGN(const tls::Settings settings, tls_settings(listener, options.given));
   if (!listener.accepts) return {};
-  // Inline keys are hidden in DescribeConfigs, which `moldau migrate check` gets its settings from.
+  // A PEM store may be inline. Context::load reports one that is missing.
   if (settings.key_store.location.empty() && !settings.key_store.is_pem)
     return invalid_config(fmt::format("{} uses TLS and has no key store. Set ssl.keystore.location, or {}{}.",
                                       listener.text(), listener.prefix(), "ssl.keystore.location"));
