@@ -46,6 +46,7 @@ enum class PlantedBug : int {
   kAbortKeepsOffsets = 66,              // B66
   kAssignsBeforeRevocation = 71,        // B71
   kRemovedMemberCommits = 72,           // B72
+  kFetchMissesChange = 81,              // B81
 };
 
 #ifdef MOLDAU_PLANTED_BUGS
