@@ -11,6 +11,7 @@ void ClusterInvariants::look(int id, SimNode& node, const server::NodeInside& in
     quorum_.committed(images_.newest_offset() + int64_t{1});
     follow_image();
   }
+  timelines_.look(BrokerId(id), inside.partitions, now);
   if (!inside.partitions) return;
   for (size_t lane = 0; lane < inside.partitions->lanes(); ++lane)
     inside.partitions->lane(lane).for_each([&](const std::shared_ptr<Partition>& partition) {

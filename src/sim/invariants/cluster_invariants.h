@@ -10,6 +10,7 @@
 #include "sim/invariants/partition_ledger.h"
 #include "sim/invariants/quorum_ledger.h"
 #include "sim/invariants/rare_events.h"
+#include "sim/invariants/replica_timelines.h"
 #include "sim/sim_world.h"
 
 namespace moldau::sim {
@@ -31,6 +32,7 @@ class ClusterInvariants {
   const ClusterImage* image() const { return images_.newest(); }
   const QuorumLedger& quorum() const { return quorum_; }
   const std::map<TopicPartition, PartitionLedger>& partitions() const { return partitions_; }
+  ReplicaTimelines& timelines() { return timelines_; }
 
  private:
   void follow_image();
@@ -40,6 +42,7 @@ class ClusterInvariants {
   ImageLedger images_;
   QuorumLedger quorum_;
   std::map<TopicPartition, PartitionLedger> partitions_;
+  ReplicaTimelines timelines_;
   std::set<BrokerId> recovering_;            // lost power, and isn't in all its ISRs again
   std::map<BrokerId, BrokerEpoch> lost_in_;  // the broker epoch that the metadata had when it lost power
 };

@@ -5,6 +5,7 @@
 //   I7 last stable offset             I8 log offsets and epochs       I9 one metadata image an offset
 //   I10 votes are durable             I11 producer state              I12 one owner of a group's partition
 //   I17 answered or failed            history (check_history)         liveness                        isolation
+//   missed record, stale fetch (fetch_checker.h)
 #pragma once
 #include <string>
 #include <string_view>

@@ -46,6 +46,11 @@ void ClusterClient::lose() {
   after(moment(200), &ClusterClient::begin);
 }
 
+void ClusterClient::reconnect() {
+  std::exchange(connection_, nullptr)->close();
+  open(at_, &ClusterClient::ready);
+}
+
 void ClusterClient::after(Duration how_long, void (ClusterClient::*next)()) {
   timer_ = world_.lane.after(how_long, [weak = weak_from_this(), attempt = attempt_, next] {
     if (const auto self = weak.lock(); self && attempt == self->attempt_) ((*self).*next)();

@@ -32,6 +32,7 @@ class ClusterClient : public std::enable_shared_from_this<ClusterClient> {
   // Whose leader is wanted; null: any broker will do.
   virtual const PartitionTarget* leader_of() const { return nullptr; }
   void lose();
+  void reconnect();  // to the same broker, while no request is in flight
   void after(Duration how_long, void (ClusterClient::*next)());
   Duration moment(int64_t most_ms) {
     return std::chrono::milliseconds(1 + world_.prng.below(static_cast<uint64_t>(most_ms)));

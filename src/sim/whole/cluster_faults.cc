@@ -153,6 +153,7 @@ void ClusterFaults::pause(Node& node) {
   c_.rare().met("fault: pause");
   const Duration how_long = ms(dice_.below(4000));
   c_.ill(node, how_long + 50ms);
+  c_.stands_still(node, how_long);
   c_.world().pause(*node.machine, how_long);
 }
 

@@ -10,6 +10,7 @@
 #include "sim/groups/group_workload.h"
 #include "sim/history/history_checker.h"
 #include "sim/transactions/transaction_workload.h"
+#include "sim/whole/checked_fetcher.h"
 #include "sim/whole/cluster_admin.h"
 #include "sim/whole/cluster_consumer.h"
 #include "sim/whole/cluster_faults.h"
@@ -53,6 +54,7 @@ class ClusterRun {
     if (admin_) admin_->end();
     for (const auto& producer : producers_) producer->end();
     for (const auto& consumer : consumers_) consumer->end();
+    for (const auto& fetcher : fetchers_) fetcher->end();
     for (const auto& member : members_) member->end();
     transactions_.reset();
     groups_.reset();
@@ -69,6 +71,7 @@ class ClusterRun {
   bool begin();
   void add_producers(const PartitionTarget& target, int32_t& client);
   void start_clients();
+  void start_fetchers();
   void start_transactions();
   void finish_transactions();
   void start_groups();
@@ -89,6 +92,7 @@ class ClusterRun {
   std::shared_ptr<ClusterAdmin> admin_;
   std::vector<std::shared_ptr<ClusterProducer>> producers_;
   std::vector<std::shared_ptr<ClusterConsumer>> consumers_;
+  std::vector<std::shared_ptr<CheckedFetcher>> fetchers_;
   GroupHistory group_;
   std::vector<std::shared_ptr<GroupMember>> members_;
   std::optional<TransactionWorkload> transactions_;
@@ -163,6 +167,14 @@ void ClusterRun::start_clients() {
         if (consumer->options().target.number == partition) least = std::min(least, consumer->position());
       return least;
     });
+  });
+}
+
+void ClusterRun::start_fetchers() {
+  for (const bool uses_session : {true, false})
+    fetchers_.push_back(std::make_shared<CheckedFetcher>(clients_, cluster_, uses_session));
+  cluster_.client().post([this] {
+    for (const auto& fetcher : fetchers_) fetcher->start();
   });
 }
 
@@ -405,6 +417,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (script) {
       script(cluster_, producers_);
     } else {
+      start_fetchers();
       if (plan().disk_stalls) stall_disks();
       if (cluster_.report().clean()) be_unsafe();
       if (cluster_.report().clean()) live();

@@ -92,6 +92,15 @@ constexpr const char* kMustBeMet[] = {
     "produce: throttled",
     "fetch: FENCED_LEADER_EPOCH",
     "fetch: throttled",
+    "checked fetch: a long wait",
+    "checked fetch: a partition was left over",
+    "checked fetch: full",
+    "checked fetch: incremental",
+    "checked fetch: throttled",
+    "checked fetch: FENCED_LEADER_EPOCH",
+    "checked fetch: NOT_LEADER_OR_FOLLOWER",
+    "checked fetch: OFFSET_OUT_OF_RANGE",
+    "checked fetch: UNKNOWN_TOPIC_OR_PARTITION",
 };
 
 TEST(ClusterRunTest, equal_seeds_give_equal_traces) {

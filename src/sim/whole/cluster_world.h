@@ -23,6 +23,7 @@ class ClusterWorld {
     bool may_give_up = false;      // its disk has failed, or is full
     Instant ill_until{};           // never well before
     bool ill = false;              // until well() is told
+    Instant stands_still_until{};  // some of its lanes may: it is paused, or its disk stalls
     bool running() const { return machine->running(); }
     NodeProcess& process() const { return machine->process<NodeProcess>(); }
   };
@@ -47,6 +48,9 @@ class ClusterWorld {
   // Something is wrong with the node, or the way to it, until then.
   void ill(Node& node, Duration how_long) {
     node.ill_until = std::max(node.ill_until, world_.now() + how_long);
+  }
+  void stands_still(Node& node, Duration how_long) {
+    node.stands_still_until = std::max(node.stands_still_until, world_.now() + how_long);
   }
   bool was_well(const io::Endpoint& at, Duration how_long);
   // Nothing is wrong with any node, or the way to it.

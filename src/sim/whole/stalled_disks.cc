@@ -28,6 +28,7 @@ void check_brokers_and_leader(ClusterWorld& cluster, LeaderEpoch epoch) {
 
 void stall_data_disk(ClusterWorld& cluster, ClusterWorld::Node& node, Duration how_long, bool pools_only) {
   cluster.ill(node, how_long + 2s);
+  cluster.stands_still(node, how_long);
   node.machine->runtime().stall_disk({"/data", cluster.world().now() + how_long, pools_only});
 }
 
