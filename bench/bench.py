@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Moldau side by side with Apache Kafka 4.4.0 and with the floor: the table of docs/reference/performance.md.
 
-  ./dev bench                     every figure, median of 5, alternating
-  ./dev bench produce             one figure
+  ./dev bench                     the default set, median of 3: about 15 minutes on 2 cores
+  ./dev bench --all               every figure, median of 5: hours
+  ./dev bench produce             one figure or group, median of 5
   ./dev bench --runs 1 --secs 3   a quick look
   ./dev bench --kafka none        without Apache Kafka
 How each figure is measured: docs/reference/performance.md.
@@ -18,28 +19,39 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import time
 
 import figures
 import figures_acls
+import figures_app
 import figures_cluster
 import figures_coordinators
+import figures_idle
+import figures_leader_kill
 import figures_node
 import figures_quorum
 import figures_quota
 import figures_tls
 from subjects import ROOT
 
-FIGURES = [*figures.FIGURES, *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
+FIGURES = [*figures.FIGURES, *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES,
+           *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES]
+NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
+DEFAULT_SET = ["first", "produce", "small", "fetch", "open-cpu", "app", "app-java", "cluster-app", "cluster-app-java", "beside-idle",
+               "leader-kill", "leader-kill-controller"]
+# The default set measures these groups without Apache Kafka: its session timeouts and restarts would add five minutes.
+DEFAULT_WITHOUT_KAFKA = {"leader-kill", "leader-kill-controller"}
 
 
 def parse():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    p.add_argument("names", nargs="*", help=f"figures: {', '.join(f.name for f in FIGURES)}")
+    p.add_argument("names", nargs="*", help=f"figures: {', '.join(NAMES)}. The default set: {', '.join(DEFAULT_SET)}")
+    p.add_argument("--all", action="store_true", help="every figure")
     p.add_argument("--only", action="append", default=[], metavar="NAME", help="the same as NAME")
-    p.add_argument("--runs", type=int, default=5, help="runs of each; the median counts (5)")
-    p.add_argument("--secs", type=float, default=10, help="seconds of one run (10)")
-    p.add_argument("--warmup", type=float, default=30, help="seconds of load before Apache Kafka is measured (30)")
+    p.add_argument("--runs", type=int, help="runs of each; the median counts (5; in the default set 3)")
+    p.add_argument("--secs", type=float, help="seconds of one run (10; in the default set 5)")
+    p.add_argument("--warmup", type=float, help="seconds of load before Apache Kafka is measured (30; in the default set 20)")
     p.add_argument("--kafka", choices=["4.4.0", "none"], default="4.4.0")
     p.add_argument("--moldau", choices=["build", "none"], default="build", help="none: only the others, to look at the machine")
     p.add_argument("--json", metavar="FILE", help="append the result as one line of JSON")
@@ -47,20 +59,35 @@ def parse():
     p.add_argument("--folder", help="where data lies while it runs (a temporary folder)")
     options = p.parse_args()
     options.names += options.only
-    unknown = set(options.names) - {f.name for f in FIGURES}
+    unknown = set(options.names) - set(NAMES)
     if unknown:
-        p.error(f"no figure {sorted(unknown)}; there are {', '.join(f.name for f in FIGURES)}")
+        p.error(f"no figure {sorted(unknown)}; there are {', '.join(NAMES)}")
+    if options.all and options.names:
+        p.error("give either names or --all")
+    options.default_set = not options.names and not options.all
+    options.names = options.names or (NAMES if options.all else DEFAULT_SET)
+    for key, usual, in_default_set in (("runs", 5, 3), ("secs", 10, 5), ("warmup", 30, 20)):
+        if getattr(options, key) is None:
+            setattr(options, key, in_default_set if options.default_set else usual)
+    if options.runs < 1 or options.secs <= 0 or options.warmup < 0:
+        p.error("--runs and --secs must be positive, and --warmup must not be negative")
     return options
 
 
-def measure(options, folder):
+def elapsed(started):
+    minutes, seconds = divmod(round(time.monotonic() - started), 60)
+    return f"{minutes}:{seconds:02}"
+
+
+def measure(options, folder, started):
     subjects = [n for n, on in (("moldau", options.moldau != "none"), ("kafka", options.kafka != "none"), ("floor", True)) if on]
     out = []
-    for figure in FIGURES:
-        if options.names and not {figure.name, figure.group} & set(options.names):
-            continue
-        print(f"measuring {figure.name} ...", file=sys.stderr, flush=True)
-        runs = figure.measure(figures.Setting(options, folder / figure.name, subjects))
+    selected = [figure for figure in FIGURES if {figure.name, figure.group} & set(options.names)]
+    for figure in selected:
+        print(f"{elapsed(started)} measuring {figure.name} ...", file=sys.stderr, flush=True)
+        without_kafka = options.default_set and figure.group in DEFAULT_WITHOUT_KAFKA
+        measured = [name for name in subjects if name != "kafka" or not without_kafka]
+        runs = figure.measure(figures.Setting(options, folder / figure.name, measured, selected))
         shutil.rmtree(folder / figure.name, ignore_errors=True)
         out.append((figure, runs))
     return out
@@ -71,13 +98,15 @@ def summary(figure, runs):
     medians = {name: statistics.median(values) for name, values in runs.items() if values}
     row = {"figure": figure.name, "unit": figure.unit, "median": medians,
            "spread": {name: [min(values), max(values)] for name, values in runs.items() if values}}
-    if figure.share_of_kafka and {"moldau", "kafka"} <= medians.keys() and medians["kafka"]:
+    if (figure.share_of_kafka or figure.above_kafka) and {"moldau", "kafka"} <= medians.keys() and medians["kafka"]:
         row["ratio"] = medians["moldau"] / medians["kafka"]
-        row["met"] = row["ratio"] <= figure.share_of_kafka
+        row["met"] = row["ratio"] > 1 if figure.above_kafka else row["ratio"] <= figure.share_of_kafka
     if figure.at_most and "moldau" in medians:
         row["met"] = row.get("met", True) and medians["moldau"] <= figure.at_most
     if {"moldau", "floor"} <= medians.keys() and medians["floor"]:
         row["floor_ratio"] = medians["moldau"] / medians["floor"]
+        if figure.floors:
+            row["met"] = row.get("met", True) and row["floor_ratio"] <= figure.floors
     return row
 
 
@@ -96,6 +125,7 @@ def table(rows, by_name):
             spread = f" ({shown(low_high[0])}–{shown(low_high[1])})" if low_high and low_high[0] != low_high[1] else ""
             cells.append(shown(row["median"].get(subject)) + spread)
         target = ", ".join(filter(None, [figure.share_of_kafka and f"≤ {figure.share_of_kafka:.2f}",
+                                         figure.above_kafka and "> 1", figure.floors and f"≤ {figure.floors:g} floors",
                                          figure.at_most and f"≤ {figure.at_most:g} {figure.unit}"]))
         cells += [shown(row.get("ratio")), target, shown(row.get("floor_ratio")), {True: "yes", False: "no"}.get(row.get("met"), "")]
         lines.append("| " + " | ".join(cells) + " |")
@@ -112,9 +142,9 @@ def main():
     folder = pathlib.Path(options.folder or tempfile.mkdtemp(prefix="moldau-bench-"))
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    load = os.getloadavg()[0]
+    load, started = os.getloadavg()[0], time.monotonic()
     try:
-        measured = measure(options, folder)
+        measured = measure(options, folder, started)
     finally:
         if not options.folder:
             shutil.rmtree(folder, ignore_errors=True)
@@ -122,6 +152,7 @@ def main():
     other = figures.other_load()
     print(table(rows, {f.name: f for f in FIGURES}))
     print(f"\n{machine()}; median of {options.runs}, (lowest–highest); the load was {load:.1f} at the start.")
+    print(f"Elapsed: {elapsed(started)} (minutes:seconds).")
     if other is not None:
         print(f"Other processes took {other:.2f} cores during the runs under load.")
     for note in figures.notes:
@@ -131,7 +162,8 @@ def main():
     if options.json:
         commit = subprocess.run(["git", "-C", str(ROOT), "rev-parse", "HEAD"], capture_output=True, text=True).stdout.strip()
         line = {"commit": commit, "date": datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds"), "machine": machine(),
-                "runs": options.runs, "secs": options.secs, "other_cores": other and round(other, 3), "load": load, "figures": rows}
+                "runs": options.runs, "secs": options.secs, "other_cores": other and round(other, 3), "load": load, "figures": rows,
+                "elapsed_secs": round(time.monotonic() - started)}
         with open(options.json, "a") as file:
             file.write(json.dumps(line) + "\n")
     return 0

@@ -26,6 +26,11 @@ class Setting:
     options: object
     folder: pathlib.Path
     subjects: list
+    selected: list  # all figures of this invocation
+
+    def wants(self, name: str) -> bool:
+        """Whether a figure of this name or group is selected."""
+        return any(name in (figure.name, figure.group) for figure in self.selected)
 
     def brokers(self):
         return [s for s in self.subjects if s != "floor"]
@@ -40,6 +45,8 @@ class Figure:
     at_most: float | None = None         # of Moldau's own value
     share_of_kafka: float | None = None  # Moldau's value by Kafka's
     group: str | None = None             # a name that selects several figures
+    floors: float | None = None          # the most for Moldau's value by the floor's
+    above_kafka: bool = False            # more is better, and Moldau's value must exceed Kafka's
 
 
 @dataclasses.dataclass
@@ -65,7 +72,7 @@ def _measured(subject, load, secs):
     topic = subject.fresh_topic(load.topic)
     if load.preload:
         loadgen(subject.port, topic, load.preload, secs / 2)
-    return with_cpu(subject.process.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs))
+    return with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs))
 
 
 def with_cpu(cpu_seconds, work):
@@ -126,12 +133,31 @@ SMALL = ["--mode", "produce", "--conns", 8, "--depth", 16, "--batch-records", 1,
 OPEN = ["--mode", "produce", "--conns", 4, "--depth", 1000, "--batch-records", 1, "--record-bytes", 1024, "--acks", -1, "--rate", 2000]
 FETCH = ["--mode", "fetch", "--conns", 4, "--max-bytes", 1 << 20]
 
+_fetch_runs = {}
+
+
+def _fetch(setting):
+    """One measurement for two figures."""
+    if not _fetch_runs:
+        _fetch_runs.update(_alternating(setting, Load(FETCH, gigabytes, preload=LARGE), lambda result, cpu: (
+            cpu / gigabytes(result), result["mb_per_s"])))
+    return _fetch_runs
+
+
+def _fetch_cpu(setting):
+    return {name: [r[0] for r in runs] for name, runs in _fetch(setting).items()}
+
+
+def _fetch_rate(setting):
+    return {name: [r[1] for r in runs] for name, runs in _fetch(setting).items()}
+
+
 _open_loop_runs = {}
 
 
 def _open_loop(setting):
-    """One measurement for two figures: 150,000 samples take 75 s."""
-    load = Load(OPEN, millions, least_secs=75.5)
+    """One measurement for two figures: the p99.9 needs 150,000 samples, which take 75 s."""
+    load = Load(OPEN, millions, least_secs=75.5 if setting.wants("open") else 0)
     if not _open_loop_runs:
         _open_loop_runs.update(_alternating(setting, load, lambda result, cpu: (
             result["p999_ms"], cpu / millions(result), result["samples"])))
@@ -215,9 +241,10 @@ FIGURES = [
     Figure("memory", "resident memory, idle", "MB", _idle_memory, at_most=20),
     Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)), share_of_kafka=1 / 4),
     Figure("small", "produce, 8 × 16 in flight, one record of 100 bytes: CPU", "s/million", _cpu_per(Load(SMALL, millions)),
-           share_of_kafka=1 / 12),
-    Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _cpu_per(Load(FETCH, gigabytes, preload=LARGE)), share_of_kafka=0.65),
+           share_of_kafka=1 / 12, floors=2),
+    Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _fetch_cpu, share_of_kafka=0.65, floors=1.3),
+    Figure("fetch-rate", "the same: throughput", "MB/s", _fetch_rate, above_kafka=True, group="fetch"),
     Figure("open", "open loop, 2,000 requests/s of 1 KiB, acks=-1: p99.9", "ms", _open_p999, share_of_kafka=0.6),
-    Figure("open-cpu", "the same: CPU", "s/million", _open_cpu, share_of_kafka=1 / 3),
+    Figure("open-cpu", "open loop, 2,000 requests/s of 1 KiB, acks=-1: CPU", "s/million", _open_cpu, share_of_kafka=1 / 3, floors=1.3),
     *(_recompression(codec) for codec in ("gzip", "snappy", "lz4", "zstd")),
 ]

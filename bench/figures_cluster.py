@@ -12,7 +12,7 @@ from harness.broker import KafkaBroker, MoldauBroker
 from harness.client import Closed, call
 from harness.cluster import Cluster
 from harness.waiting import wait_until
-from subjects import PROPERTIES
+from subjects import PROPERTIES, cpu_seconds
 
 NODES = 3
 PARTITIONS = 6
@@ -95,8 +95,12 @@ class ClusterSubject:
     def port(self):
         return self.brokers[0].port
 
+    @property
+    def bootstrap(self):
+        return self.cluster.bootstrap
+
     def cpu_seconds(self):
-        return sum(b.process.cpu_seconds() for b in self.brokers if b.alive)
+        return sum(cpu_seconds(b.process) for b in self.brokers if b.alive)
 
     def resident_bytes(self):
         return [b.process.resident_bytes() for b in self.brokers]
@@ -107,14 +111,21 @@ class ClusterSubject:
             self.drop(f"bench-{self._topics}")
         self._topics += 1
         name = f"bench-{self._topics}"
-        replicas = sorted(range(1, NODES + 1), key=lambda n: n != leader)
+        self.create(name, partitions, leader, configs)
+        return name
+
+    def create(self, name, partitions, leader=None, configs=None):
+        """A topic with a replica on each node. Without `leader`, the nodes lead its partitions in turn."""
+        nodes = list(range(1, NODES + 1))
+
+        def replicas(index):
+            return sorted(nodes, key=lambda n: n != leader) if leader else nodes[index % NODES:] + nodes[:index % NODES]
         answer = call(self.port, "CreateTopics", 7, {"timeout_ms": 120000, "validate_only": False, "topics": [
             {"name": name, "num_partitions": -1, "replication_factor": -1,
              "configs": [{"name": key, "value": value} for key, value in (configs or {}).items()],
-             "assignments": [{"partition_index": i, "broker_ids": replicas} for i in range(partitions)]}]})
+             "assignments": [{"partition_index": i, "broker_ids": replicas(i)} for i in range(partitions)]}]})
         assert answer["topics"][0]["error_code"] == 0, answer
         self.until_served(name, partitions)
-        return name
 
     def drop(self, name):
         call(self.port, "DeleteTopics", 6, {"timeout_ms": 60000, "topics": [{"name": name}]})

@@ -1,4 +1,5 @@
 """What is measured: Moldau, Apache Kafka and the floor, each with a process, a port and topics."""
+import ctypes
 import pathlib
 import socket
 import sys
@@ -17,6 +18,14 @@ PROGRAMS = ROOT / "build" / "release" / "bench"
 PARTITIONS = 4
 # Deleted topics' files go at once: the next run must not write beside their removal.
 PROPERTIES = {"log.segment.delete.delay.ms": "100"}
+
+
+def cpu_seconds(process):
+    """User and system time of all its threads, from its CPU clock. /proc counts in steps of 10 ms, too coarse for a short, light load."""
+    clock = ctypes.c_int()
+    if ctypes.CDLL(None).clock_getcpuclockid(process.pid, ctypes.byref(clock)) != 0:
+        raise ProcessLookupError(f"{process.command[0]} has ended:\n{process.output()[-2000:]}")
+    return time.clock_gettime(clock.value)
 
 
 class BrokerSubject:
@@ -38,6 +47,17 @@ class BrokerSubject:
     @property
     def port(self):
         return self.broker.port
+
+    @property
+    def bootstrap(self):
+        return self.broker.bootstrap
+
+    def cpu_seconds(self):
+        return cpu_seconds(self.process)
+
+    def resident_bytes(self):
+        """Of each node, as for a cluster."""
+        return [self.process.resident_bytes()]
 
     def fresh_topic(self, configs=None):
         """A new topic in the place of the last one."""
@@ -91,6 +111,9 @@ class FloorSubject:
         if self.process and self.process.alive:
             self.process.kill9()
         (self.folder / "file").unlink(missing_ok=True)
+
+    def cpu_seconds(self):
+        return cpu_seconds(self.process)
 
     def fresh_topic(self, configs=None):
         return "any"

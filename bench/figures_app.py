@@ -1,0 +1,94 @@
+"""An application's load: 100 partitions, 5,000 keyed records a second and two consumers at the tail, with real client libraries.
+
+Only one system runs at a time, because idle JVMs would raise the other's latency. Its runs are consecutive windows of one load."""
+import dataclasses
+import functools
+import statistics
+import time
+from collections.abc import Iterator
+from typing import Any
+
+from app_client import CLIENTS, Application, Client, Sample
+from figures import Figure, Setting, notes, with_cpu
+from figures_cluster import NODES, ClusterSubject
+from subjects import new_subject
+
+TOPIC = "app"
+PARTITIONS = 100
+RATE = 5000
+CONSUMERS = 2
+
+
+@dataclasses.dataclass
+class Window:
+    start: float
+    end: float
+    cpu_seconds: float
+    resident_mb: float  # of the largest node
+
+    def values(self, samples: list[Sample]) -> dict[str, float]:
+        waits = [sample.wait_ms for sample in samples if self.start <= sample.sent < self.end]
+        records = len(waits) / CONSUMERS
+        return {"cpu": self.cpu_seconds / records * 1e6, "p99": statistics.quantiles(waits, n=100)[-1], "memory": self.resident_mb,
+                "rate": records / (self.end - self.start)}
+
+
+results: dict[tuple[int, Client], dict[str, list[dict[str, float]]]] = {}  # by number of nodes and client, then by broker
+
+
+def figure_name(nodes: int, client: Client) -> str:
+    return f"{'app' if nodes == 1 else 'cluster-app'}{client.suffix}"
+
+
+def watch(subject: Any, secs: float) -> Window:
+    start, cpu = time.time(), subject.cpu_seconds()
+    time.sleep(secs)
+    return Window(start, time.time(), subject.cpu_seconds() - cpu, max(subject.resident_bytes()) / 1e6)
+
+
+def run_load(setting: Setting, subject: Any, nodes: int, client: Client) -> list[dict[str, float]]:
+    options = vars(setting.options)
+    # Three JVMs share the cores while they compile, so they get twice the time.
+    warmup = options["warmup"] * min(nodes, 2) if subject.name == "kafka" else 0
+    with Application(client, subject.bootstrap, TOPIC, RATE, CONSUMERS) as application:
+        time.sleep(max(warmup, client.warmup_s))
+        windows = [watch(subject, options["secs"]) for _ in range(options["runs"])]
+        samples = application.finish()
+    runs = [window.values(samples) for window in windows]
+    if (slowest := min(run["rate"] for run in runs)) < 0.95 * RATE:
+        notes.append(f"{figure_name(nodes, client)}, {subject.name}: the producer sent only {slowest:,.0f} records a second in one run.")
+    return runs
+
+
+def measure_clients(setting: Setting, nodes: int) -> None:
+    """Starts each system once for all selected clients."""
+    clients = [client for client in CLIENTS if setting.wants(figure_name(nodes, client))]
+    results.update({(nodes, client): {} for client in clients})
+    for name in setting.brokers():
+        subject = new_subject(name, setting.folder / name) if nodes == 1 else ClusterSubject(name, setting.folder / name)
+        try:
+            subject.start()
+            subject.create(TOPIC, PARTITIONS)
+            for client in clients:
+                results[nodes, client][name], _ = with_cpu(subject.cpu_seconds, functools.partial(run_load, setting, subject, nodes, client))
+        finally:
+            subject.stop()
+
+
+def measure(nodes: int, client: Client, key: str, setting: Setting) -> dict[str, list[float]]:
+    if (nodes, client) not in results:
+        measure_clients(setting, nodes)
+    return {name: [run[key] for run in runs] for name, runs in results[nodes, client].items()}
+
+
+def figures_of(nodes: int, client: Client) -> Iterator[Figure]:
+    name = figure_name(nodes, client)
+    where = "one node" if nodes == 1 else "three nodes, RF 3"
+    yield Figure(name, f"{where}: 100 partitions, 5,000 keyed records/s, two consumers, {client.title}: CPU", "µs/record",
+                 functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.25 if nodes == 1 else 0.4)
+    yield Figure(f"{name}-p99", "the same: produce to consume, p99", "ms", functools.partial(measure, nodes, client, "p99"), group=name)
+    yield Figure(f"{name}-memory", "the same: resident memory of the largest node", "MB", functools.partial(measure, nodes, client, "memory"),
+                 at_most=60, group=name)
+
+
+FIGURES = [figure for nodes in (1, NODES) for client in CLIENTS for figure in figures_of(nodes, client)]
