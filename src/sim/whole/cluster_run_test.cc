@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "base/testdata/environment.h"
-#include "sim/whole/seed_jobs.h"
+#include "sim/seed_jobs.h"
 
 namespace moldau::sim {
 namespace {

@@ -15,9 +15,9 @@
 #include "base/time.h"
 #include "sim/cluster/single_node_run.h"
 #include "sim/search/quorum_search.h"
+#include "sim/seed_jobs.h"
 #include "sim/whole/cluster_run.h"
 #include "sim/whole/scenarios.h"
-#include "sim/whole/seed_jobs.h"
 #include "sim/whole/start_run.h"
 
 namespace {

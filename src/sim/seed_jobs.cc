@@ -1,4 +1,4 @@
-#include "sim/whole/seed_jobs.h"
+#include "sim/seed_jobs.h"
 
 #include <sys/wait.h>
 #include <unistd.h>
