@@ -31,6 +31,7 @@ void Log::attach(FileCache& cache) {
 }
 
 void Log::detach() {
+  tail_.leave();
   for (auto& segment : segments_) {
     if (std::max(segment->watched_from(), segment->unsynced_from) >= segment->size) {
       segment->files.reset();

@@ -45,6 +45,7 @@
 #include "log/state/leader_epochs.h"
 #include "log/state/producer_state.h"
 #include "log/state/recent_batches.h"
+#include "log/tail_cache.h"
 
 namespace moldau {
 
@@ -126,6 +127,9 @@ struct ReadRequest {
   bool min_one_message = false;  // return one whole batch even if it is larger than max_bytes
   Offset upper_bound;  // exclusive: high watermark, last stable offset or log end; at most log end counts
   bool aborted_transactions = false;  // list those that overlap the range (READ_COMMITTED)
+  // The lane's cache, which must outlive the attachment. A read at the tail makes the log copy its next small appends there.
+  TailCache* tail_cache = nullptr;
+  int64_t max_copied = 0;  // a range of at most this length may be returned as LogRead::copy
 };
 
 inline constexpr int64_t kUnknownPosition = -1;
@@ -134,8 +138,9 @@ struct LogRead {
   // Bytes from the batch that contains `offset` (or the next one, where offsets have gaps) on; may end inside a batch, as
   // in Kafka. length == 0: nothing below the upper bound.
   io::FileRange range;
-  Offset segment_base{0};               // with `position`: where `offset` is, Kafka's LogOffsetMetadata
-  int64_t position = 0;                 // kUnknownPosition only if the range is empty
+  Buffer copy;             // the bytes of `range` if they came from the tail cache; then it has no file
+  Offset segment_base{0};  // with `position`: where `offset` is, Kafka's LogOffsetMetadata
+  int64_t position = 0;    // kUnknownPosition only if the range is empty
   int64_t first_batch_bytes = 0;        // of the first batch, all of it
   bool first_entry_incomplete = false;  // the first batch is larger than what was allowed
   std::vector<AbortedTransaction> aborted;
@@ -383,6 +388,7 @@ class Log {
   std::vector<std::unique_ptr<Segment>>
       segments_;          // by base offset, at least one; the last is the active one
   RecentBatches recent_;  // of the active segment
+  CachedTail tail_;       // of the active segment; empty while the log is detached
   Offset log_start_{0};
   Offset log_end_{0};
   Offset recovery_point_{0};

@@ -177,6 +177,7 @@ void Log::note_appended(Appending& a, const AppendOptions& how) {
   const WallMs now_ms = how.now_ms;
   Segment& segment = active();
   GrowingIndexes& growing = *segment.growing;
+  tail_.on_append(segment.size, a.bytes);
   for (size_t at = 0; at < a.bytes.size();) {
     const auto frame = parse_batch_frame(a.bytes.subspan(at));
     ASSERT(frame, "an append consists of batches");
@@ -266,6 +267,7 @@ void Log::add_active_segment(Offset base, std::shared_ptr<io::File> file, WallMs
   fresh->jitter_ms = draw_jitter();
   segments_.push_back(std::move(fresh));
   recent_.clear();
+  tail_.forget();
 }
 
 // ---- opening files in the pool

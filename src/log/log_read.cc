@@ -157,6 +157,7 @@ Result<LogRead> Log::read(const ReadRequest& request, const std::shared_ptr<Cold
   LogRead out;
   if (request.offset == log_end_) {  // as most that wait: touches no segment but the last
     out.segment_base = active().base, out.position = active().size;
+    if (request.tail_cache) tail_.on_read(*request.tail_cache);
     return out;
   }
   size_t index = segment_floor(request.offset);
@@ -196,17 +197,24 @@ Result<bool> Log::read_segment(size_t index, const ReadRequest& request, Offset 
   out.position = batch.position;
   const int64_t allowed = std::max(request.max_bytes, request.min_one_message ? batch.size : 0);
   const int64_t length = std::min(limit - batch.position, allowed);
+  const bool at_tail = request.tail_cache && index + 1 == segments_.size() &&
+                       segment.size - batch.position <= TailCache::kMaxRange;
+  if (at_tail) tail_.on_read(*request.tail_cache);
   if (length <= 0) return true;
-  if (!segment.files || !segment.files->log.open_file()) {
+  if (at_tail && length <= request.max_copied) out.copy = tail_.read(batch.position, length);
+  if (out.copy.empty() && (!segment.files || !segment.files->log.open_file())) {
     (void)search<std::monostate>(
         index, answered, {ColdQuestion::Kind::kOpen, segment.base}, out.cold,
         [](SegmentSearch&) -> Search<std::monostate> { return std::unexpected(Miss{}); });
     if (out.cold) return true;
     if (!segment.files) segment.files = std::make_unique<SegmentFiles>();
   }
-  const auto file = open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kReadWrite);
-  if (!file) return read_error(name(), Miss{file.error()});
-  out.range = {*file, batch.position, length};
+  out.range = {nullptr, batch.position, length};
+  if (out.copy.empty()) {
+    auto file = open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kReadWrite);
+    if (!file) return read_error(name(), Miss{file.error()});
+    out.range.file = std::move(*file);
+  }
   out.first_batch_bytes = batch.size;
   out.first_entry_incomplete = allowed < batch.size;
   if (request.aborted_transactions) TRY(collect_aborted(index, request, answered, out));

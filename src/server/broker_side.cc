@@ -97,9 +97,9 @@ void BrokerSide::build_partitions() {
   for (size_t i = 0; i < directories_->roots(); ++i) directories_->set_id(i, directory_id(i));
   std::vector<std::unique_ptr<PartitionLane>> lanes;
   for (io::Lane* lane : runtime_.lanes()) {
-    lanes.push_back(std::make_unique<PartitionLane>(*lane, runtime_.pool(), runtime_.logger(),
-                                                    options_.node_id,
-                                                    parts_.open_files / runtime_.lanes().size()));
+    lanes.push_back(std::make_unique<PartitionLane>(
+        *lane, runtime_.pool(), runtime_.logger(), options_.node_id,
+        parts_.open_files / runtime_.lanes().size(), TailCache::kNodeBytes / runtime_.lanes().size()));
   }
   partitions_ = std::make_unique<Partitions>(std::move(lanes));
   replication_ = std::make_unique<ReplicationSide>(

@@ -32,7 +32,8 @@ LaneFetch::LaneFetch(PartitionLane& lane, std::shared_ptr<const ports::FetchRequ
       parts_(std::move(parts)),
       first_(first),
       done_(std::move(done)),
-      left_(request_->max_bytes) {
+      left_(request_->max_bytes),
+      left_to_inline_(std::min(kMaxInlined, static_cast<int64_t>(lane.host()->tail_cache.capacity() / 4))) {
   outcomes_.reserve(parts_.size());
 }
 
@@ -54,9 +55,12 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
   }
   const bool copies = request_->files && !request_->files->has_room();
   const int64_t left = copies ? std::min(left_, left_to_copy_) : left_;
-  auto read = partition->read(
-      *request_, part, {.max_bytes = std::max<int64_t>(left, 0), .min_one_message = !found_, .first = first_},
-      answered);
+  auto read = partition->read(*request_, part,
+                              {.max_bytes = std::max<int64_t>(left, 0),
+                               .min_one_message = !found_,
+                               .first = first_,
+                               .max_copied = left_to_inline_},
+                              answered);
   if (read.cold) {
     partition->pool().run(
         lane_.lane(), [cold = read.cold] { cold->run(); },
@@ -69,9 +73,17 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
   left_ -= read.outcome.records.length;
   io::FileRange& records = outcomes_.emplace_back(std::move(read.outcome)).records;
   if (records.length == 0) records.file = nullptr;
-  if (!records.file || !request_->files) return true;
-  if (copies) return copy_last();
-  records.file = request_->files->count(std::move(records.file));
+  if (!records.file) {
+    left_to_inline_ -= records.length;
+  } else if (copies) {
+    return copy_last();
+  } else if (records.length <= std::min(left_to_inline_, kMaxReadInline) &&
+             records.file->cached(records.position, records.length)) {
+    left_to_inline_ -= records.length;
+    copy_records(outcomes_.back());
+  } else if (request_->files) {
+    records.file = request_->files->count(std::move(records.file));
+  }
   return true;
 }
 

@@ -134,6 +134,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     int64_t max_bytes;
     bool min_one_message;
     bool first;  // of the fetch: what a follower asks for tells how far it is; what it waited for doesn't
+    int64_t max_copied = 0;  // records up to this length may come from the tail cache, as FetchOutcome::copy
   };
   Read read(const ports::FetchRequest& request, const ports::FetchPart& part, const ReadLimits& limits,
             const std::shared_ptr<ColdRead>& answered = nullptr);

@@ -29,6 +29,7 @@ struct PartitionHost {
   io::Logger& logger;
   BrokerId self;
   FileCache files;
+  TailCache tail_cache{TailCache::kNodeBytes};
   BatchValidator validator{lane, pool};
   size_t queued_append_bytes = 0;  // of all AppendQueues
   DelayedRemovals removals{lane};

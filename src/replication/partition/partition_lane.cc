@@ -8,8 +8,9 @@
 namespace moldau {
 
 PartitionLane::PartitionLane(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger, BrokerId self,
-                             size_t open_files)
-    : host_(new PartitionHost{lane, pool, logger, self, FileCache(open_files)}) {}
+                             size_t open_files, size_t tail_cache_bytes)
+    : host_(new PartitionHost{lane, pool, logger, self, FileCache(open_files), TailCache(tail_cache_bytes)}) {
+}
 
 PartitionLane::~PartitionLane() {
   for (const auto& [id, partition] : partitions_) partition->drop_callbacks();

@@ -21,7 +21,8 @@ class PartitionLane {
       absl::btree_map<TopicPartition, std::shared_ptr<Partition>>;  // in an order that a seed replays
 
  public:
-  PartitionLane(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger, BrokerId self, size_t open_files);
+  PartitionLane(io::Lane& lane, io::BlockingPool& pool, io::Logger& logger, BrokerId self, size_t open_files,
+                size_t tail_cache_bytes = TailCache::kNodeBytes);
   ~PartitionLane();
 
   io::Lane& lane() { return host_->lane; }

@@ -99,7 +99,9 @@ void Partition::read_log(const ports::FetchRequest& request, const ports::FetchP
                            .max_bytes = std::min<int64_t>(part.max_bytes, limits.max_bytes),
                            .min_one_message = limits.min_one_message,
                            .upper_bound = outcome.readable_end,
-                           .aborted_transactions = request.read_committed};
+                           .aborted_transactions = request.read_committed,
+                           .tail_cache = &host_->tail_cache,
+                           .max_copied = limits.max_copied};
   auto found = log().read(wanted, answered);
   if (!found) {
     outcome = {.error = found.error().code};
@@ -113,6 +115,7 @@ void Partition::read_log(const ports::FetchRequest& request, const ports::FetchP
   // An incomplete batch alone is of no use to any client that is left (KIP-74): it gets nothing instead.
   if (!found->first_entry_incomplete) {
     outcome.records = std::move(found->range);
+    outcome.copy = std::move(found->copy);
     outcome.first_batch_bytes = found->first_batch_bytes;
   }
   for (const auto& aborted : found->aborted)

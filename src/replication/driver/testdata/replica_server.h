@@ -143,7 +143,9 @@ class ReplicaServer {
       if (outcome.diverging)
         data.diverging_epoch = {outcome.diverging->first.value, outcome.diverging->second.value};
       records[i].resize(static_cast<size_t>(outcome.records.length));
-      if (outcome.records.length > 0) {
+      if (!outcome.copy.empty()) {
+        records[i] = as_text(Bytes(outcome.copy).first(records[i].size()));
+      } else if (outcome.records.length > 0) {
         const auto read = outcome.records.file->read_at(
             outcome.records.position, {reinterpret_cast<uint8_t*>(records[i].data()), records[i].size()});
         // Another lane may have cut the log since: the follower gets what is left, where a real connection would end.
