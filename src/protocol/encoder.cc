@@ -28,7 +28,9 @@ Encoded Encoder::take() {
 
 void Encoder::grow(size_t n) {
   const size_t used = position();
-  Buffer larger = Buffer::allocate(std::max({2 * block_.size(), used + n, size_t{64}}));
+  // A response for 100 partitions has a few KB. Larger steps at first save most of its allocations and copies.
+  const size_t factor = block_.size() < 4096 ? 4 : 2;
+  Buffer larger = Buffer::allocate(std::max({factor * block_.size(), used + n, size_t{64}}));
   if (used) std::memcpy(larger.data(), begin_, used);
   block_ = std::move(larger);
   begin_ = block_.data();

@@ -6,6 +6,8 @@ from .tables import cpp_name
 READ = {"bool": "boolean", "int8": "i8", "int16": "i16", "uint16": "u16", "int32": "i32", "uint32": "u32", "int64": "i64",
         "float64": "f64", "uuid": "uuid"}
 LENGTHED = {"string": "string", "bytes": "bytes_field", "records": "records"}
+# These have an entry for each partition, thousands of times a second. Without calls for each field they take half the time or less.
+FLATTENED = {"FetchRequest", "FetchResponse", "ProduceRequest", "ProduceResponse"}
 
 
 def within(wanted, possible):
@@ -167,6 +169,7 @@ def source(units):
             out += [*code.read(), *code.write()]
     out += ["}  // namespace", ""]
     for m in messages:
-        out += [f"void decode_{m.name}(Decoder& in, int16_t version, void* out) {{ read(in, version, *static_cast<{m.name}*>(out)); }}",
-                f"void encode_{m.name}(Encoder& out, int16_t version, const void* m) {{ write(out, version, *static_cast<const {m.name}*>(m)); }}"]
+        void = "[[gnu::flatten]] void" if m.name in FLATTENED else "void"
+        out += [f"{void} decode_{m.name}(Decoder& in, int16_t version, void* out) {{ read(in, version, *static_cast<{m.name}*>(out)); }}",
+                f"{void} encode_{m.name}(Encoder& out, int16_t version, const void* m) {{ write(out, version, *static_cast<const {m.name}*>(m)); }}"]
     return "\n".join(out + ["", "}  // namespace moldau::protocol", ""])
