@@ -1,5 +1,7 @@
 #include "net/client/client_connection.h"
 
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/endian.h"
@@ -9,7 +11,8 @@ namespace moldau::net {
 
 namespace {
 constexpr size_t kSentKept = 64 << 10;  // bytes that left, before what is behind them moves up
-}
+constexpr size_t kReadAhead = 16 << 10;
+}  // namespace
 
 void ClientConnection::open(io::Transport& transport, io::Lane& lane, const io::Endpoint& to,
                             int32_t longest_frame, Opened opened) {
@@ -69,10 +72,8 @@ void ClientConnection::write() {
   }
 }
 
-io::IoResult<size_t> ClientConnection::read_some() {
-  const MutableBytes into =
-      have_ < 4 ? MutableBytes(length_).subspan(have_) : frame_.span().subspan(have_ - length_.size());
-  return socket_->read_some(into);
+MutableBytes ClientConnection::missing() {
+  return have_ < 4 ? MutableBytes(length_).subspan(have_) : frame_.span().subspan(have_ - length_.size());
 }
 
 io::IoError ClientConnection::oddity() const {
@@ -97,17 +98,29 @@ bool ClientConnection::take() {
   return true;
 }
 
+// Reads beyond what is missing, so one call brings a small response with its length and shows that the socket is empty.
 void ClientConnection::read() {
   const auto self = shared_from_this();
+  std::array<uint8_t, kReadAhead> ahead;
   while (socket_) {
-    const auto count = read_some();
+    const std::array<MutableBytes, 2> into{missing(), MutableBytes(ahead)};
+    const auto count = socket_->read_some(into);
     if (!count) return close(count.error());
-    have_ += *count;
-    if (*count > 0 && !take()) return close(oddity());
-    if (!socket_ || *count > 0) continue;
-    return socket_->when_readable([weak = weak_from_this()] {
-      if (auto alive = weak.lock()) alive->read();
-    });
+    if (*count == 0)
+      return socket_->when_readable([weak = weak_from_this()] {
+        if (auto alive = weak.lock()) alive->read();
+      });
+    const size_t in_place = std::min(*count, into[0].size());
+    have_ += in_place;
+    if (!take()) return close(oddity());
+    for (Bytes rest = Bytes(ahead).first(*count - in_place); socket_ && !rest.empty();) {
+      const MutableBytes to = missing();
+      const size_t size = std::min(rest.size(), to.size());
+      std::memcpy(to.data(), rest.data(), size);
+      rest = rest.subspan(size);
+      have_ += size;
+      if (!take()) return close(oddity());
+    }
   }
 }
 

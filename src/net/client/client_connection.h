@@ -39,8 +39,8 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   friend class SaslClientSession;
   void transmit(Bytes frame, bool answered, Answer answer);
   void read();
-  io::IoResult<size_t> read_some();
-  bool take();  // what read_some has got; false: it can't be the Kafka protocol
+  MutableBytes missing();  // the rest of the length, or of the frame
+  bool take();             // what has arrived in missing(); false: it can't be the Kafka protocol
   void write();
   io::IoError oddity() const;  // what the other end seems to be
 

@@ -26,7 +26,7 @@ void PeerLink::send(ports::PeerRequest request) {
   const Instant deadline = now() + request.timeout;
   queue_.push_back({std::move(request), deadline, &api});
   arm(deadline);
-  wake();
+  if (!answering_) wake();
 }
 
 void PeerLink::move_to(const io::Endpoint& at) {
@@ -261,7 +261,9 @@ void PeerLink::on_answer(io::IoResult<Buffer> frame) {
     return lose(fmt::format("{} sent an invalid response to {}", at_.text(), first.api->name));
   Waiting answered = std::move(in_flight_.front());
   in_flight_.pop_front();
+  answering_ = true;
   answered.request.done(ports::PeerReply{answered.version, *std::move(frame), in.position()});
+  answering_ = false;
   turn();
 }
 

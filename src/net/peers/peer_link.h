@@ -91,6 +91,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   io::Timer timer_;
   Instant timer_at_{};
   bool woken_ = false;
+  bool answering_ = false;  // a response's callback runs, and turn() follows it
 };
 
 }  // namespace moldau::net
