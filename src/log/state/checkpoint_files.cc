@@ -158,9 +158,18 @@ Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text) {
 
 std::string format_offset_checkpoint(const OffsetCheckpoint& offsets) {
   std::string out = checkpoint_head(offsets.size());
-  for (const auto& [partition, offset] : offsets)
-    out += partition.first + " " + std::to_string(partition.second.value) + " " +
-           std::to_string(offset.value) + "\n";
+  const auto add_number = [&out](int64_t number, char after) {
+    char text[21];  // a sign, 19 digits, and `after`
+    char* end = std::to_chars(text, text + 20, number).ptr;
+    *end++ = after;
+    out.append(text, static_cast<size_t>(end - text));
+  };
+  for (const auto& [partition, offset] : offsets) {
+    out += partition.first;
+    out += ' ';
+    add_number(partition.second.value, ' ');
+    add_number(offset.value, '\n');
+  }
   return out;
 }
 

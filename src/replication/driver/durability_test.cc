@@ -209,6 +209,29 @@ TEST(CheckpointSchedule, writes_high_watermarks_every_five_seconds_and_nothing_w
   EXPECT_EQ(s.b.disk().calls(), calls);
 }
 
+TEST(CheckpointSchedule, high_watermarks_follow_appends_new_topics_and_failed_writes) {
+  Scheduled s({.initial_delay_ms = INT64_MAX, .recovery_point_ms = INT64_MAX, .log_start_ms = INT64_MAX});
+  const auto produce_and_wait = [&](const std::string& topic) {
+    s.b.produce_many(topic, 1);
+    s.b.world().run_for(7s);
+    return s.b.checkpointed(CheckpointKind::kHighWatermark, topic);
+  };
+  EXPECT_EQ(produce_and_wait("t"), Offset(4));
+  EXPECT_EQ(produce_and_wait("t"), Offset(5));
+  s.b.add_topic("u");
+  s.b.apply();
+  EXPECT_EQ(produce_and_wait("t"), Offset(6));
+  EXPECT_EQ(s.b.checkpointed(CheckpointKind::kHighWatermark, "u"), Offset(0));
+  s.b.disk().inject({.path_part = "replication-offset-checkpoint", .error = io::IoError::Kind::kNoSpace});
+  EXPECT_EQ(produce_and_wait("u"), Offset(1));
+  EXPECT_EQ(produce_and_wait("u"), Offset(2));
+  EXPECT_EQ(s.b.checkpointed(CheckpointKind::kHighWatermark, "t"), Offset(6));
+  s.b.remove_topic("t");
+  s.b.apply();
+  EXPECT_EQ(produce_and_wait("u"), Offset(3));
+  EXPECT_EQ(s.b.checkpointed(CheckpointKind::kHighWatermark, "t"), std::nullopt);
+}
+
 TEST(CheckpointSchedule, each_file_has_its_own_interval) {
   Scheduled s({.log_start_ms = 0, .high_watermark_ms = INT64_MAX});
   s.b.on_partition("t", [](Partition& p, io::Task done) {

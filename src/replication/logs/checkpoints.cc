@@ -45,17 +45,33 @@ void Checkpoints::write(size_t root, Content now, std::move_only_function<void(W
     file.content = std::move(offsets);
     ++state->left;
     store(root, kind, changed, [this, root, state, is_retry = file.failed](Status written) {
-      if (written) return state->finish_one();
-      const Shortage shortage = directories_.shortage(root);
-      state->written = shortage == Shortage::kDiskSpace ? Written::kDiskFull : Written::kNo;
-      if (shortage == Shortage::kNone)
-        on_storage_failure_(root, written.error());
-      else if (!is_retry)
-        logger_.limited(io::Level::kWarn, "log", written.error().message + "; will keep trying");
+      if (!written) state->written = outcome_of(root, written, is_retry);
       state->finish_one();
     });
   }
   state->finish_one();
+}
+
+void Checkpoints::update(size_t root, CheckpointKind kind, const OffsetCheckpoint& changes,
+                         std::move_only_function<void(Written)> done) {
+  if (directories_.failed(root)) return done(Written::kNo);
+  File& file = files_[root][kind];
+  bool changed = false;
+  for (const auto& [key, offset] : changes) changed |= std::exchange(file.content.at(key), offset) != offset;
+  store(root, kind, changed,
+        [this, root, is_retry = file.failed, done = std::move(done)](Status written) mutable {
+          done(outcome_of(root, written, is_retry));
+        });
+}
+
+Checkpoints::Written Checkpoints::outcome_of(size_t root, const Status& written, bool is_retry) {
+  if (written) return Written::kYes;
+  const Shortage shortage = directories_.shortage(root);
+  if (shortage == Shortage::kNone)
+    on_storage_failure_(root, written.error());
+  else if (!is_retry)
+    logger_.limited(io::Level::kWarn, "log", written.error().message + "; will keep trying");
+  return shortage == Shortage::kDiskSpace ? Written::kDiskFull : Written::kNo;
 }
 
 void Checkpoints::forget(size_t root, const std::vector<Key>& which, const OffsetCheckpoint& lost,

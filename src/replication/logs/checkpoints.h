@@ -37,6 +37,9 @@ class Checkpoints {
   // Writes those of the given kinds whose content differs.
   enum class Written { kYes, kDiskFull, kNo };
   void write(size_t root, Content now, std::move_only_function<void(Written)> done);
+  // Changes entries that the file has, and writes it if one differs.
+  void update(size_t root, CheckpointKind kind, const OffsetCheckpoint& changes,
+              std::move_only_function<void(Written)> done);
   // Takes entries out of the files of a directory; an error is the first write's, and the caller's to judge. Those of `lost`
   // get that offset as their recovery point and high watermark instead.
   void forget(size_t root, const std::vector<Key>& which, const OffsetCheckpoint& lost,
@@ -50,6 +53,8 @@ class Checkpoints {
   };
   // `done` when the file holds its content, or with the reason why not.
   void store(size_t root, CheckpointKind kind, bool changed, DataDirectories::Done done);
+  // Reports a failure. `is_retry`: the write before it failed too.
+  Written outcome_of(size_t root, const Status& written, bool is_retry);
 
   DataDirectories& directories_;
   io::Logger& logger_;
