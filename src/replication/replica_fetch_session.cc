@@ -35,7 +35,8 @@ void ReplicaFetchSession::leave(const TopicPartition& id) {
 ReplicaFetchSession::Request ReplicaFetchSession::next() {
   if (epoch_ == 0) return full();
   Request request{id_, epoch_, {}, {}};
-  for (const TopicPartition& id : std::exchange(changed_, {})) {
+  request.fetch.reserve(changed_.size());
+  for (const TopicPartition& id : changed_) {
     const auto at = partitions_.find(id);
     Entry& entry = at->second;
     entry.changed = false;
@@ -48,13 +49,14 @@ ReplicaFetchSession::Request ReplicaFetchSession::next() {
       request.fetch.emplace_back(id, entry.point);
     }
   }
+  changed_.clear();
   return request;
 }
 
 ReplicaFetchSession::Request ReplicaFetchSession::full() {
   Request request{id_, 0, {}, {}};
   changed_.clear();
-  std::erase_if(partitions_, [](const auto& item) { return !item.second.wanted; });
+  absl::erase_if(partitions_, [](const auto& item) { return !item.second.wanted; });
   std::vector<std::pair<uint64_t, TopicPartition>> order;
   for (const auto& [id, entry] : partitions_) order.emplace_back(entry.turn, id);
   std::ranges::sort(order);

@@ -6,8 +6,9 @@
 //       were wanted
 //   S2  after an answer that doesn't fit, or none, the next request is a full one, which replaces the session
 #pragma once
+#include <absl/container/flat_hash_map.h>
+
 #include <cstdint>
-#include <map>
 #include <span>
 #include <vector>
 
@@ -60,7 +61,7 @@ class ReplicaFetchSession {
   Request full();
   void restart(int32_t session_id);
 
-  std::map<TopicPartition, Entry> partitions_;
+  absl::flat_hash_map<TopicPartition, Entry> partitions_;  // its order must not reach a request
   std::vector<TopicPartition> changed_;
   uint64_t turns_ = 0;
   int32_t id_ = 0;

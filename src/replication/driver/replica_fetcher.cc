@@ -29,13 +29,19 @@ constexpr Duration kForEachNamed = std::chrono::microseconds(200);
 // What one answer brings for the logs of one lane.
 struct ReplicaFetcher::Batch {
   struct Work {
-    TopicPartition id;
+    Finished finished;
     Partition::Fetched fetched;
   };
   size_t lane = 0;
   std::vector<Work> works;
-  std::vector<Finished> finished;
   size_t missing = 0;
+  std::shared_ptr<ReplicaFetcher> fetcher;
+
+  static void finish_one(const std::shared_ptr<Batch>& batch) {
+    if (--batch->missing > 0) return;
+    io::Lane& home = batch->fetcher->lane_;
+    home.run([batch] { std::exchange(batch->fetcher, nullptr)->on_appended(*batch); });
+  }
 };
 
 struct ReplicaFetcher::RangeQuestion {
@@ -79,6 +85,7 @@ void ReplicaFetcher::follow(FollowOrder order) {
 
 void ReplicaFetcher::unfollow(const TopicPartition& id) {
   if (partitions_.erase(id) == 0) return;
+  watched_.erase(id);
   session_.leave(id);
   wake();
 }
@@ -90,6 +97,7 @@ void ReplicaFetcher::move_to(const io::Endpoint& at) {
 void ReplicaFetcher::stop() {
   stopped_ = true;
   partitions_.clear();
+  watched_.clear();
   leader_.reset();
   pause_.cancel();
   look_timer_.cancel();
@@ -98,36 +106,48 @@ void ReplicaFetcher::stop() {
 
 // Tells the session where the partition stands.
 void ReplicaFetcher::refresh(const TopicPartition& id) {
-  const Followed* it = find(id);
-  if (!it) return;
-  const Follower& follower = it->follower;
-  const Instant now = lane_.clock().now();
-  const bool held_back = follower.ready(now) && is_held_back(id, *it, now);
-  if (follower.ready(now) && !held_back) {
+  if (Followed* it = find(id)) refresh(id, *it, lane_.clock().now());
+}
+
+void ReplicaFetcher::refresh(const TopicPartition& id, Followed& followed, Instant now) {
+  const Follower& follower = followed.follower;
+  const bool fetching = follower.state() == Follower::State::kFetching;
+  const bool ready = follower.ready(now);
+  const bool watched = fetching && (!ready || !has_caught_up(followed));
+  if (std::exchange(followed.watched, watched) != watched) {
+    if (watched)
+      watched_.insert(id);
+    else
+      watched_.erase(id);
+  }
+  const bool held_back = ready && is_held_back(id, followed, now);
+  if (ready && !held_back) {
     const LogPosition& at = follower.position();
     session_.want(id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch()});
-    if (!session_.asked(id)) wait_no_longer();
+    if (asking_ && !session_.asked(id)) wait_no_longer();
     return;
   }
   session_.leave(id);
-  if (follower.state() == Follower::State::kFetching && !look_timer_)
+  if (fetching && !look_timer_)
     look_timer_ = lane_.at(held_back ? now + kHeldBack : follower.not_before(), [this] { look_again(); });
+}
+
+bool ReplicaFetcher::has_caught_up(const Followed& followed) {
+  return followed.leader_high_watermark &&
+         followed.follower.position().end >= *followed.leader_high_watermark;
 }
 
 // A replica that isn't in sync waits while those of its kind have fetched more than they may.
 bool ReplicaFetcher::is_held_back(const TopicPartition& id, const Followed& followed, Instant now) const {
-  if (!options_.quota || !options_.quota->is_throttled(id)) return false;
-  const bool in_sync =
-      followed.leader_high_watermark && followed.follower.position().end >= *followed.leader_high_watermark;
-  return !in_sync && options_.quota->is_exceeded(now) &&
-         !(options_.in_quorum_isr && options_.in_quorum_isr(lane_, id));
+  if (!options_.quota || has_caught_up(followed) || !options_.quota->is_throttled(id)) return false;
+  return options_.quota->is_exceeded(now) && !(options_.in_quorum_isr && options_.in_quorum_isr(lane_, id));
 }
 
 // Some back-off is over. A timer that comes too early for others comes again.
 void ReplicaFetcher::look_again() {
   look_timer_.cancel();
-  for (const auto& [id, followed] : partitions_)
-    if (followed.follower.state() == Follower::State::kFetching) refresh(id);
+  for (const TopicPartition& id : std::vector(watched_.begin(), watched_.end()))
+    if (find(id)->follower.state() == Follower::State::kFetching) refresh(id);
   wake();
 }
 
@@ -165,8 +185,8 @@ void ReplicaFetcher::wake() {
 
 // Those that an answer had no room for are still wanted: each request looks anew.
 void ReplicaFetcher::hold_back() {
-  if (!options_.quota || !options_.quota->is_exceeded(lane_.clock().now())) return;
-  for (const auto& [id, followed] : partitions_)
+  if (watched_.empty() || !options_.quota || !options_.quota->is_exceeded(lane_.clock().now())) return;
+  for (const TopicPartition& id : std::vector(watched_.begin(), watched_.end()))
     if (options_.quota->is_throttled(id)) refresh(id);
 }
 
@@ -230,25 +250,32 @@ void ReplicaFetcher::on_response(Result<Response> response) {
   }
   failing_ = false;
   const FetchResponse& message = response->message;
+  size_t count = 0;
+  for (const auto& topic : message.responses) count += topic.partitions.size();
   std::vector<TopicPartition> answered;
+  answered.reserve(count);
   for (const auto& topic : message.responses)
     for (const auto& data : topic.partitions)
       answered.push_back({topic.topic_id, PartitionId(data.partition_index)});
   if (!session_.on_answer(static_cast<ErrorCode>(message.error_code), message.session_id, answered))
     return wake();
   std::vector<std::shared_ptr<Batch>> batches(all_.lanes());
+  const Instant now = lane_.clock().now();
   for (const auto& topic : message.responses)
     for (const auto& data : topic.partitions)
-      take({topic.topic_id, PartitionId(data.partition_index)}, data, *response, batches);
+      take({topic.topic_id, PartitionId(data.partition_index)}, data, *response, now, batches);
+  std::erase(batches, nullptr);
+  if (batches.empty()) return round();
+  appending_ += batches.size();  // the last one to finish starts the next round
+  // Other lanes get theirs first, and append while this lane does.
   for (auto& batch : batches)
-    if (batch) ++appending_;
+    if (&all_.lane(batch->lane).lane() != &lane_) run(std::move(batch));
   for (auto& batch : batches)
     if (batch) run(std::move(batch));
-  wake();
 }
 
 void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::PartitionData& data,
-                          const Response& from, std::vector<std::shared_ptr<Batch>>& batches) {
+                          const Response& from, Instant now, std::vector<std::shared_ptr<Batch>>& batches) {
   Followed* it = find(id);
   const FetchPoint* asked = session_.asked(id);
   if (!it || !asked) return;
@@ -256,16 +283,16 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
   const EpochEnd diverging{LeaderEpoch(data.diverging_epoch.epoch), Offset(data.diverging_epoch.end_offset)};
   const Follower::Answer answer{asked->current_epoch, asked->offset, error, diverging.epoch.value >= 0};
   const LeaderEpoch epoch = asked->current_epoch;
-  switch (it->follower.on_answer(answer, lane_.clock().now(), options_.backoff)) {
+  switch (it->follower.on_answer(answer, now, options_.backoff)) {
     case Follower::Step::kAppend: {
       const size_t lane = all_.lane_of(id);
       it->leader_high_watermark = Offset(data.high_watermark);
       if (options_.quota && data.records && options_.quota->is_throttled(id))
-        options_.quota->record(static_cast<int64_t>(data.records->bytes().size()), lane_.clock().now());
+        options_.quota->record(static_cast<int64_t>(data.records->bytes().size()), now);
       if (!batches[lane]) batches[lane] = std::make_shared<Batch>();
       batches[lane]->lane = lane;
       batches[lane]->works.push_back(
-          {id,
+          {{id, epoch, {}},
            {epoch, asked->offset, data.records ? data.records->bytes() : Bytes(), from.frame,
             Offset(data.high_watermark), Offset(data.log_start_offset)}});
       return;  // its place in the session is the same until it is known where it goes on
@@ -301,44 +328,47 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
 
 void ReplicaFetcher::run(std::shared_ptr<Batch> batch) {
   PartitionLane& lane = all_.lane(batch->lane);
-  lane.lane().run([self = shared_from_this(), &lane, batch = std::move(batch)] {
+  batch->fetcher = shared_from_this();
+  lane.lane().run([&lane, batch = std::move(batch)]() mutable {
     batch->missing = batch->works.size() + 1;
-    const auto finish_one = [self, batch] {
-      if (--batch->missing == 0) self->lane_.run([self, batch] { self->on_appended(batch->finished); });
-    };
     for (Batch::Work& work : batch->works) {
-      const LeaderEpoch epoch = work.fetched.epoch;
-      const auto done = [id = work.id, epoch, batch, finish_one](Partition::Followed outcome) {
-        batch->finished.push_back({id, epoch, outcome});
-        finish_one();
+      // Small enough for a FollowDone to hold it without an allocation.
+      auto done = [batch, &work](Partition::Followed outcome) {
+        work.finished.outcome = outcome;
+        Batch::finish_one(batch);
       };
-      const auto partition = lane.find(work.id);
+      Partition::Fetched fetched = std::move(work.fetched);  // the batch must not keep the frame
+      const auto partition = lane.find(work.finished.id);
       if (!partition)
         done({.error = ErrorCode::kNotLeaderOrFollower});
       else if (!partition->paused())
-        partition->append_fetched(std::move(work.fetched), done);
+        partition->append_fetched(std::move(fetched), std::move(done));
       else
-        partition->when_resumed([&resumed = *partition, fetched = std::move(work.fetched), done]() mutable {
+        partition->when_resumed([&resumed = *partition, fetched = std::move(fetched), done]() mutable {
           resumed.append_fetched(std::move(fetched), done);
         });
     }
-    batch->works.clear();  // let go of the frame
-    finish_one();
+    Batch::finish_one(batch);
   });
 }
 
-void ReplicaFetcher::on_appended(const std::vector<Finished>& finished) {
+void ReplicaFetcher::on_appended(const Batch& batch) {
   --appending_;
-  for (const Finished& one : finished) on_worked(one);
+  const Instant now = lane_.clock().now();
+  for (const Batch::Work& work : batch.works) apply(work.finished, now);
   if (appending_ == 0) round();
 }
 
 void ReplicaFetcher::on_worked(const Finished& finished) {
+  apply(finished, lane_.clock().now());
+}
+
+void ReplicaFetcher::apply(const Finished& finished, Instant now) {
   Followed* it = find(finished.id);
   if (!it) return;
-  it->follower.on_log(finished.epoch, finished.outcome.position, finished.outcome.error, lane_.clock().now(),
+  it->follower.on_log(finished.epoch, finished.outcome.position, finished.outcome.error, now,
                       options_.backoff);
-  refresh(finished.id);
+  refresh(finished.id, *it, now);
   if (finished.outcome.log_start_pending) await_log_start(finished.id, *it);
 }
 

@@ -7,10 +7,12 @@
 //
 // Owner: its lane, which the Peer is opened for. What is under way keeps it alive.
 #pragma once
+#include <absl/container/node_hash_map.h>
+
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,6 +66,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     Follower follower;
     std::optional<Offset> leader_high_watermark{};  // as its last answer told
     bool awaits_log_start = false;
+    bool watched = false;  // it is in watched_
     io::Timer log_start_retry{};
   };
   struct Finished {  // work on a log
@@ -77,6 +80,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
 
   Followed* find(const TopicPartition& id);
   void refresh(const TopicPartition& id);
+  void refresh(const TopicPartition& id, Followed& followed, Instant now);
+  static bool has_caught_up(const Followed& followed);
   bool is_held_back(const TopicPartition& id, const Followed& followed, Instant now) const;
   void look_again();
   void hold_back();
@@ -87,9 +92,10 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   ports::Kept<protocol::FetchRequest> request(const ReplicaFetchSession::Request& wanted) const;
   void on_response(Result<Response> response);
   void take(const TopicPartition& id, const protocol::FetchResponse::PartitionData& data,
-            const Response& from, std::vector<std::shared_ptr<Batch>>& batches);
+            const Response& from, Instant now, std::vector<std::shared_ptr<Batch>>& batches);
   void run(std::shared_ptr<Batch> batch);
-  void on_appended(const std::vector<Finished>& finished);
+  void on_appended(const Batch& batch);
+  void apply(const Finished& finished, Instant now);
   void on_worked(const Finished& finished);
   void await_log_start(const TopicPartition& id, Followed& followed);
   void on_log_start(const Finished& finished);
@@ -109,7 +115,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::string name_;
   ReplicaFetchOptions options_;
   BrokerEpoch broker_epoch_{-1};
-  std::map<TopicPartition, Followed> partitions_;
+  absl::node_hash_map<TopicPartition, Followed> partitions_;  // never iterated
+  // Partitions whose place in the session may change without a response: they back off, or are behind and may be throttled.
+  std::set<TopicPartition> watched_;
   ReplicaFetchSession session_;
   bool asking_ = false;   // a request is under way
   size_t appending_ = 0;  // batches of its answer that aren't in the logs yet
