@@ -45,7 +45,7 @@
 #include "log/state/leader_epochs.h"
 #include "log/state/producer_state.h"
 #include "log/state/recent_batches.h"
-#include "log/tail_cache.h"
+#include "log/state/tail_cache.h"
 
 namespace moldau {
 

@@ -1,4 +1,4 @@
-#include "log/tail_cache.h"
+#include "log/state/tail_cache.h"
 
 #include <algorithm>
 #include <cstring>
