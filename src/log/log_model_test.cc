@@ -12,7 +12,10 @@ namespace {
 using sim::Loss;
 using sim::Prng;
 using sim::SimFileSystem;
+using test::BatchSpec;
 using test::bytes_of;
+using test::Fixture;
+using test::make_batch;
 using test::Model;
 using test::Node;
 using test::read_now;
