@@ -85,9 +85,36 @@ class TestPartitions final : public ports::PartitionsPort {
   void append(io::Lane&, ports::AppendRequest request, ports::AppendDone done) override {
     appends.push_back({std::move(request), std::move(done)});
   }
-  void fetch(io::Lane& lane, std::shared_ptr<const ports::FetchRequest> request,
-             ports::FetchDone done) override {
-    fetches.push_back({std::move(request), std::move(done), &lane});
+  // Each fetch reads all of its partitions.
+  class Subscription final : public ports::FetchSubscription {
+   public:
+    Subscription(TestPartitions& owner, io::Lane& lane) : owner_(owner), lane_(lane) {}
+    void put(ports::FetchCursor& cursor) override {
+      ++owner_.puts, cursors_[cursor.part.partition] = &cursor;
+    }
+    void remove(const ports::FetchCursor& cursor) override { cursors_.erase(cursor.part.partition); }
+    void fetch(ports::FetchRequest request, Done done) override {
+      std::vector<ports::Fetched> all;
+      for (const auto& [id, cursor] : cursors_) all.push_back({cursor, {}});
+      std::ranges::sort(all, {}, [](const ports::Fetched& each) { return each.cursor->turn; });
+      for (const ports::Fetched& each : all) request.parts.push_back(each.cursor->part);
+      auto finish = [all = std::move(all),
+                     done = std::move(done)](std::vector<ports::FetchOutcome> outcomes) mutable {
+        for (size_t i = 0; i < outcomes.size(); ++i) all[i].outcome = std::move(outcomes[i]);
+        all.resize(outcomes.size());  // the others were idle
+        done(std::move(all));
+      };
+      owner_.fetches.push_back(
+          {std::make_shared<ports::FetchRequest>(std::move(request)), std::move(finish), &lane_});
+    }
+
+   private:
+    TestPartitions& owner_;
+    io::Lane& lane_;
+    std::map<TopicPartition, ports::FetchCursor*> cursors_;
+  };
+  std::unique_ptr<ports::FetchSubscription> subscribe(io::Lane& lane) override {
+    return std::make_unique<Subscription>(*this, lane);
   }
   void list_offsets(io::Lane&, std::vector<ports::OffsetQuery> queries, ports::OffsetsDone done) override {
     std::vector<ports::OffsetAnswer> answers;
@@ -119,6 +146,7 @@ class TestPartitions final : public ports::PartitionsPort {
   std::vector<Append> appends;
   std::vector<ports::DeleteQuery> deletions;
   std::vector<Fetch> fetches;
+  size_t puts = 0;  // of cursors
   std::vector<ports::OffsetQuery> offset_queries;
   std::vector<ports::EpochQuery> epoch_queries;
   std::function<ports::OffsetAnswer(const ports::OffsetQuery&)> offset_answer = [](const auto&) {

@@ -71,31 +71,23 @@ struct FetchPart {
   LeaderEpoch last_fetched_epoch =
       kNoLeaderEpoch;    // of the record before `offset`; -1: doesn't say (KIP-595, KIP-320)
   Offset log_start{-1};  // of a follower's log
+  bool operator==(const FetchPart&) const = default;
 };
 
 struct FetchingReplica {
   BrokerId id;
   BrokerEpoch epoch{-1};  // -1: it doesn't say
-};
-
-// What a fetch leaves behind that has read all its partitions to their ends and waited in vain: while nothing happens, to ask the
-// same again costs nothing, however many partitions there are. Owner: the lane that fetched.
-class FetchRest {
- public:
-  virtual ~FetchRest() = default;
-  // `done` with itself after `max_wait`: the answer would be the same once more. With null as soon as anything has happened to
-  // one of them, or to another partition of this broker, since the answer: fetch anew.
-  virtual void wait(Duration max_wait, std::move_only_function<void(std::shared_ptr<FetchRest>)> done) = 0;
+  bool operator==(const FetchingReplica&) const = default;
 };
 
 // How often a fetch that waits checks whether its client has closed the connection.
 inline constexpr Duration kClientCheckInterval = std::chrono::seconds(1);
 
 struct FetchRequest {
-  std::vector<FetchPart> parts;
-  int32_t max_bytes = 0;  // over all parts; one batch is returned even if it is larger
-  int32_t min_bytes = 0;  // wait for as many ...
-  Duration max_wait{};    // ... but no longer than this
+  std::vector<FetchPart> parts;  // filled by the subscription
+  int32_t max_bytes = 0;         // over all parts; one batch is returned even if it is larger
+  int32_t min_bytes = 0;         // wait for as many ...
+  Duration max_wait{};           // ... but no longer than this
   bool read_committed = false;
   std::optional<FetchingReplica> replica =
       std::nullopt;          // a follower: reads to the log's end; leaders count it
@@ -105,8 +97,6 @@ struct FetchRequest {
   std::shared_ptr<const std::atomic<bool>> client_gone = nullptr;
   // While it has no room, records are copied into memory (FetchOutcome::copy). Null: no limit.
   std::shared_ptr<ResponseFiles> files = nullptr;
-  // Given back before `done`, where there is one.
-  mutable std::shared_ptr<FetchRest> rest = nullptr;
 };
 
 struct AbortedRange {  // a transaction that was aborted and overlaps what is returned
@@ -128,11 +118,34 @@ struct FetchOutcome {
   std::optional<BrokerId> preferred_replica = std::nullopt;  // ask there instead
   std::optional<KnownLeader> leader = std::nullopt;          // as in AppendOutcome
   bool more = false;  // records follow that the range has no place for: waiting wouldn't make it longer
-  bool settled =
-      false;         // read to the end, and neither time nor what is known of brokers can change the answer
+  // A fetch at readable_end would get no records and otherwise the same, until the partition reports a change.
+  bool settled = false;
   Buffer copy = {};  // if `records` has a length but no file: the records are the first bytes of this
 };
 using FetchDone = std::move_only_function<void(std::vector<FetchOutcome>)>;
+
+struct FetchCursor {
+  FetchPart part;
+  uint64_t turn = 0;  // unique in its subscription; the lowest is served first
+};
+
+struct Fetched {
+  FetchCursor* cursor;
+  FetchOutcome outcome;
+};
+
+// The partitions that one client fetches again and again. The cost of a fetch follows those that have changed.
+// Owner: the lane that subscribed. The caller keeps the cursors in place until it removes them. During a fetch it changes nothing.
+class FetchSubscription {
+ public:
+  virtual ~FetchSubscription() = default;
+  // Adds a cursor, or reports that its part has changed. A partition has one cursor at most.
+  virtual void put(FetchCursor& cursor) = 0;
+  virtual void remove(const FetchCursor& cursor) = 0;
+  // `done` gets the partitions that were read, by turn. For the others, the last outcome holds without its records.
+  using Done = std::move_only_function<void(std::vector<Fetched>)>;
+  virtual void fetch(FetchRequest request, Done done) = 0;
+};
 
 // ---- offsets
 
@@ -207,7 +220,7 @@ class PartitionsPort {
  public:
   virtual ~PartitionsPort() = default;
   virtual void append(io::Lane& from, AppendRequest request, AppendDone done) = 0;
-  virtual void fetch(io::Lane& from, std::shared_ptr<const FetchRequest> request, FetchDone done) = 0;
+  virtual std::unique_ptr<FetchSubscription> subscribe(io::Lane& from) = 0;
   virtual void list_offsets(io::Lane& from, std::vector<OffsetQuery> queries, OffsetsDone done) = 0;
   virtual void end_offsets_for_epochs(io::Lane& from, std::vector<EpochQuery> queries, EpochsDone done) = 0;
   virtual void delete_records(io::Lane& from, std::vector<DeleteQuery> queries, DeleteDone done) = 0;

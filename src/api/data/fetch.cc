@@ -7,6 +7,7 @@
 
 #include "api/access.h"
 #include "api/data/current_leader.h"
+#include "api/data/fetch_topics.h"
 #include "api/services.h"
 #include "api/throttling.h"
 #include "metadata/topic_names.h"
@@ -22,6 +23,9 @@ constexpr int8_t kReadUncommitted = 0, kReadCommitted = 1;
 // Of one answer: what else it says, and one batch that is larger by itself, must fit its 32-bit length too.
 constexpr int32_t kMostRecords = std::numeric_limits<int32_t>::max() - (64 << 20);
 constexpr size_t kMaxUnknownInSession = 1000;  // partitions
+// A session with more topics counts its idle partitions in the metrics only every kCountInterval.
+constexpr size_t kTopicsCountedAtOnce = 16;
+constexpr Duration kCountInterval = std::chrono::seconds(2);
 
 // One fetch between its request and its answer.
 struct Fetch {
@@ -36,14 +40,14 @@ struct Fetch {
   std::shared_ptr<FetchSession>
       session;  // of an incremental fetch; of a full one: what will be kept, if there is room
   bool incremental = false;
-  bool charged = false;                                  // to the fetch quota
-  std::vector<FetchSession::Positions::iterator> asked;  // in the order of the session's positions
-  std::vector<ports::FetchOutcome> outcomes;             // likewise
-  std::vector<uint32_t> sent;                            // which of the asked went to the port
-  std::vector<Uuid> topics;                              // of those
-  std::vector<uint32_t> told;     // which are answered first: those, and topics that were replaced
-  std::vector<uint32_t> refused;  // which are answered last: what is unknown
+  std::vector<ports::Fetched> fetched;   // the subscribed partitions that were read, by turn
+  std::vector<FetchPosition*> replaced;  // their topic has a successor; answered in their turn
+  std::vector<FetchPosition*> refused;   // answered last
 };
+
+FetchPosition& position_of(const ports::Fetched& fetched) {
+  return static_cast<FetchPosition&>(*fetched.cursor);
+}
 
 bool by_id(const Call& call) {
   return call.version() >= 13;
@@ -69,28 +73,41 @@ class TopicNames {
   absl::flat_hash_map<std::string_view, FetchTopicName> names_;
 };
 
+// Any negative number says that there is none.
+LeaderEpoch epoch_given(int32_t epoch) {
+  return epoch < 0 ? kNoLeaderEpoch : LeaderEpoch(epoch);
+}
+
 void put_positions(const FetchRequest& request, TopicNames& names, FetchSession& session) {
   for (const auto& topic : request.topics) {
-    const FetchTopicName name = names.of(topic.topic);
+    FetchKey key{names.of(topic.topic), topic.topic_id};
     for (const auto& p : topic.partitions) {
-      FetchPosition position;
-      position.key = {name, topic.topic_id, p.partition};
-      position.offset = p.fetch_offset;
-      position.max_bytes = p.partition_max_bytes;
-      position.current_leader_epoch = p.current_leader_epoch;
-      position.last_fetched_epoch = p.last_fetched_epoch;
-      position.log_start = p.log_start_offset;
-      session.put(std::move(position));
+      key.partition = p.partition;
+      session.put(key, {.offset = Offset(p.fetch_offset),
+                        .max_bytes = p.partition_max_bytes,
+                        .current_leader_epoch = epoch_given(p.current_leader_epoch),
+                        .last_fetched_epoch = epoch_given(p.last_fetched_epoch),
+                        .log_start = Offset(p.log_start_offset)});
     }
   }
 }
 
-// What a request without a session wants; kept as one if it asks for that.
+FetchSessions& sessions_of(const Fetch& fetch) {
+  return fetch.services.fetch_sessions[static_cast<size_t>(fetch.lane.index())];
+}
+
+// What a full fetch wants; kept as a session if it asks for that. The connection's last full fetch was probably much the same.
 std::shared_ptr<FetchSession> new_session(const Fetch& fetch) {
-  auto session = std::make_shared<FetchSession>();
-  session->by_topic_id = by_id(fetch.call);
+  auto session = sessions_of(fetch).last_fetches().take(fetch.call.client().gone);
+  if (!session || session->by_topic_id != by_id(fetch.call)) {
+    session = std::make_shared<FetchSession>();
+    session->subscription = fetch.services.broker->partitions.subscribe(fetch.lane);
+    session->by_topic_id = by_id(fetch.call);
+  }
   TopicNames names;
+  session->begin_list();
   put_positions(fetch.request, names, *session);
+  session->end_list();
   return session;
 }
 
@@ -122,29 +139,12 @@ ErrorCode continue_session(Fetch& fetch, FetchSessions& sessions) {
 
 ErrorCode open_session(Fetch& fetch) {
   const FetchRequest& request = fetch.request;
-  FetchSessions& sessions = fetch.services.fetch_sessions[static_cast<size_t>(fetch.lane.index())];
+  FetchSessions& sessions = sessions_of(fetch);
   const bool full = request.session_epoch == 0 || request.session_epoch == -1;
   if (!full) return continue_session(fetch, sessions);
   if (request.session_id != 0) sessions.remove(request.session_id);
   fetch.session = new_session(fetch);
   return ErrorCode::kNone;
-}
-
-// The topic that a position means, or why there is none. A session remembers the names of its ids, as Kafka
-// does: what is gone is then an unknown topic, and a new topic of the same name isn't the one that is meant.
-Result<const TopicImage*> find_topic(const ClusterImage& image, FetchPosition& position, bool by_topic_id) {
-  const FetchKey& key = position.key;
-  const bool named = !by_topic_id;
-  const TopicImage* topic = named ? image.topic(key.topic.text()) : image.topic(key.topic_id);
-  if (topic && topic->partition(PartitionId(key.partition))) {
-    if (!named && position.known_as.empty()) position.known_as = topic->name;
-    return topic;
-  }
-  if (topic || named) return fail(ErrorCode::kUnknownTopicOrPartition);
-  if (position.known_as.empty()) return fail(ErrorCode::kUnknownTopicId);
-  const TopicImage* successor = image.topic(position.known_as);
-  const bool replaced = successor && successor->partition(PartitionId(key.partition));
-  return fail(replaced ? ErrorCode::kInconsistentTopicId : ErrorCode::kUnknownTopicOrPartition);
 }
 
 bool is_from_replica(const FetchRequest& request) {
@@ -157,107 +157,40 @@ ports::FetchingReplica fetching_replica(const FetchRequest& request) {
   return {BrokerId(request.replica_id)};
 }
 
-// Any negative number says that there is none.
-LeaderEpoch epoch_given(int32_t epoch) {
-  return epoch < 0 ? kNoLeaderEpoch : LeaderEpoch(epoch);
-}
-
-// A follower needs ClusterAction, and a consumer Read on each topic. Every request of a session is checked, since both the
-// ACLs and the sender may have changed.
-class FetchAccess {
- public:
-  explicit FetchAccess(const Fetch& fetch)
-      : access_(fetch.services, fetch.call, fetch.lane),
-        image_(fetch.services.image(fetch.lane)),
-        by_topic_id_(by_id(fetch.call)),
-        is_follower_(is_from_replica(fetch.request)),
-        allowed_(!is_follower_ || access_.allows_on_cluster(AclOperation::kClusterAction)) {}
-
-  bool allows(const FetchPosition& position) {
-    if (is_follower_ || !access_.has_authorizer()) return allowed_;
-    std::string_view name = position.key.topic.text();
-    if (by_topic_id_) {
-      const TopicImage* topic = image_.topic(position.key.topic_id);
-      name = topic ? topic->name : position.known_as;
-      if (name.empty()) return true;  // UNKNOWN_TOPIC_ID
-    }
-    if (!last_ || (name.data() != last_->data() && name != *last_))
-      allowed_ = access_.allows(AclOperation::kRead, ResourceType::kTopic, name);
-    last_ = name;
-    return allowed_;
-  }
-
- private:
-  const Access access_;
-  const ClusterImage& image_;
-  const bool by_topic_id_, is_follower_;
-  bool allowed_;
-  std::optional<std::string_view> last_;  // the topic that allowed_ is for
-};
-
-// Whether the sender may still fetch all partitions of an idle session. If not, the full fetch reports the denials.
-bool may_stay_idle(const Fetch& fetch, const FetchSession::Rest& rest) {
-  const Access access(fetch.services, fetch.call, fetch.lane);
-  if (!access.has_authorizer()) return true;
-  if (is_from_replica(fetch.request) != rest.of_follower) return false;
-  if (rest.of_follower) return access.allows_on_cluster_quietly(AclOperation::kClusterAction);
-  return std::ranges::all_of(rest.topics, [&](const auto& entry) {
-    const TopicImage* topic = fetch.services.image(fetch.lane).topic(entry.first);
-    return topic && access.allows_quietly(AclOperation::kRead, ResourceType::kTopic, topic->name);
-  });
-}
-
-// Turns the session's positions into parts for the port; what is unknown is answered here.
-std::shared_ptr<ports::FetchRequest> plan(Fetch& fetch) {
-  auto plan = std::make_shared<ports::FetchRequest>();
+ports::FetchRequest port_request(const Fetch& fetch) {
+  ports::FetchRequest wanted;
   const FetchRequest& request = fetch.request;
-  plan->max_bytes = std::min({request.max_bytes, fetch.services.fetch_limits.max_bytes, kMostRecords});
+  wanted.max_bytes = std::min({request.max_bytes, fetch.services.fetch_limits.max_bytes, kMostRecords});
   if (fetch.call.quotas() && !is_from_replica(request))
-    plan->max_bytes = std::min(plan->max_bytes, max_fetch_bytes(fetch.call));
-  plan->min_bytes = std::min(request.min_bytes, plan->max_bytes);
-  plan->max_wait = from_ms(std::max(request.max_wait_ms, 0));
-  plan->files = fetch.services.fetch_limits.files;
-  plan->client_gone = fetch.call.client().gone;
+    wanted.max_bytes = std::min(wanted.max_bytes, max_fetch_bytes(fetch.call));
+  wanted.min_bytes = std::min(request.min_bytes, wanted.max_bytes);
+  wanted.max_wait = from_ms(std::max(request.max_wait_ms, 0));
+  wanted.files = fetch.services.fetch_limits.files;
+  wanted.client_gone = fetch.call.client().gone;
   if (is_from_replica(request)) {
-    plan->replica = fetching_replica(request);
+    wanted.replica = fetching_replica(request);
   } else {
-    plan->read_committed = request.isolation_level == kReadCommitted;
-    plan->any_replica = fetch.call.version() >= 11;  // whoever could be told of a follower
-    if (fetch.services.fetch_limits.by_rack) plan->rack = fetch.rack;
+    wanted.read_committed = request.isolation_level == kReadCommitted;
+    wanted.any_replica = fetch.call.version() >= 11;  // whoever could be told of a follower
+    if (fetch.services.fetch_limits.by_rack) wanted.rack = fetch.rack;
   }
-  const ClusterImage& image = fetch.services.image(fetch.lane);
-  FetchAccess access(fetch);
-  auto& positions = fetch.session->positions();
-  for (auto it = positions.begin(); it != positions.end(); ++it) {
-    const auto place = static_cast<uint32_t>(fetch.asked.size());
-    fetch.asked.push_back(it);
-    ports::FetchOutcome& outcome = fetch.outcomes.emplace_back();
-    const Result<const TopicImage*> topic = access.allows(*it) ? find_topic(image, *it, by_id(fetch.call))
-                                                               : fail(ErrorCode::kTopicAuthorizationFailed);
-    if (!topic) outcome.error = topic.error().code;
-    if (outcome.error == ErrorCode::kNone) {
-      fetch.sent.push_back(place);
-      fetch.topics.push_back((*topic)->id);
-      plan->parts.push_back({{(*topic)->id, PartitionId(it->key.partition)},
-                             Offset(it->offset),
-                             it->max_bytes,
-                             epoch_given(it->current_leader_epoch),
-                             epoch_given(it->last_fetched_epoch),
-                             Offset(it->log_start)});
-    }
-    const bool refused =
-        outcome.error != ErrorCode::kNone && outcome.error != ErrorCode::kInconsistentTopicId;
-    (refused ? fetch.refused : fetch.told).push_back(place);
-  }
+  return wanted;
+}
+
+void sort_refusals(Fetch& fetch) {
+  for (const auto& [turn, position] : fetch.session->unsubscribed())
+    (position->refusal == ErrorCode::kInconsistentTopicId ? fetch.replaced : fetch.refused)
+        .push_back(position);
   // Kafka names unknown ids before unknown partitions.
-  std::ranges::stable_partition(
-      fetch.refused, [&](uint32_t i) { return fetch.outcomes[i].error == ErrorCode::kUnknownTopicId; });
-  return plan;
+  std::ranges::stable_partition(fetch.refused, [](const FetchPosition* position) {
+    return position->refusal == ErrorCode::kUnknownTopicId;
+  });
 }
 
 // Whether an incremental answer must name the partition; remembers what the client is told.
 bool is_news(FetchPosition& position, const ports::FetchOutcome& outcome) {
   bool news = outcome.records.length > 0;
+  position.told_last_stable_offset = outcome.last_stable_offset.value;
   if (position.told_high_watermark != outcome.high_watermark.value) {
     news = true;
     position.told_high_watermark = outcome.high_watermark.value;
@@ -312,25 +245,32 @@ FetchResponse::PartitionData to_data(const Fetch& fetch, int32_t partition, port
 // Partitions that exist bound a session's size. Others would let a client grow it without end, and get a huge response to
 // each empty request.
 bool is_worth_keeping(const Fetch& fetch) {
-  return fetch.refused.size() <= kMaxUnknownInSession && std::ranges::all_of(fetch.refused, [&](uint32_t i) {
-           return fetch.asked[i]->key.topic.text().size() <= kLongestTopicName;
+  return fetch.refused.size() <= kMaxUnknownInSession &&
+         std::ranges::all_of(fetch.refused, [](const FetchPosition* position) {
+           return position->key->topic.text().size() <= kLongestTopicName;
          });
 }
 
 void keep_session(Fetch& fetch, FetchResponse& response) {
   FetchSession& session = *fetch.session;
-  FetchSessions& sessions = fetch.services.fetch_sessions[static_cast<size_t>(fetch.lane.index())];
+  FetchSessions& sessions = sessions_of(fetch);
   session.in_use = false;
   if (!is_worth_keeping(fetch)) {
     if (fetch.incremental) sessions.remove(session.id);  // session id 0 tells the client
   } else if (fetch.incremental) {
     response.session_id = session.id;
-  } else if (fetch.request.session_epoch == 0 && fetch.call.version() >= 7 && !*fetch.call.client().gone) {
-    session.of_follower =
-        is_from_replica(fetch.request) && Access(fetch.services, fetch.call, fetch.lane)
-                                              .allows_on_cluster_quietly(AclOperation::kClusterAction);
-    if (sessions.add(fetch.session, fetch.lane.clock().now(), fetch.services.runtime.random().next()))
-      response.session_id = session.id;
+  } else if (!*fetch.call.client().gone) {
+    const Instant now = fetch.lane.clock().now();
+    if (fetch.request.session_epoch == 0 && fetch.call.version() >= 7) {
+      session.of_follower =
+          is_from_replica(fetch.request) && Access(fetch.services, fetch.call, fetch.lane)
+                                                .allows_on_cluster_quietly(AclOperation::kClusterAction);
+      if (sessions.add(fetch.session, now, fetch.services.runtime.random().next())) {
+        response.session_id = session.id;
+        return;
+      }
+    }
+    sessions.last_fetches().keep(fetch.call.client().gone, fetch.session, session.size(), now);
   }
 }
 
@@ -356,103 +296,100 @@ void add_partition(FetchResponse& response, const FetchKey& key, FetchResponse::
   topics.back().partitions.push_back(std::move(data));
 }
 
-// A throttled consumer gets an empty response. Its session stays as it was, so the next fetch reports what this one found.
-bool answer_throttled(Fetch& fetch, const std::vector<ports::FetchOutcome>& outcomes) {
-  if (!fetch.call.quotas() || std::exchange(fetch.charged, true) || is_from_replica(fetch.request))
-    return false;
+// A throttled consumer gets an empty response. What was read is read again for its next fetch.
+bool answer_throttled(Fetch& fetch) {
+  if (!fetch.call.quotas() || is_from_replica(fetch.request)) return false;
   constexpr int64_t kResponseBytes = 16, kPartitionBytes = 40;  // approximately, without records
-  int64_t bytes = kResponseBytes + kPartitionBytes * static_cast<int64_t>(fetch.refused.size());
-  for (const ports::FetchOutcome& outcome : outcomes)
-    if (outcome.records.length > 0 || !fetch.incremental) bytes += kPartitionBytes + outcome.records.length;
+  const size_t named = fetch.incremental ? fetch.refused.size() : fetch.session->size();
+  int64_t bytes = kResponseBytes + kPartitionBytes * static_cast<int64_t>(named);
+  for (const auto& [cursor, outcome] : fetch.fetched)
+    if (outcome.records.length > 0)
+      bytes += (fetch.incremental ? kPartitionBytes : 0) + outcome.records.length;
   if (!throttle_fetch(fetch.call, bytes, fetch.lane.clock().now())) return false;
+  for (const ports::Fetched& each : fetch.fetched) fetch.session->unsubscribe(position_of(each));
   FetchResponse response;
   if (fetch.incremental) keep_session(fetch, response);
   fetch.call.reply(response);
   return true;
 }
 
+// As in Kafka, each fetch counts as a request to each of its partitions, and bytesout leaves out replication.
+void count(Fetch& fetch) {
+  auto& counters = fetch.services.fetch_counters[static_cast<size_t>(fetch.lane.index())];
+  FetchSession& session = *fetch.session;
+  const bool is_consumer = !is_from_replica(fetch.request);
+  for (const auto& [cursor, outcome] : fetch.fetched) {
+    const Uuid& topic = cursor->part.partition.topic_id;
+    counters.answered(topic, is_consumer ? static_cast<uint64_t>(outcome.records.length) : 0,
+                      outcome.error != ErrorCode::kNone);
+    ++session.topics()[topic].reads;
+  }
+  ++session.uncounted_fetches;
+  if (session.topics().size() > kTopicsCountedAtOnce) {
+    const Instant now = fetch.lane.clock().now();
+    if (now - session.counted < kCountInterval) return;
+    session.counted = now;
+  }
+  for (auto& [id, topic] : session.topics()) {
+    const uint64_t requests = topic.partitions * session.uncounted_fetches;
+    const uint64_t reads = std::exchange(topic.reads, 0);
+    if (requests > reads) counters.answered_nothing(id, requests - reads);
+  }
+  session.uncounted_fetches = 0;
+}
+
+// The partitions whose outcomes may be news, by turn.
+std::vector<FetchPosition*> changed_positions(const Fetch& fetch) {
+  std::vector<FetchPosition*> positions;
+  positions.reserve(fetch.fetched.size() + fetch.replaced.size());
+  for (const ports::Fetched& each : fetch.fetched) positions.push_back(&position_of(each));
+  if (fetch.replaced.empty()) return positions;
+  positions.insert(positions.end(), fetch.replaced.begin(), fetch.replaced.end());
+  std::ranges::sort(positions, {}, &FetchPosition::turn);
+  return positions;
+}
+
+// Of a partition that wasn't read.
+ports::FetchOutcome standing_outcome(const FetchPosition& position) {
+  if (!position.subscribed) return {.error = position.refusal};
+  return {.high_watermark = Offset(position.told_high_watermark),
+          .last_stable_offset = Offset(position.told_last_stable_offset),
+          .log_start = Offset(position.told_log_start)};
+}
+
 void answer(Fetch& fetch) {
-  if (answer_throttled(fetch, {})) return;
+  if (answer_throttled(fetch)) return;
+  count(fetch);
   FetchResponse response;
   std::vector<io::FileRange> ranges;
-  for (uint32_t i : fetch.told) {
-    FetchPosition& position = *fetch.asked[i];
-    if (!is_news(position, fetch.outcomes[i]) && fetch.incremental) continue;
-    const bool has_records = fetch.outcomes[i].records.length > 0;
-    add_partition(response, position.key, to_data(fetch, position.key.partition, fetch.outcomes[i], ranges));
-    if (has_records && fetch.incremental) fetch.session->rotate(fetch.asked[i]);
+  std::vector<FetchPosition*> changed;
+  if (fetch.incremental) changed = changed_positions(fetch);
+  const std::vector<FetchPosition*>& positions = fetch.incremental ? changed : fetch.session->listed();
+  size_t left = positions.size();
+  const auto tell = [&](FetchPosition& position, ports::FetchOutcome& outcome) {
+    if (!is_news(position, outcome) && fetch.incremental) return;
+    if (outcome.records.length > 0 && fetch.incremental) fetch.session->rotate(position);
+    add_partition(response, *position.key, to_data(fetch, position.key->partition, outcome, ranges));
+    // Most responses have one topic.
+    if (response.responses.size() == 1) response.responses[0].partitions.reserve(left);
+  };
+  auto next = fetch.fetched.begin();
+  for (FetchPosition* position : positions) {
+    if (next != fetch.fetched.end() && next->cursor == position) {
+      tell(*position, (next++)->outcome);
+    } else if (position->subscribed || position->refusal == ErrorCode::kInconsistentTopicId) {
+      ports::FetchOutcome outcome = standing_outcome(*position);
+      tell(*position, outcome);
+    }
+    --left;
   }
-  for (uint32_t i : fetch.refused) {
-    FetchPosition& position = *fetch.asked[i];
-    is_news(position, fetch.outcomes[i]);
-    add_partition(response, position.key, refused_data(position.key.partition, fetch.outcomes[i].error));
+  for (FetchPosition* position : fetch.refused) {
+    is_news(*position, standing_outcome(*position));
+    add_partition(response, *position->key, refused_data(position->key->partition, position->refusal));
   }
   if (fetch.call.version() >= 16) add_leaders(fetch, fetch.services.image(fetch.lane), response);
   keep_session(fetch, response);
   fetch.call.reply(response, std::move(ranges));
-}
-
-void count(const Fetch& fetch, const std::vector<ports::FetchOutcome>& outcomes) {
-  auto& counters = fetch.services.fetch_counters[static_cast<size_t>(fetch.lane.index())];
-  const bool is_consumer = !is_from_replica(fetch.request);  // as in Kafka, bytesout leaves out replication
-  for (size_t i = 0; i < outcomes.size(); ++i) {
-    counters.answered(fetch.topics[i], is_consumer ? static_cast<uint64_t>(outcomes[i].records.length) : 0,
-                      outcomes[i].error != ErrorCode::kNone);
-  }
-}
-
-// All positions of the session were asked for, and there is nothing new: the next request may rest on that.
-void keep_rest(Fetch& fetch, std::shared_ptr<ports::FetchRest> rest) {
-  if (!rest || !fetch.incremental || fetch.sent.size() != fetch.asked.size()) return;
-  std::vector<std::pair<Uuid, uint64_t>> topics;
-  for (const Uuid& topic : fetch.topics) {
-    if (topics.empty() || topics.back().first != topic) topics.emplace_back(topic, 0);
-    ++topics.back().second;
-  }
-  fetch.session->rest = {std::move(rest), std::move(topics), fetch.request.isolation_level == kReadCommitted,
-                         is_from_replica(fetch.request)};
-}
-
-void fetch_all(std::unique_ptr<Fetch> fetch) {
-  Services& services = fetch->services;
-  io::Lane& lane = fetch->lane;
-  auto wanted = plan(*fetch);
-  if (wanted->parts.empty()) return answer(*fetch);
-  services.broker->partitions.fetch(
-      lane, wanted, [fetch = std::move(fetch), wanted](std::vector<ports::FetchOutcome> outcomes) {
-        if (answer_throttled(*fetch, outcomes)) return;
-        count(*fetch, outcomes);
-        for (size_t i = 0; i < outcomes.size(); ++i) fetch->outcomes[fetch->sent[i]] = std::move(outcomes[i]);
-        keep_rest(*fetch, std::move(wanted->rest));
-        answer(*fetch);
-      });
-}
-
-// Thousands of partitions that nothing has happened to aren't looked at one by one, twice a second.
-void wait_idle(std::unique_ptr<Fetch> fetch, FetchSession::Rest rest) {
-  const auto port = std::move(rest.port);
-  const Instant began = fetch->lane.clock().now();
-  const auto max_wait = from_ms(std::max(fetch->request.max_wait_ms, 0));
-  const Duration step =
-      *fetch->call.client().gone ? Duration::zero() : std::min(max_wait, ports::kClientCheckInterval);
-  port->wait(step, [fetch = std::move(fetch), rest = std::move(rest), began, max_wait,
-                    step](auto still) mutable {
-    if (!still) {
-      if (*fetch->call.client().gone) return answer(*fetch);  // its offsets may be out of date
-      const Duration waited = fetch->lane.clock().now() - began;
-      fetch->request.max_wait_ms = static_cast<int32_t>((max_wait - waited) / std::chrono::milliseconds(1));
-      return fetch_all(std::move(fetch));
-    }
-    rest.port = std::move(still);
-    if (step < max_wait && !*fetch->call.client().gone) {
-      fetch->request.max_wait_ms = static_cast<int32_t>(to_ms(max_wait - step));
-      return wait_idle(std::move(fetch), std::move(rest));
-    }
-    auto& counters = fetch->services.fetch_counters[static_cast<size_t>(fetch->lane.index())];
-    for (const auto& [topic, partitions] : rest.topics) counters.answered_nothing(topic, partitions);
-    fetch->session->rest = std::move(rest);
-    answer(*fetch);
-  });
 }
 
 void run(Services& services, io::Lane& lane, Call call, FetchRequest request) {
@@ -460,14 +397,18 @@ void run(Services& services, io::Lane& lane, Call call, FetchRequest request) {
   if (const ErrorCode error = open_session(*fetch); error != ErrorCode::kNone) {
     return fetch->call.refuse_whole({error});
   }
-  auto known = std::exchange(fetch->session->rest, std::nullopt);
   fetch->call.take_frame();  // the wait may be long
-  const FetchRequest& wanted = fetch->request;
-  const bool same = known && wanted.topics.empty() && wanted.forgotten_topics_data.empty() &&
-                    wanted.min_bytes > 0 &&
-                    known->read_committed == (wanted.isolation_level == kReadCommitted);
-  if (!same || !may_stay_idle(*fetch, *known)) return fetch_all(std::move(fetch));
-  wait_idle(std::move(fetch), std::move(*known));
+  FetchSession& session = *fetch->session;
+  subscribe_positions(session, services.image(lane), Access(services, fetch->call, lane),
+                      is_from_replica(fetch->request));
+  sort_refusals(*fetch);
+  if (session.topics().empty()) return answer(*fetch);
+  ports::FetchRequest wanted = port_request(*fetch);
+  session.subscription->fetch(std::move(wanted),
+                              [fetch = std::move(fetch)](std::vector<ports::Fetched> fetched) {
+                                fetch->fetched = std::move(fetched);
+                                answer(*fetch);
+                              });
 }
 
 }  // namespace

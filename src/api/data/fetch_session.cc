@@ -10,25 +10,69 @@ FetchTopicName::FetchTopicName(std::string_view name) {
   hash_ = absl::HashOf(name);
 }
 
-void FetchSession::put(FetchPosition position) {
-  if (const auto at = index_.find(position.key); at != index_.end()) {
-    FetchPosition& known = *at->second;
-    known.offset = position.offset;
-    known.max_bytes = position.max_bytes;
-    known.current_leader_epoch = position.current_leader_epoch;
-    known.last_fetched_epoch = position.last_fetched_epoch;
-    known.log_start = position.log_start;
-    return;
+void FetchSession::put(const FetchKey& key, ports::FetchPart wanted) {
+  const auto [at, is_new] = positions_.try_emplace(key);
+  FetchPosition& position = at->second;
+  position.key = &at->first;
+  if (is_new || position.turn < list_begins_) {
+    position.turn = ++turns_;
+    if (list_begins_ > 0) listed_.push_back(&position);
+    if (!position.subscribed) unsubscribed_.emplace_hint(unsubscribed_.end(), position.turn, &position);
   }
-  positions_.push_back(std::move(position));
-  index_.emplace(positions_.back().key, std::prev(positions_.end()));
+  wanted.partition = position.part.partition;
+  if (wanted == position.part) return;
+  position.part = wanted;
+  if (position.subscribed) subscription->put(position);
 }
 
 void FetchSession::forget(const FetchKey& key) {
-  const auto at = index_.find(key);
-  if (at == index_.end()) return;
-  positions_.erase(at->second);
-  index_.erase(at);
+  const auto at = positions_.find(key);
+  if (at == positions_.end()) return;
+  listed_.clear();
+  drop(at->second);
+  positions_.erase(at);
+}
+
+void FetchSession::drop(FetchPosition& position) {
+  unsubscribe(position);
+  unsubscribed_.erase(position.turn);
+}
+
+void FetchSession::begin_list() {
+  list_begins_ = turns_ + 1;
+  listed_.clear();
+  unsubscribed_.clear();
+}
+
+void FetchSession::end_list() {
+  const uint64_t begin = std::exchange(list_begins_, 0);
+  if (listed_.size() == positions_.size()) return;
+  for (auto at = positions_.begin(); at != positions_.end();) {
+    const auto each = at++;
+    if (each->second.turn >= begin) continue;
+    drop(each->second);
+    positions_.erase(each);
+  }
+}
+
+void FetchSession::subscribe(FetchPosition& position, const Uuid& topic) {
+  unsubscribed_.erase(position.turn);
+  position.subscribed = true;
+  position.part.partition = {topic, PartitionId(position.key->partition)};
+  ++topics_[topic].partitions;
+  subscription->put(position);
+}
+
+void FetchSession::unsubscribe(FetchPosition& position) {
+  if (!std::exchange(position.subscribed, false)) return;
+  subscription->remove(position);
+  unsubscribed_.emplace(position.turn, &position);
+  const auto topic = topics_.find(position.part.partition.topic_id);
+  if (--topic->second.partitions == 0) topics_.erase(topic);
+}
+
+void FetchSession::unsubscribe_all() {
+  for (auto& [key, position] : positions_) unsubscribe(position);
 }
 
 std::shared_ptr<FetchSession> FetchSessions::find(int32_t id) const {

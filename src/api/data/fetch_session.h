@@ -12,16 +12,15 @@
 //   F2  a session's epoch is the number of the request that it expects next; 0 never comes again
 #pragma once
 #include <absl/container/btree_map.h>
-#include <absl/container/flat_hash_map.h>
+#include <absl/container/node_hash_map.h>
 
-#include <list>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "api/data/last_fetches.h"
 #include "base/ids.h"
 #include "base/time.h"
 #include "ports/partitions.h"
@@ -60,55 +59,74 @@ struct FetchKey {  // by name up to version 12, by id from 13; the other is empt
   }
 };
 
-struct FetchPosition {  // what the client wants of one partition
-  FetchKey key;
-  int64_t offset = 0;
-  int32_t max_bytes = 0;
-  int32_t current_leader_epoch = -1;
-  int32_t last_fetched_epoch = -1;
-  int64_t log_start = -1;  // of a follower's log
-  std::string known_as;    // the topic's name, of a position by id, once there was such a topic
+struct FetchPosition : ports::FetchCursor {  // what the client wants of one partition
+  const FetchKey* key = nullptr;
+  std::string known_as;  // the topic's name, of a position by id, once there was such a topic
+  bool subscribed = false;
+  ErrorCode refusal = ErrorCode::kNone;  // why it isn't subscribed
   // What it was told last: an incremental answer repeats only what differs.
   int64_t told_high_watermark = -1;
   int64_t told_log_start = -1;
+  int64_t told_last_stable_offset = -1;
 };
 
 class FetchSession {
  public:
-  using Positions = std::list<FetchPosition>;  // in the order in which they are served
+  struct Topic {
+    uint64_t partitions = 0;  // subscribed
+    uint64_t reads = 0;       // since `uncounted_fetches` was 0
+  };
 
-  Positions& positions() { return positions_; }
-  void put(FetchPosition position);  // adds at the end, or changes in place
+  // Adds at the end, or changes in place. `wanted.partition` is ignored.
+  void put(const FetchKey& key, ports::FetchPart wanted);
   void forget(const FetchKey& key);
+  // A full fetch puts its partitions between these calls. They take its order, and all others are forgotten.
+  void begin_list();
+  void end_list();
+  const std::vector<FetchPosition*>& listed() const { return listed_; }  // until the next forget()
   // Served with data: others come first next time.
-  void rotate(Positions::iterator position) { positions_.splice(positions_.end(), positions_, position); }
+  void rotate(FetchPosition& position) { position.turn = ++turns_; }
   size_t size() const { return positions_.size(); }
 
+  // New positions and refused ones, by turn.
+  const absl::btree_map<uint64_t, FetchPosition*>& unsubscribed() const { return unsubscribed_; }
+  void subscribe(FetchPosition& position, const Uuid& topic);
+  void unsubscribe(FetchPosition& position);
+  void unsubscribe_all();
+  absl::btree_map<Uuid, Topic>& topics() { return topics_; }
+
+  std::unique_ptr<ports::FetchSubscription> subscription;
   int32_t id = 0;
   int32_t epoch = 1;
   bool by_topic_id = false;
   bool of_follower = false;
   Instant created{};
   Instant last_used{};
-  bool in_use = false;  // by a request that waits; a second one meanwhile is refused by its epoch
-  struct Rest {         // there was nothing new of any position
-    std::shared_ptr<ports::FetchRest> port;
-    std::vector<std::pair<Uuid, uint64_t>> topics;  // how many partitions each has
-    bool read_committed = false;
-    bool of_follower = false;
-  };
-  std::optional<Rest> rest;
+  bool in_use = false;             // by a request that waits; a second one meanwhile is refused by its epoch
+  Offset checked_image{-1};        // all subscribed topics exist in the image with this offset
+  uint64_t uncounted_fetches = 0;  // in the metrics of the partitions that they didn't read
+  Instant counted{};
 
  private:
-  Positions positions_;
-  absl::flat_hash_map<FetchKey, Positions::iterator> index_;
+  void drop(FetchPosition& position);
+
+  absl::node_hash_map<FetchKey, FetchPosition> positions_;
+  absl::btree_map<uint64_t, FetchPosition*> unsubscribed_;
+  absl::btree_map<Uuid, Topic> topics_;
+  std::vector<FetchPosition*> listed_;
+  uint64_t turns_ = 0;
+  uint64_t list_begins_ = 0;  // while listing, the first turn of the list; otherwise 0
 };
 
 class FetchSessions {
  public:
   static constexpr Duration kEvictIdle = std::chrono::minutes(2);
 
-  FetchSessions(size_t slots, int lane, int lanes) : slots_(slots), lane_(lane), lanes_(lanes) {}
+  FetchSessions(size_t slots, int lane, int lanes)
+      : slots_(slots),
+        lane_(lane),
+        lanes_(lanes),
+        last_fetches_(LastFetches::kNodeLimit / static_cast<size_t>(lanes)) {}
 
   // Which lane has the session of that id.
   static int lane_of(int32_t id, int lanes) { return id % lanes; }
@@ -118,6 +136,7 @@ class FetchSessions {
   // without one.
   bool add(const std::shared_ptr<FetchSession>& session, Instant now, uint64_t random);
   size_t size() const { return sessions_.size(); }
+  LastFetches& last_fetches() { return last_fetches_; }
 
  private:
   bool make_room(const FetchSession& added, Instant now);
@@ -125,6 +144,7 @@ class FetchSessions {
   size_t slots_;
   int lane_, lanes_;
   absl::btree_map<int32_t, std::shared_ptr<FetchSession>> sessions_;  // in an order that a seed replays
+  LastFetches last_fetches_;
 };
 
 // The epoch after `epoch`: 2^31-1 is followed by 1.

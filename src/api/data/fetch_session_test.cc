@@ -5,20 +5,17 @@
 namespace moldau::api {
 namespace {
 
-FetchPosition position(std::string_view topic, int32_t partition, int64_t offset = 0) {
-  FetchPosition p;
-  p.key = {FetchTopicName(topic), {}, partition};
-  p.offset = offset;
-  return p;
+FetchKey key(int32_t partition) {
+  return {FetchTopicName("t"), {}, partition};
 }
 std::shared_ptr<FetchSession> session(int partitions) {
   auto s = std::make_shared<FetchSession>();
-  for (int i = 0; i < partitions; ++i) s->put(position("t", i));
+  for (int i = 0; i < partitions; ++i) s->put(key(i), {});
   return s;
 }
 std::string order(FetchSession& s) {
   std::string out;
-  for (const FetchPosition& p : s.positions()) out += std::to_string(p.key.partition);
+  for (const auto& [turn, p] : s.unsubscribed()) out += std::to_string(p->key->partition);
   return out;
 }
 constexpr Instant at(std::chrono::seconds s) {
@@ -28,20 +25,27 @@ using std::chrono::seconds;
 
 TEST(FetchSessionTest, APositionKeepsItsPlaceWhenItChanges) {
   FetchSession s;
-  s.put(position("t", 0));
-  s.put(position("t", 1));
-  s.positions().front().told_high_watermark = 9;
-  s.put(position("t", 0, 5));
+  s.put(key(0), {});
+  s.put(key(1), {});
+  FetchPosition& first = *s.unsubscribed().begin()->second;
+  first.told_high_watermark = 9;
+  s.put(key(0), {.offset = Offset(5)});
   EXPECT_EQ(order(s), "01");
-  EXPECT_EQ(s.positions().front().offset, 5);
-  EXPECT_EQ(s.positions().front().told_high_watermark, 9);
-  s.rotate(s.positions().begin());
-  EXPECT_EQ(order(s), "10");
-  s.put(position("t", 0, 6));
-  EXPECT_EQ(s.positions().back().offset, 6);
-  s.forget({FetchTopicName("t"), {}, 1});
+  EXPECT_EQ(first.part.offset, Offset(5));
+  EXPECT_EQ(first.told_high_watermark, 9);
+  s.forget(key(1));
   s.forget({FetchTopicName("u"), {}, 0});
   EXPECT_EQ(order(s), "0");
+}
+
+TEST(FetchSessionTest, AListSetsTheOrderAndForgetsTheOthers) {
+  const auto s = session(3);
+  s->begin_list();
+  for (int32_t partition : {2, 7, 0, 2}) s->put(key(partition), {});
+  s->end_list();
+  EXPECT_EQ(order(*s), "270");
+  EXPECT_EQ(s->listed().size(), 3u);
+  EXPECT_EQ(s->size(), 3u);
 }
 
 TEST(FetchSessionTest, EpochsNeverReturnToZero) {

@@ -286,47 +286,30 @@ TEST_F(FetchTest, ASessionTellsOnlyWhatIsNew) {
   EXPECT_EQ(last.session_id, first.session_id);
 }
 
-TEST_F(FetchTest, ASessionWithNothingNewIsNotAskedForPartitionByPartition) {
-  struct Rest final : ports::FetchRest, std::enable_shared_from_this<Rest> {
-    using Done = std::move_only_function<void(std::shared_ptr<FetchRest>)>;
-    void wait(Duration max_wait, Done then) override { waited = max_wait, done = std::move(then); }
-    Duration waited{};
-    Done done;
-  };
-  const auto rest = std::make_shared<Rest>();
+TEST_F(FetchTest, IdlePartitionsAreCountedAndNotSubscribedAgain) {
   const auto first = open(12, {{"a", 0}, {"a", 1}}, {outcome(5), outcome(3)});
-  const auto ask = [&](const FetchRequest& request) {
-    const uint64_t ticket = bench.send(request, 12);
+  for (int32_t epoch : {1, 2, 3}) {
+    const uint64_t ticket = bench.send(next(first, epoch, 12), 12);
     bench.runtime.settle();
-    return ticket;
-  };
-  uint64_t ticket = ask(next(first, 1, 12));
-  ASSERT_EQ(bench.partitions.fetches.size(), 2u);
-  bench.partitions.fetches.back().request->rest = rest;
-  bench.partitions.fetches.back().done({outcome(5), outcome(3)});
-  EXPECT_EQ(text(bench.answer<FetchResponse>(ticket, 12)), "");
-
-  for (int32_t epoch : {2, 3}) {
-    ticket = ask(next(first, epoch, 12));
-    EXPECT_EQ(rest->waited, std::chrono::milliseconds(500));
-    std::exchange(rest->done, nullptr)(rest);
+    bench.partitions.fetches.back().done({});
     EXPECT_EQ(text(bench.answer<FetchResponse>(ticket, 12)), "");
   }
-  EXPECT_EQ(bench.partitions.fetches.size(), 2u);
+  EXPECT_EQ(bench.partitions.puts, 2u);
   EXPECT_EQ(bench.services.fetch_counters[0].total().requests, 8u)
       << "each partition, each time, as Kafka counts";
+}
 
-  ticket = ask(next(first, 4, 12));
-  std::exchange(rest->done, nullptr)(nullptr);
-  ASSERT_EQ(bench.partitions.fetches.size(), 3u) << "something has happened";
-  bench.partitions.fetches.back().request->rest = rest;
-  bench.partitions.fetches.back().done({outcome(6), outcome(3)});
-  EXPECT_EQ(text(bench.answer<FetchResponse>(ticket, 12)), "a-0:6");
-
-  ticket = ask(next(first, 5, 12, {{"a", 0, 6}}));
-  EXPECT_EQ(bench.partitions.fetches.size(), 4u) << "it asks for something else";
-  bench.partitions.fetches.back().done({outcome(6), outcome(3)});
-  EXPECT_EQ(text(bench.answer<FetchResponse>(ticket, 12)), "");
+TEST_F(FetchTest, AFullFetchIsComparedWithTheConnectionsLast) {
+  fetch(request(12, {{"a", 0, 5}, {"a", 1, 3}, {"b", 0}}), 12, {outcome(5), outcome(3, "", 2), outcome(0)});
+  const uint64_t ticket = bench.send(request(12, {{"b", 1}, {"x", 0}, {"a", 1, 3}, {"a", 0, 5}}), 12);
+  bench.runtime.settle();
+  EXPECT_EQ(bench.partitions.puts, 4u);
+  EXPECT_EQ(bench.partitions.fetches.back().request->parts.size(), 3u);
+  bench.partitions.fetches.back().done({outcome(1, "z")});
+  const auto response = bench.answer<FetchResponse>(ticket, 12);
+  EXPECT_EQ(text(response), "b-1:1=z a-1:3 a-0:5 x-0!3");
+  EXPECT_EQ(response.responses.at(1).partitions.at(0).last_stable_offset, 3);
+  EXPECT_EQ(response.responses.at(1).partitions.at(0).log_start_offset, 2);
 }
 
 TEST_F(FetchTest, WhoIsGoneWhenTheAnswerComesLeavesNoSession) {

@@ -30,7 +30,7 @@ void CommitQueue::close() {
 }
 
 // The partition is in the middle of a call, so callbacks have to run in a later task.
-void CommitQueue::on_growth(int64_t /*bytes*/) {
+void CommitQueue::on_growth() {
   if (entries_.empty()) return;
   lane_.post([weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->release();

@@ -23,8 +23,7 @@ class CommitQueue final : public GrowthListener, public std::enable_shared_from_
   // Fails all callbacks with NOT_COORDINATOR.
   void close();
 
-  void on_growth(int64_t bytes) override;
-  void on_change() override {}  // the image reports the new leader epoch too, and the shard is then unloaded
+  void on_growth() override;
 
  private:
   struct Entry {

@@ -4,6 +4,7 @@
 #include <deque>
 
 #include "replication/driver/testdata/broker_bench.h"
+#include "replication/driver/testdata/test_fetcher.h"
 
 namespace moldau {
 namespace {
@@ -114,9 +115,9 @@ TEST_F(LeaderTransactions, MarkerWakesAFetchThatWaitsForMoreBytesThanItHas) {
   request->read_committed = true;
   const auto fetched = std::make_shared<int64_t>(-1);
   run([&](Partition& /*partition*/) {
-    partitions().fetch(host().lane, request, [fetched](std::vector<ports::FetchOutcome> all) {
-      *fetched = all.at(0).records.length;
-    });
+    std::make_shared<test::TestFetcher>(partitions(), host().lane)
+        ->fetch(*request,
+                [fetched](std::vector<ports::Fetched> all) { *fetched = all.at(0).outcome.records.length; });
   });
   EXPECT_EQ(*fetched, -1);
   commit();

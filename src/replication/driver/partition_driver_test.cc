@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "replication/driver/testdata/broker_bench.h"
+#include "replication/driver/testdata/test_fetcher.h"
 
 namespace moldau {
 namespace {
@@ -258,52 +259,6 @@ TEST(PartitionDriver, idle_producers_are_forgotten_while_the_broker_runs) {
   EXPECT_EQ(b.partition("t")->log().producers().size(), 0u);
 }
 
-TEST(PartitionDriver, a_fetch_that_waited_in_vain_rests_until_something_happens) {
-  BrokerBench b(6);
-  b.add_topic("t", 3);  // on both lanes
-  b.apply();
-  ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
-  const auto fetch = [&] {  // all to their ends
-    auto request = std::make_shared<ports::FetchRequest>();
-    for (int32_t p = 0; p < 3; ++p)
-      request->parts.push_back({b.id("t", p), p == 0 ? b.partition("t")->high_watermark() : Offset(0), 1000});
-    request->max_bytes = 1000;
-    request->min_bytes = 1;
-    request->max_wait = 500ms;
-    bool answered = false;
-    b.node().post(
-        [&] { b.process().partitions().fetch(b.process().lane(), request, [&](auto) { answered = true; }); });
-    b.wait([&] { return answered; });
-    return std::move(request->rest);
-  };
-  std::optional<bool> same;
-  const auto wait_for = [&](const std::shared_ptr<ports::FetchRest>& rest) {
-    same.reset();
-    b.node().post([&, rest] { rest->wait(500ms, [&](auto still) { same = still != nullptr; }); });
-  };
-  const auto rest = fetch();
-  ASSERT_TRUE(rest);
-  for (int i = 0; i < 2; ++i) {
-    wait_for(rest);
-    b.world().run_for(400ms);
-    EXPECT_FALSE(same) << "the time isn't up";
-    b.wait([&] { return same.has_value(); });
-    EXPECT_TRUE(*same);
-  }
-  wait_for(rest);
-  b.world().run_for(100ms);
-  ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
-  b.world().run_for(50ms);
-  EXPECT_EQ(same, false) << "it is told at once";
-
-  const auto second = fetch();
-  ASSERT_TRUE(second);
-  EXPECT_EQ(deleted(*b.partition("t"), 1).low_watermark, Offset(1));
-  wait_for(second);
-  b.world().run_for(50ms);
-  EXPECT_EQ(same, false) << "the log's start has moved between the two";
-}
-
 TEST(PartitionDriver, each_rise_of_the_high_watermark_wakes_a_consumer) {
   BrokerBench b(6);
   b.add_broker(BrokerId(2));
@@ -318,7 +273,8 @@ TEST(PartitionDriver, each_rise_of_the_high_watermark_wakes_a_consumer) {
     request->max_wait = 5s;
     auto answered = std::make_shared<bool>(false);
     b.node().post([&b, request, answered] {
-      b.process().partitions().fetch(b.process().lane(), request, [answered](auto) { *answered = true; });
+      std::make_shared<test::TestFetcher>(b.process().partitions(), b.process().lane())
+          ->fetch(*request, [answered](auto) { *answered = true; });
     });
     b.world().run_for(200ms);
     return answered;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 
 namespace moldau {
 namespace {
@@ -50,9 +51,9 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
     leader_.emplace(host_->self, *host_->brokers, leader_rules(), std::move(term), known_high_watermark,
                     log().log_end(), now, !must_flush_first());
   }
-  ++host_->news;
+  note_change();
   if (leader_->high_watermark() != before) grown();
-  if (new_epoch) tell_change();
+  if (new_epoch) release_fetches();
   review_members();
   if (new_epoch && !leader_->is_durable()) owner_.flush();
 }
@@ -69,7 +70,7 @@ bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_wat
   epoch_ = epoch;
   leader_id_ = leader;
   abandon_waits();
-  if (new_epoch) tell_change();
+  new_epoch ? release_fetches() : note_change();
   return new_epoch;
 }
 
@@ -88,10 +89,30 @@ void Partition::abandon_waits() {
   follower_deletions_.abandon();
 }
 
-void Partition::tell_change() {
+void Partition::tell_consumers(int64_t bytes, bool last) {
   ++host_->news;
-  listeners_.notify_change();
-  log_end_listeners_.notify_change();
+  consumer_watches_.notify(
+      [&](FetchWatch& watch) { return watch.note_change(identity_.id, bytes, last).stays; });
+}
+
+// A follower's fetches don't read an idle partition, so the leader learns here that the follower has kept up.
+void Partition::tell_followers(int64_t bytes, bool last) {
+  ++host_->news;
+  follower_watches_.notify([&](FetchWatch& watch) {
+    const FetchWatch::Noted noted = watch.note_change(identity_.id, bytes, last);
+    if (leader_) leader_->on_rest(watch.replica(), noted.last_fetch);
+    return noted.stays;
+  });
+}
+
+void Partition::note_change() {
+  tell_consumers(0);
+  tell_followers(0);
+}
+
+void Partition::release_fetches() {
+  tell_consumers(FetchWatch::kAnyBytes, true);
+  tell_followers(FetchWatch::kAnyBytes, true);
 }
 
 LogPosition Partition::position() const {
@@ -122,28 +143,29 @@ ErrorCode Partition::check_leader(LeaderEpoch current_leader_epoch) const {
 
 void Partition::show(Offset end) {
   if (!leader_ || end <= leader_->log_end()) return;
-  ++host_->news;
-  const Instant now = leader_->has_followers() ? host_->lane.clock().now() : Instant();
-  if (!host_->rests.empty())
-    for (const FollowerState& follower : leader_->followers())
-      if (const auto at = host_->rests.find(follower.id); at != host_->rests.end())
-        leader_->on_rest(follower.id, at->second);
-  const int64_t bytes = uncommitted_.at_most();
-  if (leader_->on_append(end, now)) grown();
-  log_end_listeners_.notify_growth(bytes);
+  tell_followers(uncommitted_.at_most());
+  if (leader_->on_append(end, leader_->has_followers() ? host_->lane.clock().now() : Instant())) grown();
 }
 
 // The high watermark has risen.
 void Partition::grown() {
   int64_t bytes = uncommitted_.commit(high_watermark(), log().log_end());
-  ++host_->news;
   const std::optional<Offset> unstable = log().producers().first_unstable(Offset(0));
   log().on_high_watermark(high_watermark());
   // A marker of a few bytes can release any number of records to read_committed fetches.
   if (unstable && unstable != log().producers().first_unstable(high_watermark()))
     bytes = UncommittedBytes::kUnknown;
+  if (!is_planted(PlantedBug::kFetchMissesChange) || high_watermark().value % 7 != 0) tell_consumers(bytes);
+  tell_followers(0);
   if (leader_) ack_waits_.release(*leader_);
-  listeners_.notify_growth(bytes);
+  tell_listeners();
+}
+
+void Partition::tell_listeners() {
+  listeners_.notify([](GrowthListener& listener) {
+    listener.on_growth();
+    return true;
+  });
 }
 
 // The flush that was meant for some records may have failed, so every flush counts for all of them.
@@ -176,7 +198,7 @@ void Partition::update_rules() {
   const bool used_quorum = leader_->uses_quorum();
   leader_->set_rules(leader_rules());
   if (!used_quorum && !leader_->uses_quorum()) return;
-  ++host_->news;  // resting fetches may be needed for a proposal
+  note_change();  // a proposal may need the followers' fetches
   if (leader_->on_append(leader_->log_end(), host_->lane.clock().now())) grown();
   review_members();
 }
@@ -209,7 +231,7 @@ void Partition::shrink_isr() {
 void Partition::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
   if (!leader_ || owner_.retiring()) return;
   const auto effect = leader_->on_answer(number, answer, host_->lane.clock().now());
-  ++host_->news;
+  note_change();
   if (effect.again && host_->propose) host_->propose(identity_.id, *effect.again);
   if (effect.high_watermark_rose) grown();
   review_members();
@@ -244,9 +266,8 @@ void Partition::resume() {
   if (!paused()) return;
   owner_.set_pool(host_->pool_of(log()));
   owner_.release();
-  ++host_->news;
-  listeners_.notify_growth(INT32_MAX);
-  log_end_listeners_.notify_growth(INT32_MAX);
+  release_fetches();
+  tell_listeners();
 }
 
 void Partition::retire(io::Task ready) {
@@ -259,7 +280,7 @@ void Partition::retire(io::Task ready) {
   abandon_waits();
   checkpoint_deletions_.abandon();
   when_flushed_ = nullptr;
-  tell_change();
+  release_fetches();
   maintenance_.stop_cleaning();
 }
 

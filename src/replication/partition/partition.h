@@ -1,6 +1,6 @@
 // Partition: one replica that this broker hosts: its log, and its part in the partition: leader, follower, or none.
 // Owner: the partition's lane. The partition has the role and the high watermark. Its parts own the rest: LogOwner (flushes, background
-// tasks, truncation), AppendQueue, AckWaits, DeleteWaits, GrowthListeners and PartitionMaintenance.
+// tasks, truncation), AppendQueue, AckWaits, DeleteWaits and PartitionMaintenance.
 //
 // Invariants
 //   P1  only a leader appends what clients send; a follower appends only what was fetched in its leader epoch
@@ -14,6 +14,7 @@
 //       would count as durable and committed
 //   P8  DeleteRecords is acknowledged, and a follower reports a log start offset, only when that is in the checkpoint
 //   P9  while it is paused, the log's files neither change nor are read
+//   P10 whatever changes a settled outcome of read() is reported to the watches, before a client can hear of it
 #pragma once
 #include <algorithm>
 #include <memory>
@@ -33,7 +34,9 @@
 #include "replication/waits/ack_waits.h"
 #include "replication/waits/append_queue.h"
 #include "replication/waits/delete_waits.h"
+#include "replication/waits/fetch_watch.h"
 #include "replication/waits/growth_listeners.h"
+#include "replication/waits/weak_list.h"
 
 namespace moldau {
 
@@ -138,11 +141,14 @@ class Partition : public std::enable_shared_from_this<Partition> {
   };
   Read read(const ports::FetchRequest& request, const ports::FetchPart& part, const ReadLimits& limits,
             const std::shared_ptr<ColdRead>& answered = nullptr);
-  // The offset up to which it may be read; and whether it may be read here at all.
-  Offset readable_end(const ports::FetchRequest& request) const;
-  bool serves(const ports::FetchRequest& request) const {
-    return has_log() && !owner_.retiring() && (leader_ || request.any_replica);
+  // P10. A watch is added for each read, unless it is still listed.
+  void add_watch(const std::shared_ptr<FetchWatch>& watch) {
+    (watch->replica() == kNoBroker ? consumer_watches_ : follower_watches_).add(watch);
   }
+  // Something other than records has changed. Fetches report it when they respond, but go on waiting.
+  void note_change();
+  // Waiting fetches read again at once, and all watches are dropped.
+  void release_fetches();
 
   // The answer, or nothing if the search runs in the pool and `later` will get it.
   std::optional<ports::OffsetAnswer> find_offset(const ports::OffsetQuery& query,
@@ -157,10 +163,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
                                                             Later<ports::DeleteAnswer>& later);
   ports::ProducersAnswer describe_producers() const;
 
-  // Told when the high watermark has moved; `log_end`: when records were appended, whoever has them yet.
-  void add_listener(std::weak_ptr<GrowthListener> listener, bool log_end = false) {
-    (log_end ? log_end_listeners_ : listeners_).add(std::move(listener));
-  }
+  // Told when the high watermark has risen.
+  void add_listener(std::weak_ptr<GrowthListener> listener) { listeners_.add(std::move(listener)); }
 
   // ---- as a leader of followers
   // Proposes to let go of followers that lag; now and then.
@@ -268,7 +272,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   ports::KnownLeader known_leader() const { return {leader_id_, epoch_}; }
   void stop_leading();
   void abandon_waits();
-  void tell_change();
+  void tell_listeners();
+  void tell_consumers(int64_t bytes, bool last = false);
+  void tell_followers(int64_t bytes, bool last = false);
   void show(Offset end);  // what is below counts towards the high watermark
   void grown();
   void on_flushed(const Status& status);
@@ -300,6 +306,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void release_unverified(AppendQueue& queue, ErrorCode verification);
 
   // partition_read.cc
+  Offset readable_end(const ports::FetchRequest& request) const;
   ErrorCode check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const;
   bool diverges(const ports::FetchPart& part, ports::FetchOutcome& outcome) const;
   bool is_held_back(const ports::FetchRequest& request) const;
@@ -348,9 +355,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   AckWaits ack_waits_{host_->lane};
   DeleteWaits follower_deletions_{host_->lane, [this] { return low_watermark(); }};
   DeleteWaits checkpoint_deletions_{host_->lane, [this] { return checkpoint_.log_start; }};  // P8
-  GrowthListeners listeners_;          // of the high watermark
-  GrowthListeners log_end_listeners_;  // followers that wait
-  io::Task when_flushed_;              // of durable_position: outlasts flushes that fail
+  WeakList<GrowthListener> listeners_;
+  WeakList<FetchWatch> consumer_watches_, follower_watches_;
+  io::Task when_flushed_;  // of durable_position: outlasts flushes that fail
   io::Lifetime lifetime_;
 };
 

@@ -80,7 +80,7 @@ void Partition::append_batches(Fetched fetched, OpenFiles open_files, FollowDone
   if (appended->needs_open) return append_after_open(std::move(fetched), std::move(done));
   follow_high_watermark(fetched.high_watermark);
   const Offset start = std::min(fetched.log_start, high_watermark_);
-  if (start > log().log_start() && log().advance_log_start(start, high_watermark_)) ++host_->news;
+  if (start > log().log_start() && log().advance_log_start(start, high_watermark_)) note_change();
   if (!must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
   owner_.flush([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
@@ -109,7 +109,9 @@ void Partition::append_after_open(Fetched fetched, FollowDone done) {
 
 void Partition::follow_high_watermark(Offset leaders) {
   const Offset now = follower_high_watermark(leaders, log().log_start(), log().log_end());
-  if (now > std::exchange(high_watermark_, now)) grown();
+  const Offset before = std::exchange(high_watermark_, now);
+  if (now > before) grown();
+  if (now < before) note_change();
 }
 
 // ---- cutting
@@ -158,7 +160,7 @@ void Partition::cut(LogOwner::Operation how, FollowDone done) {
                                        });
                  });
   maintenance_.stop_cleaning();
-  tell_change();
+  release_fetches();
 }
 
 // What the checkpoint says is durable must not lie beyond the cut once other records stand there.

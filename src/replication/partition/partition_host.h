@@ -1,8 +1,6 @@
 // PartitionHost: what the partitions of a lane share. Owner: the lane. They hold it: a partition may outlive its lane's
 // table by a work in the pool.
 #pragma once
-#include <absl/container/btree_map.h>
-
 #include <functional>
 #include <map>
 #include <memory>
@@ -45,16 +43,13 @@ struct PartitionHost {
   // There was no room for what it should have appended; called on the lane, each time.
   std::function<void(const TopicPartition&, const Error&)> on_no_room{};
   std::function<void(const TopicPartition&)> on_room{};  // with its first append after that
-  uint64_t news =
-      0;  // grows with all that a fetch tells of the lane's partitions, and with all that changes who counts
+  uint64_t news = 0;                  // counts changes of the partitions, for the checkpoints
   metrics::ProduceTraffic traffic{};  // of all its partitions, those that are gone too
 
   // ---- with other brokers
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();
   Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
   bool shutting_down = false;                   // leaders take their partitions to slack 0
-  // When followers whose fetches rest (ports::FetchRest) have asked last.
-  absl::btree_map<BrokerId, Instant> rests{};
   // Asks the controller for a change of the ISR; its answer comes to the partition's on_isr_answer.
   std::function<void(const TopicPartition&, IsrChange)> propose{};
   std::shared_ptr<ReplicationQuota> leader_quota{};  // of what followers fetch; null: none

@@ -18,10 +18,15 @@ PartitionLane::~PartitionLane() {
 }
 
 void PartitionLane::add(std::shared_ptr<Partition> partition) {
-  ++host_->news;
   const TopicPartition id = partition->identity().id;
+  remove(id);
   offline_.erase(id);
-  partitions_.insert_or_assign(id, std::move(partition));
+  partitions_.emplace(id, std::move(partition));
+}
+
+void PartitionLane::remove(const TopicPartition& id) {
+  ++host_->news;
+  if (const auto removed = partitions_.extract(id)) removed.mapped()->release_fetches();
 }
 
 std::shared_ptr<Partition> PartitionLane::find(const TopicPartition& id) const {
@@ -150,8 +155,17 @@ void PartitionLane::write_markers(const std::vector<MarkerPart>& markers, const 
 }
 
 void PartitionLane::fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
-                          ports::FetchDone done) {
+                          const std::shared_ptr<FetchWatch>& watch, ports::FetchDone done) {
   ASSERT(lane().inside());
+  Finder finder(*this);
+  for (const uint32_t index : parts) {
+    const TopicPartition& id = request->parts[index].partition;
+    if (!watch->before_read(id)) continue;
+    if (const auto* partition = finder.find(id))
+      (*partition)->add_watch(watch);
+    else
+      watch->note_change(id, FetchWatch::kAnyBytes, true);  // it may be there when its turn comes
+  }
   LaneFetch::start(*this, std::move(request), std::move(parts), first, std::move(done));
 }
 

@@ -28,10 +28,7 @@ class PartitionLane {
   io::Lane& lane() { return host_->lane; }
   const std::shared_ptr<PartitionHost>& host() { return host_; }
   void add(std::shared_ptr<Partition> partition);  // which is online from here on
-  void remove(const TopicPartition& id) {
-    ++host_->news;
-    partitions_.erase(id);
-  }
+  void remove(const TopicPartition& id);
   std::shared_ptr<Partition> find(const TopicPartition& id) const;
   // Finds many, without searching for those that come in the table's order. While it is used nothing is added or removed.
   class Finder {
@@ -71,9 +68,9 @@ class PartitionLane {
   void append(const ports::AppendRequest& request, const Indexes& parts, ports::AppendDone done);
   void write_markers(const std::vector<MarkerPart>& markers, const Indexes& parts, int32_t timeout_ms,
                      ports::AppendDone done);
-  // `first`: not one that has waited, and looks again.
+  // `first`: not one that has waited, and looks again. `watch` is told of the partitions' later changes.
   void fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
-             ports::FetchDone done);
+             const std::shared_ptr<FetchWatch>& watch, ports::FetchDone done);
   void list_offsets(const std::vector<ports::OffsetQuery>& queries, const Indexes& parts,
                     ports::OffsetsDone done);
   std::vector<ports::EpochAnswer> end_offsets_for_epochs(const std::vector<ports::EpochQuery>& queries,

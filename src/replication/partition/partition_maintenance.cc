@@ -53,11 +53,13 @@ void PartitionMaintenance::retain_once(Retention check) {
 
 void PartitionMaintenance::on_scanned(std::unique_ptr<RetentionScan> scan, Retention check) {
   const bool was_opening = log().pending_open() != nullptr;
+  const Offset start = log().log_start();
   auto removal = log().complete_retention(std::move(scan), now_ms(), OpenFiles::kInPool);
+  if (log().log_start() != start) partition_.note_change();
   const bool rolls = !was_opening && log().pending_open();  // the active segment has expired
   if (rolls) owner_.open_files({});
   if (!removal) return fail_retention(removal.error(), std::move(check));
-  if (*removal) ++host_.news;  // the log start offset has moved
+  if (*removal) ++host_.news;
   if (!rolls) return remove_segments(std::move(*removal), std::move(check));
   owner_.open_files([this, removal = std::move(*removal),
                      check = std::move(check)](const Status& rolled) mutable {

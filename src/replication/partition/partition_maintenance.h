@@ -17,7 +17,7 @@ class PartitionMaintenance {
   using CandidateDone = std::move_only_function<void(std::optional<CleaningCandidate>)>;
   using CleanDone = std::move_only_function<void(bool)>;
 
-  PartitionMaintenance(const Partition& partition, PartitionHost& host, LogOwner& owner)
+  PartitionMaintenance(Partition& partition, PartitionHost& host, LogOwner& owner)
       : partition_(partition), host_(host), owner_(owner) {}
 
   // Partition's header describes these three.
@@ -50,7 +50,7 @@ class PartitionMaintenance {
   std::optional<CleaningCandidate> candidate_from(std::unique_ptr<DirtyScan> scan, WallMs now);
   bool complete_cleaning(LogCleaning& cleaning);
 
-  const Partition& partition_;
+  Partition& partition_;
   PartitionHost& host_;
   LogOwner& owner_;
   bool retaining_ = false;

@@ -61,12 +61,22 @@ Partition::Read Partition::read(const ports::FetchRequest& request, const ports:
 // will cease to count.
 bool Partition::is_settled(const ports::FetchRequest& request, const ports::FetchPart& part,
                            const ports::FetchOutcome& outcome) const {
-  if (outcome.error != ErrorCode::kNone || part.offset != outcome.readable_end || !request.rack.empty())
-    return false;
-  return !request.replica ||
-         (leader_ && follower_deletions_.empty() && leader_->high_watermark() == leader_->log_end() &&
-          std::ranges::find(leader_->isr(), request.replica->id) != leader_->isr().end() &&
-          !(leader_->uses_quorum() && leader_->is_reconfiguring(host_->lane.clock().now())));
+  if (outcome.error != ErrorCode::kNone || outcome.readable_end < outcome.log_start) return false;
+  if (!request.replica) {
+    // Which follower a consumer is sent to depends on the followers' progress.
+    if (request.rack.empty() || !leader_) return true;
+    const auto own = host_->brokers->standing(host_->self);
+    return own && own->rack == request.rack;
+  }
+  if (!leader_ || part.offset != outcome.readable_end) return false;
+  const auto followers = leader_->followers();
+  const auto known = std::ranges::find(followers, request.replica->id, &FollowerState::id);
+  const bool has_reported = known != followers.end() && known->verified && known->log_end == part.offset &&
+                            known->log_start == part.log_start &&
+                            known->broker_epoch == request.replica->epoch;
+  return has_reported && follower_deletions_.empty() && leader_->high_watermark() == leader_->log_end() &&
+         std::ranges::find(leader_->isr(), request.replica->id) != leader_->isr().end() &&
+         !(leader_->uses_quorum() && leader_->is_reconfiguring(host_->lane.clock().now()));
 }
 
 // True if the answer is there: where the logs part, or that nobody knows.
@@ -221,7 +231,7 @@ std::optional<ports::DeleteAnswer> Partition::delete_records(const ports::Delete
     answer.error = moved.error().code;
     return answer;
   }
-  ++host_->news;
+  note_change();
   answer.low_watermark = leader_->low_watermark(log().log_start());
   if (answer.low_watermark >= to) return answer;
   follower_deletions_.add(to, host_->lane.clock().now() + from_ms(std::max(query.timeout_ms, 0)),

@@ -8,6 +8,27 @@
 #include "replication/partition/scatter.h"
 
 namespace moldau {
+namespace {
+
+class Subscription final : public ports::FetchSubscription {
+ public:
+  Subscription(Partitions& partitions, io::Lane& lane)
+      : partitions_(partitions), lane_(lane), cursors_(std::make_shared<FetchCursors>(lane)) {}
+
+  void put(ports::FetchCursor& cursor) override { cursors_->put(cursor); }
+  void remove(const ports::FetchCursor& cursor) override { cursors_->remove(cursor.part.partition); }
+  void fetch(ports::FetchRequest request, Done done) override {
+    ASSERT(lane_.inside());
+    FetchWait::start(partitions_, lane_, cursors_, std::move(request), std::move(done));
+  }
+
+ private:
+  Partitions& partitions_;
+  io::Lane& lane_;
+  std::shared_ptr<FetchCursors> cursors_;
+};
+
+}  // namespace
 
 size_t Partitions::lane_of(const TopicPartition& id) const {
   // Partitions of one topic go round, so that the load of a topic spreads evenly.
@@ -42,9 +63,8 @@ void Partitions::write_markers(io::Lane& from, std::vector<MarkerPart> markers, 
       });
 }
 
-void Partitions::fetch(io::Lane& from, std::shared_ptr<const ports::FetchRequest> request,
-                       ports::FetchDone done) {
-  FetchWait::start(*this, from, std::move(request), std::move(done));
+std::unique_ptr<ports::FetchSubscription> Partitions::subscribe(io::Lane& from) {
+  return std::make_unique<Subscription>(*this, from);
 }
 
 void Partitions::list_offsets(io::Lane& from, std::vector<ports::OffsetQuery> queries,

@@ -23,8 +23,7 @@ class Partitions final : public ports::PartitionsPort {
                      ports::AppendDone done);
 
   void append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done) override;
-  void fetch(io::Lane& from, std::shared_ptr<const ports::FetchRequest> request,
-             ports::FetchDone done) override;
+  std::unique_ptr<ports::FetchSubscription> subscribe(io::Lane& from) override;
   void list_offsets(io::Lane& from, std::vector<ports::OffsetQuery> queries,
                     ports::OffsetsDone done) override;
   void end_offsets_for_epochs(io::Lane& from, std::vector<ports::EpochQuery> queries,

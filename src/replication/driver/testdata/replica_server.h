@@ -10,6 +10,7 @@
 #include "protocol/frame.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/list_offsets.h"
+#include "replication/driver/testdata/test_fetcher.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau::test {
@@ -34,14 +35,13 @@ class ReplicaServer {
 
  private:
   struct Position {
-    ports::FetchPart part;
     int64_t told_high_watermark = -1, told_log_start = -1;
   };
   struct Session {
     int32_t id = 0;
     int32_t epoch = 1;  // of the next request
     std::map<TopicPartition, Position> positions;
-    std::shared_ptr<ports::FetchRest> rest;
+    std::shared_ptr<TestFetcher> fetcher;
   };
 
   template <class Message>
@@ -62,6 +62,7 @@ class ReplicaServer {
       sessions_.erase(request.session_id);
       session = std::make_shared<Session>();
       session->id = ++last_session_;
+      session->fetcher = std::make_shared<TestFetcher>(partitions_, lane_);
       sessions_[session->id] = session;
     } else if (const auto at = sessions_.find(request.session_id); at == sessions_.end()) {
       refusal.error_code = static_cast<int16_t>(ErrorCode::kFetchSessionIdNotFound);
@@ -74,55 +75,39 @@ class ReplicaServer {
       ++session->epoch;
     }
     put(request, *session);
-    auto port = std::make_shared<ports::FetchRequest>();
-    port->replica = ports::FetchingReplica{BrokerId(request.replica_state.replica_id),
-                                           BrokerEpoch(request.replica_state.replica_epoch)};
-    port->max_bytes = request.max_bytes;
-    port->min_bytes = request.min_bytes;
-    port->max_wait = std::chrono::milliseconds(request.max_wait_ms);
-    for (const auto& [id, position] : session->positions) port->parts.push_back(position.part);
-    const bool full = request.session_epoch == 0;
-    const auto rest = std::exchange(session->rest, nullptr);
-    if (!rest || full || !request.topics.empty() || !request.forgotten_topics_data.empty())
-      return read(session, port, full, version, std::move(answer));
-    rest->wait(port->max_wait, [this, session, port, version, answer = std::move(answer)](auto still) mutable {
-      if (!still) return read(session, port, false, version, std::move(answer));
-      session->rest = std::move(still);
-      protocol::FetchResponse nothing;
-      nothing.session_id = session->id;
-      answer(encode(nothing, version));
-    });
-  }
-  void read(const std::shared_ptr<Session>& session, const std::shared_ptr<ports::FetchRequest>& port, bool full,
-            int16_t version, Answer answer) {
-    partitions_.fetch(lane_, port,
-                      [session, port, full, version, answer = std::move(answer)](auto outcomes) mutable {
-                        session->rest = std::move(port->rest);
-                        answer(tell(*session, port->parts, outcomes, full, version));
-                      });
+    ports::FetchRequest port;
+    port.replica = ports::FetchingReplica{BrokerId(request.replica_state.replica_id),
+                                          BrokerEpoch(request.replica_state.replica_epoch)};
+    port.max_bytes = request.max_bytes;
+    port.min_bytes = request.min_bytes;
+    port.max_wait = std::chrono::milliseconds(request.max_wait_ms);
+    session->fetcher->fetch(std::move(port),
+                            [session, full = request.session_epoch == 0, version, answer = std::move(answer)](
+                                auto fetched) mutable { answer(tell(*session, fetched, full, version)); });
   }
   static void put(const protocol::FetchRequest& request, Session& session) {
     for (const auto& topic : request.forgotten_topics_data)
-      for (int32_t p : topic.partitions) session.positions.erase({topic.topic_id, PartitionId(p)});
+      for (int32_t p : topic.partitions) {
+        session.positions.erase({topic.topic_id, PartitionId(p)});
+        session.fetcher->forget({topic.topic_id, PartitionId(p)});
+      }
     for (const auto& topic : request.topics)
       for (const auto& p : topic.partitions) {
         const TopicPartition id{topic.topic_id, PartitionId(p.partition)};
-        session.positions[id].part = {id,
-                                      Offset(p.fetch_offset),
-                                      p.partition_max_bytes,
-                                      LeaderEpoch(p.current_leader_epoch),
-                                      LeaderEpoch(p.last_fetched_epoch),
-                                      Offset(p.log_start_offset)};
+        session.positions[id];
+        session.fetcher->put({id, Offset(p.fetch_offset), p.partition_max_bytes,
+                              LeaderEpoch(p.current_leader_epoch), LeaderEpoch(p.last_fetched_epoch),
+                              Offset(p.log_start_offset)});
       }
   }
-  static std::string tell(Session& session, const std::vector<ports::FetchPart>& parts,
-                          std::vector<ports::FetchOutcome>& outcomes, bool full, int16_t version) {
+  static std::string tell(Session& session, std::vector<ports::Fetched>& fetched, bool full,
+                          int16_t version) {
     protocol::FetchResponse response;
     response.session_id = session.id;
-    std::vector<std::string> records(outcomes.size());
-    for (size_t i = 0; i < outcomes.size(); ++i) {
-      const ports::FetchOutcome& outcome = outcomes[i];
-      const auto at = session.positions.find(parts[i].partition);
+    std::vector<std::string> records(fetched.size());
+    for (size_t i = 0; i < fetched.size(); ++i) {
+      const ports::FetchOutcome& outcome = fetched[i].outcome;
+      const auto at = session.positions.find(fetched[i].cursor->part.partition);
       const bool news = full || outcome.error != ErrorCode::kNone || outcome.diverging ||
                         outcome.records.length > 0 || at == session.positions.end() ||
                         at->second.told_high_watermark != outcome.high_watermark.value ||
@@ -132,7 +117,7 @@ class ReplicaServer {
         at->second.told_high_watermark = outcome.high_watermark.value;
         at->second.told_log_start = outcome.log_start.value;
       }
-      const TopicPartition& id = parts[i].partition;
+      const TopicPartition& id = fetched[i].cursor->part.partition;
       if (response.responses.empty() || response.responses.back().topic_id != id.topic_id)
         response.responses.push_back({"", id.topic_id, {}});
       auto& data = response.responses.back().partitions.emplace_back();

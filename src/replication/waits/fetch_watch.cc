@@ -1,0 +1,78 @@
+#include "replication/waits/fetch_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace moldau {
+
+void FetchWatch::begin_fetch(Instant now) {
+  const std::lock_guard lock(mutex_);
+  fetching_ = true;
+  last_fetch_ = now;
+}
+
+void FetchWatch::end_fetch() {
+  const std::lock_guard lock(mutex_);
+  fetching_ = false;
+  wake_ = nullptr;
+}
+
+void FetchWatch::take_changed(std::vector<TopicPartition>& into) {
+  const std::lock_guard lock(mutex_);
+  for (const TopicPartition& id : changed_) {
+    const auto at = partitions_.find(id);
+    if (at != partitions_.end() && std::exchange(at->second.changed, false)) into.push_back(id);
+  }
+  changed_.clear();
+  bytes_ = 0;
+  wake_ = nullptr;
+}
+
+io::Task FetchWatch::due_wake() {
+  if (bytes_ < awaited_bytes_) return nullptr;
+  return std::exchange(wake_, nullptr);
+}
+
+void FetchWatch::wait(int64_t bytes, io::Task wake) {
+  std::unique_lock lock(mutex_);
+  awaited_bytes_ = bytes;
+  wake_ = std::move(wake);
+  io::Task due = due_wake();
+  lock.unlock();
+  if (due) lane_.post(std::move(due));
+}
+
+// A listed partition keeps its entry, so that wanting it again doesn't list this watch twice.
+void FetchWatch::forget(const TopicPartition& id) {
+  const std::lock_guard lock(mutex_);
+  const auto at = partitions_.find(id);
+  if (at == partitions_.end()) return;
+  if (at->second.listed)
+    at->second.wanted = false;
+  else
+    partitions_.erase(at);
+}
+
+bool FetchWatch::before_read(const TopicPartition& id) {
+  const std::lock_guard lock(mutex_);
+  return !std::exchange(partitions_[id], Watched{.listed = true}).listed;
+}
+
+FetchWatch::Noted FetchWatch::note_change(const TopicPartition& id, int64_t bytes, bool last) {
+  std::unique_lock lock(mutex_);
+  Watched& watched = partitions_[id];
+  const Noted noted{.stays = watched.wanted && fetching_ && !last, .last_fetch = last_fetch_};
+  if (!watched.wanted) {
+    partitions_.erase(id);
+    return noted;
+  }
+  watched.listed = noted.stays;
+  if (!std::exchange(watched.changed, true)) changed_.push_back(id);
+  bytes_ = std::min(bytes_ + std::min(bytes, kAnyBytes), kAnyBytes);
+  io::Task due = due_wake();
+  lock.unlock();
+  if (due) lane_.post(std::move(due));  // also on the same lane: the append goes on undisturbed
+  return noted;
+}
+
+}  // namespace moldau
