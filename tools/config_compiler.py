@@ -183,6 +183,7 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | `moldau.admin.security.protocol` | `PLAINTEXT` | `SSL` serves the admin port [over TLS](../operate/tls.md#the-admin-port). `moldau.admin.ssl.*` overrides the `ssl.*` keys there. |
 | `moldau.lanes` | `0` (automatic) | The number of [threads for partitions and clients](../operate/configure.md#threads). |
 | `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
+| `broker.crash.detection.enable` | `true` | [Fence a crashed broker at once](../operate/recover.md#crash-detection). |
 | `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
 | `quorum.required.acks` | `-1` (off) | [Acknowledge a record when this many replicas have it](../operate/quorum-acks.md). |
 
