@@ -53,7 +53,7 @@ void BrokerLifecycle::registration_shown(Instant now) {
 
 void BrokerLifecycle::set_controller(Instant now, bool known) {
   controller_known_ = known;
-  if (!known || failures_ == 0) return;
+  if (!known) return;
   failures_ = 0;
   if (send_at_) send_at(now);
 }

@@ -131,6 +131,18 @@ TEST_F(BrokerLifecycleTest, a_new_controller_hears_at_once_from_who_waits) {
   ASSERT_TRUE(poll().registration);
 }
 
+// The controller notices a crash by the heartbeat connection, so a new controller needs one soon.
+TEST_F(BrokerLifecycleTest, NewControllerGetsAHeartbeatAtOnce) {
+  broker_.start(now_);
+  ASSERT_TRUE(poll().registration);
+  broker_.on_registered(now_, BrokerEpoch(5));
+  ASSERT_TRUE(poll().heartbeat);
+  broker_.on_heartbeat(now_, {});
+  EXPECT_FALSE(poll().heartbeat);
+  broker_.set_controller(now_, true);
+  EXPECT_TRUE(poll().heartbeat);
+}
+
 TEST_F(BrokerLifecycleTest, gives_up_if_it_cant_register_in_time) {
   broker_.start(now_);
   BrokerLifecycle::Output out = poll();
