@@ -123,7 +123,7 @@ def quantiles(ms):
 @case(full=True, within=600, alone=True)
 def s10_a_hundred_thousand_vacancies_are_filled_and_no_heartbeat_is_missed(context):
     controller = context.new_controller({"enable.under.replicated.topic.creation": "true", "broker.session.timeout.ms": str(SESSION_MS),
-                                         "metadata.max.idle.interval.ms": "0"}, kind="moldau")
+                                         "metadata.max.idle.interval.ms": "0", "broker.crash.detection.enable": "false"}, kind="moldau")
     controller.format_arguments = WITHOUT_OTHER_FEATURES
     controller.start()
     admin = FakeBrokers(controller.port)

@@ -23,7 +23,8 @@ from scenarios_groups import commit, join, sync
 MIN_CPU_LIMIT_S = 2
 CPU_LIMIT_IN_REFERENCES = 40
 MEMORY_LIMIT = 600 << 20
-PROPERTIES = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "4", "broker.session.timeout.ms": "600000"}
+PROPERTIES = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "4", "broker.session.timeout.ms": "600000",
+              "broker.crash.detection.enable": "false"}  # the requests register made-up addresses
 DATA_APIS = {"Produce", "Fetch", "ListOffsets", "OffsetForLeaderEpoch", "DeleteRecords", "DescribeProducers"}
 CONFIG_APIS = {"DescribeConfigs", "AlterConfigs", "IncrementalAlterConfigs"}
 MEMBER_APIS = {"JoinGroup", "SyncGroup", "LeaveGroup", "DescribeGroups"}

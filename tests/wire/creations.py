@@ -7,6 +7,7 @@ import random
 from history_commands import Player
 
 PROPERTIES = {"broker.session.timeout.ms": "3600000",  # nobody is fenced unless he wants it
+              "broker.crash.detection.enable": "false",  # scripted brokers don't listen at their addresses
               "metadata.max.idle.interval.ms": "0", "controller.quorum.append.linger.ms": "0", "auto.leader.rebalance.enable": "false",
               "num.partitions": "2", "default.replication.factor": "2"}
 REQUESTS = 25  # of a history

@@ -15,6 +15,7 @@ from harness.waiting import wait_until
 
 SESSION_MS = 500
 PROPERTIES = {"broker.session.timeout.ms": str(SESSION_MS), "broker.heartbeat.interval.ms": "100",
+              "broker.crash.detection.enable": "false",    # these brokers don't listen at their addresses
               "metadata.max.idle.interval.ms": "0",          # no records that do nothing
               "controller.quorum.append.linger.ms": "0",     # Kafka would wait 25 ms with each write
               "auto.leader.rebalance.enable": "false",       # preferred leaders only when somebody asks

@@ -9,7 +9,8 @@ from harness.waiting import wait_until
 from pair import Row
 
 PROPERTIES = {"broker.session.timeout.ms": "3600000", "metadata.max.idle.interval.ms": "0", "auto.leader.rebalance.enable": "false",
-              "metadata.log.max.record.bytes.between.snapshots": "3000"}
+              "metadata.log.max.record.bytes.between.snapshots": "3000",
+              "broker.crash.detection.enable": "false"}  # scripted brokers don't listen at their addresses
 BROKERS, SPARE = (1, 2, 3), 4
 SHORT = {"timeout_ms": (10000,)}
 # Apache Kafka's controller takes others into its log, and stops when it reads them there.
