@@ -160,7 +160,8 @@ void print_status(Session& session, const json::Value& status) {
               {"partitions_with_vacancies", counted("vacancies", "partitions")},
               {"vacancies_filled", counted("vacancies", "filled")},
               {"replicas_catching_up_in_them", counted("vacancies", "catching_up")},
-              {"refused_transitions", counted("refused_transitions", "count")}};
+              {"refused_transitions", counted("refused_transitions", "count")},
+              {"detected_crashes", counted("detected_crashes", "count")}};
   d.tables = {counts_table(status, "partitions"), counts_table(status, "replicas")};
   Table running{"operations", {"operation", "of", "step", "progress", "runs", "left", "waits_for"}, {}};
   for (const json::Value& o : json::elements(json::find(&status, "operations")))
@@ -246,10 +247,10 @@ Status show_partition(Session& session, const std::string& topic, int32_t partit
     replicas.rows.push_back({text_of(r, "broker"), text_of(r, "state")});
   Table transitions{"transitions", {"at", "offset", "cause", "broker", "states", "record", "after"}, {}};
   for (const json::Value& t : json::elements(json::find(&told.json, "transitions")))
-    transitions.rows.push_back({time_text(json::as_integer<int64_t>(json::find(&t, "at_ms")).value_or(0)),
-                                text_of(t, "offset"), text_of(t, "cause"), text_of(t, "broker"),
-                                text_of(t, "states"), text_of(t, "record"),
-                                shape_text(json::find(&t, "after"))});
+    transitions.rows.push_back(
+        {time_text(json::as_integer<int64_t>(json::find(&t, "at_ms")).value_or(0)), text_of(t, "offset"),
+         text_of(t, "cause") + (json::find(&t, "crashed") ? " (crash)" : ""), text_of(t, "broker"),
+         text_of(t, "states"), text_of(t, "record"), shape_text(json::find(&t, "after"))});
   d.tables = {std::move(replicas), std::move(transitions)};
   print(session.out, session.format, d);
   return {};

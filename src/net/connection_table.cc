@@ -147,6 +147,7 @@ void ConnectionTable::ended(Connection& connection, std::string_view reason) {
                     fmt::format("closed the connection of {} on listener {}: {}",
                                 connection.client().address.text(), connection.client().listener, reason));
   }
+  if (options_.on_closed) options_.on_closed(connection.client().address);
   forget_provisional(connection);
   limits_->leave(connection.entry);
   --by_listener_[connection.client().listener];

@@ -27,7 +27,8 @@ struct ConnectionOptions {
   protocol::ListenerKind kind = protocol::ListenerKind::kBroker;
   // This lane has no more clients to close for max.connections: the others have to call close_excess(). May be empty.
   std::function<void()> on_excess;
-  quota::SharedConnectionRates* rates = nullptr;  // null: new connections are not limited
+  std::function<void(const io::Endpoint& peer)> on_closed;  // called for each connection; may be empty
+  quota::SharedConnectionRates* rates = nullptr;            // null: new connections are not limited
 };
 
 class ConnectionTable final : public ConnectionHost {

@@ -257,6 +257,7 @@ void ClientSide::open(Table Lane::*table, api::Dispatcher& handlers) {
       options.rates = &quotas_.connection_rates(controllers);
       if (controllers) {
         options.kind = protocol::ListenerKind::kController;
+        options.on_closed = on_controller_close_;
         options.memory_limit *= runtime_.lanes().size();  // one table has the share of all lanes
       }
       lane.waiting_for_broker = lane.waiting_for_controller = 0;

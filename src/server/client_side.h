@@ -35,6 +35,10 @@ class ClientSide {
   // From now on requests are handled. Services outlive this.
   void open_controllers(api::Services& services);
   void open_brokers();  // after the other
+  // Reports each closed connection of the controller listeners, until close(). Call it before open_controllers().
+  void observe_controller_closes(std::function<void(const io::Endpoint& peer)> observer) {
+    on_controller_close_ = open_.guard(std::move(observer));
+  }
   // The connections' limits as the broker's values have them now; callable on the control lane. If the overrides by host have
   // changed, the limits apply when the pool has resolved the names.
   void set_limits(const config::BrokerValues& values);
@@ -73,6 +77,7 @@ class ClientSide {
   io::Lifetime open_;  // until close()
   std::shared_ptr<net::ConnectionLimits> broker_limits_, controller_limits_;
   net::ConnectionOptions connection_options_;
+  std::function<void(const io::Endpoint&)> on_controller_close_;
   std::unique_ptr<api::Dispatcher> broker_handlers_, controller_handlers_;  // null until they are opened
   std::vector<std::unique_ptr<Lane>> lanes_;
   std::vector<std::unique_ptr<io::Listener>> listeners_;  // in the order of options.listeners

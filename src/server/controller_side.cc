@@ -15,6 +15,9 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
   out.default_replication_factor = static_cast<int16_t>(options.integer("default.replication.factor"));
   out.delete_topic_enable = options.boolean("delete.topic.enable");
   out.session_timeout = from_ms(options.integer("broker.session.timeout.ms"));
+  out.crash_detection = options.boolean("broker.crash.detection.enable");
+  out.inter_broker_listener =
+      options.is_broker ? options.inter_broker_listener_name : options.text("inter.broker.listener.name");
   out.auto_leader_rebalance = options.boolean("auto.leader.rebalance.enable");
   out.leader_imbalance_interval =
       from_seconds(static_cast<double>(options.integer("leader.imbalance.check.interval.seconds")));

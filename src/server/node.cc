@@ -250,6 +250,7 @@ void Node::Core::serve_controllers() {
                             options_, cluster_id());
   services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
   services_->authorization = authorization_.get();
+  if (Controller* own = controllers_->own()) clients_.observe_controller_closes(own->close_observer());
   clients_.open_controllers(*services_);
 }
 

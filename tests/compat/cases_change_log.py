@@ -43,7 +43,7 @@ def the_controller_logs_changes_with_client_and_cause(context):
         expect_line(controller, r'ssl.key.password"=\[hidden\]')
         second.kill9()
         for change in ("fenced broker 2", "elected a new leader for .*", "shrank the ISR of 3 partitions: .*"):
-            expect_line(controller, f" {change}; cause: the session of broker 2 expired")
+            expect_line(controller, f" {change}; cause: broker 2 crashed")
         connection.call("UnregisterBroker", 0, {"broker_id": 2}, client_id="ops")
         expect_line(controller, "unregistered broker 2; cause: UnregisterBroker" + client)
         connection.call("DeleteTopics", 5, {"topic_names": ["orders"], "timeout_ms": 30000}, client_id="ops")

@@ -67,6 +67,7 @@ def group_lag_is_reported_once_and_survives_a_stalled_leader(context):
     cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"group.initial.rebalance.delay.ms": "0"})
     for node in cluster.brokers.values():
         node.properties["broker.session.timeout.ms"] = "20000"  # the stalled broker stays the leader
+        node.properties["broker.crash.detection.enable"] = "false"  # and so does the killed one
     brokers = cluster.start().brokers
     create_on(brokers[1], OFFSETS, [1], [2], [3])
     create_on(brokers[1], "t", [1], [2], [3])

@@ -27,9 +27,10 @@ QUORUM = {"quorum.required.acks": "2"}
 TIMED_OUT, NOT_ENOUGH_REPLICAS, INVALID_REQUIRED_ACKS = 7, 19, 21
 
 
-def start(context, brokers=3, formatted=False, session_ms=None):
+def start(context, brokers=3, formatted=False, session_ms=None, detect_crashes=True):
     """The controller is a node of its own, so that any two brokers may be away. A stalled broker stays in the ISR for `session_ms`."""
     cluster = Cluster(context, ["moldau"] * brokers, formatted=formatted)
+    cluster.controller.properties["broker.crash.detection.enable"] = str(detect_crashes).lower()
     if session_ms:
         for node in (cluster.controller, *cluster.brokers.values()):
             node.properties.update({"broker.session.timeout.ms": str(session_ms), "replica.lag.time.max.ms": str(session_ms)})
@@ -68,6 +69,14 @@ def quorum_topic(context, cluster, name="quorum", replicas=(1, 2, 3)):
     create(cluster, topic, list(replicas), configs=QUORUM)
     wait_for_slack(cluster, topic, 1)
     return topic
+
+
+def kill_together(*brokers):
+    """None of them takes part in the election that follows the first one's death."""
+    for broker in brokers:
+        broker.process.signal(signal.SIGSTOP)
+    for broker in brokers:
+        broker.kill9()
 
 
 @contextlib.contextmanager
@@ -177,7 +186,7 @@ def s52_s53_s55_librdkafka_may_ask_for_a_number_of_copies(context):
 
 @case()
 def s62_topic_describe_shows_replicas_that_lag_or_do_not_answer(context):
-    cluster = start(context, session_ms=120000)
+    cluster = start(context, session_ms=120000, detect_crashes=False)
     first, second, third = cluster.brokers.values()
     topic, ordinary = quorum_topic(context, cluster), context.topic("ordinary")
     create(cluster, ordinary, [3, 2, 1])
@@ -330,8 +339,7 @@ def all_brokers_are_killed(context, clients):
     cluster = start(context)
     topic = quorum_topic(context, cluster)
     with nothing_is_lost(context, cluster, [topic], clients):
-        for broker in cluster.brokers.values():
-            broker.kill9()
+        kill_together(*cluster.brokers.values())
         for number in (2, 3):
             cluster.brokers[number].start()
         wait_until(lambda: awaited(cluster, topic) == [["the log end of broker 1, which is fenced"]], 30, "broker 1 to be awaited")
@@ -419,8 +427,7 @@ def an_operator_can_elect_the_last_replica_of_a_quorum_topic(context):
     cluster = start(context)
     topic = quorum_topic(context, cluster)
     assert produce(cluster.brokers[1], topic, acks=3)["error_code"] == 0
-    for number in (1, 2):
-        cluster.brokers[number].kill9()
+    kill_together(cluster.brokers[1], cluster.brokers[2])
     cluster.wait_for(topic, lambda p: p["leader_id"] == -1, "no leader")
     longest = {"partition": 0, "replica": 3, "log_end_offset": 1, "lag": 0, "state": "longest log"}
     wait_until(lambda: longest in answer(cluster.brokers[3], "topic", "describe", topic)[0]["lagging_replicas"], 30, "the log end of broker 3")
@@ -463,6 +470,7 @@ def lowering_k_beside_a_lone_leader_keeps_the_other_replicas_electable(context):
 def a_member_whose_directory_was_removed_does_not_count_for_the_election(context):
     """Broker 2 registers as cleanly stopped, with an empty log. Broker 3 alone must not be elected."""
     cluster = Cluster(context, ["moldau"] * 3, formatted=False)
+    cluster.controller.properties["broker.crash.detection.enable"] = "false"  # broker 2 must stop before broker 1 is fenced
     second = cluster.brokers[2]
     directories = [second.folder / name for name in ("a", "b")]
     second.properties.update({"log.dirs": ",".join(map(str, directories)), "metadata.log.dir": str(second.folder / "metadata")})
@@ -487,8 +495,7 @@ def with_unclean_elections_enabled_the_last_replica_leads_after_a_session_timeou
     cluster = start(context)
     topic = quorum_topic(context, cluster)
     moldau(cluster.brokers[3], "config", "alter", "topic", topic, "--set", "unclean.leader.election.enable=true")
-    for number in (1, 2):
-        cluster.brokers[number].kill9()
+    kill_together(cluster.brokers[1], cluster.brokers[2])
     cluster.wait_for(topic, lambda p: p["leader_id"] == 3, "the last replica to lead")
     history = transitions(cluster, topic)
     fenced = next(t["at_ms"] for t in history if t["after"]["leader"] == -1)

@@ -6,6 +6,7 @@
 #include "controller/activation.h"
 #include "controller/driver/command_planner.h"
 #include "controller/driver/controller_term.h"
+#include "controller/driver/crash_watch.h"
 #include "protocol/api_info.h"
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/remove_raft_voter.h"
@@ -41,9 +42,24 @@ Controller::Controller(io::Runtime& runtime, RaftDriver& raft, MetadataFollower&
       follower_(follower),
       options_(std::move(options)),
       bootstrap_(std::move(bootstrap)),
-      on_fatal_(std::move(on_fatal)) {}
+      on_fatal_(std::move(on_fatal)) {
+  if (!options_.crash_detection) return;
+  crash_watch_ = std::make_unique<CrashWatch>(
+      runtime,
+      CrashDetector::Options{options_.node_id, options_.inter_broker_listener, options_.session_timeout},
+      [this](BrokerId id, BrokerEpoch epoch, const std::string& evidence) {
+        if (term_ && !retiring_) term_->fence_crashed(id, epoch, evidence);
+      });
+  follower.add_subscriber(*crash_watch_);
+}
 
 Controller::~Controller() = default;
+
+std::function<void(const io::Endpoint&)> Controller::close_observer() {
+  return lifetime_.guard([this](const io::Endpoint& peer) {
+    if (crash_watch_) crash_watch_->on_connection_closed(peer);
+  });
+}
 
 void Controller::on_leader_change(const LeaderAndEpoch& leader) {
   ASSERT(lane_.inside());
@@ -54,6 +70,7 @@ void Controller::on_leader_change(const LeaderAndEpoch& leader) {
     ended->end();
     runtime_.logger().info("controller", "this node is no longer the active controller");
   }
+  if (crash_watch_) crash_watch_->on_leader_change(leader.leader);
   if (leader.leader == options_.node_id)
     begin_term(leader.epoch, lane_.clock().now() + raft_.options().times.fetch_timeout);
 }
@@ -88,6 +105,7 @@ void Controller::begin_term(LeaderEpoch epoch, Instant hear_until) {
   term_ = std::move(term);
   runtime_.logger().info("controller",
                          "this node is the active controller in epoch " + std::to_string(epoch.value));
+  if (crash_watch_) crash_watch_->on_activated();
 }
 
 void Controller::refuse_to_lead(LeaderEpoch epoch, const Error& why) {
@@ -164,7 +182,9 @@ void Controller::execute(ports::ControllerCommand command) {
         return change_voters<protocol::AddRaftVoterRequest>(std::move(command));
       case protocol::ApiKey::kRemoveRaftVoter:
         return change_voters<protocol::RemoveRaftVoterRequest>(std::move(command));
-      default: return operate(std::move(command));
+      default:
+        if (term_ && crash_watch_) crash_watch_->on_command(command, term_->view().image);
+        return operate(std::move(command));
     }
   }));
 }

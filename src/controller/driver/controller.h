@@ -38,6 +38,7 @@
 namespace moldau {
 
 class ControllerTerm;
+class CrashWatch;
 
 class Controller final : public RaftListener, public ports::ControllerPort {
  public:
@@ -58,6 +59,9 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   std::optional<Vacancies::Counts> vacancies() const;
   metrics::ElectionCounts log_end_elections() const;  // zeros on a standby
   std::optional<PartitionHistory> history(std::string_view topic, PartitionId partition) const;
+
+  // To be called on the control lane when a connection to a controller listener has closed. It may outlive this object.
+  std::function<void(const io::Endpoint& peer)> close_observer();
 
   // ports::ControllerPort
   void execute(ports::ControllerCommand command) override;
@@ -89,7 +93,8 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   io::Timer hint_timer_;
   bool retiring_ = false;
   io::Timer retire_timer_;
-  std::shared_ptr<ControllerTerm> term_;  // null: not active
+  std::shared_ptr<ControllerTerm> term_;     // null: not active
+  std::unique_ptr<CrashWatch> crash_watch_;  // null: broker.crash.detection.enable is false
   io::Lifetime lifetime_;
 };
 

@@ -201,7 +201,9 @@ ControllerStatus ControllerTerm::status() {
                   .committed_end = committed_end_,
                   .vacancies = vacancies(),
                   .illegal_transitions = illegal_transitions_,
-                  .last_refused = {last_refused_.begin(), last_refused_.end()}},
+                  .last_refused = {last_refused_.begin(), last_refused_.end()},
+                  .crashes = crashes_,
+                  .last_crashes = {last_crashes_.begin(), last_crashes_.end()}},
                  now());
 }
 
@@ -271,29 +273,45 @@ void ControllerTerm::fence_one_stale_broker() {
       runtime_.logger().warn(kComponent,
                              fmt::format("broker {} sent no heartbeat for {} ms and will be fenced",
                                          expired->id.value, to_ms(options_.session_timeout)));
-      fence(*expired);
+      fence(*expired, Operation::kBrokerFailure,
+            fmt::format("the session of broker {} expired", expired->id.value));
     }
   }
   watch_sessions();
 }
 
-void ControllerTerm::fence(const BrokerSessions::Expired& stale) {
-  const Cause cause{Operation::kBrokerFailure, stale.id};
+void ControllerTerm::fence_crashed(BrokerId id, BrokerEpoch epoch, const std::string& evidence) {
+  const BrokerRegistration* broker = replay_.image().broker(id);
+  if (!broker || broker->epoch != epoch) return;
+  sessions_.end(id);
+  watch_sessions();
+  if (broker->fenced) return;
+  runtime_.logger().warn(kComponent,
+                         fmt::format("broker {} has crashed and will be fenced: {}", id.value, evidence));
+  ++crashes_;
+  if (last_crashes_.size() == kMaxCrashesShown) last_crashes_.pop_front();
+  last_crashes_.push_back({id, wall_ms(), evidence});
+  fence({id, epoch}, Operation::kBrokerCrash, fmt::format("broker {} crashed", id.value));
+}
+
+void ControllerTerm::fence(const BrokerSessions::Expired& stale, Operation operation,
+                           const std::string& why) {
+  const Cause cause{operation, stale.id};
   const BrokerRegistration* broker = replay_.image().broker(stale.id);
   if (!broker || broker->epoch != stale.epoch || broker->fenced) {  // since the pass before
     note_pass(cause, 0, false);
     return sessions_.end_leaving(stale.id);
   }
   const OwnPlan plan = plan_fencing(view(), stale.id);
-  if (!apply_own(plan, cause, fmt::format("the session of broker {} expired", stale.id.value))) {
+  if (!apply_own(plan, cause, why)) {
     sessions_.touch(stale.id, stale.epoch, lane_.clock().now());
     sessions_.end_leaving(stale.id);
     watch_sessions();
   } else if (plan.more) {
     sessions_.begin_leaving(stale.id);
-    lane_.post([this, weak = weak_from_this(), stale] {
+    lane_.post([this, weak = weak_from_this(), stale, operation, why] {
       const std::shared_ptr<ControllerTerm> alive = weak.lock();
-      if (alive && !ended_) fence(stale);
+      if (alive && !ended_) fence(stale, operation, why);
     });
   } else {
     sessions_.end_shutdown(stale.id);

@@ -78,6 +78,8 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   void on_committed(Offset end);
   // Sessions have changed: sees to it that the next one that runs out is noticed.
   void watch_sessions();
+  // Ends the session of a broker whose process has ended, and fences the broker.
+  void fence_crashed(BrokerId id, BrokerEpoch epoch, const std::string& evidence);
 
  private:
   // Also tells of brokers that become another one, of changed configurations and of unclean elections.
@@ -125,7 +127,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   void expect_shown();
   void fence_one_stale_broker();
   // One pass of it, and then the next one.
-  void fence(const BrokerSessions::Expired& stale);
+  void fence(const BrokerSessions::Expired& stale, Operation operation, const std::string& why);
 
   io::Runtime& runtime_;
   io::Lane& lane_;
@@ -149,6 +151,8 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   bool ended_ = false;
   int64_t illegal_transitions_ = 0;
   std::deque<std::string> last_refused_;  // at most kMostRefusedShown
+  int64_t crashes_ = 0;
+  std::deque<DetectedCrash> last_crashes_;  // at most kMaxCrashesShown
   io::Timer session_timer_;
 };
 

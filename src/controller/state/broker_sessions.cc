@@ -35,6 +35,13 @@ void BrokerSessions::forget(BrokerId id) {
   brokers_.erase(it);
 }
 
+void BrokerSessions::end(BrokerId id) {
+  const auto it = brokers_.find(id);
+  if (it == brokers_.end() || !it->second.heard) return;
+  by_contact_.erase({*it->second.heard, id});
+  it->second.heard.reset();
+}
+
 bool BrokerSessions::is_valid(BrokerId id, BrokerEpoch epoch, Instant now) const {
   const Broker* broker = find(id);
   return broker && broker->heard && broker->epoch == epoch && *broker->heard + timeout_ >= now;

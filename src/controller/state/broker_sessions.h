@@ -25,6 +25,8 @@ class BrokerSessions {
   // Half of an inherited session has passed without a heartbeat. A live broker finds a new controller sooner.
   bool is_silent_since_failover(BrokerId id, Instant now) const;
   void forget(BrokerId id);
+  // Ends the session as if it had expired.
+  void end(BrokerId id);
   bool is_valid(BrokerId id, BrokerEpoch epoch, Instant now) const;
 
   // The longest silent session that has run out; it is forgotten by this.

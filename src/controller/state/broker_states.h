@@ -25,7 +25,7 @@ inline constexpr BrokerTransition kBrokerTransitions[] = {
     {BrokerControlState::kFenced, BrokerControlState::kShutdownNow, "the broker requests shutdown",
      "PartitionChange, BrokerRegistrationChange(fence)"},
     {BrokerControlState::kUnfenced, BrokerControlState::kFenced,
-     "the broker requests fencing, or its session expires",
+     "the broker requests fencing, its session expires, or it has crashed",
      "PartitionChange(isr without the broker), BrokerRegistrationChange(fence)"},
     {BrokerControlState::kUnfenced, BrokerControlState::kControlledShutdown,
      "the broker requests shutdown and leads partitions",

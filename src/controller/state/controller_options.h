@@ -22,12 +22,14 @@ struct ControllerOptions {
   Uuid incarnation;                           // of this process, for its registration as a controller
   std::vector<RegisteredListener> listeners;  // the controller's own
   std::string cluster_id;
-  std::vector<BrokerId> quorum;                                    // the voters that the configuration names
-  int32_t default_partitions = 1;                                  // num.partitions
-  int16_t default_replication_factor = 1;                          // default.replication.factor
-  bool delete_topic_enable = true;                                 // delete.topic.enable
-  Duration session_timeout = std::chrono::seconds(9);              // broker.session.timeout.ms
-  bool auto_leader_rebalance = true;                               // auto.leader.rebalance.enable
+  std::vector<BrokerId> quorum;                        // the voters that the configuration names
+  int32_t default_partitions = 1;                      // num.partitions
+  int16_t default_replication_factor = 1;              // default.replication.factor
+  bool delete_topic_enable = true;                     // delete.topic.enable
+  Duration session_timeout = std::chrono::seconds(9);  // broker.session.timeout.ms
+  bool crash_detection = true;                         // broker.crash.detection.enable
+  std::string inter_broker_listener;                   // the listener that crash detection tries first
+  bool auto_leader_rebalance = true;                   // auto.leader.rebalance.enable
   Duration leader_imbalance_interval = std::chrono::seconds(300);  // leader.imbalance.check.interval.seconds
   Duration unclean_election_interval = std::chrono::minutes(5);    // unclean.leader.election.interval.ms
   Duration preferred_leader_hold =

@@ -17,6 +17,13 @@ namespace moldau {
 inline constexpr size_t kMostListed = 1000;      // operations of one kind that are told one by one
 inline constexpr size_t kMostTransitions = 100;  // of a partition
 inline constexpr size_t kMostRefusedShown = 16;  // illegal transitions
+inline constexpr size_t kMaxCrashesShown = 16;
+
+struct DetectedCrash {
+  BrokerId broker;
+  WallMs at = 0;
+  std::string evidence;
+};
 
 struct ControllerTermFacts {
   LeaderEpoch epoch{-1};
@@ -25,6 +32,8 @@ struct ControllerTermFacts {
   Vacancies::Counts vacancies;
   int64_t illegal_transitions = 0;
   std::vector<std::string> last_refused;  // at most kMostRefusedShown, the newest last
+  int64_t crashes = 0;
+  std::vector<DetectedCrash> last_crashes;  // at most kMaxCrashesShown, the newest last
 };
 
 struct ControllerStatus {

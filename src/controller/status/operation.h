@@ -55,7 +55,8 @@ enum class Operation : uint8_t {
   kProducerIds,
   kControllerRegistration,
   kLogEndElection,
-  kSecurity,  // ACLs, SCRAM credentials and delegation tokens
+  kSecurity,     // ACLs, SCRAM credentials and delegation tokens
+  kBrokerCrash,  // a broker failure that was detected before the session expired
 };
 
 constexpr std::string_view name_of(Operation operation) {
@@ -83,7 +84,8 @@ constexpr std::string_view name_of(Operation operation) {
                                          "producer ids",
                                          "controller registration",
                                          "election from log ends",
-                                         "ACLs and credentials"};
+                                         "ACLs and credentials",
+                                         "onBrokerFailure"};
   return kNames[static_cast<int>(operation)];
 }
 

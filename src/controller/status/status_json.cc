@@ -243,6 +243,7 @@ json::Object transition_json(const Transition& t, Offset committed_end) {
                    {"at_ms", t.at},
                    {"cause", name_of(t.cause.operation)}};
   if (t.cause.node != kNoBroker) out["broker"] = t.cause.node.value;
+  if (t.cause.operation == Operation::kBrokerCrash) out["crashed"] = true;
   out["topic_id"] = t.which.topic_id.text();
   json::Array& states = out["states"].emplace_array();
   if (t.from != t.to || t.to != PartitionState::kNonExistent)  // else nobody remembers what it was
@@ -287,6 +288,11 @@ std::string status_json(const ControllerStatus& status, const ClusterImage& imag
   out["operations"] = Operations(status, image).list();
   out["refused_transitions"] = json::Object{{"count", status.term.illegal_transitions},
                                             {"last", json::array_of(status.term.last_refused)}};
+  json::Array crashes;
+  for (const DetectedCrash& crash : status.term.last_crashes)
+    crashes.push_back(
+        json::Object{{"broker", crash.broker.value}, {"at_ms", crash.at}, {"evidence", crash.evidence}});
+  out["detected_crashes"] = json::Object{{"count", status.term.crashes}, {"last", std::move(crashes)}};
   return json::serialize(std::move(out)) + "\n";
 }
 

@@ -2,6 +2,7 @@
 // World as in runtime_contract.h, with `std::string host()`, a name of the machine, and `std::string
 // directory()` for files.
 #pragma once
+#include "io/connect_error.h"
 #include "io/testdata/runtime_contract.h"
 
 namespace moldau::io {
@@ -297,7 +298,7 @@ TYPED_TEST_P(TransportContract, Refusals) {
     this->listener_.reset();
   });
   const IoError refused = this->refusal(this->at_);
-  EXPECT_EQ(refused.kind, IoError::Kind::kRefused);
+  EXPECT_TRUE(is_connection_refused(refused)) << refused.message;
   EXPECT_NE(refused.message.find(text), std::string::npos) << refused.message;
   EXPECT_NE(this->refusal({"no-such-host.invalid", 9092}).message.find("no-such-host.invalid"),
             std::string::npos);
