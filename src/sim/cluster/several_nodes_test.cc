@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "metadata/driver/metadata_follower.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_quorum.h"
@@ -240,7 +241,9 @@ TEST_P(SeveralNodes, ServeSoonAfterACleanStop) {
 }
 
 TEST_P(SeveralNodes, ServeSoonAfterTheSessionOfAKilledProcess) {
-  more_ = {{"broker.session.timeout.ms", "9000"}, {"broker.heartbeat.interval.ms", "100"}};
+  more_ = {{"broker.session.timeout.ms", "9000"},
+           {"broker.heartbeat.interval.ms", "100"},
+           {"broker.crash.detection.enable", "false"}};
   controllers(3, true);
   broker(10);
   ASSERT_TRUE(until([&] { return all_running(); }));
@@ -299,6 +302,144 @@ TEST_P(SeveralNodes, RecordsCommittedDuringASnapshotGetTheNextOne) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SeveralNodes, ::testing::Range<uint64_t>(1, 11));
+
+// Three nodes with both roles and a broker, with the default session timeout of 9 s and a heartbeat every 2 s.
+class CrashDetection : public SeveralNodes {
+ protected:
+  static constexpr int kBroker = 10;
+
+  void start_cluster() {
+    more_["broker.session.timeout.ms"] = "9000";
+    more_["broker.heartbeat.interval.ms"] = "2000";
+    controllers(3, true);
+    broker(kBroker);
+    ASSERT_TRUE(until([&] { return all_running(); }));
+    ASSERT_EQ(create(kBroker, "t", 3), ErrorCode::kNone);
+    world_.run_for(1s);
+    log_.clear();
+  }
+  // Until all other nodes know it.
+  Duration time_to_fence(int id) {
+    const Instant began = world_.now();
+    EXPECT_TRUE(until([&] {
+      return std::ranges::all_of(nodes_, [&](const auto& other) {
+        return other.first == id ||
+               process(other.first).inside().follower->replay().image().broker(BrokerId(id))->fenced;
+      });
+    })) << id;
+    return world_.now() - began;
+  }
+  void expect_whole_timeout(int id) {
+    EXPECT_GT(time_to_fence(id), 6900ms);
+    EXPECT_FALSE(log_.contains("crashed")) << log_;
+  }
+  void expect_no_fencing() {
+    world_.run_for(12s);
+    EXPECT_FALSE(log_.contains("fenced")) << log_;
+    EXPECT_FALSE(log_.contains("elected a new leader")) << log_;
+  }
+};
+
+TEST_P(CrashDetection, KilledNodeIsFencedWithinASecondAndRegistersAtOnce) {
+  start_cluster();
+  const int active = leader(kBroker);
+  for (const int id : {kBroker, active % 3 + 1, active, kBroker}) {
+    log_.clear();
+    world_.crash(node(id), Crash::kProcessKill);
+    EXPECT_LT(time_to_fence(id), 1s) << id;
+    EXPECT_TRUE(log_.contains("cause: broker " + std::to_string(id) + " crashed")) << log_;
+    EXPECT_LT(time_to_start(id), 1500ms) << id;
+    world_.run_for(500ms);
+  }
+}
+
+TEST_P(CrashDetection, NodeThatRestartsBeforeTheProbeRegistersAtOnce) {
+  start_cluster();
+  for (const int id : {kBroker, leader(kBroker)}) {
+    world_.crash(node(id), Crash::kProcessKill);
+    EXPECT_LT(time_to_start(id), 3s) << id << log_;
+  }
+}
+
+TEST_P(CrashDetection, KeyTurnsItOff) {
+  more_["broker.crash.detection.enable"] = "false";
+  start_cluster();
+  world_.crash(node(kBroker), Crash::kProcessKill);
+  expect_whole_timeout(kBroker);
+}
+
+TEST_P(CrashDetection, PartitionedBrokerGetsTheWholeTimeout) {
+  start_cluster();
+  for (int id = 1; id <= 3; ++id) world_.network().drop_connections(node(kBroker).host(), node(id).host());
+  world_.network().isolate(node(kBroker).host());
+  expect_whole_timeout(kBroker);
+}
+
+TEST_P(CrashDetection, PausedBrokerGetsTheWholeTimeout) {
+  start_cluster();
+  world_.pause(node(kBroker), 20s);
+  for (int id = 1; id <= 3; ++id) world_.network().drop_connections(node(kBroker).host(), node(id).host());
+  expect_whole_timeout(kBroker);
+}
+
+TEST_P(CrashDetection, FlappingLinksFenceNoBroker) {
+  start_cluster();
+  for (int round = 0; round < 30; ++round) {
+    const int one = node(round % 2 == 0 ? kBroker : 1 + round % 3).host();
+    for (const auto& [id, other] : nodes_) {
+      if (other->host() == one) continue;
+      world_.network().drop_connections(one, other->host());
+      if (world_.faults().chance(30)) world_.network().clog(other->host(), one, 200ms);
+    }
+    world_.run_for(from_ms(static_cast<int64_t>(world_.faults().below(1500))));
+  }
+  expect_no_fencing();
+}
+
+// The advertised port of broker 12 always refuses connections, as a container's port mapping may.
+TEST_P(CrashDetection, RestartingControllersFenceNoBroker) {
+  more_ = {{"broker.session.timeout.ms", "9000"}, {"broker.heartbeat.interval.ms", "2000"}};
+  adjust_ = [](const std::string& host, config::Properties& properties) {
+    if (host == "node12") properties["advertised.listeners"] = "PLAINTEXT://node12:19092";
+  };
+  controllers(3, false);
+  for (const int id : {10, 11, 12}) broker(id);
+  ASSERT_TRUE(until([&] { return all_running(); }));
+  ASSERT_EQ(create(10, "t"), ErrorCode::kNone);
+  world_.run_for(1s);
+  log_.clear();
+  for (int round = 0; round < 6; ++round) {
+    const int active = leader(10);
+    ASSERT_GE(active, 1);
+    if (round % 2 == 0)
+      world_.crash(node(active), Crash::kProcessKill);
+    else
+      stop(active);
+    world_.run_for(from_ms(static_cast<int64_t>(world_.faults().below(500))));
+    time_to_start(active);
+    for (int id = 1; id <= 3; ++id) world_.network().drop_connections(node(12).host(), node(id).host());
+    world_.run_for(1s);
+  }
+  expect_no_fencing();
+}
+
+// The broker lives, but its port refuses connections, as behind a new firewall rule.
+TEST_P(CrashDetection, LiveBrokerIsFencedByMistakeOnlyOnce) {
+  start_cluster();
+  const int host = node(kBroker).host(), controller = node(leader(kBroker)).host();
+  world_.network().stop_listening(host, 9092);
+  world_.network().drop_connections(host, controller);
+  ASSERT_TRUE(until([&] { return log_.contains("unfenced broker 10"); })) << log_;
+  EXPECT_TRUE(log_.contains("broker 10 was fenced as crashed but is alive")) << log_;
+  log_.clear();
+  for (int round = 0; round < 3; ++round) {
+    world_.run_for(3s);
+    world_.network().drop_connections(host, controller);
+  }
+  expect_no_fencing();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, CrashDetection, ::testing::Range<uint64_t>(1, 5));
 
 // One key at each end of its range, in a quorum of three.
 class QuorumKeyExtremes : public SeveralNodes {};
@@ -374,6 +515,17 @@ TEST_P(NodesOverTls, ElectForwardAndReplicateAcrossACrash) {
   ASSERT_TRUE(all_in_sync(4, 3)) << log_;
   time_to_start(crashed);
   EXPECT_TRUE(all_in_sync(4, 4)) << log_;  // it had to fetch from the leaders
+}
+
+TEST_P(NodesOverTls, CrashProbesLeaveNoWarnings) {
+  controllers(3, true);
+  ASSERT_TRUE(until([&] { return all_running(); })) << log_;
+  world_.run_for(1s);
+  const int crashed = leader(1);
+  ASSERT_GT(crashed, 0);
+  world_.crash(node(crashed), Crash::kProcessKill);
+  EXPECT_TRUE(until([&] { return log_.contains("has crashed and will be fenced"); }, 2s)) << log_;
+  EXPECT_FALSE(log_.contains("on listener INTERNAL")) << log_;
 }
 
 TEST_P(NodesOverTls, ANodeDoesNotFetchFromACertificateOfAnotherHost) {

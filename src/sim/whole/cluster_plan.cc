@@ -50,6 +50,7 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
     plan.byte_rate_quota = plan.topics * plan.partitions * (2000 + static_cast<int>(prng.below(4000)));
     plan.node_configs["quota.window.num"] = "2";  // a burst of one second
   }
+  if (prng.chance(30)) plan.node_configs["broker.crash.detection.enable"] = "false";
   return plan;
 }
 

@@ -319,6 +319,15 @@ void repeated_failover(ClusterStage& s) {
   s.expect("five clean elections", s.times_met("an election from log ends") == 5);
 }
 
+void crashed_leader_is_replaced_at_once(ClusterStage& s) {
+  const Roles r = stall_a_follower(s);
+  const Instant killed = s.now();
+  s.kill(r.leader);
+  expect_clean_winner(s, r.holder);
+  s.expect("the election takes less than a second", s.now() - killed < 1s);
+  s.await_commits();
+}
+
 // The longest log is empty, so it has no last epoch. The laggard's ends before the winner's starts.
 void log_emptied_by_retention(ClusterStage& s) {
   const Roles r = stall_a_follower(s);
@@ -406,6 +415,9 @@ std::vector<Scenario> failover_scenarios() {
        .node_configs = {{"log.initial.task.delay.ms", "100"}, {"log.retention.check.interval.ms", "500"}}},
       {.name = "UncleanEnabledWithOneFailure", .script = unclean_enabled_with_one_failure},
       {.name = "UncleanEnabledWithoutCleanMembers", .script = unclean_enabled_without_clean_members},
+      {.name = "CrashedLeaderIsReplacedAtOnce",
+       .script = crashed_leader_is_replaced_at_once,
+       .node_configs = {{"broker.crash.detection.enable", "true"}, {"broker.session.timeout.ms", "9000"}}},
   };
 }
 
