@@ -1,9 +1,11 @@
 #include "api/data/produce.h"
 
+#include <absl/container/inlined_vector.h>
 #include <fmt/format.h>
 
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "api/access.h"
 #include "api/data/current_leader.h"
@@ -27,9 +29,14 @@ struct PendingProduce {
     Uuid id;
     std::vector<ProduceResponse::PartitionProduceResponse> partitions;
   };
-  std::vector<Topic> topics;
-  std::vector<std::pair<uint32_t, uint32_t>> places;  // of each appended part: topic, partition
-  Arena texts;
+
+  explicit PendingProduce(Call&& asked) : call(std::move(asked)) {}
+  std::string_view keep(std::string text) { return (texts ? *texts : texts.emplace()).keep(std::move(text)); }
+
+  Call call;
+  absl::InlinedVector<Topic, 1> topics;
+  absl::InlinedVector<std::pair<uint32_t, uint32_t>, 2> places;  // of each appended part: topic, partition
+  std::optional<Arena> texts;                                    // even an empty Arena allocates
 };
 
 void refuse(ProduceResponse::PartitionProduceResponse& partition, ErrorCode error) {
@@ -45,9 +52,9 @@ void fill(PendingProduce& pending, ProduceResponse::PartitionProduceResponse& pa
   partition.base_offset = outcome.base_offset.value;
   partition.log_append_time_ms = outcome.log_append_time;
   partition.log_start_offset = outcome.log_start.value;
-  if (!outcome.message.empty()) partition.error_message = pending.texts.keep(std::move(outcome.message));
+  if (!outcome.message.empty()) partition.error_message = pending.keep(std::move(outcome.message));
   for (auto& problem : outcome.problems) {
-    partition.record_errors.push_back({problem.batch_index, pending.texts.keep(std::move(problem.message))});
+    partition.record_errors.push_back({problem.batch_index, pending.keep(std::move(problem.message))});
   }
 }
 
@@ -139,7 +146,7 @@ ports::AppendRequest plan(const ClusterImage& image, const Access& access, const
       if (Status checked = check(image, known, data.index, call, acks); !checked) {
         refuse(answered.partitions[i], checked.error().code);
         if (!checked.error().message.empty())
-          answered.partitions[i].error_message = pending.texts.keep(std::move(checked.error().message));
+          answered.partitions[i].error_message = pending.keep(std::move(checked.error().message));
         continue;
       }
       append.parts.push_back({{known->id, PartitionId(data.index)},
@@ -202,11 +209,12 @@ void finish(Services& services, Call& call, PendingProduce& pending, int16_t ack
 
 }  // namespace
 
-void handle_produce(Services& services, Call call) {
+void handle_produce(Services& services, Call asked) {
+  auto pending = std::make_unique<PendingProduce>(std::move(asked));
+  Call& call = pending->call;
   auto request = call.decode<ProduceRequest>();
   if (!request) return;
   take_repeated_once(request->topic_data);
-  auto pending = std::make_unique<PendingProduce>();
   const Access access(services, call);
   ports::AppendRequest append = plan(services.image(call.lane()), access, call, *request, *pending);
   if (const ErrorCode error = check_transaction(access, *request); error != ErrorCode::kNone) {
@@ -219,16 +227,16 @@ void handle_produce(Services& services, Call call) {
   if (append.parts.empty()) return finish(services, call, *pending, request->acks);
   io::Lane& lane = call.lane();
   const int16_t acks = request->acks;
-  services.broker->partitions.append(lane, std::move(append),
-                                     [&services, call = std::move(call), pending = std::move(pending),
-                                      acks](std::vector<ports::AppendOutcome> outcomes) mutable {
-                                       for (size_t i = 0; i < outcomes.size(); ++i) {
-                                         const auto [topic, partition] = pending->places[i];
-                                         fill(*pending, pending->topics[topic].partitions[partition],
-                                              std::move(outcomes[i]), call.version());
-                                       }
-                                       finish(services, call, *pending, acks);
-                                     });
+  services.broker->partitions.append(
+      lane, std::move(append),
+      [&services, pending = std::move(pending), acks](std::vector<ports::AppendOutcome> outcomes) mutable {
+        for (size_t i = 0; i < outcomes.size(); ++i) {
+          const auto [topic, partition] = pending->places[i];
+          fill(*pending, pending->topics[topic].partitions[partition], std::move(outcomes[i]),
+               pending->call.version());
+        }
+        finish(services, pending->call, *pending, acks);
+      });
 }
 
 }  // namespace moldau::api
