@@ -252,6 +252,7 @@ bool Connection::hold_back(const Slot& slot) {
 void Connection::handle_ready() {
   if (handling_) return;  // an answer that came at once: the loop below goes on
   handling_ = true;
+  std::optional<Instant> now;  // one request's handler is called when the previous one's has returned
   while (socket_ && next_to_handle_ < slots_.size() && !full()) {
     Slot& slot = slots_[next_to_handle_];
     if (unanswered_ > 0 && (exclusive_ > 0 || !slot.may_overlap)) break;  // N2
@@ -261,11 +262,12 @@ void Connection::handle_ready() {
     ++unanswered_;
     // The handler may keep the frame for minutes. Only a produce is known to release it before it waits.
     if (!slot.may_overlap) ++exclusive_, detach(slot);
-    slot.handler_called = host_.lane().clock().now();
+    slot.handler_called = now ? *now : host_.lane().clock().now();
+    now.reset();
     handler().handle(api::Request{std::move(slot.frame), client_, &host_.lane(), last_activity_},
                      api::Responder(shared_from_this(), ticket, host_.lane()));
     if (!socket_ || ticket < first_ticket_) continue;  // the slot is gone
-    if (!slot.answered) slot.began_waiting = host_.lane().clock().now();
+    if (!slot.answered) slot.began_waiting = now = host_.lane().clock().now();
   }
   handling_ = false;
 }
