@@ -68,6 +68,8 @@ class LaterCallback final : public Later<Outcome> {
   std::move_only_function<void(Outcome)> done_;
 };
 
+struct BundledAppend;
+
 // The control batch of a marker, without its offset.
 std::string build_marker_batch(const TransactionMarker& marker, WallMs now_ms);
 
@@ -109,6 +111,9 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // in-sync replicas have it, or it is queued (append_queue.h). REQUEST_TIMED_OUT: whether it will be committed isn't known.
   using AppendLater = Later<ports::AppendOutcome>;
   std::optional<ports::AppendOutcome> append(const AppendCall& call, AppendLater& later);
+  // As append() for each, with one write to the log. False if one of them needs more than that, or is refused or a duplicate:
+  // then none was appended.
+  bool append_together(std::span<BundledAppend> appends);
   // As append(), for a request with a transactional id. The first batch of a transaction waits for verify().
   std::optional<ports::AppendOutcome> append_transactional(const AppendCall& call,
                                                            const std::string& transactional_id,

@@ -6,11 +6,28 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <limits>
 #include <utility>
 
+#include "replication/partition/append_bundler.h"
 #include "replication/partition/partition.h"
 
 namespace moldau {
+namespace {
+
+// Batches that are written together go into one segment. These bounds keep it close to segment.bytes and segment.ms.
+constexpr int64_t kMinWritesPerSegment = 16;
+constexpr int64_t kMaxTimestampSpreadMs = 1000;
+
+// Within one append, the log checks the sequence numbers only of producers that it knew before.
+bool is_new_producer(const Log& log, const ValidBatch& batch) {
+  if (batch.producer_id.value < 0) return false;
+  const ProducerEntry* known = log.producers().find(batch.producer_id);
+  return !known || known->epoch == kNoProducerEpoch;
+}
+
+}  // namespace
 
 void Partition::count(const metrics::ProduceTraffic& more) {
   traffic_.merge(more);
@@ -31,6 +48,57 @@ std::optional<ports::AppendOutcome> Partition::append_or_queue(const AppendCall&
   auto written = write(call, *verdict, OpenFiles::kInPool);
   if (!written) return queue_append({.call = call, .verdict = std::move(verdict)}, later);
   return acknowledge(call, std::move(*written), later);
+}
+
+bool Partition::append_together(std::span<BundledAppend> appends) {
+  if (!appends_.empty() || paused() || options_.rules.compression ||
+      options_.log.flush_messages != std::numeric_limits<int64_t>::max())
+    return false;
+  std::array<uint8_t, AppendBundler::kMaxWriteBytes> joined;
+  const size_t room =
+      std::min(joined.size(), static_cast<size_t>(options_.log.segment_bytes / kMinWritesPerSegment));
+  size_t size = 0;
+  ProduceRules rules = rules_for(appends.front().call);
+  WallMs first_timestamp = -1;
+  for (const BundledAppend& append : appends) {
+    if (refuse_append(append.call) || append.call.batches.size() > room - size) return false;
+    rules.request_version = append.call.produce_version;
+    const auto verdict = host_->validator.validate_if_cheap(append.call.batches, rules);
+    if (!verdict || !*verdict) return false;
+    const ValidBatch& valid = **verdict;
+    if (size == 0) first_timestamp = valid.max_timestamp;
+    const auto [earlier, later] = std::minmax(first_timestamp, valid.max_timestamp);
+    if (valid.rebuilt || is_new_producer(log(), valid) || ms_between(earlier, later) > kMaxTimestampSpreadMs)
+      return false;
+    const MutableBytes batch = MutableBytes(joined).subspan(size, valid.size);
+    std::ranges::copy(append.call.batches.first(valid.size), batch.begin());
+    stamp_timestamps(batch, valid.timestamp_type, valid.max_timestamp);
+    size += valid.size;
+  }
+  const auto appended =
+      log().append_as_leader(MutableBytes(joined).first(size), {.origin = AppendOrigin::kClient,
+                                                                .leader_epoch = leader_->epoch(),
+                                                                .now_ms = rules.now_ms,
+                                                                .open_files = OpenFiles::kInPool});
+  note_append(appended);
+  if (!appended || appended->needs_open || appended->duplicate) return false;
+  count({.records = static_cast<uint64_t>(appended->last_offset - appended->first_offset + 1),
+         .bytes = size,
+         .requests = appends.size()});
+  const uint8_t* next = joined.data();
+  for (BundledAppend& append : appends) {
+    const BatchHeader batch(next);
+    next += batch.size();
+    const bool has_append_time = batch.timestamp_type() == TimestampType::kLogAppendTime;
+    append.outcome = acknowledge(append.call,
+                                 {.outcome = {.base_offset = batch.base_offset(),
+                                              .log_append_time = has_append_time ? batch.max_timestamp() : -1,
+                                              .log_start = appended->log_start},
+                                  .end = batch.next_offset()},
+                                 append);
+    if (append.outcome && append.outcome->error != ErrorCode::kNone) count({.failed = 1});
+  }
+  return true;
 }
 
 std::optional<ports::AppendOutcome> Partition::refuse_append(const AppendCall& call) const {

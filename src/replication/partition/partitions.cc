@@ -4,6 +4,7 @@
 #include <atomic>
 #include <utility>
 
+#include "replication/partition/append_bundler.h"
 #include "replication/partition/fetch_wait.h"
 #include "replication/partition/scatter.h"
 
@@ -30,6 +31,10 @@ class Subscription final : public ports::FetchSubscription {
 
 }  // namespace
 
+Partitions::Partitions(std::vector<std::unique_ptr<PartitionLane>> lanes) : lanes_(std::move(lanes)) {
+  for (const auto& lane : lanes_) bundlers_.push_back(std::make_shared<AppendBundler>(lane->lane(), *this));
+}
+
 size_t Partitions::lane_of(const TopicPartition& id) const {
   // Partitions of one topic go round, so that the load of a topic spreads evenly.
   const size_t topic = static_cast<size_t>(id.topic_id.high ^ id.topic_id.low);
@@ -37,6 +42,13 @@ size_t Partitions::lane_of(const TopicPartition& id) const {
 }
 
 void Partitions::append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done) {
+  const auto index = static_cast<size_t>(from.index());
+  if (index < lanes_.size() && &lanes_[index]->lane() == &from)
+    return bundlers_[index]->append(std::move(request), std::move(done));
+  scatter_append(from, std::move(request), std::move(done));
+}
+
+void Partitions::scatter_append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done) {
   auto by_lane = split(request.parts, *this);
   const size_t count = request.parts.size();
   auto lanes = std::ranges::count_if(by_lane, [](const auto& parts) { return !parts.empty(); });

@@ -9,9 +9,11 @@
 
 namespace moldau {
 
+class AppendBundler;
+
 class Partitions final : public ports::PartitionsPort {
  public:
-  explicit Partitions(std::vector<std::unique_ptr<PartitionLane>> lanes) : lanes_(std::move(lanes)) {}
+  explicit Partitions(std::vector<std::unique_ptr<PartitionLane>> lanes);
 
   // The owner of a partition: always the same lane while the process runs.
   size_t lane_of(const TopicPartition& id) const;
@@ -21,6 +23,9 @@ class Partitions final : public ports::PartitionsPort {
   // Waits for the replicas as acks=-1 does.
   void write_markers(io::Lane& from, std::vector<MarkerPart> markers, int32_t timeout_ms,
                      ports::AppendDone done);
+
+  // As append(), but at once and never in a bundle with other requests.
+  void scatter_append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done);
 
   void append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done) override;
   std::unique_ptr<ports::FetchSubscription> subscribe(io::Lane& from) override;
@@ -35,6 +40,7 @@ class Partitions final : public ports::PartitionsPort {
 
  private:
   std::vector<std::unique_ptr<PartitionLane>> lanes_;
+  std::vector<std::shared_ptr<AppendBundler>> bundlers_;  // one for each of lanes_
 };
 
 }  // namespace moldau

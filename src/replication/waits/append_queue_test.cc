@@ -26,7 +26,7 @@ Outcome send_record(BrokerBench& b, const std::string& topic, int32_t sequence, 
     b.process().partitions().append(
         *b.node().runtime().lanes()[0], std::move(request),
         [outcome](std::vector<ports::AppendOutcome> all) { *outcome = all.at(0); });
-    done();
+    b.node().runtime().lanes()[0]->post(std::move(done));  // after a small batch has left its bundle
   });
   return outcome;
 }

@@ -1,0 +1,130 @@
+#include "replication/partition/append_bundler.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "replication/partition/partitions.h"
+
+namespace moldau {
+namespace {
+
+bool is_small(const ports::AppendRequest& request) {
+  return request.parts.size() == 1 && request.parts.front().size <= AppendBundler::kMaxBatchBytes &&
+         !request.transactional_id;
+}
+
+void complete(ports::AppendDone done, ports::AppendOutcome outcome) {
+  std::vector<ports::AppendOutcome> outcomes;
+  outcomes.push_back(std::move(outcome));
+  done(std::move(outcomes));
+}
+
+// The first appends that go to one partition and fit one write.
+std::span<BundledAppend> first_run(std::span<BundledAppend> appends) {
+  size_t count = 0;
+  size_t bytes = 0;
+  for (const BundledAppend& append : appends) {
+    bytes += append.call.batches.size();
+    if (append.partition != appends.front().partition || bytes > AppendBundler::kMaxWriteBytes) break;
+    ++count;
+  }
+  return appends.first(count);
+}
+
+void append_all(PartitionLane& lane, std::span<BundledAppend> appends) {
+  ASSERT(lane.lane().inside());
+  while (!appends.empty()) {
+    const std::span<BundledAppend> run = first_run(appends);
+    appends = appends.subspan(run.size());
+    const auto partition = lane.find(run.front().partition);
+    if (partition && run.size() > 1 && partition->append_together(run)) continue;
+    for (BundledAppend& append : run) {
+      append.outcome = partition ? partition->append(append.call, append)
+                                 : ports::AppendOutcome{.error = lane.error_of_missing(append.partition)};
+    }
+  }
+}
+
+// Runs on the partitions' lane. The bundle goes back with the outcomes, so that it is freed where it was allocated.
+void append_and_return(PartitionLane& lane, std::vector<BundledAppend> bundle) {
+  append_all(lane, bundle);
+  if (std::ranges::none_of(bundle, [](const BundledAppend& append) { return append.outcome.has_value(); }))
+    return;
+  io::Lane& from = *bundle.front().from;
+  from.run([bundle = std::move(bundle)]() mutable {
+    for (BundledAppend& append : bundle)
+      if (append.outcome) complete(std::move(append.done), std::move(*append.outcome));
+  });
+}
+
+}  // namespace
+
+BundledAppend::BundledAppend(io::Lane& lane, ports::AppendRequest request, ports::AppendDone callback)
+    : from(&lane),
+      frame(std::move(request.frame)),
+      partition(request.parts.front().partition),
+      call{frame.span().subspan(request.parts.front().position, request.parts.front().size),
+           request.acks,
+           request.produce_version,
+           request.timeout_ms,
+           {request.copies}},
+      done(std::move(callback)) {}
+
+std::move_only_function<void(ports::AppendOutcome)> BundledAppend::take() {
+  return [lane = from, callback = std::move(done)](ports::AppendOutcome result) mutable {
+    lane->run([callback = std::move(callback), result = std::move(result)]() mutable {
+      complete(std::move(callback), std::move(result));
+    });
+  };
+}
+
+void AppendBundler::append(ports::AppendRequest request, ports::AppendDone done) {
+  ASSERT(lane_.inside());
+  if (!busy_ && !is_small(request))
+    return partitions_.scatter_append(lane_, std::move(request), std::move(done));
+  waiting_.push_back({std::move(request), std::move(done)});
+  if (!std::exchange(busy_, true)) send_soon();
+}
+
+void AppendBundler::send_soon() {
+  lane_.post([self = shared_from_this()] { self->send_waiting(); });
+}
+
+void AppendBundler::send_waiting() {
+  // A response can make its connection handle more requests. Those wait for the next call.
+  sending_.swap(waiting_);
+  for (std::span<Waiting> rest = sending_; !rest.empty();) {
+    const auto large = std::ranges::find_if_not(rest, is_small, &Waiting::request);
+    send_bundles({rest.begin(), large});
+    if (large == rest.end()) break;
+    partitions_.scatter_append(lane_, std::move(large->request), std::move(large->done));
+    rest = {large + 1, rest.end()};
+  }
+  sending_.clear();
+  if (sending_.capacity() > kMaxKeptEntries) sending_.shrink_to_fit();
+  busy_ = !waiting_.empty();
+  if (busy_) send_soon();
+}
+
+void AppendBundler::send_bundles(std::span<Waiting> appends) {
+  shares_.resize(partitions_.lanes());
+  const auto share_of = [this](const Waiting& append) -> Share& {
+    return shares_[partitions_.lane_of(append.request.parts.front().partition)];
+  };
+  for (const Waiting& append : appends) ++share_of(append).size;
+  for (Waiting& append : appends) {
+    Share& share = share_of(append);
+    share.bundle.reserve(share.size);
+    share.bundle.emplace_back(lane_, std::move(append.request), std::move(append.done));
+  }
+  for (size_t i = 0; i < shares_.size(); ++i) {
+    if (std::exchange(shares_[i].size, 0) == 0) continue;
+    PartitionLane& lane = partitions_.lane(i);
+    lane.lane().run([&lane, bundle = std::exchange(shares_[i].bundle, {})]() mutable {
+      append_and_return(lane, std::move(bundle));
+    });
+  }
+}
+
+}  // namespace moldau
