@@ -8,8 +8,8 @@ import struct
 import threading
 import time
 
-from bodies import fetch, list_offsets, produce
-from harness.batches import batch, read_batches
+from bodies import create, fetch, list_offsets, produce
+from harness.batches import batch, crc32c, read_batches
 from harness.cases import case
 from harness.client import Closed, Connection, call
 from harness.launch import pytest_command
@@ -206,6 +206,24 @@ def pipelined_requests_are_answered_in_order(context):
             elif name == "ListOffsets":
                 assert answer["topics"][0]["partitions"][0]["offset"] == produced, "a request overtook an earlier one"
         sender.join()
+
+
+@case()
+def pipelined_small_produces_get_their_own_offsets_and_times(context):
+    """The broker writes such batches to the log together."""
+    topic = context.topic()
+    with Connection(context.broker.port) as connection:
+        request = create(topic, configs=[("message.timestamp.type", "LogAppendTime")])
+        assert connection.call("CreateTopics", 7, request)["topics"][0]["error_code"] == 0
+        wait_until(lambda: connection.call("ListOffsets", 7, list_offsets(topic, -1))["topics"][0]["partitions"][0]["error_code"] == 0,
+                   30, "a leader")
+        sent = [batch([b"%d" % n] * (1 + n % 3)) for n in range(100)]
+        connection.send_bytes(b"".join(connection.frame("Produce", 9, produce(topic, records)) for records in sent))
+        answers = [connection.receive()["responses"][0]["partition_responses"][0] for _ in sent]
+        stored = read_batches(connection.call("Fetch", 12, fetch(topic))["responses"][0]["partitions"][0]["records"])
+    assert [b["records"] for b in stored] == [b["records"] for b in read_batches(b"".join(sent))]
+    assert [(a["base_offset"], a["log_append_time_ms"]) for a in answers] == [(b["base_offset"], b["max_time"]) for b in stored]
+    assert all(b["max_time"] > 1000 and b["crc"] == crc32c(b["whole"][21:]) for b in stored)
 
 
 @case()
