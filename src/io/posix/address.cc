@@ -1,6 +1,7 @@
 #include "io/posix/address.h"
 
 #include <netdb.h>
+#include <netinet/tcp.h>
 
 #include <algorithm>
 #include <cstring>
@@ -61,11 +62,16 @@ IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint) {
   return out;
 }
 
-std::unexpected<IoError> resolve_error(const boost::system::error_code& error, const std::string& host) {
-  auto kind = IoError::Kind::kRefused;
-  if (error == boost::asio::error::host_not_found) kind = IoError::Kind::kNotFound;
-  if (error.category() == boost::system::system_category()) kind = kind_of(error.value());
-  return std::unexpected(IoError{kind, "cannot resolve " + host + ": " + error.message()});
+Tcp::endpoint local_address(int socket) {
+  Tcp::endpoint address;
+  auto size = static_cast<socklen_t>(address.capacity());
+  return ::getsockname(socket, address.data(), &size) == 0 ? address : Tcp::endpoint();
+}
+
+void set_tcp_options(int socket) {
+  const int on = 1;
+  ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  ::setsockopt(socket, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
 }  // namespace moldau::io

@@ -1,4 +1,4 @@
-// Addresses: from what a configuration or a peer says to what Asio connects and listens to, and back. Any thread.
+// Addresses: from what a configuration or a peer says to socket addresses, and back. Any thread.
 #pragma once
 #include <boost/asio/ip/tcp.hpp>
 #include <optional>
@@ -22,7 +22,10 @@ void order_as_java(std::vector<Tcp::endpoint>& addresses);
 // Every address of the endpoint's host, in that order. Waits for the name server.
 IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint);
 
-// "cannot resolve host: reason"
-std::unexpected<IoError> resolve_error(const boost::system::error_code& error, const std::string& host);
+// The address that a socket is bound to.
+Tcp::endpoint local_address(int socket);
+
+// Turns on no-delay and keep-alive.
+void set_tcp_options(int socket);
 
 }  // namespace moldau::io

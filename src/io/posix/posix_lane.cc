@@ -1,47 +1,51 @@
 #include "io/posix/posix_lane.h"
 
-#include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
+#include <algorithm>
 
 #include "base/assert.h"
+#include "io/watched_call.h"
 
 namespace moldau::io {
 namespace {
 
-constexpr Duration kLookEvery = std::chrono::microseconds(50);
-constexpr int kMostReady = 32;     // sockets and timers, while tasks wait
+constexpr Duration kPollEvery = std::chrono::microseconds(200);
+constexpr int kMaxTimers = 32;     // in a turn
 constexpr size_t kMostTasks = 32;  // in a letter
 constexpr size_t kSendEvery = 16;  // tasks: others don't wait for the end of a long queue
 
-using SteadyTimer = boost::asio::basic_waitable_timer<
-    std::chrono::steady_clock, boost::asio::wait_traits<std::chrono::steady_clock>, PosixLane::Executor>;
-
-// Asio keeps a handler until the lane's next look, and may have one under way that can't be called back: so the
-// task lies where cancelling reaches it at once.
-struct Alarm final : Timer::State {
-  Alarm(PosixLane& lane, Instant when, Task work)
-      : timer(lane.executor(), std::chrono::steady_clock::time_point(when.time_since_epoch())),
-        task(std::make_shared<Task>(std::move(work))) {
-    timer.async_wait([task = task](boost::system::error_code) {
-      if (Task due = std::exchange(*task, nullptr)) due();
-    });
-  }
-  ~Alarm() override { *task = nullptr; }
-
-  SteadyTimer timer;
-  std::shared_ptr<Task> task;
-};
+constexpr Duration kWindow = std::chrono::milliseconds(20);
+constexpr Duration kMaxBorrowing = std::chrono::microseconds(500);
+constexpr int kMinDemand = 3;  // in a window: being lendable costs one wake-up, and must save more
 
 }  // namespace
 
+// What stays with a thread when it changes lanes.
+struct PosixLane::Thread {
+  // Records a sleep. A thread is mostly idle if it has slept for a third of its last window.
+  void woke(Instant fell_asleep, Instant now) {
+    borrow_until = now + kMaxBorrowing;
+    slept += now - fell_asleep;
+    if (now - window_start < kWindow) return;
+    mostly_idle = 3 * std::exchange(slept, {}) >= now - window_start;
+    window_start = now;
+  }
+
+  const std::function<bool()>* done = nullptr;  // of run_until
+  std::vector<PosixLane*> unwoken;              // lanes whose wake-up it has postponed
+  Instant borrow_until;
+  Instant window_start;
+  Duration slept{};
+  bool mostly_idle = false;
+};
+
 thread_local PosixLane* PosixLane::current_ = nullptr;
 
-// Asio's scheduler keeps its lock, for wake(); its sockets and timers are the lane's own and need none.
-PosixLane::PosixLane(int index, const Clock& clock)
-    : index_(index),
-      clock_(clock),
-      context_(BOOST_ASIO_CONCURRENCY_HINT_UNSAFE_IO),
-      working_(context_.get_executor()) {}
+PosixLane::PosixLane(int index, const Clock& clock) : index_(index), clock_(clock) {}
+
+void PosixLane::join(std::span<Lane* const> data_lanes, StallWatch& watch) {
+  data_lanes_ = data_lanes;
+  stall_watch_ = &watch;
+}
 
 void PosixLane::post(Task task) {
   if (inside()) return queue_.push(std::move(task));
@@ -56,7 +60,10 @@ void PosixLane::post_now(Task task) {
 }
 
 void PosixLane::wake() {
-  boost::asio::post(context_, [] {});
+  int state = state_.load();
+  while (state == kAsleep || state == kLendable) {
+    if (state_.compare_exchange_weak(state, kAwake)) return poller_.wake();
+  }
 }
 
 void PosixLane::write_to(PosixLane& to, Task task) {
@@ -77,17 +84,44 @@ void PosixLane::write_to(PosixLane& to, Task task) {
 }
 
 void PosixLane::send(Outbox& outbox) {
-  if (outbox.letter && outbox.to->mailbox_.push(std::move(outbox.letter))) outbox.to->wake();
+  if (!outbox.letter || !outbox.to->mailbox_.push(std::move(outbox.letter))) return;
+  if (!postpone_wake(*outbox.to)) outbox.to->wake();
+}
+
+bool PosixLane::postpone_wake(PosixLane& to) {
+  if (data_lanes_.empty() || to.data_lanes_.data() != data_lanes_.data() || !thread_->mostly_idle)
+    return false;
+  const int state = to.state_.load();
+  if (state == kAsleep || state == kLendable) to.demand_.fetch_add(1, std::memory_order_relaxed);
+  if (state != kLendable) return false;
+  thread_->unwoken.push_back(&to);
+  return true;
 }
 
 void PosixLane::send_all() {
   for (const int index : written_) send(outboxes_[static_cast<size_t>(index)]);
   written_.clear();
+  if (thread_->unwoken.empty() || clock_.now() < thread_->borrow_until) return;
+  for (PosixLane* lane : thread_->unwoken) lane->wake();
+  thread_->unwoken.clear();
 }
 
 Timer PosixLane::at(Instant when, Task task) {
   ASSERT(inside(), "a timer is made on its lane");
-  return Timer(std::make_unique<Alarm>(*this, when, std::move(task)));
+  return timers_.add(when, std::move(task));
+}
+
+PosixLane& PosixLane::enter(Thread& thread) {
+  current_ = this;
+  thread_ = &thread;
+  WatchedCall::watch_this_thread(stall_watch_, static_cast<size_t>(index_));
+  return *this;
+}
+
+void PosixLane::leave() {
+  current_->thread_ = nullptr;
+  current_ = nullptr;
+  WatchedCall::watch_this_thread(nullptr, 0);
 }
 
 void PosixLane::run_queued() {
@@ -101,43 +135,108 @@ void PosixLane::turn() {
   mailbox_.take(queue_);
   run_queued();
   send_all();
-  if (!queue_.empty()) {
+}
+
+PosixLane& PosixLane::after_turn() {
+  if (has_tasks()) {
     const Instant now = clock_.now();
-    if (now - looked_ < kLookEvery) return;
-    looked_ = now;
-    for (int i = 0; i < kMostReady && context_.poll_one() > 0; ++i) {
+    if (now - polled_at_ >= kPollEvery) {
+      poller_.collect(false);
+      take_events(now);
     }
-  } else {
-    if (mailbox_.fall_asleep() && !finishing_.load() && !(done_ && (*done_)())) context_.run_one();
-    mailbox_.awake();
+    return *this;
   }
-  send_all();
+  if (thread_->unwoken.empty()) return thread_->done && (*thread_->done)() ? *this : sleep();
+  PosixLane& other = *thread_->unwoken.back();
+  thread_->unwoken.pop_back();
+  return borrow(other);
+}
+
+PosixLane& PosixLane::sleep() {
+  Thread& thread = *thread_;
+  const Instant fell_asleep = clock_.now();
+  set_kernel_timer(fell_asleep);
+  state_.store(lendable_ ? kLendable : kAsleep);  // T1
+  if (!needs_thread()) poller_.collect(true);     // T2
+  const Instant now = clock_.now();
+  thread.woke(fell_asleep, now);
+  const int state = state_.exchange(kAwake);  // T3
+  if (state >= 0) return static_cast<PosixLane*>(data_lanes_[static_cast<size_t>(state)])->enter(thread);
+  enter(thread).take_events(now);
+  return *this;
+}
+
+PosixLane& PosixLane::borrow(PosixLane& other) {
+  Thread& thread = *thread_;
+  int state = kLendable;
+  if (!other.state_.compare_exchange_strong(state, index_)) {  // B1
+    if (other.needs_thread()) other.wake();
+    return *this;
+  }
+  other.enter(thread);
+  Instant now;
+  do {
+    other.turn();
+    now = clock_.now();
+  } while (other.has_tasks() && now < thread.borrow_until);
+  other.set_kernel_timer(now);
+  const bool tasks_left = !other.queue_.empty();
+  state = index_;
+  if (!other.state_.compare_exchange_strong(state, kLendable)) {  // B2
+    other.take_events(now);                                       // those that woke its thread
+    return other;
+  }
+  if (tasks_left || other.needs_thread()) other.wake();  // B3
+  return enter(thread);
+}
+
+// Sockets come before timers, so that a timeout does not overtake a response that has arrived.
+void PosixLane::take_events(Instant now) {
+  polled_at_ = now;
+  poller_.dispatch();
+  if (timers_.next() <= now) queue_.push([this, now] { timers_.run_due(now, kMaxTimers); });
+  if (now - window_start_ < kWindow) return;
+  lendable_ = demand_.exchange(0, std::memory_order_relaxed) / kMinDemand >= (now - window_start_) / kWindow;
+  window_start_ = now;
+}
+
+void PosixLane::set_kernel_timer(Instant now) {
+  poller_.wake_at(std::min(timers_.next(), lendable_ ? window_start_ + kWindow : Instant::max()), now);
 }
 
 void PosixLane::run_thread() {
-  current_ = this;
-  while (!finishing_.load(std::memory_order_relaxed)) turn();
-  mailbox_.take(queue_);
-  while (!queue_.empty()) run_queued(), mailbox_.take(queue_);
-  send_all();
-  current_ = nullptr;
+  Thread thread;
+  PosixLane* lane = &enter(thread);
+  while (!lane->finishing_.load(std::memory_order_relaxed)) {
+    lane->turn();
+    lane = &lane->after_turn();
+  }
+  thread.borrow_until = {};  // the next turn wakes the lanes that it has not borrowed
+  do {
+    lane->turn();
+  } while (lane->has_tasks());
+  leave();
 }
 
 void PosixLane::run_until(const std::function<bool()>& done) {
-  current_ = this;
-  done_ = &done;
-  while (!done()) turn();
-  done_ = nullptr;
-  current_ = nullptr;
+  ASSERT(data_lanes_.empty(), "the thread keeps this lane");
+  Thread thread;
+  thread.done = &done;
+  enter(thread);
+  while (!done()) {
+    turn();
+    after_turn();
+  }
+  leave();
 }
 
 void PosixLane::finish() {
   finishing_.store(true);
-  if (mailbox_.wakes()) wake();
+  wake();
 }
 
 void PosixLane::drop_tasks() {
-  context_.shutdown();
+  poller_.drop_waits();
   mailbox_.take(queue_);
   while (!queue_.empty()) queue_.pop(), mailbox_.take(queue_);
 }

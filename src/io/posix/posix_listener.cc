@@ -1,10 +1,7 @@
 #include <algorithm>
-#include <boost/asio/basic_socket_acceptor.hpp>
-#include <boost/asio/ip/v6_only.hpp>
 #include <cerrno>
 
 #include "base/assert.h"
-#include "io/lifetime.h"
 #include "io/posix/posix_socket.h"
 #include "io/posix/posix_transport.h"
 #include "io/posix/socket_hand_over.h"
@@ -12,9 +9,6 @@
 
 namespace moldau::io {
 namespace {
-
-using boost::system::error_code;
-using Acceptor = boost::asio::basic_socket_acceptor<Tcp, PosixLane::Executor>;
 
 constexpr int kMostAccepts = 64;  // at a time; other sockets of the lane wait meanwhile
 constexpr size_t kMaxHandedOver = 16;
@@ -41,14 +35,12 @@ bool is_about_one_connection(int error) {
 
 // Out of descriptors, accepting pauses: who waits in the backlog is served when descriptors are free again.
 // (A reserve descriptor, to accept and close with, would only turn a wait into a refusal.)
-//
-// Asio's accept would register the connection here, with the reactor of a lane that it doesn't belong to: so it
-// is taken as a bare descriptor, and its own lane registers it.
 class PosixListener final : public Listener {
  public:
-  PosixListener(Acceptor acceptor, Endpoint local, Lane& home, std::span<Lane* const> lanes,
+  PosixListener(Descriptor acceptor, Endpoint local, PosixLane& home, std::span<Lane* const> lanes,
                 Transport::Accepted accepted, Logger& logger)
       : acceptor_(std::move(acceptor)),
+        watch_(home.poller(), acceptor_.get()),
         local_(std::move(local)),
         home_(home),
         hand_over_(home, lanes, std::move(accepted)),
@@ -56,10 +48,11 @@ class PosixListener final : public Listener {
     wait();
   }
   Endpoint local() const override { return local_; }
+  int error() const { return watch_.error(); }
 
  private:
   void wait() {
-    acceptor_.async_wait(Acceptor::wait_read, lifetime_.guard([this](error_code) { accept_some(); }));
+    watch_.when_ready(Poller::kRead, [this] { accept_some(); });
   }
 
   void accept_some() {
@@ -71,11 +64,11 @@ class PosixListener final : public Listener {
       }
       Tcp::endpoint peer;
       auto size = static_cast<socklen_t>(peer.capacity());
-      Descriptor accepted(
-          ::accept4(acceptor_.native_handle(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
+      Descriptor accepted(::accept4(acceptor_.get(), peer.data(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
       if (accepted) {
         hand_over_.offer(std::move(accepted), peer);
       } else if (errno == EAGAIN) {
+        watch_.not_ready(Poller::kRead);
         break;
       } else if (!is_about_one_connection(errno)) {
         return pause(errno);
@@ -94,31 +87,31 @@ class PosixListener final : public Listener {
     again_ = home_.after(kPause, [this] { wait(); });
   }
 
-  Acceptor acceptor_;
+  const Descriptor acceptor_;
+  Poller::Watch watch_;
   const Endpoint local_;
   Lane& home_;
   SocketHandOver hand_over_;
   Logger& logger_;
   Instant warned_{};
   Timer again_;
-  Lifetime lifetime_;
 };
 
 // Accepted sockets inherit no-delay and keep-alive: two calls a listener instead of two a connection.
-error_code bind(Acceptor& acceptor, const Tcp::endpoint& address, int backlog) {
+// Returns errno, or 0.
+int bind(Descriptor& acceptor, const Tcp::endpoint& address, int backlog) {
   const int family = address.protocol().family();
-  Descriptor descriptor(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  error_code error(errno, boost::system::system_category());
-  if (!descriptor || acceptor.assign(address.protocol(), descriptor.get(), error)) return error;
-  descriptor.release();
-  acceptor.set_option(Acceptor::reuse_address(true), error);
-  acceptor.set_option(Acceptor::keep_alive(true), error);
-  acceptor.set_option(Tcp::no_delay(true), error);
-  if (family == AF_INET6) acceptor.set_option(boost::asio::ip::v6_only(false), error);
-  acceptor.native_non_blocking(true, error);
-  if (acceptor.bind(address, error) || acceptor.listen(backlog, error))
-    acceptor = Acceptor(acceptor.get_executor());
-  return error;
+  Descriptor socket(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!socket) return errno;
+  const int on = 1, off = 0;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (family == AF_INET6) ::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
+  set_tcp_options(socket.get());
+  if (::bind(socket.get(), address.data(), static_cast<socklen_t>(address.size())) != 0 ||
+      ::listen(socket.get(), backlog) != 0)
+    return errno;
+  acceptor = std::move(socket);
+  return 0;
 }
 
 // In order of preference; the first one that this machine has is bound. As in Java, a name prefers its IPv4
@@ -134,17 +127,19 @@ IoResult<std::unique_ptr<Listener>> PosixTransport::listen(const Endpoint& at, s
                                                            Accepted accepted) {
   ASSERT(!lanes.empty() && PosixLane::current(), "listen is called on a lane");
   PosixLane& home = *PosixLane::current();
-  error_code error;
+  int error = 0;
   TRY_ASSIGN(const std::vector<Tcp::endpoint> addresses, addresses_to_listen_on(at));
-  Acceptor acceptor(home.executor());
+  Descriptor acceptor;
   for (const Tcp::endpoint& address : addresses) {
     error = bind(acceptor, address, backlog_);
-    if (error.value() != EADDRNOTAVAIL && error.value() != EAFNOSUPPORT) break;
+    if (error != EADDRNOTAVAIL && error != EAFNOSUPPORT) break;
   }
-  if (error) return system_error(error.value(), "cannot listen on " + at.text());
-  Endpoint local{at.host, acceptor.local_endpoint(error).port()};
-  return std::make_unique<PosixListener>(std::move(acceptor), std::move(local), home, lanes,
-                                         std::move(accepted), logger_);
+  if (error) return system_error(error, "cannot listen on " + at.text());
+  Endpoint local{at.host, local_address(acceptor.get()).port()};
+  auto listener = std::make_unique<PosixListener>(std::move(acceptor), std::move(local), home, lanes,
+                                                  std::move(accepted), logger_);
+  if (listener->error() != 0) return system_error(listener->error(), "cannot listen on " + at.text());
+  return listener;
 }
 
 }  // namespace moldau::io

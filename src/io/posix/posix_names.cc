@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <climits>
 
 #include "io/posix/address.h"
 #include "io/posix/host_name.h"
 #include "io/posix/posix_transport.h"
+#include "io/posix/system_error.h"
 
 namespace moldau::io {
 
@@ -34,6 +36,35 @@ std::vector<std::string> PosixTransport::addresses_of(const std::string& host) {
   for (const Tcp::endpoint& address : look_up({host, 0}).value_or(std::vector<Tcp::endpoint>()))
     out.push_back(endpoint_of(address).host);
   return out;
+}
+
+void PosixTransport::resolve(Lane& lane, const Endpoint& endpoint, Resolved resolved) {
+  struct Lookup {
+    Resolved resolved;
+    std::optional<Addresses> result;
+  };
+  const auto lookup = std::make_shared<Lookup>();
+  lookup->resolved = std::move(resolved);
+  const auto done = [lookup] {
+    if (lookup->result) lookup->resolved(*lookup->result);
+  };
+  std::unique_lock lock(mutex_);
+  if (finished_) return;
+  PosixPool& pool = resolvers_.try_emplace(lane.index(), "names", 1).first->second;
+  lock.unlock();
+  const auto work = [this, endpoint, &result = lookup->result] {
+    if (!finished_) result = look_up(endpoint);
+  };
+  if (pool.try_run(lane, work, done)) return;
+  lookup->result = system_error(EAGAIN, "cannot resolve " + endpoint.host);
+  lane.post(done);
+}
+
+void PosixTransport::finish() {
+  std::unique_lock lock(mutex_);
+  finished_ = true;
+  lock.unlock();
+  for (auto& [lane, pool] : resolvers_) pool.finish();
 }
 
 }  // namespace moldau::io

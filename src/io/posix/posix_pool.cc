@@ -8,19 +8,23 @@
 namespace moldau::io {
 
 void PosixPool::run(Lane& back, Task work, Task done) {
+  const bool accepted = try_run(back, std::move(work), std::move(done));
+  ASSERT(accepted, "no thread for what waits for disks");
+}
+
+bool PosixPool::try_run(Lane& back, Task work, Task done) {
   const std::lock_guard lock(mutex_);
-  if (finishing_) return;
+  if (finishing_) return true;
+  if (free_ <= static_cast<int>(jobs_.size()) && static_cast<int>(threads_.size()) < most_threads_) {
+    try {
+      threads_.emplace_back([this, number = static_cast<int>(threads_.size())] { serve(number); });
+    } catch (const std::system_error&) {  // the machine has no more; one will do
+      if (threads_.empty()) return false;
+    }
+  }
   jobs_.push_back({&back, std::move(work), std::move(done)});
-  if (free_ >= static_cast<int>(jobs_.size()) || static_cast<int>(threads_.size()) >= most_threads_) {
-    wanted_.notify_one();
-    return;
-  }
-  try {
-    threads_.emplace_back([this, number = static_cast<int>(threads_.size())] { serve(number); });
-  } catch (const std::system_error&) {  // the machine has no more; one will do
-    ASSERT(!threads_.empty(), "no thread for what waits for disks");
-    wanted_.notify_one();
-  }
+  wanted_.notify_one();
+  return true;
 }
 
 void PosixPool::serve(int number) {

@@ -20,6 +20,8 @@ class PosixPool final : public BlockingPool {
   ~PosixPool() override { finish(); }
   // In order of arrival, as threads are free. After finish() it drops both.
   void run(Lane& back, Task work, Task done) override;
+  // Like run(). False if the pool has no thread and the system refuses one; it then drops both.
+  bool try_run(Lane& back, Task work, Task done);
   // Does what was given so far, then joins the threads. Not from one of them.
   void finish();
 

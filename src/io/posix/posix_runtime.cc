@@ -17,7 +17,7 @@
 #include "io/posix/posix_transport.h"
 #include "io/posix/signal_watch.h"
 #include "io/process/cpu.h"
-#include "io/watched_call.h"
+#include "io/stall_watch.h"
 
 namespace moldau::io {
 namespace {
@@ -38,6 +38,7 @@ class ReactorRuntime final : public PosixRuntime {
       control_ = lanes_.emplace_back(std::make_unique<PosixLane>(lanes, clock_)).get();
       stall_watch_.emplace(
           *control_, [this](Task task) { control_->post_now(std::move(task)); }, logger_, pointers_.size());
+      for (Lane* lane : pointers_) static_cast<PosixLane*>(lane)->join(pointers_, *stall_watch_);
     } else {
       control_ = lanes_.front().get();
     }
@@ -96,14 +97,12 @@ class ReactorRuntime final : public PosixRuntime {
   // A separate control lane is not pinned, so that it runs on whichever core is free.
   void run_lane(PosixLane& lane) {
     const auto index = static_cast<size_t>(lane.index());
-    if (&lane != control_) {  // which keeps the process's name
-      name_thread("lane-" + std::to_string(index));
-      WatchedCall::watch_this_thread(stall_watch(), index);
-    }
+    if (&lane != control_) name_thread("lane-" + std::to_string(index));  // that one keeps the process's name
     if (pins() && index < pointers_.size()) pin_to(allowed_cpus()[index]);
     lane.run_thread();
   }
   void finish_pools() {
+    transport_.finish();
     pool_.finish();
     metadata_pool_.finish();
     std::unique_lock lock(pools_mutex_);

@@ -20,22 +20,19 @@ constexpr int64_t kMostFileBytes = int64_t{1} << 20;  // of one sendfile: other 
 }  // namespace
 
 PosixSocket::PosixSocket(PosixLane& lane, Descriptor descriptor, const Tcp::endpoint& peer)
-    : lane_(lane), socket_(lane.executor()), peer_(peer) {
-  boost::system::error_code error;
-  socket_.assign(peer.protocol(), descriptor.get(), error);
-  if (error) return;  // out of memory for the registration: closed, as the first call finds out
-  descriptor.release();
-  socket_.native_non_blocking(true, error);
-}
-
-PosixSocket::~PosixSocket() {
-  waits_->readable = nullptr;
-  waits_->writable = nullptr;
+    : lane_(lane), descriptor_(std::move(descriptor)), watch_(lane.poller(), descriptor_.get()), peer_(peer) {
+  // Out of memory for the registration: closed, as the first call finds out.
+  if (watch_.error() != 0) descriptor_ = Descriptor();
 }
 
 Endpoint PosixSocket::local() const {
-  boost::system::error_code error;
-  return endpoint_of(socket_.local_endpoint(error));
+  return endpoint_of(local_address(descriptor_.get()));
+}
+
+IoResult<size_t> PosixSocket::blocked_or_failed(Poller::Direction direction) {
+  if (errno != EAGAIN) return failed(errno);
+  watch_.not_ready(direction);
+  return 0;
 }
 
 std::unexpected<IoError> PosixSocket::failed(int error) const {
@@ -60,11 +57,12 @@ IoResult<size_t> PosixSocket::read_some(std::span<const MutableBytes> into) {
   message.msg_iovlen = count;
   ssize_t n;
   do {
-    n = ::recvmsg(socket_.native_handle(), &message, 0);
+    n = ::recvmsg(descriptor_.get(), &message, 0);
   } while (n < 0 && errno == EINTR);
   if (n == 0) return std::unexpected(IoError{IoError::Kind::kClosed, peer().text() + ": closed by the peer"});
-  if (n < 0) return errno == EAGAIN ? IoResult<size_t>(0) : failed(errno);
+  if (n < 0) return blocked_or_failed(Poller::kRead);
   drained_ = static_cast<size_t>(n) < room;
+  if (drained_) watch_.read_was_short();
   return static_cast<size_t>(n);
 }
 
@@ -84,9 +82,9 @@ IoResult<size_t> PosixSocket::write_some(std::span<const Bytes> parts, bool more
   message.msg_iovlen = count;
   ssize_t n;
   do {
-    n = ::sendmsg(socket_.native_handle(), &message, MSG_NOSIGNAL | (more_follows ? MSG_MORE : 0));
+    n = ::sendmsg(descriptor_.get(), &message, MSG_NOSIGNAL | (more_follows ? MSG_MORE : 0));
   } while (n < 0 && errno == EINTR);
-  if (n < 0) return errno == EAGAIN ? IoResult<size_t>(0) : failed(errno);
+  if (n < 0) return blocked_or_failed(Poller::kWrite);
   return static_cast<size_t>(n);
 }
 
@@ -98,7 +96,7 @@ IoResult<size_t> PosixSocket::send_file(const File& file, int64_t position, int6
   off_t offset = position;
   ssize_t n;
   do {
-    n = ::sendfile(socket_.native_handle(), file.descriptor(), &offset,
+    n = ::sendfile(descriptor_.get(), file.descriptor(), &offset,
                    static_cast<size_t>(std::min(length, kMostFileBytes)));
   } while (n < 0 && errno == EINTR);
   if (n > 0) return static_cast<size_t>(n);
@@ -106,27 +104,19 @@ IoResult<size_t> PosixSocket::send_file(const File& file, int64_t position, int6
     return std::unexpected(
         IoError{IoError::Kind::kFailed, file.path() + ": ends before the bytes that are to be sent"});
   }
-  if (errno == EAGAIN) return 0;
-  if (kind_of(errno) == IoError::Kind::kClosed) return failed(errno);
+  if (errno == EAGAIN || kind_of(errno) == IoError::Kind::kClosed) return blocked_or_failed(Poller::kWrite);
   return system_error(errno, "sending " + file.path() + " to " + peer().text());
 }
 
 void PosixSocket::when_readable(Task task) {
-  wait(&Waits::readable, std::move(task));
+  ASSERT(lane_.inside(), "a socket is used on its lane");
+  watch_.when_ready(Poller::kRead, std::move(task));
   drained_ = false;
 }
-void PosixSocket::when_writable(Task task) {
-  wait(&Waits::writable, std::move(task));
-}
 
-void PosixSocket::wait(Task Waits::*which, Task task) {
+void PosixSocket::when_writable(Task task) {
   ASSERT(lane_.inside(), "a socket is used on its lane");
-  ASSERT(!((*waits_).*which), "one wait of each kind at a time");
-  (*waits_).*which = std::move(task);
-  const auto kind = which == &Waits::readable ? socket_.wait_read : socket_.wait_write;
-  socket_.async_wait(kind, [waits = waits_, which](boost::system::error_code) {
-    if (Task ready = std::exchange((*waits).*which, nullptr)) ready();
-  });
+  watch_.when_ready(Poller::kWrite, std::move(task));
 }
 
 }  // namespace moldau::io

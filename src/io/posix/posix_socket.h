@@ -1,11 +1,7 @@
 // PosixSocket: a connected TCP socket on its lane.
 //
-// Asio tells when it is ready; the bytes go by system calls of our own, because gathered reads into spans that
-// may be fewer than what is there, MSG_MORE and sendfile are not Asio's. A wait looks at the kernel's state as
-// it is (epoll_ctl), so no readiness is ever lost between a call and a wait.
+// The lane's poller reports when it is ready, and recvmsg, sendmsg and sendfile move the bytes.
 #pragma once
-#include <boost/asio/basic_stream_socket.hpp>
-
 #include "io/posix/address.h"
 #include "io/posix/descriptor.h"
 #include "io/posix/posix_lane.h"
@@ -15,9 +11,8 @@ namespace moldau::io {
 
 class PosixSocket final : public Socket {
  public:
-  // Made, used and destroyed on the lane, or destroyed when it no longer runs.
+  // Made, used and destroyed on the lane, or destroyed when it no longer runs. `descriptor` is non-blocking.
   PosixSocket(PosixLane& lane, Descriptor descriptor, const Tcp::endpoint& peer);
-  ~PosixSocket() override;
 
   using Socket::read_some;
   IoResult<size_t> read_some(std::span<const MutableBytes> into) override;
@@ -29,17 +24,15 @@ class PosixSocket final : public Socket {
   Endpoint local() const override;
 
  private:
-  struct Waits {  // outlives the socket while Asio has a handler under way
-    Task readable, writable;
-  };
-  void wait(Task Waits::*which, Task task);
+  // The result of a call that has failed with errno.
+  IoResult<size_t> blocked_or_failed(Poller::Direction direction);
   std::unexpected<IoError> failed(int error) const;
 
   PosixLane& lane_;
-  boost::asio::basic_stream_socket<Tcp, PosixLane::Executor> socket_;
+  Descriptor descriptor_;
+  Poller::Watch watch_;
   const Tcp::endpoint peer_;
   bool drained_ = false;  // the last read came back short: the next would most likely find nothing
-  const std::shared_ptr<Waits> waits_ = std::make_shared<Waits>();
 };
 
 }  // namespace moldau::io

@@ -67,6 +67,27 @@ TEST_F(PosixSocket, AHalfClosedPeerStillGetsItsAnswer) {
   EXPECT_EQ(::recv(peer.get(), answer, sizeof answer, 0), 8);
 }
 
+// Both arrive before the lane polls, so the read of the bytes is short and no further event follows.
+TEST_F(PosixSocket, EndOfStreamOrUrgentDataAfterAShortReadIsNotMissed) {
+  listen("127.0.0.1");
+  const Descriptor closing = client(), urgent = client();
+  world_.wait(accepted_, 2);
+  auto first = std::make_shared<std::string>(), second = std::make_shared<std::string>();
+  world_.on(0, [&] {
+    read_all(*sockets_[0], first, SIZE_MAX, [&](const IoError*) { reach(done_); });
+    read_all(*sockets_[1], second, 4, [&](const IoError*) { reach(done_); });
+    ASSERT_EQ(::send(closing.get(), "last", 4, 0), 4);
+    ASSERT_EQ(::shutdown(closing.get(), SHUT_WR), 0);
+    const int on = 1;
+    ::setsockopt(urgent.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    ASSERT_EQ(::send(urgent.get(), "ab!", 3, MSG_OOB), 3);
+    ASSERT_EQ(::send(urgent.get(), "cd", 2, 0), 2);
+  });
+  world_.wait(done_, 2);
+  EXPECT_EQ(*first, "last");
+  EXPECT_EQ(*second, "abcd");
+}
+
 TEST_F(PosixSocket, AResetIsClosed) {
   auto text = std::make_shared<std::string>();
   listen("127.0.0.1", [&](Socket& socket) {

@@ -2,22 +2,15 @@
 // turn travels as one, so that a post under load costs neither an atomic operation nor an allocation of its
 // own.
 //
-// Senders push letters onto a lock-free stack, the lane takes the whole stack at once and turns it around. A
-// sender makes a system call only if the lane sleeps and the stack was empty:
-//
-//   sender                                      lane
-//   M1  push (was it empty?)                    M3  sleeping = true
-//   M2  if it was, and sleeping: wake           M4  if the stack isn't empty: don't sleep
-//
-// All four are sequentially consistent, so either the lane sees the letter at M4 or the sender sees it asleep
-// at M2.
+// Senders push letters onto a lock-free stack, the lane takes the whole stack at once and turns it around. Only the
+// sender that finds the stack empty has to wake the lane; posix/posix_lane.h has that protocol.
 #pragma once
 #include <atomic>
 #include <memory>
 #include <vector>
 
 #include "io/lane.h"
-#include "io/posix/task_ring.h"
+#include "io/task_ring.h"
 
 namespace moldau::io {
 
@@ -37,17 +30,16 @@ class Mailbox {
     take(dropped);
   }
 
-  // Any thread. True if the caller has to wake the lane.
+  // Any thread. True if the mailbox was empty.
   bool push(std::unique_ptr<Letter> sent) {
     Letter* letter = sent.release();
     Letter* head = head_.load(std::memory_order_relaxed);
     do {
       letter->next = head;
     } while (!head_.compare_exchange_weak(head, letter));
-    return head == nullptr && wakes();
+    return head == nullptr;
   }
-  // True, once, if the lane sleeps.
-  bool wakes() { return sleeping_.load() && sleeping_.exchange(false); }
+  bool empty() const { return head_.load() == nullptr; }  // any thread
 
   // The lane's thread. Appends all that is there, in the order of each sender.
   void take(TaskRing& into) {
@@ -61,16 +53,9 @@ class Mailbox {
       for (Task& task : letter->more) into.push(std::move(task));
     }
   }
-  // True if the lane may sleep; it says awake() afterwards either way.
-  bool fall_asleep() {
-    sleeping_.store(true);
-    return head_.load() == nullptr;
-  }
-  void awake() { sleeping_.store(false, std::memory_order_relaxed); }
 
  private:
   alignas(64) std::atomic<Letter*> head_{nullptr};
-  alignas(64) std::atomic<bool> sleeping_{false};
 };
 
 }  // namespace moldau::io
