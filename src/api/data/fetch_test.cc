@@ -391,6 +391,12 @@ TEST_F(FetchTest, ASessionRemembersTheNamesOfItsTopicIds) {
   EXPECT_EQ(text(fetch(next(first, 3, 13, {{"b", 1}}), 13, {outcome(2)})), "#a-0!103 #b-1:2 #?-0!100");
 }
 
+TEST_F(FetchTest, AFullFetchRemembersNoNamesOfTopicIds) {
+  EXPECT_EQ(text(fetch(request(13, {{"a", 0}}), 13, {outcome(5)})), "#a-0:5");
+  bench.images.image = TestImage().broker(1).take();
+  EXPECT_EQ(text(fetch(request(13, {{"a", 0}}), 13, {})), "#a-0!100");
+}
+
 TEST_F(FetchTest, WrongIdsAndEpochs) {
   const auto first = open(12, {{"a", 0}}, {outcome(5)});
   for (int32_t epoch : {2, 5}) {

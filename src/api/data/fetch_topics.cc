@@ -82,6 +82,8 @@ void subscribe_positions(FetchSession& session, const ClusterImage& image, const
   if (!topics_exist(session, image) || !may.allows_all(session.topics())) session.unsubscribe_all();
   std::vector<std::pair<FetchPosition*, Uuid>> found;
   for (const auto& [turn, position] : session.unsubscribed()) {
+    // A full fetch may reuse the positions of the connection's last one, but only a session remembers names.
+    if (session.id == 0) position->known_as.clear();
     const Result<const TopicImage*> topic = may.allows(*position)
                                                 ? find_topic(image, *position, session.by_topic_id)
                                                 : fail(ErrorCode::kTopicAuthorizationFailed);
