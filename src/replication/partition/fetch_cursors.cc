@@ -6,6 +6,8 @@
 namespace moldau {
 namespace {
 
+constexpr size_t kSpareDue = 64;
+
 // A consumer that has taken everything asks next at the end of the last read. That needs no read either.
 bool is_idle(const FetchCursors::Entry& entry) {
   const ports::FetchPart& part = entry.cursor->part;
@@ -53,6 +55,8 @@ std::span<FetchCursors::Entry* const> FetchCursors::next_pass() {
     reading_.push_back(&entry);
   }
   due_.clear();
+  // A request may name one partition millions of times.
+  if (due_.capacity() > kSpareDue + 8 * entries_.size()) due_.shrink_to_fit();
   std::ranges::sort(reading_, {}, [](const Entry* entry) { return entry->cursor->turn; });
   return reading_;
 }
