@@ -5,6 +5,7 @@
 
 #include "coordinator/common/deadline_queue.h"
 #include "replication/driver/testdata/broker_bench.h"
+#include "replication/driver/testdata/test_fetcher.h"
 
 namespace moldau {
 namespace {
@@ -195,8 +196,10 @@ TEST_P(CoordinatorRuntimeTest, WritesAndLaterReadsWaitForTheHighWatermark) {
   const auto fetch = std::make_shared<ports::FetchRequest>();
   fetch->parts.push_back({.partition = bench_.id("leases"), .offset = Offset(1), .max_bytes = 1000});
   fetch->replica = ports::FetchingReplica{BrokerId(2)};
-  caller().post(
-      [&] { bench_.process().partitions().fetch(caller(), fetch, [](const auto& /*outcomes*/) {}); });
+  caller().post([&] {
+    std::make_shared<test::TestFetcher>(bench_.process().partitions(), caller())
+        ->fetch(*fetch, [](const auto& /*outcomes*/) {});
+  });
   bench_.world().run_for(100ms);
   EXPECT_EQ(*writing, "stored");
   EXPECT_EQ(*reading, "1");
