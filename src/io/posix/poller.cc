@@ -91,8 +91,9 @@ void Poller::collect(bool block) {
   collected_ = static_cast<size_t>(count);
 }
 
-void Poller::dispatch() {
-  for (const epoll_event& event : std::span(events_).first(std::exchange(collected_, 0))) {
+bool Poller::dispatch() {
+  const size_t count = std::exchange(collected_, 0);
+  for (const epoll_event& event : std::span(events_).first(count)) {
     const uint64_t id = event.data.u64;
     if (id == kTimerId) timer_due_ = Instant::max();
     Watch* watch = id == kTimerId || id == kWakeId ? nullptr : find(id);
@@ -103,6 +104,7 @@ void Poller::dispatch() {
     if ((event.events & (EPOLLOUT | kFailed)) != 0) set_ready(*watch, kWrite);
     if ((event.events & (EPOLLIN | kUnusual)) != 0) set_ready(*watch, kRead);
   }
+  return count == kMaxEvents;
 }
 
 void Poller::set_ready(Watch& watch, Direction direction) {

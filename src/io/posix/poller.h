@@ -38,7 +38,9 @@ class Poller {
     // A call has returned EAGAIN.
     void not_ready(Direction direction) { ready_[direction] = false; }
     // A read has returned fewer bytes than it had space for.
-    void read_was_short() { ready_[kRead] = read_until_eagain_; }
+    void read_was_short() {
+      if (!read_until_eagain_) not_ready(kRead);
+    }
     // Ends the registration of a descriptor that stays open.
     void unregister(int descriptor);
 
@@ -59,8 +61,8 @@ class Poller {
 
   // Collects events. It touches only the buffer that dispatch() reads, so a thread may call it while another has the lane.
   void collect(bool block);
-  // Queues the tasks that wait for the collected events.
-  void dispatch();
+  // Queues the tasks that wait for the collected events. True if the kernel may have more.
+  bool dispatch();
   // Any thread. Ends the current or next collect().
   void wake();
   // Makes collect() return at `when` or earlier. Instant::max() means never.

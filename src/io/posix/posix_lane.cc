@@ -9,6 +9,7 @@ namespace moldau::io {
 namespace {
 
 constexpr Duration kPollEvery = std::chrono::microseconds(200);
+constexpr int kMaxPolls = 32;      // before due timers run
 constexpr int kMaxTimers = 32;     // in a turn
 constexpr size_t kMostTasks = 32;  // in a letter
 constexpr size_t kSendEvery = 16;  // tasks: others don't wait for the end of a long queue
@@ -157,7 +158,7 @@ PosixLane& PosixLane::sleep() {
   const Instant fell_asleep = clock_.now();
   set_kernel_timer(fell_asleep);
   state_.store(lendable_ ? kLendable : kAsleep);  // T1
-  if (!needs_thread()) poller_.collect(true);     // T2
+  poller_.collect(!needs_thread());               // T2
   const Instant now = clock_.now();
   thread.woke(fell_asleep, now);
   const int state = state_.exchange(kAwake);  // T3
@@ -193,8 +194,9 @@ PosixLane& PosixLane::borrow(PosixLane& other) {
 // Sockets come before timers, so that a timeout does not overtake a response that has arrived.
 void PosixLane::take_events(Instant now) {
   polled_at_ = now;
-  poller_.dispatch();
-  if (timers_.next() <= now) queue_.push([this, now] { timers_.run_due(now, kMaxTimers); });
+  const bool timer_due = timers_.next() <= now;
+  for (int polls = 1; poller_.dispatch() && timer_due && polls < kMaxPolls; ++polls) poller_.collect(false);
+  if (timer_due) queue_.push([this, now] { timers_.run_due(now, kMaxTimers); });
   if (now - window_start_ < kWindow) return;
   lendable_ = demand_.exchange(0, std::memory_order_relaxed) / kMinDemand >= (now - window_start_) / kWindow;
   window_start_ = now;

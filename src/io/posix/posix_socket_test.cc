@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 
 #include "io/posix/address.h"
@@ -86,6 +87,31 @@ TEST_F(PosixSocket, EndOfStreamOrUrgentDataAfterAShortReadIsNotMissed) {
   world_.wait(done_, 2);
   EXPECT_EQ(*first, "last");
   EXPECT_EQ(*second, "abcd");
+}
+
+TEST_F(PosixSocket, ATimeoutDoesNotOvertakeBytesThatHaveArrived) {
+  constexpr int kSockets = 70;  // more than two polls return
+  listen("127.0.0.1");
+  std::vector<Descriptor> clients;
+  for (int i = 1; i <= kSockets; ++i) {
+    clients.push_back(client());
+    world_.wait(accepted_, i);
+  }
+  int readable = 0;
+  Timer timeout;
+  world_.on(0, [&] {
+    for (const auto& socket : sockets_) socket->when_readable([&] { ++readable; });
+    for (const Descriptor& peer : clients) ASSERT_EQ(::send(peer.get(), "x", 1, 0), 1);
+    for (const Descriptor& peer : clients) {  // until the bytes are acknowledged
+      for (int unsent = 1; unsent > 0;) ASSERT_EQ(::ioctl(peer.get(), TIOCOUTQ, &unsent), 0);
+    }
+    timeout = world_.runtime().lanes()[0]->after({}, [&] {
+      EXPECT_EQ(readable, kSockets);
+      reach(done_);
+    });
+  });
+  world_.wait(done_, 1);
+  world_.on(0, [&] { timeout.cancel(), sockets_.clear(); });
 }
 
 TEST_F(PosixSocket, AResetIsClosed) {
