@@ -87,6 +87,12 @@ std::string fault_of(const ObservedFetch::Result& result, bool listed, int64_t o
                      possible.readable_end.most);
 }
 
+// As in Kafka, a partition that the metadata lacks is left out of the read, and the fetch waits for the others.
+bool is_metadata_error(ErrorCode error) {
+  return error == ErrorCode::kUnknownTopicOrPartition || error == ErrorCode::kUnknownTopicId ||
+         error == ErrorCode::kInconsistentTopicId;
+}
+
 std::string position_text(const ObservedFetch& fetch, const PartitionName& name) {
   return fmt::format("{}-{} at offset {}", name.topic, name.index, fetch.positions.at(name).offset);
 }
@@ -164,9 +170,10 @@ void FetchChecker::check_wait(const ObservedFetch& fetch) {
     const PossibleResults possible =
         possible_results(timelines_, fetch, name, fetch.received - kResponseDelay);
     if (possible.unknown || possible.out_of_range) continue;
+    const auto result = fetch.results.find(name);
+    if (result != fetch.results.end() && is_metadata_error(result->second.error)) continue;
     if (!possible.success)
       return violate(kStaleFetch, fetch, position_text(fetch, name) + ": the fetch waited despite an error");
-    const auto result = fetch.results.find(name);
     if (possible.error || result == fetch.results.end()) continue;
     for (const ObservedFetch::Batch& batch : result->second.batches)
       if (batch.end <= possible.readable_end.least) bytes += batch.bytes;

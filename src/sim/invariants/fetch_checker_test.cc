@@ -73,6 +73,7 @@ TEST_F(FetchCheckerTest, AWaitEndsAtMaxWaitOrWithAnError) {
   const Result error{.error = ErrorCode::kNotLeaderOrFollower};
   EXPECT_EQ(verdict(fetch(20s, 21100ms, error)), "");
   EXPECT_EQ(verdict(fetch(20s, 24s, error)), "stale fetch");
+  EXPECT_EQ(verdict(fetch(30s, 34s, Result{.error = ErrorCode::kUnknownTopicOrPartition})), "");
 }
 
 TEST_F(FetchCheckerTest, ASessionReportsChangesFromBeforeTheRequest) {
