@@ -32,7 +32,7 @@ struct BundledAppend final : Partition::AppendLater {
 class AppendBundler : public std::enable_shared_from_this<AppendBundler> {
  public:
   static constexpr size_t kMaxBatchBytes = 4 << 10;   // larger ones gain too little to be copied
-  static constexpr size_t kMaxWriteBytes = 32 << 10;  // of batches that are written together
+  static constexpr size_t kMaxWriteBytes = 16 << 10;  // of batches that are written together
 
   AppendBundler(io::Lane& lane, Partitions& partitions) : lane_(lane), partitions_(partitions) {}
 

@@ -10,13 +10,17 @@
 #include <limits>
 #include <utility>
 
+#include "log/state/tail_cache.h"
 #include "replication/partition/append_bundler.h"
 #include "replication/partition/partition.h"
 
 namespace moldau {
 namespace {
 
-// Batches that are written together go into one segment. These bounds keep it close to segment.bytes and segment.ms.
+static_assert(AppendBundler::kMaxWriteBytes <= TailCache::kMaxAppend, "joined batches must stay cacheable");
+
+// Batches that are written together go into one segment. These bounds keep it close to segment.bytes and segment.ms. Its indexes
+// may exceed segment.index.bytes by the entries of one write, as on a follower.
 constexpr int64_t kMinWritesPerSegment = 16;
 constexpr int64_t kMaxTimestampSpreadMs = 1000;
 
@@ -57,11 +61,14 @@ bool Partition::append_together(std::span<BundledAppend> appends) {
   std::array<uint8_t, AppendBundler::kMaxWriteBytes> joined;
   const size_t room =
       std::min(joined.size(), static_cast<size_t>(options_.log.segment_bytes / kMinWritesPerSegment));
+  size_t offered = 0;
+  for (const BundledAppend& append : appends) offered += append.call.batches.size();
+  if (offered > room) return false;
   size_t size = 0;
   ProduceRules rules = rules_for(appends.front().call);
   WallMs first_timestamp = -1;
   for (const BundledAppend& append : appends) {
-    if (refuse_append(append.call) || append.call.batches.size() > room - size) return false;
+    if (refuse_append(append.call)) return false;
     rules.request_version = append.call.produce_version;
     const auto verdict = host_->validator.validate_if_cheap(append.call.batches, rules);
     if (!verdict || !*verdict) return false;
