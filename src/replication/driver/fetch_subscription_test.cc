@@ -128,5 +128,16 @@ TEST_F(Subscribed, AFollowerOfAnIdlePartitionCountsAsCaughtUp) {
   EXPECT_EQ(fetch(), "");
 }
 
+TEST_F(Subscribed, IdleFetchesStillCountWhenTheirSessionIsGone) {
+  subscribe(BrokerId(2));
+  const Instant before = bench_.process().lane().clock().now();
+  ASSERT_EQ(fetch(), "");
+  const auto partition = bench_.partition("t");
+  partition->shrink_isr();
+  fetcher_ = nullptr;
+  const auto& leader = partition->leader();
+  EXPECT_TRUE(leader && leader->followers().front().last_caught_up >= before);
+}
+
 }  // namespace
 }  // namespace moldau

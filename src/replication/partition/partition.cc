@@ -91,17 +91,21 @@ void Partition::abandon_waits() {
 
 void Partition::tell_consumers(int64_t bytes, bool last) {
   ++host_->news;
-  consumer_watches_.notify(
-      [&](FetchWatch& watch) { return watch.note_change(identity_.id, bytes, last).stays; });
+  consumer_watches_.notify([&](FetchWatch& watch) { return watch.note_change(identity_.id, bytes, last); });
+}
+
+void Partition::tell_followers(int64_t bytes, bool last) {
+  ++host_->news;
+  count_idle_fetches();
+  follower_watches_.notify([&](FetchWatch& watch) { return watch.note_change(identity_.id, bytes, last); });
 }
 
 // A follower's fetches don't read an idle partition, so the leader learns here that the follower has kept up.
-void Partition::tell_followers(int64_t bytes, bool last) {
-  ++host_->news;
-  follower_watches_.notify([&](FetchWatch& watch) {
-    const FetchWatch::Noted noted = watch.note_change(identity_.id, bytes, last);
-    if (leader_) leader_->on_rest(watch.replica(), noted.last_fetch);
-    return noted.stays;
+void Partition::count_idle_fetches() {
+  if (!leader_) return;
+  follower_watches_.notify([this](FetchWatch& watch) {
+    leader_->on_rest(watch.replica(), watch.last_fetch(identity_.id));
+    return true;
   });
 }
 
@@ -222,6 +226,7 @@ void Partition::review_members() {
 void Partition::shrink_isr() {
   if (!leader_ || owner_.retiring()) return;
   const Instant now = host_->lane.clock().now();
+  count_idle_fetches();  // the watch of a session may end before the next append
   propose(leader_->shrink(now));
   // Whom the high watermark waited for may have ceased to count, with nobody else to fetch.
   if (leader_->on_append(leader_->log_end(), now)) grown();

@@ -278,6 +278,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void stop_leading();
   void abandon_waits();
   void tell_listeners();
+  void count_idle_fetches();
   void tell_consumers(int64_t bytes, bool last = false);
   void tell_followers(int64_t bytes, bool last = false);
   void show(Offset end);  // what is below counts towards the high watermark

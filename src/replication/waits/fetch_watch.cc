@@ -47,10 +47,10 @@ void FetchWatch::forget(const TopicPartition& id) {
   const std::lock_guard lock(mutex_);
   const auto at = partitions_.find(id);
   if (at == partitions_.end()) return;
-  if (at->second.listed)
-    at->second.wanted = false;
-  else
+  if (!at->second.listed)
     partitions_.erase(at);
+  else if (std::exchange(at->second.wanted, false))
+    at->second.last_fetch = last_fetch_;
 }
 
 bool FetchWatch::before_read(const TopicPartition& id) {
@@ -58,21 +58,27 @@ bool FetchWatch::before_read(const TopicPartition& id) {
   return !std::exchange(partitions_[id], Watched{.listed = true}).listed;
 }
 
-FetchWatch::Noted FetchWatch::note_change(const TopicPartition& id, int64_t bytes, bool last) {
+Instant FetchWatch::last_fetch(const TopicPartition& id) {
+  const std::lock_guard lock(mutex_);
+  const auto at = partitions_.find(id);
+  return at == partitions_.end() || at->second.wanted ? last_fetch_ : at->second.last_fetch;
+}
+
+bool FetchWatch::note_change(const TopicPartition& id, int64_t bytes, bool last) {
   std::unique_lock lock(mutex_);
   Watched& watched = partitions_[id];
-  const Noted noted{.stays = watched.wanted && fetching_ && !last, .last_fetch = last_fetch_};
   if (!watched.wanted) {
     partitions_.erase(id);
-    return noted;
+    return false;
   }
-  watched.listed = noted.stays;
+  const bool stays = fetching_ && !last;
+  watched.listed = stays;
   if (!std::exchange(watched.changed, true)) changed_.push_back(id);
   bytes_ = std::min(bytes_ + std::min(bytes, kAnyBytes), kAnyBytes);
   io::Task due = due_wake();
   lock.unlock();
   if (due) lane_.post(std::move(due));  // also on the same lane: the append goes on undisturbed
-  return noted;
+  return stays;
 }
 
 }  // namespace moldau

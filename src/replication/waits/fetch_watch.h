@@ -35,18 +35,18 @@ class FetchWatch {
   // ---- on the partition's lane
   // The partition is about to be read. True if it has to add this watch to its list.
   bool before_read(const TopicPartition& id);
-  struct Noted {
-    bool stays;  // in the partition's list; between two fetches one notice is enough
-    Instant last_fetch;
-  };
   // `bytes`: an upper bound of what has become readable. `last`: the partition drops its list.
-  Noted note_change(const TopicPartition& id, int64_t bytes, bool last);
+  // Returns whether this watch stays in the list; between two fetches one notice is enough.
+  bool note_change(const TopicPartition& id, int64_t bytes, bool last);
+  // When the latest fetch began that included the partition.
+  Instant last_fetch(const TopicPartition& id);
 
  private:
   struct Watched {
     bool listed = false;  // by the partition
     bool wanted = true;
     bool changed = false;
+    Instant last_fetch{};  // once it isn't wanted
   };
 
   io::Task due_wake();
