@@ -199,11 +199,11 @@ bool is_news(FetchPosition& position, const ports::FetchOutcome& outcome) {
     news = true;
     position.told_log_start = outcome.log_start.value;
   }
-  if (outcome.error != ErrorCode::kNone) {
+  if (outcome.error != ErrorCode::kNone || outcome.diverging) {
     news = true;
-    position.told_high_watermark = -1;  // told again once it is over
+    position.told_high_watermark = -1;  // the client can't use it, so it is told again afterwards
   }
-  return news || outcome.diverging || outcome.preferred_replica;
+  return news || outcome.preferred_replica;
 }
 
 // Clients of old don't look for the leader anew after an error that they don't know.

@@ -368,7 +368,9 @@ TEST_F(FetchTest, ADivergingPartitionIsToldEachTime) {
   };
   EXPECT_EQ(text(fetch(next(first, 1, 12), 12, diverging())), "a-0:5");
   EXPECT_EQ(text(fetch(next(first, 2, 12), 12, diverging())), "a-0:5");
-  EXPECT_EQ(text(fetch(next(first, 3, 12), 12, {outcome(5)})), "");
+  EXPECT_EQ(text(fetch(next(first, 3, 12), 12, {outcome(5)})), "a-0:5")
+      << "a truncating follower has ignored it";
+  EXPECT_EQ(text(fetch(next(first, 4, 12), 12, {outcome(5)})), "");
 }
 
 TEST_F(FetchTest, SessionsWithTopicIds) {

@@ -114,7 +114,7 @@ class ReplicaServer {
                         at->second.told_log_start != outcome.log_start.value;
       if (!news) continue;
       if (at != session.positions.end()) {
-        at->second.told_high_watermark = outcome.high_watermark.value;
+        at->second.told_high_watermark = outcome.diverging ? -1 : outcome.high_watermark.value;
         at->second.told_log_start = outcome.log_start.value;
       }
       const TopicPartition& id = fetched[i].cursor->part.partition;
