@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <utility>
 
 #include "log/state/segment_names.h"
 #include "record/legacy_reader.h"
@@ -68,7 +69,8 @@ template <class Entry, class Below>
 Search<SegmentSearch::Between<Entry>> SegmentSearch::between(std::shared_ptr<const io::File>& slot,
                                                              std::string_view suffix, int32_t& count,
                                                              const std::vector<Entry>& tail,
-                                                             const Below& below) {
+                                                             const Below& below,
+                                                             std::optional<int64_t> guess) {
   Between<Entry> found;
   if (!tail.empty() && below(tail.front())) {
     const auto after = std::partition_point(tail.begin(), tail.end(), below);
@@ -88,7 +90,9 @@ Search<SegmentSearch::Between<Entry>> SegmentSearch::between(std::shared_ptr<con
   // Entries before `low` are below, those from `high` on aren't. One page is read a round; what it decides is taken at once.
   int32_t low = 0, high = *known;
   while (low < high) {
-    const int32_t page_begin = (low + (high - low) / 2) / kPerPage * kPerPage;
+    const auto probe = static_cast<int32_t>(std::clamp<int64_t>(
+        std::exchange(guess, std::nullopt).value_or(low + (high - low) / 2), low, high - 1));
+    const int32_t page_begin = probe / kPerPage * kPerPage;
     const int32_t page_end = std::min(page_begin + kPerPage, *known);
     const auto whole =
         read(**file, int64_t{page_begin} * static_cast<int64_t>(Entry::kSize),
@@ -118,9 +122,13 @@ Search<SegmentSearch::Between<Entry>> SegmentSearch::between(std::shared_ptr<con
 
 Search<SegmentSearch::Floor> SegmentSearch::floor_of(Offset target) {
   const int64_t relative = target - view_.base;
-  const auto found =
-      between<OffsetEntry>(view_.offsets, kOffsetIndexSuffix, view_.offset_entries, view_.offset_tail,
-                           [&](const OffsetEntry& e) { return e.relative_offset <= relative; });
+  // Entries are usually spread evenly over the offsets, so the first page that is read is often the only one.
+  std::optional<int64_t> guess;
+  if (view_.offset_entries > 0 && relative >= 0 && relative <= INT32_MAX && target < view_.end)
+    guess = relative * (view_.offset_entries + std::ssize(view_.offset_tail)) / (view_.end - view_.base);
+  const auto found = between<OffsetEntry>(
+      view_.offsets, kOffsetIndexSuffix, view_.offset_entries, view_.offset_tail,
+      [&](const OffsetEntry& e) { return e.relative_offset <= relative; }, guess);
   if (!found) return std::unexpected(found.error());
   if (!found->last) return Floor{view_.base, 0, true};
   const OffsetEntry& entry = *found->last;

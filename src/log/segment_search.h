@@ -102,10 +102,12 @@ class SegmentSearch {
   template <class Entry>
   Search<int32_t> entries_in_file(std::shared_ptr<const io::File>& slot, std::string_view suffix,
                                   int32_t& count);
-  // Where a condition that holds for the first entries ends, in file and tail together.
+  // Where a condition that holds for the first entries ends, in file and tail together. `guess`: the entry whose page
+  // is read first.
   template <class Entry, class Below>
   Search<Between<Entry>> between(std::shared_ptr<const io::File>& slot, std::string_view suffix,
-                                 int32_t& count, const std::vector<Entry>& tail, const Below& below);
+                                 int32_t& count, const std::vector<Entry>& tail, const Below& below,
+                                 std::optional<int64_t> guess = std::nullopt);
   struct TimedBatch {
     int64_t position = 0;
     BatchFrame frame;
