@@ -183,7 +183,8 @@ void Controller::execute(ports::ControllerCommand command) {
       case protocol::ApiKey::kRemoveRaftVoter:
         return change_voters<protocol::RemoveRaftVoterRequest>(std::move(command));
       default:
-        if (term_ && crash_watch_) crash_watch_->on_command(command, term_->view().image);
+        if (term_ && crash_watch_)
+          crash_watch_->on_command(command, term_->view().image, term_->view().cluster_id());
         return operate(std::move(command));
     }
   }));

@@ -33,7 +33,8 @@ void CrashWatch::on_activated() {
   start_due_probes();
 }
 
-void CrashWatch::on_command(ports::ControllerCommand& command, const ClusterImage& image) {
+void CrashWatch::on_command(ports::ControllerCommand& command, const ClusterImage& image,
+                            std::string_view cluster_id) {
   ASSERT(lane_.inside());
   if (!command.context.client) return;
   const io::Endpoint& peer = command.context.client->address;
@@ -45,14 +46,15 @@ void CrashWatch::on_command(ports::ControllerCommand& command, const ClusterImag
       runtime_.logger().warn(
           "controller",
           fmt::format(
-              "broker {} was fenced as crashed but is alive; until it restarts, this controller waits "
+              "broker {} was taken for crashed but is alive; until it restarts, this controller waits "
               "for its session timeout. If a firewall or proxy refuses connections to live brokers, "
               "set broker.crash.detection.enable=false on the controllers",
               broker->id.value));
   } else if (command.key() == protocol::ApiKey::kBrokerRegistration) {
     const auto& request = command.request.message.as<protocol::BrokerRegistrationRequest>();
     const BrokerRegistration* broker = image.broker(BrokerId(request.broker_id));
-    if (broker && detector_.on_registration_request(*broker, request, {peer.host, peer.port}, now()))
+    if (broker && request.cluster_id == cluster_id &&
+        detector_.on_registration_request(*broker, request, {peer.host, peer.port}, now()))
       on_crash_(broker->id, broker->epoch, "a new process has its listeners and log directories");
   }
 }

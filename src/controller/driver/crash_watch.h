@@ -23,7 +23,7 @@ class CrashWatch final : public ImageSubscriber {
   void on_leader_change(BrokerId leader);
   void on_activated();
   // Call it before the active controller plans a command on `image`.
-  void on_command(ports::ControllerCommand& command, const ClusterImage& image);
+  void on_command(ports::ControllerCommand& command, const ClusterImage& image, std::string_view cluster_id);
   void on_connection_closed(const io::Endpoint& peer);
 
   // ImageSubscriber
