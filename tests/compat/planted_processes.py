@@ -29,7 +29,8 @@ TOPIC = "planted"
 APART = 4  # a broker without a vote: it may die together with any other node
 BIG = 900_000  # bytes of one record: it takes a slow node long to fetch it
 SLOW = 60  # KB a second
-PATIENT = {"replica.fetch.wait.max.ms": "2500", "replica.lag.time.max.ms": "8000"}  # see `promised`
+PATIENT = {"replica.fetch.wait.max.ms": "2500", "replica.lag.time.max.ms": "8000",  # see `promised`
+           "broker.crash.detection.enable": "false"}  # scripts slow a follower down between a kill and the election
 METADATA = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
 
 
