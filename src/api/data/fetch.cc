@@ -287,13 +287,17 @@ void add_leaders(const Fetch& fetch, const ClusterImage& image, FetchResponse& r
   add_node_endpoints(image, fetch.call.client().listener, leaders, response);
 }
 
-void add_partition(FetchResponse& response, const FetchKey& key, FetchResponse::PartitionData data) {
+// `left`: how many more may follow. Most responses have one topic, which gets room for all.
+FetchResponse::PartitionData& add_partition(FetchResponse& response, const FetchKey& key, size_t left) {
   auto& topics = response.responses;
   const std::string_view name = key.topic.text();
   const bool same_name =
       !topics.empty() && (topics.back().topic.data() == name.data() || topics.back().topic == name);
-  if (!same_name || topics.back().topic_id != key.topic_id) topics.push_back({name, key.topic_id, {}});
-  topics.back().partitions.push_back(std::move(data));
+  if (!same_name || topics.back().topic_id != key.topic_id) {
+    topics.push_back({name, key.topic_id, {}});
+    if (topics.size() == 1) topics.back().partitions.reserve(left + 1);
+  }
+  return topics.back().partitions.emplace_back();
 }
 
 // A throttled consumer gets an empty response. What was read is read again for its next fetch.
@@ -349,12 +353,14 @@ std::vector<FetchPosition*> changed_positions(const Fetch& fetch) {
   return positions;
 }
 
-// Of a partition that wasn't read.
-ports::FetchOutcome standing_outcome(const FetchPosition& position) {
-  if (!position.subscribed) return {.error = position.refusal};
-  return {.high_watermark = Offset(position.told_high_watermark),
-          .last_stable_offset = Offset(position.told_last_stable_offset),
-          .log_start = Offset(position.told_log_start)};
+// A full response repeats what the client was told of a partition that wasn't read.
+void repeat_idle(const Fetch& fetch, const FetchPosition& position, FetchResponse::PartitionData& data) {
+  data.partition_index = position.part.partition.partition.value;
+  data.high_watermark = position.told_high_watermark;
+  data.last_stable_offset = position.told_last_stable_offset;
+  data.log_start_offset = position.told_log_start;
+  if (fetch.request.isolation_level != kReadCommitted) data.aborted_transactions.reset();
+  data.records.emplace();
 }
 
 void answer(Fetch& fetch) {
@@ -369,23 +375,23 @@ void answer(Fetch& fetch) {
   const auto tell = [&](FetchPosition& position, ports::FetchOutcome& outcome) {
     if (!is_news(position, outcome) && fetch.incremental) return;
     if (outcome.records.length > 0 && fetch.incremental) fetch.session->rotate(position);
-    add_partition(response, *position.key, to_data(fetch, position.key->partition, outcome, ranges));
-    // Most responses have one topic.
-    if (response.responses.size() == 1) response.responses[0].partitions.reserve(left);
+    add_partition(response, *position.key, left) = to_data(fetch, position.key->partition, outcome, ranges);
   };
   auto next = fetch.fetched.begin();
   for (FetchPosition* position : positions) {
+    --left;
     if (next != fetch.fetched.end() && next->cursor == position) {
       tell(*position, (next++)->outcome);
-    } else if (position->subscribed || position->refusal == ErrorCode::kInconsistentTopicId) {
-      ports::FetchOutcome outcome = standing_outcome(*position);
+    } else if (position->subscribed) {
+      repeat_idle(fetch, *position, add_partition(response, *position->key, left));
+    } else if (position->refusal == ErrorCode::kInconsistentTopicId) {
+      ports::FetchOutcome outcome{.error = position->refusal};
       tell(*position, outcome);
     }
-    --left;
   }
   for (FetchPosition* position : fetch.refused) {
-    is_news(*position, standing_outcome(*position));
-    add_partition(response, *position->key, refused_data(position->key->partition, position->refusal));
+    is_news(*position, {.error = position->refusal});
+    add_partition(response, *position->key, 0) = refused_data(position->key->partition, position->refusal);
   }
   if (fetch.call.version() >= 16) add_leaders(fetch, fetch.services.image(fetch.lane), response);
   keep_session(fetch, response);
