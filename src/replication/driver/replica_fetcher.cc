@@ -317,8 +317,9 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
     case Follower::Step::kAskRange: ask_range(id, epoch); break;
     default:
       if (error != ErrorCode::kNone)
-        logger_.info("replication", fmt::format("{}: {}-{}: the leader returned {}", name_, it->topic,
-                                                id.partition.value, error_name(error)));
+        logger_.limited(io::Level::kInfo, "replication",
+                        fmt::format("{}: {}-{}: the leader returned {}", name_, it->topic, id.partition.value,
+                                    error_name(error)));
       break;
   }
   refresh(id);
