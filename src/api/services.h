@@ -8,6 +8,7 @@
 
 #include "api/call.h"
 #include "api/cluster/auto_create.h"
+#include "api/cluster/lost_leaders.h"
 #include "api/data/fetch_session.h"
 #include "io/runtime.h"
 #include "metrics/traffic.h"
@@ -57,6 +58,13 @@ struct EarlyCalls {
   io::Timer timer;  // while there are some
 };
 
+// Metadata requests of a lane that wait until a lost leader is fenced.
+struct HeldMetadata {
+  LostLeaders lost;
+  std::vector<io::Task> responses;
+  io::Timer timer;  // while there are some
+};
+
 struct Services {
   NodeIdentity node;
   io::Runtime& runtime;
@@ -77,6 +85,7 @@ struct Services {
   std::vector<std::set<std::string>>
       being_created;                        // likewise: topics of Metadata that wait for the controller
   std::vector<EarlyCalls> early_calls;      // likewise
+  std::vector<HeldMetadata> held_metadata;  // likewise
   bool unstable_api_versions = false;       // unstable.api.versions.enable
   int32_t max_described_partitions = 2000;  // max.request.partition.size.limit
   quota::NodeQuotas* quotas = nullptr;

@@ -79,6 +79,7 @@ class TestBench {
         dispatcher(services, kind) {
     services.fetch_counters.resize(static_cast<size_t>(lanes));
     services.being_created.resize(static_cast<size_t>(lanes));
+    services.held_metadata.resize(static_cast<size_t>(lanes));
     services.early_calls.resize(static_cast<size_t>(lanes));
     for (int lane = 0; lane < lanes; ++lane) services.fetch_sessions.emplace_back(10, lane, lanes);
     client->listener = "PLAINTEXT";

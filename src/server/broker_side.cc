@@ -102,10 +102,10 @@ void BrokerSide::build_partitions() {
         parts_.open_files / runtime_.lanes().size(), TailCache::kNodeBytes / runtime_.lanes().size()));
   }
   partitions_ = std::make_unique<Partitions>(std::move(lanes));
-  replication_ = std::make_unique<ReplicationSide>(
-      ReplicationSide::Parts{runtime_, options_, *partitions_, parts_.controller, parts_.follower.images(),
-                             parts_.peers, [this] { return lifecycle_->epoch(); },
-                             [this](io::Task done) { assignment_->checkpoint(std::move(done)); }});
+  replication_ = std::make_unique<ReplicationSide>(ReplicationSide::Parts{
+      runtime_, options_, *partitions_, parts_.controller, parts_.follower.images(), parts_.peers,
+      [this] { return lifecycle_->epoch(); },
+      [this](io::Task done) { assignment_->checkpoint(std::move(done)); }, events_.on_leader_lost});
   assignment_ = std::make_unique<Assignment>(Assignment::Parts{
       home_, runtime_.logger(), runtime_.random(), *directories_, *partitions_, options_.node_id,
       [this](const ClusterImage& image, std::string_view topic) {

@@ -44,6 +44,7 @@ class BrokerSide final : public ImageSubscriber {
     std::function<void()> on_running;
     std::function<void()> on_may_stop;  // after begin_shutdown(): nobody needs this broker any more
     std::function<void(const Error&)> on_failed;
+    std::function<void(BrokerId)> on_leader_lost;  // by a replica fetcher, on its lane
   };
 
   BrokerSide(Parts parts, Events events);

@@ -44,6 +44,7 @@ std::unique_ptr<api::Services> make_services(const ServiceParts& parts, const No
   const auto slots = static_cast<size_t>(options.integer("max.incremental.fetch.session.cache.slots"));
   services->fetch_counters.resize(lanes);
   services->being_created.resize(parts.runtime.all_lanes().size());
+  services->held_metadata.resize(parts.runtime.all_lanes().size());
   services->early_calls.resize(parts.runtime.all_lanes().size());
   for (size_t lane = 0; lane < lanes; ++lane) {
     services->fetch_sessions.emplace_back((slots + lanes - 1) / lanes, static_cast<int>(lane),

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/authorization.h"
+#include "api/cluster/metadata.h"
 #include "base/assert.h"
 #include "io/stall_watch.h"
 #include "metadata/driver/metadata_follower.h"
@@ -212,6 +213,10 @@ void Node::Core::build_broker() {
   };
   events.on_may_stop = [this] { shut_down(); };
   events.on_failed = [this](const Error& error) { fail(error); };
+  events.on_leader_lost = [this](BrokerId leader) {
+    for (io::Lane* lane : runtime_.lanes())
+      lane->run([this, lane, leader] { api::note_lost_leader(*services_, *lane, leader); });
+  };
   broker_ = std::make_unique<BrokerSide>(
       BrokerSide::Parts{runtime_, options_, *storage_, *follower_, controllers_->active(), clients_.bound(),
                         open_files_, *broker_peers_},

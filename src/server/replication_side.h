@@ -25,6 +25,7 @@ class ReplicationSide {
     ports::PeersPort& peers;
     std::function<BrokerEpoch()> broker_epoch;      // asked on the control lane
     std::function<void(io::Task done)> checkpoint;  // called on the control lane, so is `done`
+    std::function<void(BrokerId)> on_leader_lost;   // called on a fetcher's lane
   };
   // Before any partition is there.
   explicit ReplicationSide(Parts parts);

@@ -17,6 +17,8 @@ using protocol::MetadataResponse;
 using MetadataPartition = MetadataResponse::MetadataResponsePartition;
 using MetadataTopic = MetadataResponse::MetadataResponseTopic;
 
+constexpr Duration kFencingCheck = std::chrono::milliseconds(5);  // while responses are held
+
 // The topics that a request asks for, each once, in its order.
 struct Wanted {
   bool all = false;
@@ -193,14 +195,71 @@ void add_topics(MetadataResponse& response, const ClusterImage& image, const Wan
   }
 }
 
+// Whether `test` is true for a partition of a topic that the request names.
+template <class Test>
+bool any_named_partition(const Wanted& wanted, const ClusterImage& image, const Test& test) {
+  const auto any_in = [&](const auto& name_or_id) {
+    bool found = false;
+    if (const TopicImage* topic = image.topic(name_or_id))
+      topic->partitions.for_each(
+          [&](PartitionId, const PartitionRegistration& partition) { found = found || test(partition); });
+    return found;
+  };
+  return wanted.by_id ? std::ranges::any_of(wanted.ids, any_in) : std::ranges::any_of(wanted.names, any_in);
+}
+
+HeldMetadata& held_on(Services& services, const io::Lane& lane) {
+  return services.held_metadata[static_cast<size_t>(lane.index())];
+}
+
+bool names_lost_leader(Services& services, const io::Lane& lane, const Wanted& wanted) {
+  const ClusterImage& image = services.image(lane);
+  return std::ranges::any_of(
+      held_on(services, lane).lost.awaited(image, lane.clock().now()), [&](BrokerId id) {
+        return any_named_partition(wanted, image,
+                                   [id](const auto& partition) { return partition.leader == id; });
+      });
+}
+
+// `deadline` keeps one loss after another from adding up.
+void release_when_fenced(Services& services, io::Lane& lane, Instant deadline) {
+  HeldMetadata& held = held_on(services, lane);
+  held.timer = lane.after(kFencingCheck, [&services, &lane, &held, deadline] {
+    const Instant now = lane.clock().now();
+    if (now < deadline && !held.lost.awaited(services.image(lane), now).empty())
+      return release_when_fenced(services, lane, deadline);
+    for (io::Task& respond : std::exchange(held.responses, {})) respond();
+  });
+}
+
+void hold(Services& services, io::Lane& lane, io::Task respond) {
+  HeldMetadata& held = held_on(services, lane);
+  held.responses.push_back(std::move(respond));
+  if (held.responses.size() == 1)
+    release_when_fenced(services, lane, lane.clock().now() + LostLeaders::kAwaited);
+}
+
+// The fenced brokers that the response lists. To the client, they look like brokers whose log directories are offline.
+// Version 0 cannot express that.
+std::vector<BrokerId> still_listed(Services& services, const Call& call, const Wanted& wanted) {
+  if (call.version() == 0) return {};
+  const ClusterImage& image = services.image(call.lane());
+  std::vector<BrokerId> listed = held_on(services, call.lane()).lost.listed(image, call.lane().clock().now());
+  std::erase_if(listed, [&](BrokerId id) {
+    return !any_named_partition(wanted, image,
+                                [id](const auto& partition) { return partition.replicas.contains(id); });
+  });
+  return listed;
+}
+
 // Brokers that are fenced, or that the client's listener doesn't lead to, are left out. Any unfenced broker
 // passes as the controller: requests for it may be sent to all of them.
 void add_brokers(MetadataResponse& response, const ClusterImage& image, std::string_view listener,
-                 io::Random& random) {
+                 const std::vector<BrokerId>& listed_if_fenced, io::Random& random) {
   std::vector<int32_t> unfenced;
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
-    if (broker.fenced) return;
-    unfenced.push_back(id.value);
+    if (broker.fenced && std::ranges::count(listed_if_fenced, id) == 0) return;
+    if (!broker.fenced) unfenced.push_back(id.value);
     const RegisteredListener* at = broker.listener(listener);
     if (!at) return;
     auto& node = response.brokers.emplace_back();
@@ -216,7 +275,8 @@ void answer(Services& services, Call& call, const Wanted& wanted, const Manner& 
   const ClusterImage& image = services.image(call.lane());
   MetadataResponse response;
   response.cluster_id = services.cluster_id(call.lane());
-  add_brokers(response, image, manner.listener, services.runtime.random());
+  add_brokers(response, image, manner.listener, still_listed(services, call, wanted),
+              services.runtime.random());
   add_topics(response, image, wanted, manner);
   response.topics.insert(response.topics.end(), wanted.denied.begin(), wanted.denied.end());
   if (manner.cluster_operations) response.cluster_authorized_operations = manner.access.cluster_operations();
@@ -246,7 +306,7 @@ void create_behind(Services& services, const Call& call, const std::vector<std::
 }  // namespace
 
 void handle_metadata(Services& services, Call call) {
-  const auto request = call.decode<MetadataRequest>();
+  auto request = call.decode<MetadataRequest>();
   if (!request) return;
   if (!is_valid(*request, call.version())) return refuse(call, *request);
   Wanted asked = wanted(*request, call.version());
@@ -254,7 +314,18 @@ void handle_metadata(Services& services, Call call) {
   const bool creates = services.auto_create.enabled && request->allow_auto_topic_creation;
   if (manner.access.has_authorizer()) take_denied(asked, services.image(call.lane()), manner.access, creates);
   if (creates) create_behind(services, call, missing(asked, services.image(call.lane())));
-  answer(services, call, asked, manner);
+  io::Lane& lane = call.lane();
+  if (!names_lost_leader(services, lane, asked)) return answer(services, call, asked, manner);
+  hold(
+      services, lane,
+      [&services, call = std::move(call), request = std::move(*request), asked = std::move(asked)]() mutable {
+        answer(services, call, asked, Manner(services, call, request));
+      });
+}
+
+void note_lost_leader(Services& services, const io::Lane& lane, BrokerId leader) {
+  ASSERT(lane.inside());
+  held_on(services, lane).lost.on_lost(leader, services.image(lane), lane.clock().now());
 }
 
 }  // namespace moldau::api

@@ -53,13 +53,14 @@ struct ReplicaFetcher::RangeQuestion {
 };
 
 ReplicaFetcher::ReplicaFetcher(io::Lane& lane, io::Logger& logger, Partitions& partitions, Connect connect,
-                               const io::Endpoint& leader, std::string name,
+                               BrokerId leader, const io::Endpoint& at, std::string name,
                                const ReplicaFetchOptions& options)
     : lane_(lane),
       logger_(logger),
       all_(partitions),
       connect_(std::move(connect)),
-      leader_(connect_(leader)),
+      leader_(connect_(at)),
+      leader_id_(leader),
       name_(std::move(name)),
       options_(options) {}
 
@@ -91,6 +92,7 @@ void ReplicaFetcher::unfollow(const TopicPartition& id) {
 }
 
 void ReplicaFetcher::move_to(const io::Endpoint& at) {
+  connected_ = false;  // closing the old connection is no loss
   leader_->move_to(at);
 }
 
@@ -236,7 +238,10 @@ void ReplicaFetcher::on_response(Result<Response> response) {
   asking_ = false;
   patience_.cancel();
   if (stopped_) return;
+  const bool was_connected = std::exchange(connected_, response.has_value());
   if (!response) {
+    if (was_connected && response.error().code == ErrorCode::kNetworkException && options_.on_leader_lost)
+      options_.on_leader_lost(leader_id_);
     if (!std::exchange(failing_, true))
       logger_.warn("replication", fmt::format("{}: cannot fetch from {}:{}: {} {}", name_, leader_->at().host,
                                               leader_->at().port, error_name(response.error().code),

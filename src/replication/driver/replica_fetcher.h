@@ -37,6 +37,8 @@ struct ReplicaFetchOptions {
   std::shared_ptr<ReplicationQuota> quota{};    // of what is fetched; null: none
   // Whether this broker is in the ISR of a partition with slack, where it may be behind the high watermark.
   std::function<bool(const io::Lane&, const TopicPartition&)> in_quorum_isr{};
+  // The connection to a leader broke after a fetch had succeeded. Called on the fetcher's lane; may be empty.
+  std::function<void(BrokerId leader)> on_leader_lost{};
 };
 
 struct FollowOrder {
@@ -50,8 +52,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
  public:
   // `connect` opens a connection to a broker.
   using Connect = std::function<std::unique_ptr<ports::Peer>(const io::Endpoint& at)>;
-  ReplicaFetcher(io::Lane& lane, io::Logger& logger, Partitions& partitions, Connect connect,
-                 const io::Endpoint& leader, std::string name, const ReplicaFetchOptions& options);
+  ReplicaFetcher(io::Lane& lane, io::Logger& logger, Partitions& partitions, Connect connect, BrokerId leader,
+                 const io::Endpoint& at, std::string name, const ReplicaFetchOptions& options);
 
   void follow(FollowOrder order);
   void unfollow(const TopicPartition& id);
@@ -112,6 +114,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   Partitions& all_;
   Connect connect_;
   std::unique_ptr<ports::Peer> leader_;
+  BrokerId leader_id_;
   std::string name_;
   ReplicaFetchOptions options_;
   BrokerEpoch broker_epoch_{-1};
@@ -122,7 +125,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   bool asking_ = false;   // a request is under way
   size_t appending_ = 0;  // batches of its answer that aren't in the logs yet
   bool waking_ = false;
-  bool failing_ = false;  // said so in the log
+  bool connected_ = false;  // the last fetch got a response
+  bool failing_ = false;    // said so in the log
   bool stopped_ = false;
   io::Timer pause_;       // after a request that failed
   io::Timer look_timer_;  // for the first partition whose back-off ends

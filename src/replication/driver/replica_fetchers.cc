@@ -32,13 +32,14 @@ ReplicaFetchers::Fetcher& ReplicaFetchers::fetcher(const Key& key, const io::End
     fetcher.lane = (first + key.second) % p_.lanes.size();
     fetcher.at = at_endpoint;
     std::string name = fmt::format("broker-{}-fetcher-{}", p_.options.self.value, key.second);
-    p_.lanes[fetcher.lane]->run([this, it = fetcher.it, at_endpoint, name = std::move(name),
-                                 epoch = broker_epoch_, lane = p_.lanes[fetcher.lane]] {
+    p_.lanes[fetcher.lane]->run([this, it = fetcher.it, leader = key.first, at_endpoint,
+                                 name = std::move(name), epoch = broker_epoch_,
+                                 lane = p_.lanes[fetcher.lane]] {
       auto connect = [&peers = p_.peers, lane, name](const io::Endpoint& to) {
         return peers.open(*lane, to, {.client_id = name});
       };
-      *it = std::make_shared<ReplicaFetcher>(*lane, p_.logger, p_.partitions, std::move(connect), at_endpoint,
-                                             name, p_.options);
+      *it = std::make_shared<ReplicaFetcher>(*lane, p_.logger, p_.partitions, std::move(connect), leader,
+                                             at_endpoint, name, p_.options);
       (*it)->set_broker_epoch(epoch);
     });
   } else if (fetcher.at != at_endpoint) {
