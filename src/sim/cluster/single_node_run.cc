@@ -57,6 +57,7 @@ class SingleNodeRun {
   void start_clients();
   void schedule_fault();
   void inject_fault();
+  void crash_and_restart();
   void fail_a_sync();
   void start_node();  // with a disk that works
   void heal();
@@ -171,21 +172,28 @@ void SingleNodeRun::schedule_fault() {
   });
 }
 
+void SingleNodeRun::crash_and_restart() {
+  if (!node_->running()) return;
+  Prng& prng = world_.faults();
+  const bool power = plan_.power_losses && prng.chance(50);
+  ++result_.counters[power ? "power loss" : "process kill"];
+  if (!process().is_running()) ++result_.counters["crash while starting"];
+  world_.crash(*node_, power ? Crash::kPowerLoss : Crash::kProcessKill);
+  world_.after(std::chrono::milliseconds(prng.below(2000)), [this, &prng] {
+    start_node();
+    // A start takes too little time for the regular faults to hit it.
+    if (!prng.chance(20)) return;
+    world_.after(std::chrono::milliseconds(1 + prng.below(30)), [this] {
+      if (faults_on_) crash_and_restart();
+    });
+  });
+}
+
 void SingleNodeRun::inject_fault() {
   Prng& prng = world_.faults();
-  const auto restart_later = [this, &prng] {
-    world_.after(std::chrono::milliseconds(prng.below(2000)), [this] { start_node(); });
-  };
   switch (prng.below(7)) {
     case 0:
-    case 1: {
-      if (!node_->running()) return;
-      const bool power = plan_.power_losses && prng.chance(50);
-      ++result_.counters[power ? "power loss" : "process kill"];
-      if (!process().is_running()) ++result_.counters["crash while starting"];
-      world_.crash(*node_, power ? Crash::kPowerLoss : Crash::kProcessKill);
-      return restart_later();
-    }
+    case 1: return crash_and_restart();
     case 2:
       ++result_.counters["crash at a disk call"];
       if (node_->running())
