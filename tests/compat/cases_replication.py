@@ -305,7 +305,8 @@ def a_partition_that_cannot_be_followed_holds_up_no_other(context):
         create(cluster, name, [1, 2])
     follower.stop()
     for name in names:
-        rdkafka.produce_all(cluster, name, [{"value": "precious"}], acks="all")
+        # The leader would serve a small batch from its cache, undamaged.
+        rdkafka.produce_all(cluster, name, [{"value": "precious".ljust(20_000)}], acks="all")
     with open(next((leader.data / f"{damaged}-0").glob("*.log")), "r+b") as segment:
         segment.seek(segment.read().index(b"precious"))
         segment.write(b"q")
