@@ -29,6 +29,8 @@ std::optional<Tcp::endpoint> numeric(const Endpoint& endpoint) {
   return Tcp::endpoint(host, endpoint.port);
 }
 
+namespace {
+
 void order_as_java(std::vector<Tcp::endpoint>& addresses) {
   std::vector<Tcp::endpoint> ordered;
   for (const bool v4 : {true, false})
@@ -37,6 +39,8 @@ void order_as_java(std::vector<Tcp::endpoint>& addresses) {
         ordered.push_back(address);
   addresses = std::move(ordered);
 }
+
+}  // namespace
 
 IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint) {
   if (const auto address = numeric(endpoint)) return std::vector{*address};

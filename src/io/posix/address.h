@@ -16,10 +16,7 @@ Endpoint endpoint_of(const Tcp::endpoint& address);
 // The address that a host is written as; none: it is a name, which has to be looked up.
 std::optional<Tcp::endpoint> numeric(const Endpoint& endpoint);
 
-// IPv4 first, and each address once.
-void order_as_java(std::vector<Tcp::endpoint>& addresses);
-
-// Every address of the endpoint's host, in that order. Waits for the name server.
+// Every address of the endpoint's host, IPv4 first and each once. Waits for the name server.
 IoResult<std::vector<Tcp::endpoint>> look_up(const Endpoint& endpoint);
 
 // The address that a socket is bound to.
