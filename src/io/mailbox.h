@@ -41,7 +41,7 @@ class Mailbox {
   }
   bool empty() const { return head_.load() == nullptr; }  // any thread
 
-  // The lane's thread. Appends all that is there, in the order of each sender.
+  // The thread that holds the lane. Appends all that is there, in the order of each sender.
   void take(TaskRing& into) {
     if (head_.load(std::memory_order_relaxed) == nullptr) return;
     Letter* stack = head_.exchange(nullptr);

@@ -8,7 +8,7 @@ namespace moldau::io {
 
 class WatchedCall {
  public:
-  // Called by a data lane's thread when it starts. `watch` may be null.
+  // Called whenever a thread enters or leaves a lane. `watch` may be null.
   static void watch_this_thread(StallWatch* watch, size_t lane) {
     watch_ = watch;
     lane_ = lane;
