@@ -1,0 +1,908 @@
+openapi: 3.1.0
+info:
+  title: Moldau console API
+  version: "1"
+  description: |
+    The JSON API behind Moldau's web console, on the admin port of every node. The node turns each call into Kafka requests, which it
+    sends as the logged-in user, so ACLs and quotas apply.
+
+    A request with a body needs `Content-Type: application/json`. Times are milliseconds since 1970. `warnings` says what is missing
+    from a response, for example because a broker did not respond; the affected values are null.
+    Operations with `x-restricted` read records or change the cluster. Without a login they are available on loopback only, unless
+    `moldau.console.allow.remote` is true.
+servers: [{url: /api/v1}]
+security: [{token: []}, {}]
+paths:
+  /session:
+    get:
+      operationId: getSession
+      summary: Whether a login is needed, and who is logged in. Needs no token.
+      responses:
+        "200": {description: The session, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: logIn
+      summary: Log in with the user name and password of SASL/SCRAM or SASL/PLAIN.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Credentials"}}}}
+      responses:
+        "200": {description: The token for later calls, content: {application/json: {schema: {$ref: "#/components/schemas/Token"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: logOut
+      summary: End the token's session.
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /cluster:
+    get:
+      operationId: getCluster
+      summary: The brokers and the controller quorum.
+      responses:
+        "200": {description: The cluster, content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /health:
+    get:
+      operationId: getHealth
+      summary: The verdict of `moldau cluster health`. The status is 200 for an unhealthy cluster too.
+      responses:
+        "200": {description: The verdict, content: {application/json: {schema: {$ref: "#/components/schemas/Health"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /traffic:
+    get:
+      operationId: getTraffic
+      summary: Each broker's counters since it started. Subtract two responses to get rates.
+      responses:
+        "200": {description: The counters, content: {application/json: {schema: {$ref: "#/components/schemas/Traffic"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /topics:
+    get:
+      operationId: listTopics
+      summary: All topics that the user may describe, by name.
+      responses:
+        "200": {description: The topics, content: {application/json: {schema: {$ref: "#/components/schemas/TopicList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: createTopic
+      summary: Create a topic.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/NewTopic"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    get:
+      operationId: getTopic
+      summary: One page of a topic's partitions, with offsets and the lag of each replica.
+      parameters:
+        - {$ref: "#/components/parameters/from"}
+        - {$ref: "#/components/parameters/limit"}
+        - name: problems
+          in: query
+          description: Only partitions without a leader, or with a replica that is not in the ISR.
+          schema: {type: boolean, default: false}
+      responses:
+        "200": {description: The topic, content: {application/json: {schema: {$ref: "#/components/schemas/Topic"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteTopic
+      summary: Delete a topic and its records.
+      x-restricted: true
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/partitions:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    post:
+      operationId: addPartitions
+      summary: Raise the number of partitions.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PartitionCount"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/configs:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    get:
+      operationId: getTopicConfigs
+      summary: The topic's configuration, by key.
+      responses:
+        "200": {description: The configuration, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    patch:
+      operationId: alterTopicConfigs
+      summary: Set or delete keys.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/records:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    post:
+      operationId: produceRecord
+      summary: Produce one record with acks=all.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/NewRecord"}}}}
+      responses:
+        "200": {description: Where it was written, content: {application/json: {schema: {$ref: "#/components/schemas/Position"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/records/read:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    post:
+      operationId: readRecords
+      summary: Read records without a group. A call has limits on time and bytes, so it may end early; `positions` continues it.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecordQuery"}}}}
+      responses:
+        "200": {description: The records, content: {application/json: {schema: {$ref: "#/components/schemas/RecordPage"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /groups:
+    get:
+      operationId: listGroups
+      summary: One page of the groups, by id.
+      parameters:
+        - {$ref: "#/components/parameters/from"}
+        - {$ref: "#/components/parameters/limit"}
+        - {name: search, in: query, description: A part of the id. The case of ASCII letters is ignored., schema: {type: string}}
+      responses:
+        "200": {description: The groups, content: {application/json: {schema: {$ref: "#/components/schemas/GroupList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /group:
+    get:
+      operationId: getGroup
+      summary: A group's members, offsets and lag.
+      parameters: [{$ref: "#/components/parameters/group"}]
+      responses:
+        "200": {description: The group, content: {application/json: {schema: {$ref: "#/components/schemas/Group"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /group/rebalances:
+    get:
+      operationId: getRebalances
+      summary: The last rebalances that the group's present coordinator has seen, the oldest first.
+      parameters: [{$ref: "#/components/parameters/group"}]
+      responses:
+        "200": {description: The rebalances, content: {application/json: {schema: {$ref: "#/components/schemas/RebalanceList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /group/offsets/preview:
+    post:
+      operationId: previewOffsets
+      summary: Compute new offsets for a group. Changes nothing.
+      parameters: [{$ref: "#/components/parameters/group"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OffsetReset"}}}}
+      responses:
+        "200": {description: The new offsets, content: {application/json: {schema: {$ref: "#/components/schemas/OffsetPreview"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /group/offsets:
+    put:
+      operationId: commitOffsets
+      summary: Commit offsets for a group that has no members.
+      x-restricted: true
+      parameters: [{$ref: "#/components/parameters/group"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OffsetCommit"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /transactions:
+    get:
+      operationId: listTransactions
+      summary: The transactions that are open or being completed, the oldest first.
+      responses:
+        "200": {description: The transactions, content: {application/json: {schema: {$ref: "#/components/schemas/TransactionList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /controller:
+    get:
+      operationId: getController
+      summary: The status of the active controller, as its /controller page has it.
+      responses:
+        "200": {description: The status, content: {application/json: {schema: {$ref: "#/components/schemas/ControllerStatus"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /controller/history:
+    get:
+      operationId: getPartitionHistory
+      summary: A partition's last transitions, the oldest first, as the active controller's /controller/partition page has them.
+      parameters:
+        - {name: topic, in: query, required: true, schema: {type: string}}
+        - {name: partition, in: query, required: true, schema: {type: integer, minimum: 0}}
+      responses:
+        "200": {description: The history, content: {application/json: {schema: {$ref: "#/components/schemas/PartitionHistory"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /slow-replicas:
+    get:
+      operationId: listSlowReplicas
+      summary: The followers that lag in topics with quorum acknowledgements, the worst first.
+      responses:
+        "200": {description: The replicas, content: {application/json: {schema: {$ref: "#/components/schemas/SlowReplicaList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /reassignments:
+    get:
+      operationId: listReassignments
+      summary: The running reassignments, with the bytes that are copied.
+      responses:
+        "200": {description: The reassignments, content: {application/json: {schema: {$ref: "#/components/schemas/ReassignmentList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: startReassignments
+      summary: Start reassignments. `warnings` names the partitions that were refused; if all were, the call fails.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/NewReassignments"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /reassignments/plan:
+    post:
+      operationId: planReassignments
+      summary: Plan moves, as `moldau reassign plan` does. Changes nothing.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PlanRequest"}}}}
+      responses:
+        "200": {description: The plan, content: {application/json: {schema: {$ref: "#/components/schemas/Plan"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /reassignments/cancel:
+    post:
+      operationId: cancelReassignments
+      summary: Cancel running reassignments. `warnings` names the partitions that were refused; if all were, the call fails.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /reassignments/throttle:
+    delete:
+      operationId: removeThrottle
+      summary: Remove the replication throttle. Refused while reassignments are running.
+      x-restricted: true
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+components:
+  securitySchemes:
+    token: {type: http, scheme: bearer, description: From POST /session. Valid on the node that issued it.}
+  parameters:
+    topic: {name: topic, in: path, required: true, schema: {type: string}}
+    group: {name: id, in: query, required: true, description: The group id., schema: {type: string}}
+    from: {name: from, in: query, description: How many to skip., schema: {type: integer, minimum: 0, default: 0}}
+    limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
+  responses:
+    Done:
+      description: The change is made.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}
+    Error:
+      description: |
+        400: the request is invalid. 401: log in. 403: an ACL or a rule of the console refuses it. 404: not found.
+        409: the state of the cluster does not allow it. 413: the body is too large. 415: the body is not JSON.
+        429: too many calls. 501: a node does not support it. 503: the cluster did not respond; try again.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
+  schemas:
+    Error:
+      type: object
+      required: [error, code]
+      properties:
+        error: {type: string, description: A sentence for people.}
+        code: {type: string, description: "The name of a Kafka error code, such as TOPIC_AUTHORIZATION_FAILED."}
+    Warnings: {type: array, items: {type: string}}
+    Ids: {type: array, items: {type: integer}}
+    Done:
+      type: object
+      required: [warnings]
+      properties:
+        warnings: {$ref: "#/components/schemas/Warnings"}
+
+    Session:
+      type: object
+      required: [node_id, version, needs_login, user, restriction]
+      properties:
+        node_id: {type: integer, description: The node that serves the console.}
+        version: {type: string}
+        needs_login: {type: boolean, description: The cluster uses SASL.}
+        user: {type: [string, "null"], description: Null without a valid token.}
+        restriction:
+          type: [string, "null"]
+          description: Why this client may not log in, if `needs_login`; otherwise why it may not use restricted operations.
+    Credentials:
+      type: object
+      required: [username, password]
+      properties:
+        username: {type: string}
+        password: {type: string}
+    Token:
+      type: object
+      required: [token]
+      properties:
+        token: {type: string}
+
+    Broker:
+      type: object
+      required: [id, host, port, rack, fenced]
+      properties:
+        id: {type: integer}
+        host: {type: string}
+        port: {type: integer}
+        rack: {type: [string, "null"]}
+        fenced: {type: boolean}
+    Cluster:
+      type: object
+      required: [cluster_id, brokers, topics, partitions, quorum, warnings]
+      properties:
+        cluster_id: {type: string}
+        brokers:
+          description: All registered brokers, by id. The counts cover the topics that the user may describe.
+          type: array
+          items:
+            allOf:
+              - {$ref: "#/components/schemas/Broker"}
+              - type: object
+                required: [replicas, leaders]
+                properties:
+                  replicas: {type: integer}
+                  leaders: {type: integer}
+        topics: {type: integer, description: Without internal topics.}
+        partitions: {type: integer, description: With those of internal topics.}
+        quorum: {oneOf: [{$ref: "#/components/schemas/Quorum"}, {type: "null"}]}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    Quorum:
+      type: object
+      required: [leader, epoch, high_watermark, members]
+      properties:
+        leader: {type: integer}
+        epoch: {type: integer}
+        high_watermark: {type: integer}
+        members:
+          type: array
+          items:
+            type: object
+            required: [id, voter, lag, last_fetch_age_ms]
+            properties:
+              id: {type: integer}
+              voter: {type: boolean}
+              lag: {type: [integer, "null"], description: Records behind the leader.}
+              last_fetch_age_ms: {type: [integer, "null"], description: By the leader's clock. Null if it has not fetched.}
+    Health:
+      type: object
+      required: [healthy, controller, voters, brokers, partitions, reasons, affected_partitions]
+      properties:
+        healthy: {type: boolean}
+        controller: {type: [integer, "null"]}
+        voters: {type: [integer, "null"]}
+        brokers: {type: [integer, "null"]}
+        partitions: {type: [integer, "null"]}
+        reasons:
+          type: array
+          items:
+            type: object
+            required: [reason, message]
+            properties:
+              reason: {type: string}
+              message: {type: string}
+        affected_partitions:
+          description: The worst 100.
+          type: array
+          items:
+            type: object
+            required: [topic, partition, reason, leader, replicas, isr, min_isr]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              reason: {type: string}
+              leader: {type: [integer, "null"]}
+              replicas: {$ref: "#/components/schemas/Ids"}
+              isr: {$ref: "#/components/schemas/Ids"}
+              min_isr: {type: integer}
+    Traffic:
+      type: object
+      required: [brokers, warnings]
+      properties:
+        brokers:
+          type: array
+          items:
+            type: object
+            required: [id, started_ms, uptime_ms, records_in, bytes_in, bytes_out, produce_times]
+            properties:
+              id: {type: integer}
+              started_ms: {type: integer, description: Changes when the counters restart.}
+              uptime_ms: {type: integer}
+              records_in: {type: integer}
+              bytes_in: {type: integer}
+              bytes_out: {type: integer, description: To consumers.}
+              produce_times:
+                description: A histogram of the total time of Produce requests, without its empty buckets, ascending.
+                type: array
+                items:
+                  type: object
+                  required: [up_to_us, count]
+                  properties:
+                    up_to_us: {type: integer}
+                    count: {type: integer, description: In this bucket alone.}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+
+    TopicList:
+      type: object
+      required: [topics, warnings]
+      properties:
+        topics:
+          type: array
+          items:
+            type: object
+            required: [name, internal, partitions, replication_factor, offline, under_replicated, placeholders, size_bytes]
+            properties:
+              name: {type: string}
+              internal: {type: boolean}
+              partitions: {type: integer}
+              replication_factor: {type: integer, description: The smallest number of replicas that a partition has.}
+              offline: {type: integer, description: Partitions without a leader.}
+              under_replicated: {type: integer, description: "Partitions with a leader, and a replica on a broker that is not in the ISR."}
+              placeholders: {type: integer, description: Placeholder replicas.}
+              size_bytes: {type: [integer, "null"], description: "Of one replica of each partition. Null, without a warning, if the user may not describe the cluster."}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    NewTopic:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
+        partitions: {type: integer, description: "Default: num.partitions."}
+        replication_factor: {type: integer, description: "Default: default.replication.factor."}
+        configs: {type: object, additionalProperties: {type: string}}
+    Topic:
+      type: object
+      required: [name, id, internal, partition_count, matching, brokers, partitions, warnings]
+      properties:
+        name: {type: string}
+        id: {type: string}
+        internal: {type: boolean}
+        partition_count: {type: integer}
+        matching: {type: integer, description: The partitions on all pages.}
+        brokers: {type: array, items: {$ref: "#/components/schemas/Broker"}, description: "All registered brokers, by id."}
+        partitions: {type: array, items: {$ref: "#/components/schemas/Partition"}}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    Partition:
+      type: object
+      required: [partition, leader, start_offset, end_offset, placeholders, replicas]
+      properties:
+        partition: {type: integer}
+        leader: {type: [integer, "null"]}
+        start_offset: {type: [integer, "null"]}
+        end_offset: {type: [integer, "null"]}
+        placeholders: {type: integer}
+        replicas:
+          description: In the order of preference, without placeholders.
+          type: array
+          items:
+            type: object
+            required: [broker, in_sync, offline, moving, lag]
+            properties:
+              broker: {type: integer}
+              in_sync: {type: boolean}
+              offline: {type: boolean}
+              moving: {enum: [adding, removing, null], description: Null also if the user may not list reassignments.}
+              lag: {type: [integer, "null"], description: Records behind the leader.}
+    PartitionCount:
+      type: object
+      required: [count]
+      properties:
+        count: {type: integer, description: The new total.}
+    ConfigList:
+      type: object
+      required: [configs]
+      properties:
+        configs:
+          type: array
+          items:
+            type: object
+            required: [name, value, source, sensitive, read_only, documentation, synonyms]
+            properties:
+              name: {type: string}
+              value: {type: [string, "null"]}
+              source: {type: string, description: "As Kafka's tools name it, such as DYNAMIC_TOPIC_CONFIG."}
+              sensitive: {type: boolean}
+              read_only: {type: boolean}
+              documentation: {type: [string, "null"]}
+              synonyms:
+                description: Each place that gives the key a value, the one in effect first.
+                type: array
+                items:
+                  type: object
+                  required: [name, value, source]
+                  properties:
+                    name: {type: string}
+                    value: {type: [string, "null"]}
+                    source: {type: string}
+    ConfigChanges:
+      type: object
+      required: [configs]
+      properties:
+        configs: {type: object, additionalProperties: {type: [string, "null"]}, description: Null deletes a key.}
+
+    Data:
+      description: Bytes, as `text` if they are UTF-8 and otherwise as `base64`. Null is Kafka's null.
+      type: [object, "null"]
+      properties:
+        text: {type: string}
+        base64: {type: string}
+        size: {type: integer, description: In responses. The whole size in bytes.}
+        truncated: {type: boolean, description: "In responses, if only the start is given."}
+    Header:
+      type: object
+      required: [key, value]
+      properties:
+        key: {type: string}
+        value: {$ref: "#/components/schemas/Data"}
+    Position:
+      type: object
+      required: [partition, offset]
+      properties:
+        partition: {type: integer}
+        offset: {type: integer}
+    NewRecord:
+      type: object
+      properties:
+        partition: {type: integer, description: "Default: by the key, as Kafka's producer chooses."}
+        key: {$ref: "#/components/schemas/Data"}
+        value: {$ref: "#/components/schemas/Data"}
+        headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
+    RecordQuery:
+      type: object
+      required: [start]
+      properties:
+        start:
+          description: |
+            `newest`: the last `limit` offsets of each partition are searched, and the newest matches returned.
+            `offset`: an offset outside a log is moved to its nearest end. `positions`: continue an earlier call; without `partition`,
+            a partition that is not listed starts at its oldest record.
+          enum: [newest, oldest, offset, time, positions]
+        offset: {type: integer, minimum: 0}
+        time: {type: integer, minimum: 0}
+        positions: {type: array, items: {$ref: "#/components/schemas/Position"}}
+        partition: {type: integer, description: "Default: all."}
+        filter: {type: string, description: "Only records with this text in the key, the value or a header. The case of ASCII letters is ignored."}
+        read_committed: {type: boolean, description: "Default: false."}
+        limit: {type: integer, minimum: 1, maximum: 500, description: "Default: 50."}
+    Record:
+      type: object
+      required: [partition, offset, timestamp, key, value, headers]
+      properties:
+        partition: {type: integer}
+        offset: {type: integer}
+        timestamp: {type: integer}
+        key: {$ref: "#/components/schemas/Data"}
+        value: {$ref: "#/components/schemas/Data"}
+        headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
+    RecordPage:
+      type: object
+      required: [records, positions, remaining, scanned, warnings]
+      properties:
+        records: {type: array, items: {$ref: "#/components/schemas/Record"}, description: "Merged by time, the oldest first. Each partition keeps its order."}
+        positions: {type: array, items: {$ref: "#/components/schemas/Position"}, description: Where the next call continues without gaps or repeats.}
+        remaining: {type: integer, description: Offsets between `positions` and the ends of the logs.}
+        scanned: {type: integer, description: Records that were read.}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+
+    GroupList:
+      type: object
+      required: [matching, groups, warnings]
+      properties:
+        matching: {type: integer, description: The groups on all pages.}
+        groups:
+          type: array
+          items:
+            type: object
+            required: [id, type, state, coordinator, members, lag]
+            properties:
+              id: {type: string}
+              type: {type: string}
+              state: {type: string}
+              coordinator: {type: integer}
+              members: {type: [integer, "null"]}
+              lag: {type: [integer, "null"]}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    Assignment:
+      type: array
+      items:
+        type: object
+        required: [topic, partitions]
+        properties:
+          topic: {type: string}
+          partitions: {$ref: "#/components/schemas/Ids"}
+    Group:
+      type: object
+      required: [id, type, state, assignor, coordinator, members, offsets, lag, warnings]
+      properties:
+        id: {type: string}
+        type: {type: string}
+        state: {type: string}
+        assignor: {type: string}
+        coordinator: {type: integer}
+        members:
+          type: array
+          items:
+            type: object
+            required: [id, instance_id, client_id, host, assignment]
+            properties:
+              id: {type: string}
+              instance_id: {type: [string, "null"]}
+              client_id: {type: string}
+              host: {type: string}
+              assignment: {$ref: "#/components/schemas/Assignment"}
+        offsets:
+          description: The partitions that are assigned or have a committed offset.
+          type: array
+          items:
+            type: object
+            required: [topic, partition, committed, end_offset, lag, member]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              committed: {type: [integer, "null"]}
+              end_offset: {type: [integer, "null"]}
+              lag: {type: [integer, "null"]}
+              member: {type: [integer, "null"], description: An index into `members`.}
+        lag: {type: [integer, "null"], description: The sum of the known lags. Null if none is known.}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    RebalanceList:
+      type: object
+      required: [rebalances]
+      properties:
+        rebalances:
+          type: array
+          items:
+            type: object
+            required: [at_ms, epoch, reason]
+            properties:
+              at_ms: {type: integer}
+              epoch: {type: integer, description: The generation or group epoch that it leads to.}
+              reason: {type: string}
+    OffsetReset:
+      type: object
+      required: [to]
+      properties:
+        to: {enum: [earliest, latest, offset, time, shift]}
+        value: {type: integer, description: "The offset, the time, or how many offsets to shift by."}
+        topic: {type: string, description: "Default: the partitions for which the group has committed."}
+    OffsetPreview:
+      type: object
+      required: [offsets]
+      properties:
+        offsets:
+          type: array
+          items:
+            type: object
+            required: [topic, partition, committed, offset, end_offset]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              committed: {type: [integer, "null"]}
+              offset: {type: integer}
+              end_offset: {type: integer}
+    OffsetCommit:
+      type: object
+      required: [offsets]
+      properties:
+        offsets:
+          type: array
+          items:
+            type: object
+            required: [topic, partition, offset]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              offset: {type: integer, minimum: 0}
+    TransactionList:
+      type: object
+      required: [total, transactions, warnings]
+      properties:
+        total: {type: integer}
+        transactions:
+          description: At most 500.
+          type: array
+          items:
+            type: object
+            required: [id, state, coordinator, producer_id, producer_epoch, started_ms, open_ms, timeout_ms, partitions]
+            properties:
+              id: {type: string}
+              state: {type: string}
+              coordinator: {type: integer}
+              producer_id: {type: integer}
+              producer_epoch: {type: integer}
+              started_ms: {type: [integer, "null"]}
+              open_ms: {type: [integer, "null"]}
+              timeout_ms: {type: integer}
+              partitions: {$ref: "#/components/schemas/Assignment"}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+
+    Counts: {type: object, additionalProperties: {type: integer}}
+    Operation:
+      type: object
+      required: [operation, running_ms, step, eta_ms, waits_for]
+      properties:
+        operation: {type: string}
+        topic: {type: string}
+        partition: {type: integer}
+        broker: {type: integer}
+        leads: {type: integer}
+        replicas: {$ref: "#/components/schemas/Ids"}
+        isr: {$ref: "#/components/schemas/Ids"}
+        adding: {$ref: "#/components/schemas/Ids"}
+        removing: {$ref: "#/components/schemas/Ids"}
+        running_ms: {type: [integer, "null"]}
+        step: {type: string}
+        progress:
+          type: object
+          required: [unit, done, of]
+          properties:
+            unit: {type: string}
+            done: {type: integer}
+            of: {type: [integer, "null"]}
+        eta_ms: {type: [integer, "null"]}
+        waits_for: {type: array, items: {type: string}}
+    ControllerStatus:
+      type: object
+      required: [node_id, epoch, active_ms, log_end_offset, committed_end_offset, brokers, partitions, replicas, running, vacancies,
+                 operations, refused_transitions, detected_crashes]
+      properties:
+        active: {type: boolean}
+        node_id: {type: integer}
+        leader: {type: integer}
+        epoch: {type: integer}
+        active_ms: {type: integer}
+        log_end_offset: {type: integer}
+        committed_end_offset: {type: integer}
+        brokers: {$ref: "#/components/schemas/Counts"}
+        partitions: {$ref: "#/components/schemas/Counts"}
+        replicas: {$ref: "#/components/schemas/Counts"}
+        running: {$ref: "#/components/schemas/Counts"}
+        vacancies: {$ref: "#/components/schemas/Counts"}
+        operations: {type: array, items: {$ref: "#/components/schemas/Operation"}}
+        refused_transitions:
+          type: object
+          required: [count, last]
+          properties:
+            count: {type: integer}
+            last: {type: array, items: {type: string}}
+        detected_crashes:
+          type: object
+          required: [count, last]
+          properties:
+            count: {type: integer}
+            last:
+              type: array
+              items:
+                type: object
+                required: [broker, at_ms, evidence]
+                properties:
+                  broker: {type: integer}
+                  at_ms: {type: integer}
+                  evidence: {type: string}
+    PartitionShape:
+      type: object
+      required: [leader, leader_epoch, replicas, isr]
+      properties:
+        leader: {type: integer, description: -1 if there is none.}
+        leader_epoch: {type: integer}
+        replicas: {$ref: "#/components/schemas/Ids", description: A negative id is a placeholder.}
+        isr: {$ref: "#/components/schemas/Ids"}
+        adding: {$ref: "#/components/schemas/Ids"}
+        removing: {$ref: "#/components/schemas/Ids"}
+    Transition:
+      type: object
+      required: [offset, committed, at_ms, cause, topic_id, states]
+      properties:
+        offset: {type: integer}
+        committed: {type: boolean}
+        at_ms: {type: integer}
+        cause: {type: string}
+        broker: {type: integer}
+        crashed: {type: boolean}
+        topic_id: {type: string}
+        states: {type: array, items: {type: string}}
+        before: {$ref: "#/components/schemas/PartitionShape"}
+        after: {$ref: "#/components/schemas/PartitionShape"}
+        record: {type: string}
+        record_version: {type: integer}
+        data: {type: object, additionalProperties: true}
+    PartitionHistory:
+      type: object
+      required: [topic, partition, state, transitions]
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        state: {type: string}
+        now: {$ref: "#/components/schemas/PartitionShape"}
+        replicas:
+          type: array
+          items:
+            type: object
+            required: [broker, state]
+            properties:
+              broker: {type: integer}
+              state: {type: string}
+        transitions: {type: array, items: {$ref: "#/components/schemas/Transition"}}
+    SlowReplicaList:
+      type: object
+      required: [topics, partitions, total, replicas, warnings]
+      properties:
+        topics: {type: integer, description: Topics with quorum.required.acks.}
+        partitions: {type: integer, description: Their partitions.}
+        total: {type: integer}
+        replicas:
+          description: At most 100.
+          type: array
+          items:
+            type: object
+            required: [topic, partition, broker, required_acks, in_sync, lag]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              broker: {type: integer}
+              required_acks: {type: integer}
+              in_sync: {type: boolean}
+              lag: {type: [integer, "null"], description: Records behind the leader. Null if the broker is down or did not respond.}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+
+    ReassignmentList:
+      type: object
+      required: [total, reassignments, throttle, warnings]
+      properties:
+        total: {type: integer}
+        reassignments:
+          description: The first 500, by topic and partition.
+          type: array
+          items:
+            type: object
+            required: [topic, partition, replicas, adding, removing, isr, copied_bytes, total_bytes]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              replicas: {$ref: "#/components/schemas/Ids"}
+              adding: {$ref: "#/components/schemas/Ids"}
+              removing: {$ref: "#/components/schemas/Ids"}
+              isr: {$ref: "#/components/schemas/Ids"}
+              copied_bytes: {type: [integer, "null"]}
+              total_bytes: {type: [integer, "null"]}
+        throttle: {type: [integer, "null"], description: The lowest replication throttle of a broker in bytes per second. Null if none is set or visible.}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    PlanRequest:
+      type: object
+      properties:
+        topics: {type: array, items: {type: string}, description: "Default: all."}
+        brokers: {$ref: "#/components/schemas/Ids", description: "The brokers that may have replicas afterwards. Default: all that are not fenced."}
+        replication_factor: {type: integer, description: "Default: unchanged."}
+        balance: {type: boolean, description: "Also even out replicas and preferred leaders. Default: false."}
+    Plan:
+      type: object
+      required: [moves, warnings]
+      properties:
+        moves:
+          type: array
+          items:
+            type: object
+            required: [topic, partition, current, replicas]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              current: {$ref: "#/components/schemas/Ids"}
+              replicas: {$ref: "#/components/schemas/Ids"}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    NewReassignments:
+      type: object
+      required: [moves]
+      properties:
+        moves:
+          type: array
+          items:
+            type: object
+            required: [topic, partition, replicas]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              replicas: {$ref: "#/components/schemas/Ids"}
+        throttle: {type: integer, minimum: 1, description: Bytes per second for each broker and direction. It stays until it is removed.}
+    Cancellation:
+      type: object
+      required: [partitions]
+      properties:
+        partitions:
+          type: array
+          items:
+            type: object
+            required: [topic, partition]
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
