@@ -1,0 +1,31 @@
+// Call: one call of the console's JSON API, as its handler sees it. console/openapi.yaml describes the calls.
+//
+// A handler is sequential code, like a command: it sends Kafka requests as the logged-in user and waits for the responses.
+// It learns nothing about the cluster in any other way, so it cannot show more than the ACLs allow.
+// Owner: one thread of the console's pool.
+#pragma once
+#include <map>
+#include <string>
+
+#include "cli/client/cluster.h"
+#include "json/json.h"
+
+namespace moldau {
+class ClusterImage;
+}
+
+namespace moldau::console {
+
+using Parameters = std::map<std::string, std::string, std::less<>>;
+
+struct Call {
+  cli::Cluster& cluster;
+  const ClusterImage& image;  // this node's, only to find out what other nodes support
+  Parameters parameters;      // of the path and the query, decoded
+  json::Value body;           // null if there is none
+  WallMs now = 0;
+};
+
+using Handler = Result<json::Object> (*)(const Call&);
+
+}  // namespace moldau::console
