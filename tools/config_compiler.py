@@ -181,6 +181,10 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | --- | --- | --- |
 | `moldau.admin.listener` | `127.0.0.1:9404` | `host:port` of the [admin port](../operate/monitor.md), or `none`. Read at startup. |
 | `moldau.admin.security.protocol` | `PLAINTEXT` | `SSL` serves the admin port [over TLS](../operate/tls.md#the-admin-port). `moldau.admin.ssl.*` overrides the `ssl.*` keys there. |
+| `moldau.console.enable` | `true` | The admin port serves the web console. |
+| `moldau.console.allow.remote` | `false` | Console users on other machines may read records and make changes without a login, or log in without HTTPS. |
+| `moldau.console.hosts` | | More host names under which browsers may open the console. |
+| `moldau.console.listener.name` | chosen by the node | The brokers' listener that the console connects to. |
 | `moldau.lanes` | `0` (automatic) | The number of [threads for partitions and clients](../operate/configure.md#threads). |
 | `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
 | `broker.crash.detection.enable` | `true` | [Fence a crashed broker at once](../operate/recover.md#crash-detection). |

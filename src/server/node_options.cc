@@ -366,6 +366,32 @@ Status check_admin_port(NodeOptions& options) {
   return {};
 }
 
+Status check_console_hosts(NodeOptions& options) {
+  const auto is_of_name = [](unsigned char c) { return std::isalnum(c) || c == '-' || c == '_' || c == '.'; };
+  for (const std::string& host : strings(options.text("moldau.console.hosts")))
+    if (!std::ranges::all_of(host, is_of_name))
+      return invalid_config(
+          fmt::format("moldau.console.hosts: {} is not a host name. Give names such as kafka.example.com, "
+                      "without a scheme, port or wildcard. IP addresses are always allowed.",
+                      host));
+  return {};
+}
+
+// A node that is only a controller does not know the brokers' listeners yet.
+Status check_console_listener(NodeOptions& options) {
+  const std::string given = options.text("moldau.console.listener.name"), name = upper(given);
+  if (name.empty()) return {};
+  if (contains(options.controller_listener_names, name))
+    return invalid_config(fmt::format(
+        "moldau.console.listener.name={} is a controller listener. Name a listener of the brokers.", given));
+  if (!options.is_broker || contains(options.advertised, name, &Listener::name)) return {};
+  std::vector<std::string_view> names;
+  for (const Listener& listener : options.advertised) names.emplace_back(listener.name);
+  return invalid_config(
+      fmt::format("moldau.console.listener.name={} is not an advertised listener. Use one of {}.", given,
+                  fmt::join(names, ", ")));
+}
+
 Status read_directories(NodeOptions& options) {
   options.log_dirs = strings(options.is_set("log.dirs") ? options.text("log.dirs") : options.text("log.dir"));
   if (options.log_dirs.empty()) return invalid_config("log.dirs is empty. Name a directory for the data.");
@@ -438,9 +464,11 @@ class OptionsChecker {
         run(read_inter_broker_listener, {"security.inter.broker.protocol"});
         has_listeners = run(check_listener_keys);
         run(check_authorizer, {"authorizer.class.name"});
+        run(check_console_listener);
       }
     }
     if (run(read_admin_listener)) run(check_admin_port);
+    run(check_console_hosts);
     if (has_listeners && has_secrets) run(check_security_options);
     run(read_directories, {"log.dirs", "log.dir"});
     warn_of_rare_heartbeats(out_.options);

@@ -228,6 +228,21 @@ TEST(NodeOptions, AdminListenerErrorsShowItsOwnForm) {
   }
 }
 
+TEST(NodeOptions, ChecksTheKeysOfTheConsole) {
+  EXPECT_TRUE(parse_node_options(with({{"moldau.console.hosts", "kafka.example.com, Node_1"},
+                                       {"moldau.console.listener.name", "plaintext"}})));
+  for (const auto& [key, value] : {std::pair{"moldau.console.hosts", "a:9404"},
+                                   {"moldau.console.hosts", "http://a"},
+                                   {"moldau.console.hosts", "*"},
+                                   {"moldau.console.listener.name", "CONTROLLER"},
+                                   {"moldau.console.listener.name", "OTHER"},
+                                   {"moldau.console.enable", "maybe"}}) {
+    const auto options = parse_node_options(with({{key, value}}));
+    ASSERT_FALSE(options) << value;
+    EXPECT_TRUE(options.error().message.contains(key)) << options.error().message;
+  }
+}
+
 TEST(NodeOptions, TheAdminPortMustDifferFromTheListeners) {
   for (const char* value : {"127.0.0.1:9092", ":9093", "0.0.0.0:9092"})
     EXPECT_FALSE(parse_node_options(with({{"moldau.admin.listener", value}}))) << value;
