@@ -1,0 +1,15 @@
+// Gives the console of a node its Kafka clients.
+#pragma once
+#include <functional>
+#include <memory>
+
+#include "console/clients/clients.h"
+#include "server/node.h"
+
+namespace moldau::cmd {
+
+// Makes no thread and opens nothing. `node` is first called with the first call of the console, on the control lane.
+std::unique_ptr<console::Clients> make_console_clients(io::Runtime& runtime,
+                                                       std::function<const server::Node&()> node);
+
+}  // namespace moldau::cmd

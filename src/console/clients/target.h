@@ -1,0 +1,41 @@
+// Target: the listener to which the console's Kafka clients connect, and its addresses. Choosing it is pure.
+//
+// Invariants
+//   T1  Unless the operator names a listener, a cluster in which any registered broker has a SASL listener needs a login.
+//       Fenced brokers count, and without any registered broker there is no target.
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "io/transport.h"
+
+namespace moldau {
+class ClusterImage;
+}
+
+namespace moldau::console {
+
+struct Target {
+  std::string listener;
+  bool uses_tls = false;
+  bool needs_login = false;                 // the listener uses SASL
+  std::vector<io::Endpoint> bootstrap;      // not empty; this node first, fenced brokers last
+  std::optional<io::Endpoint> own_address;  // as advertised, if this node has the listener
+
+  bool operator==(const Target&) const = default;
+};
+
+struct TargetOptions {
+  BrokerId node_id;
+  std::string_view listener_name;  // moldau.console.listener.name; empty if it is not set
+  std::string_view inter_broker_listener_name;
+};
+
+// Errors: BROKER_NOT_AVAILABLE if no broker has registered, LISTENER_NOT_FOUND if none has the named listener.
+Result<Target> choose_target(const ClusterImage& image, const TargetOptions& options);
+
+}  // namespace moldau::console
