@@ -14,13 +14,14 @@ set(EXTERNAL_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded when it is 
 set(EXTERNAL_coordinator_consumer -l:libre2.a)  # xxHash is used as a header
 set(EXTERNAL_transaction_driver -l:libre2.a)
 set(EXTERNAL_console_api absl::strings)
+set(EXTERNAL_console_assets z)
 
 function(moldau_target_name folder out)
   string(REPLACE "/" "_" name ${folder})
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS http sasl/mechanisms sasl/driver sasl/server health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api cmd)
+set(COLD_FOLDERS http sasl/mechanisms sasl/driver sasl/server health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/assets cmd)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
 set(PARSING_FOLDERS sasl/mechanisms base json protocol record log/state log/cleaner)
