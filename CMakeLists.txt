@@ -42,6 +42,7 @@ endif()
 include_directories(src ${CMAKE_BINARY_DIR}/generated)
 enable_testing()
 include(cmake/schema.cmake)
+include(cmake/console.cmake)
 include(cmake/layers.cmake)
 
 # Of the copies of a template, the linker keeps the first. With the hot libraries first, the data path gets the optimised ones.

@@ -6,7 +6,7 @@
 Makes a Debian 12 root with debootstrap in a temporary folder, with a user who can install packages (sudo) and nothing else;
 clones this project's HEAD (or --commit) into it as that user; prints how long each step took. Not part of ./dev test: it takes
 as long as a first build, unless --share-ccache lends it this machine's compiler cache.
-The Debian mirror and pip's and Maven's settings are this machine's.
+The Debian mirror and pip's and Maven's settings are this machine's, and so are npm's environment variables.
 """
 import argparse
 import os
@@ -25,7 +25,7 @@ READY = "Transitioning from RECOVERY to RUNNING"
 SETTINGS = ("/etc/apt/sources.list", "/etc/apt/sources.list.d", "/etc/apt/apt.conf.d", "/etc/apt/auth.conf.d", "/etc/apt/keyrings",
             "/usr/share/keyrings", "/etc/ssl/certs", "/usr/share/ca-certificates", "/usr/local/share/ca-certificates", "/etc/pip.conf",
             "/etc/hosts", "/etc/resolv.conf")
-PASSED_ON = ("proxy", "PIP_", "MAVEN_", "JAVA_TOOL_OPTIONS", "SSL_CERT", "REQUESTS_CA")
+PASSED_ON = ("proxy", "PIP_", "MAVEN_", "NPM_CONFIG_", "NODE_EXTRA_CA_CERTS", "JAVA_TOOL_OPTIONS", "SSL_CERT", "REQUESTS_CA")
 MOUNTS = ("proc", "sys", "dev", "dev/pts", "dev/shm")
 
 

@@ -10,7 +10,7 @@ namespace moldau::console {
 struct Asset {
   std::string_view path;          // of the URL, such as "/console/app.js"
   std::string_view content_type;  // the value of the Content-Type header
-  std::string_view etag;          // the value of the ETag header, with its quotes; weak, so it fits both encodings
+  std::string_view etag;  // the value of the ETag header, with its quotes; weak, so it fits both encodings
   std::string_view gzipped;
 };
 
