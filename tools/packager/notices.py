@@ -1,7 +1,8 @@
-"""The notices that the licences of the libraries in the portable program require, from Debian's copyright files."""
+"""The notices that the licences of the libraries in the portable program require, from Debian's copyright files and npm's packages."""
 import pathlib
 import re
 
+from console_workspace import bundled_licences
 from packager.programs import installed_source
 
 LIBRARIES = ("libabsl-dev", "libcjose-dev", "libcli11-dev", "libfmt-dev", "libisal-dev", "libjansson-dev", "liblz4-dev", "libmimalloc-dev",
@@ -10,6 +11,7 @@ INTRODUCTION = """\
 The moldau program contains the libraries below, as Debian builds or distributes them.
 It also contains parts of Boost (Boost Software License 1.0) and of GCC's runtime
 libraries (GPL 3 with the GCC Runtime Library Exception).
+Its web console contains Preact and uPlot, as npm distributes them.
 """
 
 
@@ -25,5 +27,6 @@ def common_licences(text: str) -> list[pathlib.Path]:
 
 def third_party_notices() -> str:
     parts = [(" ".join(installed_source(package)), copyright_text(package)) for package in LIBRARIES]
+    parts += bundled_licences()
     parts += [(str(path), path.read_text()) for path in common_licences("".join(text for _, text in parts))]
     return INTRODUCTION + "".join(f"\n{'=' * 79}\n{title}\n{'=' * 79}\n\n{text}" for title, text in parts)
