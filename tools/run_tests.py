@@ -111,6 +111,10 @@ def check() -> Part:
     return Part("check", [sys.executable, str(ROOT / "tools" / "lint.py")])
 
 
+def console_unit_tests() -> Part:
+    return Part("console unit tests", [sys.executable, str(ROOT / "tools" / "console_tests.py"), "--junit={report}"])
+
+
 def fuzzing(flags: Sequence[str]) -> Part:
     return pytest("fuzzing", "fuzz", CORES, "tests/fuzz", *flags)
 
@@ -125,6 +129,7 @@ def run_default(run: Run, slow: bool) -> None:
         run.part(Part("install Kafka and clients", [sys.executable, "tests/clients/install.py"], is_test=False))
         cases.append(pytest("slow cases", "full and not alone", SLOW_WORKERS, "--all"))
     run.part(ctest("unit tests", "release", exclude=[SIMULATION, *not_slow]))
+    run.part(console_unit_tests())
     run.parts(*cases, background=ctest("simulation", "release", SIMULATION, not_slow))
     run.parts(fuzzing(flags), pytest("cases that run alone", "alone", 0, *flags))
 
@@ -148,6 +153,8 @@ def run_named(run: Run, name: str, slow: bool) -> None:
     flags = ["--all"] if slow else []
     if name == "check":
         run.part(check())
+    elif name == "run_console":
+        run.part(console_unit_tests())
     elif name == "run_fuzz":
         if run.part(build("asan", "fuzzers")):
             run.part(fuzzing(flags))
@@ -163,7 +170,8 @@ def run_named(run: Run, name: str, slow: bool) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev test", description=__doc__)
-    parser.add_argument("names", nargs="*", metavar="NAME", help="check, run_wire, run_compat, run_fuzz, a binary such as log_test, or a case")
+    parser.add_argument("names", nargs="*", metavar="NAME",
+                        help="check, run_wire, run_compat, run_fuzz, run_console, a binary such as log_test, or a case")
     parser.add_argument("-k", action="append", default=[], metavar="EXPRESSION", help="the cases of tests/ that pytest's -k picks")
     parser.add_argument("--all", action="store_true", help="also the slow tests: Apache Kafka nodes, all clients, 2,000 seeds")
     parser.add_argument("--sanitize", action="store_true", help="under ASan, UBSan and TSan")

@@ -1,6 +1,6 @@
 """What every black-box test of the project stands on: processes, brokers, waiting, raw connections, the registry of cases.
 
-Python 3.11 and its standard library; librdkafka's Python client comes from pip (venv.py).
+Python 3.11 and its standard library; librdkafka's Python client, Playwright and the schema validator come from pip (venv.py).
 """
 import pathlib
 import sys
