@@ -8,7 +8,6 @@
 #include "cli/client/replica_lag.h"
 #include "cli/client/topics.h"
 #include "cli/commands.h"
-#include "config/value.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
@@ -162,18 +161,6 @@ Cell vacancies_cell(const TopicInfo& topic) {
   Cell cell(vacant);
   if (vacant > 0) cell.text += ": too few brokers were active; the next broker that joins fills the vacancy";
   return cell;
-}
-
-int64_t number_of(const ResourceConfigs& configs, std::string_view key) {
-  const auto entry = std::ranges::find(configs.entries, key, &ConfigEntry::name);
-  return entry == configs.entries.end() ? 0 : config::parse_integer(entry->value.value_or("")).value_or(0);
-}
-
-// The k in force, before the limit of the replication factor.
-std::optional<int64_t> quorum_required_acks(const ResourceConfigs& configs) {
-  const int64_t k = number_of(configs, "quorum.required.acks");
-  if (k <= 0) return std::nullopt;
-  return std::max(k, number_of(configs, "min.insync.replicas"));
 }
 
 Table lag_table(const TopicInfo& topic, const std::vector<LaggingReplica>& lagging,

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <map>
 
+#include "config/value.h"
 #include "protocol/messages/describe_configs.h"
 
 namespace moldau::cli {
@@ -23,10 +24,19 @@ ResourceConfigs read_result(const protocol::DescribeConfigsResponse::DescribeCon
     entry.source = static_cast<config::Source>(config.config_source);
     entry.read_only = config.read_only;
     entry.sensitive = config.is_sensitive;
+    entry.documentation = config.documentation;
+    for (const auto& synonym : config.synonyms)
+      entry.synonyms.push_back({std::string(synonym.name), std::optional<std::string>(synonym.value),
+                                static_cast<config::Source>(synonym.source)});
     out.entries.push_back(std::move(entry));
   }
   std::ranges::sort(out.entries, {}, &ConfigEntry::name);
   return out;
+}
+
+int64_t integer_config(const ResourceConfigs& configs, std::string_view key) {
+  const auto entry = std::ranges::find(configs.entries, key, &ConfigEntry::name);
+  return entry == configs.entries.end() ? 0 : config::parse_integer(entry->value.value_or("")).value_or(0);
 }
 
 }  // namespace
@@ -58,7 +68,8 @@ Result<std::optional<BrokerId>> broker_of(const ConfigResource& resource) {
 }
 
 Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
-                                                      std::span<const ConfigResource> resources) {
+                                                      std::span<const ConfigResource> resources,
+                                                      const ConfigSelection& selection) {
   std::vector<ResourceConfigs> out(resources.size());
   if (resources.empty()) return out;
   TRY(cluster.learn_brokers());
@@ -70,7 +81,8 @@ Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
     index[{kind, resources[i].name}] = i;
     Ask& ask = asks[broker];
     ask.broker = broker.value_or(kNoBroker);
-    ask.request.resources.push_back({kind, resources[i].name, std::nullopt});
+    ask.request.resources.push_back({kind, resources[i].name, selection.keys});
+    ask.request.include_synonyms = ask.request.include_documentation = selection.details;
   }
   const auto take = [&](const protocol::DescribeConfigsResponse& response) {
     for (const auto& result : response.results) {
@@ -93,6 +105,12 @@ Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
             Error{reply.error().code, fmt::format("broker {}: {}", broker->value, reply.error().message)};
   }
   return out;
+}
+
+std::optional<int64_t> quorum_required_acks(const ResourceConfigs& configs) {
+  const int64_t k = integer_config(configs, "quorum.required.acks");
+  if (k <= 0) return std::nullopt;
+  return std::max(k, integer_config(configs, "min.insync.replicas"));
 }
 
 Result<std::pair<std::string_view, std::string_view>> split_pair(std::string_view option,
