@@ -20,9 +20,10 @@ using Parameters = std::map<std::string, std::string, std::less<>>;
 
 struct Call {
   cli::Cluster& cluster;
-  const ClusterImage& image;  // this node's, only to find out what other nodes support
-  Parameters parameters;      // of the path and the query, decoded
-  json::Value body;           // null if there is none
+  const ClusterImage&
+      image;  // this node's, only to find out what other nodes support and which requests are needless
+  Parameters parameters;  // of the path and the query, decoded
+  json::Value body;       // null if there is none
   WallMs now = 0;
 };
 

@@ -1,0 +1,98 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/cluster_metadata.h"
+#include "console/api/handlers.h"
+#include "console/api/topic_lookup.h"
+#include "console/api/warnings.h"
+#include "protocol/messages/describe_quorum.h"
+
+namespace moldau::console {
+namespace {
+
+using QuorumPartition = protocol::DescribeQuorumResponse::PartitionData;
+
+json::Object quorum_to_json(const QuorumPartition& quorum) {
+  using Member = protocol::DescribeQuorumResponse::ReplicaState;
+  // The leader reports its present time as its own last fetch.
+  const auto found = std::ranges::find(quorum.current_voters, quorum.leader_id, &Member::replica_id);
+  const auto observing = std::ranges::find(quorum.observers, quorum.leader_id, &Member::replica_id);
+  const Member leader = found != quorum.current_voters.end() ? *found
+                        : observing != quorum.observers.end()
+                            ? *observing
+                            : Member{.log_end_offset = quorum.high_watermark};
+  const auto behind = [](int64_t own, int64_t leaders) {
+    return own < 0 || leaders < 0 ? json::Value() : json::Value(std::max<int64_t>(leaders - own, 0));
+  };
+  json::Array members;
+  for (const bool voter : {true, false}) {
+    std::vector<Member> sorted = voter ? quorum.current_voters : quorum.observers;
+    std::ranges::sort(sorted, {}, &Member::replica_id);
+    for (const Member& member : sorted)
+      members.push_back(json::Object{
+          {"id", member.replica_id},
+          {"voter", voter},
+          {"lag", behind(member.log_end_offset, leader.log_end_offset)},
+          {"last_fetch_age_ms", behind(member.last_fetch_timestamp, leader.last_fetch_timestamp)}});
+  }
+  return {{"leader", quorum.leader_id},
+          {"epoch", quorum.leader_epoch},
+          {"high_watermark", quorum.high_watermark},
+          {"members", std::move(members)}};
+}
+
+json::Value quorum_or_warning(cli::Cluster& cluster, Warnings& warnings) {
+  protocol::DescribeQuorumRequest request;
+  request.topics.push_back({kClusterMetadataTopic, {{0}}});
+  const auto reply = ask_controller_briefly(cluster, request);
+  ErrorCode error = reply ? static_cast<ErrorCode>(reply->message.error_code) : reply.error().code;
+  if (error == ErrorCode::kNone) {
+    const auto& topics = reply->message.topics;
+    error = topics.empty() || topics.front().partitions.empty()
+                ? ErrorCode::kUnknownServerError
+                : static_cast<ErrorCode>(topics.front().partitions.front().error_code);
+    if (error == ErrorCode::kNone) return quorum_to_json(topics.front().partitions.front());
+  }
+  if (error == ErrorCode::kClusterAuthorizationFailed)
+    warnings.add("You may not describe the cluster, so the quorum is missing.");
+  else if (!reply || is_retriable(error))
+    warnings.add("No active controller responded, so the quorum is missing.");
+  else
+    warnings.add(fmt::format("The quorum is missing: {}.", error_name(error)));
+  return nullptr;
+}
+
+}  // namespace
+
+Result<json::Object> get_cluster(const Call& call) {
+  TRY_ASSIGN(const Registrations registered, describe_registrations(call.cluster));
+  TRY_ASSIGN(const auto topics, cli::all_topics(call.cluster));
+  std::map<int32_t, int64_t> replicas, leaders;
+  int64_t partitions = 0;
+  for (const cli::TopicInfo& topic : topics) {
+    for (const cli::PartitionInfo& partition : topic.partitions) {
+      ++partitions;
+      ++leaders[partition.leader.value];
+      for (const int32_t replica : partition.replicas) ++replicas[replica];
+    }
+  }
+  json::Array brokers;
+  for (const RegisteredBroker& broker : registered.brokers) {
+    json::Object one = broker.to_json();
+    one["replicas"] = replicas[broker.id];
+    one["leaders"] = leaders[broker.id];
+    brokers.push_back(std::move(one));
+  }
+  Warnings warnings;
+  json::Value quorum = quorum_or_warning(call.cluster, warnings);
+  return json::Object{{"cluster_id", registered.cluster_id},
+                      {"brokers", std::move(brokers)},
+                      {"topics", std::ranges::count(topics, false, &cli::TopicInfo::internal)},
+                      {"partitions", partitions},
+                      {"quorum", std::move(quorum)},
+                      {"warnings", warnings.to_json()}};
+}
+
+}  // namespace moldau::console

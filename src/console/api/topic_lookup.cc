@@ -1,0 +1,119 @@
+#include "console/api/topic_lookup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <unordered_map>
+
+#include "console/api/input.h"
+#include "metadata/topic_names.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/list_offsets.h"
+
+namespace moldau::console {
+
+Error topic_error(std::string_view action, std::string_view topic, ErrorCode code,
+                  std::optional<std::string_view> message) {
+  if (code == ErrorCode::kUnknownTopicOrPartition)
+    return {code, fmt::format("Topic {} does not exist.", topic)};
+  if (code == ErrorCode::kTopicAuthorizationFailed || code == ErrorCode::kClusterAuthorizationFailed)
+    return {code, fmt::format("You may not {} topic {}.", action, topic)};
+  if (message && !message->empty()) return {code, std::string(*message)};
+  return {code, fmt::format("Could not {} topic {}: {}.", action, topic, error_name(code))};
+}
+
+Result<std::vector<ConfigValue>> config_values(const json::Value& configs) {
+  if (!configs.is_object()) return invalid_request("configs must be an object.");
+  std::vector<ConfigValue> values;
+  for (const auto& member : configs.get_object()) {
+    TRY(protocol_text(json::Value(member.key()), "A key of configs"));
+    if (!member.value().is_null()) TRY(protocol_text(member.value(), "A value of configs"));
+    values.push_back({member.key(), json::as_string(&member.value())});
+  }
+  return values;
+}
+
+Result<std::string> topic_parameter(const Call& call) {
+  TRY_ASSIGN(std::string name, text_parameter(call, "topic"));
+  TRY(validate_topic_name(name));
+  return name;
+}
+
+Result<cli::TopicInfo> topic_of_call(const Call& call) {
+  TRY_ASSIGN(const std::string name, topic_parameter(call));
+  TRY_ASSIGN(auto found, cli::named_topics(call.cluster, std::span(&name, 1)));
+  const ErrorCode error = found.empty() ? ErrorCode::kUnknownServerError : found.front().error;
+  if (error != ErrorCode::kNone) return std::unexpected(topic_error("describe", name, error));
+  return std::move(found.front());
+}
+
+json::Object RegisteredBroker::to_json() const {
+  return {{"id", id}, {"host", host}, {"port", port}, {"rack", json::or_null(rack)}, {"fenced", fenced}};
+}
+
+Result<Registrations> describe_registrations(cli::Cluster& cluster) {
+  protocol::DescribeClusterRequest request;
+  request.include_fenced_brokers = true;
+  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  if (reply->error_code != 0)
+    return std::unexpected(
+        cli::answer_error("Could not list the brokers", reply->error_code, reply->error_message));
+  Registrations all{std::string(reply->cluster_id), {}};
+  for (const auto& broker : reply->brokers)
+    all.brokers.push_back({broker.broker_id, std::string(broker.host), broker.port,
+                           std::optional<std::string>(broker.rack), broker.is_fenced});
+  std::ranges::sort(all.brokers, {}, &RegisteredBroker::id);
+  return all;
+}
+
+BrokerId responsive_broker(cli::Cluster& cluster) {
+  if (const auto address = cluster.reachable())
+    for (const auto& [id, broker] : cluster.brokers())
+      if (broker.address == *address) return id;
+  return cluster.controller();  // in Metadata, a random broker
+}
+
+std::vector<cli::FoundOffset> leader_offsets(cli::Cluster& cluster, const LeaderQuery& query,
+                                             std::span<const cli::PartitionInfo* const> partitions,
+                                             std::set<BrokerId>& unresponsive) {
+  using OffsetsRequest = cli::Cluster::Ask<protocol::ListOffsetsRequest>;
+  std::vector<cli::FoundOffset> found(partitions.size(), {.error = ErrorCode::kBrokerNotAvailable});
+  std::map<BrokerId, std::vector<protocol::ListOffsetsRequest::ListOffsetsPartition>> by_leader;
+  std::unordered_map<int32_t, size_t> places;
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const cli::PartitionInfo& partition = *partitions[i];
+    if (!partition.has_leader()) {
+      found[i].error = ErrorCode::kLeaderNotAvailable;
+    } else if (!unresponsive.contains(partition.leader)) {
+      by_leader[partition.leader].push_back({partition.index, -1, query.timestamp});
+      places.emplace(partition.index, i);
+    }
+  }
+  if (by_leader.empty()) return found;
+  std::vector<OffsetsRequest> requests;
+  for (auto& [leader, led] : by_leader) {
+    OffsetsRequest& next = requests.emplace_back();
+    next.broker = leader;
+    next.request.replica_id = -1;
+    next.request.isolation_level = query.read_committed ? 1 : 0;
+    next.request.timeout_ms = static_cast<int32_t>(to_ms(query.wait));
+    next.request.topics.push_back({query.topic, std::move(led)});
+  }
+  const auto replies = cluster.ask_each(std::span<const OffsetsRequest>(requests),
+                                        protocol::ListOffsetsRequest::kVersions, query.wait);
+  for (size_t i = 0; i < replies.size(); ++i) {
+    if (!replies[i]) {
+      unresponsive.insert(requests[i].broker);
+      continue;
+    }
+    for (const auto& topic : replies[i]->message.topics)
+      for (const auto& partition : topic.partitions)
+        if (const auto place = places.find(partition.partition_index); place != places.end())
+          found[place->second] = {static_cast<ErrorCode>(partition.error_code), partition.offset,
+                                  partition.timestamp, partition.leader_epoch};
+  }
+  return found;
+}
+
+}  // namespace moldau::console

@@ -1,0 +1,81 @@
+// What the handlers of topics, records and the cluster look up, with errors that are worded for the console.
+#pragma once
+#include <chrono>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/client/topics.h"
+#include "console/api/call.h"
+
+namespace moldau::console {
+
+// How long a handler waits for one broker. A page may wait twice: for a leader, and for the controller.
+inline constexpr Duration kBrokerWait = std::chrono::seconds(1);
+
+// `action` completes "You may not ... topic orders", and `message` is the broker's.
+Error topic_error(std::string_view action, std::string_view topic, ErrorCode code,
+                  std::optional<std::string_view> message = std::nullopt);
+
+// Checks the results of a request that changes one topic.
+Status check_topic_result(std::string_view action, std::string_view topic, const auto& results) {
+  if (results.empty()) return std::unexpected(topic_error(action, topic, ErrorCode::kUnknownServerError));
+  const auto code = static_cast<ErrorCode>(results.front().error_code);
+  if (code == ErrorCode::kNone) return {};
+  return std::unexpected(topic_error(action, topic, code, results.front().error_message));
+}
+
+struct ConfigValue {
+  std::string_view key;
+  std::optional<std::string_view> value;
+};
+// The members of a body's `configs`, as views into it.
+Result<std::vector<ConfigValue>> config_values(const json::Value& configs);
+
+// The parameter `topic`, if it is a legal name.
+Result<std::string> topic_parameter(const Call& call);
+// The topic that the parameter names.
+Result<cli::TopicInfo> topic_of_call(const Call& call);
+
+struct RegisteredBroker {
+  int32_t id = 0;
+  std::string host;
+  int32_t port = 0;
+  std::optional<std::string> rack;
+  bool fenced = false;
+
+  json::Object to_json() const;
+};
+struct Registrations {
+  std::string cluster_id;
+  std::vector<RegisteredBroker> brokers;  // by id
+};
+Result<Registrations> describe_registrations(cli::Cluster& cluster);
+
+// The broker that has responded to the cluster's last Metadata request, if its id is known. Otherwise any unfenced one.
+BrokerId responsive_broker(cli::Cluster& cluster);
+
+// For a request that brokers forward. Without an active controller they would hold it for a minute.
+template <protocol::Message Request>
+Result<cli::Reply<typename Request::Response>> ask_controller_briefly(cli::Cluster& cluster,
+                                                                      Request request) {
+  const cli::Cluster::Ask<Request> ask{responsive_broker(cluster), std::move(request)};
+  return std::move(cluster.ask_each(std::span(&ask, 1), Request::kVersions, kBrokerWait).front());
+}
+
+// Looks up one timestamp in partitions of one topic, with one request to each leader and no retry. Skips the leaders in
+// `unresponsive`, and adds those that do not respond within `wait`. The results are in the order of `partitions`.
+struct LeaderQuery {
+  std::string_view topic;
+  int64_t timestamp = cli::kLatest;
+  bool read_committed = false;
+  Duration wait = kBrokerWait;
+};
+std::vector<cli::FoundOffset> leader_offsets(cli::Cluster& cluster, const LeaderQuery& query,
+                                             std::span<const cli::PartitionInfo* const> partitions,
+                                             std::set<BrokerId>& unresponsive);
+
+}  // namespace moldau::console

@@ -1,0 +1,361 @@
+#include "cli/client/topics.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <tuple>
+#include <unordered_map>
+
+#include "cli/client/configs.h"
+#include "cli/client/replica_lag.h"
+#include "console/api/handlers.h"
+#include "console/api/input.h"
+#include "console/api/topic_lookup.h"
+#include "console/api/warnings.h"
+#include "metadata/quorum_acks.h"
+#include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/list_partition_reassignments.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr size_t kMaxSlowReplicas = 100;
+
+bool has_replica(const std::vector<int32_t>& replicas, int32_t id) {
+  return std::ranges::find(replicas, id) != replicas.end();
+}
+
+int64_t count_placeholders(const cli::PartitionInfo& partition) {
+  return std::ranges::count_if(partition.replicas, [](int32_t id) { return id < 0; });
+}
+
+bool has_broker_outside_isr(const cli::PartitionInfo& partition) {
+  return std::ranges::any_of(partition.replicas,
+                             [&](int32_t id) { return id >= 0 && !has_replica(partition.isr, id); });
+}
+
+// A copy without the replicas that are offline, so that no request waits for a fenced broker.
+cli::TopicInfo without_offline_replicas(cli::TopicInfo topic) {
+  for (cli::PartitionInfo& partition : topic.partitions)
+    std::erase_if(partition.replicas, [&](int32_t id) { return has_replica(partition.offline, id); });
+  return topic;
+}
+
+// ---- The list
+
+// The size of each partition: its leader's, or else that of the largest replica that was reported.
+class TopicSizes {
+ public:
+  explicit TopicSizes(const std::vector<cli::TopicInfo>& topics) : topics_(topics) {
+    places_.reserve(topics.size());
+    first_.reserve(topics.size() + 1);
+    first_.push_back(0);
+    for (size_t i = 0; i < topics.size(); ++i) {
+      places_.emplace(topics[i].name, i);
+      first_.push_back(first_.back() + topics[i].partitions.size());
+    }
+    sizes_.resize(first_.back());
+  }
+
+  void add(BrokerId broker, const protocol::DescribeLogDirsResponse::DescribeLogDirsTopic& reported) {
+    const auto place = places_.find(reported.name);
+    if (place == places_.end()) return;
+    const cli::TopicInfo& topic = topics_[place->second];
+    for (const auto& replica : reported.partitions) {
+      const cli::PartitionInfo* partition = topic.partition(replica.partition_index);
+      if (!partition || replica.is_future_key) continue;
+      auto& size = sizes_[first_[place->second] + static_cast<size_t>(partition - topic.partitions.data())];
+      size = std::max(size, Size{partition->leader == broker, replica.partition_size});
+    }
+  }
+
+  // Nothing if the size of a partition is unknown.
+  std::optional<int64_t> of(size_t topic) const {
+    int64_t sum = 0;
+    for (size_t i = first_[topic]; i < first_[topic + 1]; ++i) {
+      if (sizes_[i].bytes < 0) return std::nullopt;
+      sum += sizes_[i].bytes;
+    }
+    return sum;
+  }
+
+ private:
+  struct Size {
+    bool from_leader = false;
+    int64_t bytes = -1;
+    auto operator<=>(const Size&) const = default;
+  };
+
+  const std::vector<cli::TopicInfo>& topics_;
+  std::unordered_map<std::string_view, size_t> places_;  // in topics_
+  std::vector<size_t> first_;                            // each topic's first entry of sizes_
+  std::vector<Size> sizes_;
+};
+
+TopicSizes find_topic_sizes(cli::Cluster& cluster, const std::vector<cli::TopicInfo>& topics,
+                            Warnings& warnings) {
+  using SizesRequest = cli::Cluster::Ask<protocol::DescribeLogDirsRequest>;
+  std::set<BrokerId> leaders, unresponsive;
+  for (const cli::TopicInfo& topic : topics)
+    for (const cli::PartitionInfo& partition : topic.partitions)
+      if (partition.has_leader()) leaders.insert(partition.leader);
+  std::vector<SizesRequest> requests;
+  requests.reserve(leaders.size());
+  for (const BrokerId leader : leaders) requests.push_back({leader, {.topics = std::nullopt}});
+  const auto replies = cluster.ask_each(std::span<const SizesRequest>(requests),
+                                        protocol::DescribeLogDirsRequest::kVersions, kBrokerWait);
+  TopicSizes sizes(topics);
+  for (size_t i = 0; i < replies.size(); ++i) {
+    if (!replies[i]) {
+      unresponsive.insert(requests[i].broker);
+      continue;
+    }
+    for (const auto& directory : replies[i]->message.results)
+      for (const auto& topic : directory.topics) sizes.add(requests[i].broker, topic);
+  }
+  warnings.add_unresponsive(unresponsive, "sizes");
+  return sizes;
+}
+
+json::Object topic_summary(const cli::TopicInfo& topic, std::optional<int64_t> size) {
+  size_t factor = topic.partitions.empty() ? 0 : std::numeric_limits<size_t>::max();
+  int64_t offline = 0, under_replicated = 0, placeholders = 0;
+  for (const cli::PartitionInfo& partition : topic.partitions) {
+    factor = std::min(factor, partition.replicas.size());
+    offline += !partition.has_leader();
+    under_replicated += partition.has_leader() && has_broker_outside_isr(partition);
+    placeholders += count_placeholders(partition);
+  }
+  return {{"name", topic.name},
+          {"internal", topic.internal},
+          {"partitions", topic.partitions.size()},
+          {"replication_factor", factor},
+          {"offline", offline},
+          {"under_replicated", under_replicated},
+          {"placeholders", placeholders},
+          {"size_bytes", json::or_null(size)}};
+}
+
+// ---- One topic
+
+// What Metadata does not report about the partitions of a page.
+struct PartitionDetails {
+  std::optional<int64_t> start_offset, end_offset;
+  std::vector<cli::LaggingReplica> lagging;
+  std::vector<int32_t> adding, removing;
+};
+using PageDetails = std::map<int32_t, PartitionDetails>;
+
+void find_page_offsets(cli::Cluster& cluster, const cli::TopicInfo& page, PageDetails& details,
+                       Warnings& warnings) {
+  const cli::TopicInfo online = without_offline_replicas(page);
+  const cli::TopicInfo* const topics[] = {&online};
+  cli::ReplicaLags lags = cli::find_replica_lags(cluster, topics);
+  for (const cli::LaggingReplica& replica : lags.by_topic.front())
+    details[replica.partition].lagging.push_back(replica);
+  std::vector<const cli::PartitionInfo*> partitions;
+  partitions.reserve(page.partitions.size());
+  for (const cli::PartitionInfo& partition : page.partitions) partitions.push_back(&partition);
+  const auto starts = leader_offsets(cluster, {page.name, cli::kEarliest}, partitions, lags.unresponsive);
+  const auto ends = leader_offsets(cluster, {page.name, cli::kLatest}, partitions, lags.unresponsive);
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    PartitionDetails& one = details[partitions[i]->index];
+    one.start_offset = starts[i].known();
+    one.end_offset = ends[i].known();
+  }
+  warnings.add_unresponsive(lags.unresponsive, "offsets");
+}
+
+void find_page_moves(cli::Cluster& cluster, const cli::TopicInfo& page, PageDetails& details,
+                     Warnings& warnings) {
+  protocol::ListPartitionReassignmentsRequest request;
+  request.timeout_ms = static_cast<int32_t>(to_ms(kBrokerWait));
+  auto& wanted = request.topics.emplace().emplace_back();
+  wanted.name = page.name;
+  for (const cli::PartitionInfo& partition : page.partitions)
+    wanted.partition_indexes.push_back(partition.index);
+  const auto reply = ask_controller_briefly(cluster, request);
+  const ErrorCode error = reply ? static_cast<ErrorCode>(reply->message.error_code) : reply.error().code;
+  if (error == ErrorCode::kClusterAuthorizationFailed) return;
+  if (error != ErrorCode::kNone)
+    return warnings.add("No active controller responded, so reassignments are missing.");
+  for (const auto& topic : reply->message.topics) {
+    for (const auto& partition : topic.partitions) {
+      details[partition.partition_index].adding = partition.adding_replicas;
+      details[partition.partition_index].removing = partition.removing_replicas;
+    }
+  }
+}
+
+std::optional<int64_t> lag_behind_leader(const cli::PartitionInfo& partition, const PartitionDetails& details,
+                                         int32_t replica) {
+  const auto lagging = [&](BrokerId id) {
+    const auto found = std::ranges::find(details.lagging, id, &cli::LaggingReplica::broker);
+    return found == details.lagging.end() ? nullptr : &*found;
+  };
+  // The leader is listed only if its log end is unknown.
+  if (!partition.has_leader() || has_replica(partition.offline, partition.leader.value) ||
+      lagging(partition.leader) || has_replica(partition.offline, replica))
+    return std::nullopt;
+  const cli::LaggingReplica* own = lagging(BrokerId(replica));
+  return own ? own->lag : 0;
+}
+
+json::Object partition_to_json(const cli::PartitionInfo& partition, const PartitionDetails& details) {
+  json::Array replicas;
+  for (const int32_t id : partition.replicas) {
+    if (id < 0) continue;
+    const json::Value moving = has_replica(details.adding, id)     ? json::Value("adding")
+                               : has_replica(details.removing, id) ? json::Value("removing")
+                                                                   : json::Value();
+    replicas.push_back(json::Object{{"broker", id},
+                                    {"in_sync", has_replica(partition.isr, id)},
+                                    {"offline", has_replica(partition.offline, id)},
+                                    {"moving", moving},
+                                    {"lag", json::or_null(lag_behind_leader(partition, details, id))}});
+  }
+  return {{"partition", partition.index},
+          {"leader", partition.has_leader() ? json::Value(partition.leader.value) : json::Value()},
+          {"start_offset", json::or_null(details.start_offset)},
+          {"end_offset", json::or_null(details.end_offset)},
+          {"placeholders", count_placeholders(partition)},
+          {"replicas", std::move(replicas)}};
+}
+
+// ---- Slow replicas
+
+struct QuorumTopic {
+  cli::TopicInfo info;
+  int64_t required_acks = 0;
+};
+
+// The image only narrows the requests, which would otherwise describe every topic of the cluster. The result comes from
+// their responses, and a topic that the user may not describe leaves no trace in it.
+Result<std::vector<QuorumTopic>> find_quorum_topics(const Call& call) {
+  std::vector<std::string> names;
+  call.image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
+    if (quorum_required_acks(call.image, topic.name) > 0) names.push_back(topic.name);
+  });
+  std::vector<QuorumTopic> found;
+  if (names.empty()) return found;
+  TRY_ASSIGN(auto topics, cli::named_topics(call.cluster, names));
+  std::erase_if(topics, [](const cli::TopicInfo& topic) { return topic.error != ErrorCode::kNone; });
+  std::vector<cli::ConfigResource> resources;
+  resources.reserve(topics.size());
+  for (const cli::TopicInfo& topic : topics) resources.push_back({cli::ConfigKind::kTopic, topic.name});
+  const cli::ConfigSelection keys{std::vector<std::string_view>{kQuorumRequiredAcks, "min.insync.replicas"}};
+  TRY_ASSIGN(const auto configs, cli::describe_configs(call.cluster, resources, keys));
+  for (size_t i = 0; i < topics.size(); ++i)
+    if (const auto required = cli::quorum_required_acks(configs[i]))
+      found.push_back({std::move(topics[i]), *required});
+  return found;
+}
+
+struct SlowReplica {
+  const QuorumTopic* topic = nullptr;
+  const cli::PartitionInfo* partition = nullptr;
+  int32_t broker = 0;
+  std::optional<int64_t> lag;
+
+  // An unknown lag is the worst.
+  auto rank() const {
+    return std::tuple(-lag.value_or(std::numeric_limits<int64_t>::max()), topic, partition, broker);
+  }
+  json::Object to_json() const {
+    return {{"topic", topic->info.name},
+            {"partition", partition->index},
+            {"broker", broker},
+            {"required_acks", std::min(topic->required_acks, std::ssize(partition->replicas))},
+            {"in_sync", has_replica(partition->isr, broker)},
+            {"lag", json::or_null(lag)}};
+  }
+};
+
+void add_slow_replicas(const QuorumTopic& topic, const std::vector<cli::LaggingReplica>& lagging,
+                       std::vector<SlowReplica>& slow) {
+  for (const cli::PartitionInfo& partition : topic.info.partitions)
+    for (const int32_t id : partition.offline)
+      if (id >= 0 && id != partition.leader.value) slow.push_back({&topic, &partition, id, std::nullopt});
+  for (const cli::LaggingReplica& replica : lagging) {
+    const cli::PartitionInfo* partition = topic.info.partition(replica.partition);
+    if (replica.broker != partition->leader && replica.lag != 0)
+      slow.push_back({&topic, partition, replica.broker.value, replica.lag});
+  }
+}
+
+}  // namespace
+
+Result<json::Object> list_topics(const Call& call) {
+  TRY_ASSIGN(const auto topics, cli::all_topics(call.cluster));
+  Warnings warnings;
+  const TopicSizes sizes = find_topic_sizes(call.cluster, topics, warnings);
+  json::Array listed;
+  listed.reserve(topics.size());
+  for (size_t i = 0; i < topics.size(); ++i) listed.push_back(topic_summary(topics[i], sizes.of(i)));
+  return json::Object{{"topics", std::move(listed)}, {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> get_topic(const Call& call) {
+  TRY_ASSIGN(const Page page, page_parameters(call));
+  TRY_ASSIGN(const bool only_problems, flag_parameter(call, "problems"));
+  TRY_ASSIGN(cli::TopicInfo topic, topic_of_call(call));
+  TRY_ASSIGN(const Registrations registered, describe_registrations(call.cluster));
+  const size_t partition_count = topic.partitions.size();
+  if (only_problems)
+    std::erase_if(topic.partitions, [](const cli::PartitionInfo& partition) {
+      return partition.has_leader() && !partition.under_replicated();
+    });
+  const size_t matching = topic.partitions.size();
+  const auto shown = page.of(topic.partitions);
+  topic.partitions = std::vector(shown.begin(), shown.end());
+
+  Warnings warnings;
+  PageDetails details;
+  if (!topic.partitions.empty()) {
+    find_page_offsets(call.cluster, topic, details, warnings);
+    find_page_moves(call.cluster, topic, details, warnings);
+  }
+  json::Array brokers, partitions;
+  for (const RegisteredBroker& broker : registered.brokers) brokers.push_back(broker.to_json());
+  for (const cli::PartitionInfo& partition : topic.partitions)
+    partitions.push_back(partition_to_json(partition, details[partition.index]));
+  return json::Object{{"name", topic.name},
+                      {"id", topic.id.text()},
+                      {"internal", topic.internal},
+                      {"partition_count", partition_count},
+                      {"matching", matching},
+                      {"brokers", std::move(brokers)},
+                      {"partitions", std::move(partitions)},
+                      {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> list_slow_replicas(const Call& call) {
+  TRY_ASSIGN(const auto topics, find_quorum_topics(call));
+  std::vector<cli::TopicInfo> online;
+  std::vector<const cli::TopicInfo*> pointers;
+  online.reserve(topics.size());
+  pointers.reserve(topics.size());
+  size_t partitions = 0;
+  for (const QuorumTopic& topic : topics) {
+    pointers.push_back(&online.emplace_back(without_offline_replicas(topic.info)));
+    partitions += topic.info.partitions.size();
+  }
+  const cli::ReplicaLags lags = cli::find_replica_lags(call.cluster, pointers);
+  std::vector<SlowReplica> slow;
+  for (size_t i = 0; i < topics.size(); ++i) add_slow_replicas(topics[i], lags.by_topic[i], slow);
+  const auto worst = std::span(slow).first(std::min(slow.size(), kMaxSlowReplicas));
+  std::ranges::partial_sort(slow, slow.begin() + std::ssize(worst), {}, &SlowReplica::rank);
+  json::Array replicas;
+  for (const SlowReplica& replica : worst) replicas.push_back(replica.to_json());
+  Warnings warnings;
+  warnings.add_unresponsive(lags.unresponsive, "offsets");
+  return json::Object{{"topics", topics.size()},
+                      {"partitions", partitions},
+                      {"total", slow.size()},
+                      {"replicas", std::move(replicas)},
+                      {"warnings", warnings.to_json()}};
+}
+
+}  // namespace moldau::console
