@@ -570,7 +570,7 @@ components:
       required: [records, positions, remaining, scanned, warnings]
       properties:
         records: {type: array, items: {$ref: "#/components/schemas/Record"}, description: "Merged by time, the oldest first. Each partition keeps its order."}
-        positions: {type: array, items: {$ref: "#/components/schemas/Position"}, description: Where the next call continues without gaps or repeats.}
+        positions: {type: array, items: {$ref: "#/components/schemas/Position"}, description: "Where the next call continues without gaps or repeats. A negative offset stands for a start that could not be looked up yet; pass it back unchanged."}
         remaining: {type: integer, description: Offsets between `positions` and the ends of the logs.}
         scanned: {type: integer, description: Records that were read.}
         warnings: {$ref: "#/components/schemas/Warnings"}

@@ -1,0 +1,245 @@
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <unordered_map>
+
+#include "cli/client/sender.h"
+#include "console/api/handlers.h"
+#include "console/api/input.h"
+#include "console/api/record_search.h"
+#include "console/api/topic_lookup.h"
+#include "protocol/base64.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr int64_t kMaxRecordsPerPage = 500;
+constexpr int64_t kMaxRecordQueryTime = std::numeric_limits<int64_t>::max() - 2;  // time_position() fits
+// From version 11 a broker may refer the client to a follower.
+constexpr protocol::VersionRange kLeaderFetchVersions{4, 10};
+
+Status check_partition_exists(const cli::TopicInfo& topic, int64_t partition) {
+  if (topic.partition(static_cast<int32_t>(partition))) return {};
+  return fail(ErrorCode::kUnknownTopicOrPartition,
+              fmt::format("Topic {} has no partition {}.", topic.name, partition));
+}
+
+// ---- Reading
+
+// Waits for each leader at most once.
+class LeaderRecordSource final : public RecordSource {
+ public:
+  LeaderRecordSource(cli::Cluster& cluster, const cli::TopicInfo& topic, bool read_committed)
+      : cluster_(cluster), topic_(topic), read_committed_(read_committed) {}
+
+  std::vector<cli::FoundOffset> offsets(std::span<const int32_t> indexes, int64_t timestamp) override {
+    std::vector<const cli::PartitionInfo*> partitions;
+    partitions.reserve(indexes.size());
+    for (const int32_t index : indexes) partitions.push_back(topic_.partition(index));
+    if (timestamp != kMaxTimestampQuery)
+      return leader_offsets(cluster_, {topic_.name, timestamp, read_committed_}, partitions, unresponsive_);
+    // This lookup reads every log, and is only a hint. A leader that is too slow for it may still serve fetches.
+    std::set<BrokerId> slow = unresponsive_;
+    return leader_offsets(cluster_, {topic_.name, timestamp, false, kBrokerWait / 2}, partitions, slow);
+  }
+
+  std::vector<Data> fetch(std::span<const Part> parts, int32_t max_bytes, Duration max_wait) override {
+    replies_.clear();
+    const std::vector<FetchRequest> requests = requests_for(parts, max_bytes, max_wait);
+    replies_ = cluster_.ask_each(std::span(requests), kLeaderFetchVersions, kBrokerWait + max_wait);
+    std::vector<Data> fetched(parts.size());
+    std::unordered_map<int32_t, size_t> places;
+    for (size_t i = 0; i < parts.size(); ++i) {
+      // A leader leaves the partitions out if the user has exceeded a quota.
+      const bool is_throttled = !unresponsive_.contains(topic_.partition(parts[i].partition)->leader);
+      fetched[i].error_code = static_cast<int16_t>(is_throttled ? ErrorCode::kThrottlingQuotaExceeded
+                                                                : ErrorCode::kBrokerNotAvailable);
+      places.emplace(parts[i].partition, i);
+    }
+    for (size_t i = 0; i < replies_.size(); ++i) {
+      if (!replies_[i]) unresponsive_.insert(requests[i].broker);
+      const int16_t error = replies_[i] ? replies_[i]->message.error_code
+                                        : static_cast<int16_t>(ErrorCode::kBrokerNotAvailable);
+      if (error != 0) {
+        for (const auto& part : requests[i].request.topics.front().partitions)
+          fetched[places.at(part.partition)].error_code = error;
+        continue;
+      }
+      for (auto& topic : replies_[i]->message.responses)
+        for (Data& data : topic.partitions)
+          if (const auto place = places.find(data.partition_index); place != places.end())
+            fetched[place->second] = std::move(data);
+    }
+    return fetched;
+  }
+
+  Instant now() const override { return cluster_.wire().now(); }
+
+ private:
+  using FetchRequest = cli::Cluster::Ask<protocol::FetchRequest>;
+
+  std::vector<FetchRequest> requests_for(std::span<const Part> parts, int32_t max_bytes,
+                                         Duration max_wait) const {
+    std::map<BrokerId, std::vector<protocol::FetchRequest::FetchPartition>> by_leader;
+    for (const Part& part : parts)
+      if (const BrokerId leader = topic_.partition(part.partition)->leader; !unresponsive_.contains(leader))
+        by_leader[leader].push_back({.partition = part.partition,
+                                     .fetch_offset = part.offset,
+                                     .partition_max_bytes = part.max_bytes});
+    std::vector<FetchRequest> requests;
+    for (auto& [leader, partitions] : by_leader) {
+      FetchRequest& next = requests.emplace_back();
+      next.broker = leader;
+      next.request.max_wait_ms = static_cast<int32_t>(to_ms(max_wait));
+      next.request.min_bytes = 1;
+      next.request.max_bytes = max_bytes / static_cast<int32_t>(by_leader.size());
+      next.request.isolation_level = read_committed_ ? 1 : 0;
+      next.request.topics.push_back({topic_.name, {}, std::move(partitions)});
+    }
+    return requests;
+  }
+
+  cli::Cluster& cluster_;
+  const cli::TopicInfo& topic_;
+  bool read_committed_;
+  std::set<BrokerId> unresponsive_;
+  std::vector<Result<cli::Reply<protocol::FetchResponse>>> replies_;  // hold the records of the last fetch
+};
+
+Status read_record_positions(const Fields& fields, RecordQuery& query) {
+  if (!fields.find("positions")) return invalid_request("positions is missing.");
+  TRY_ASSIGN(const auto positions, fields.array("positions"));
+  for (const json::Value& element : positions) {
+    TRY_ASSIGN(const Fields position, Fields::of(element, {"partition", "offset"}));
+    TRY_ASSIGN(const int64_t partition, position.integer("partition"));
+    TRY_ASSIGN(const int64_t offset, position.integer("offset", {time_position(kMaxRecordQueryTime),
+                                                                 std::numeric_limits<int64_t>::max()}));
+    if (!query.positions.emplace(static_cast<int32_t>(partition), offset).second)
+      return invalid_request(fmt::format("positions has partition {} twice.", partition));
+  }
+  return {};
+}
+
+Status read_record_start(const Fields& fields, RecordQuery& query) {
+  using Start = RecordQuery::Start;
+  TRY_ASSIGN(const std::string start, fields.text("start"));
+  if (start == "newest") {
+    query.start = Start::kNewest;
+  } else if (start == "oldest") {
+    query.start = Start::kOldest;
+  } else if (start == "offset") {
+    query.start = Start::kOffset;
+    TRY_ASSIGN(query.offset, fields.integer("offset", {0, std::numeric_limits<int64_t>::max()}));
+  } else if (start == "time") {
+    query.start = Start::kTime;
+    TRY_ASSIGN(query.time, fields.integer("time", {0, kMaxRecordQueryTime}));
+  } else if (start == "positions") {
+    query.start = Start::kPositions;
+    TRY(read_record_positions(fields, query));
+  } else {
+    return invalid_request("start must be newest, oldest, offset, time or positions.");
+  }
+  return {};
+}
+
+// ---- Producing
+
+Result<std::optional<std::string>> data_from_json(const json::Value* data, std::string_view name) {
+  if (!data) return std::nullopt;
+  TRY_ASSIGN(const Fields fields, Fields::of(*data, {"text", "base64", "size", "truncated"}));
+  TRY_ASSIGN(const bool truncated, fields.flag("truncated"));
+  if (truncated) return invalid_request(fmt::format("{} is truncated.", name));
+  const json::Value* text = fields.find("text");
+  const json::Value* coded = fields.find("base64");
+  const auto given = json::as_string(text ? text : coded);
+  if (!given || (text && coded))
+    return invalid_request(fmt::format("{} must have a string in either text or base64.", name));
+  if (text) return std::optional<std::string>(given);
+  auto bytes = protocol::parse_base64(*given);
+  if (!bytes) return invalid_request(fmt::format("{} is not valid base64.", name));
+  return bytes;
+}
+
+Result<cli::RecordToSend> record_from_json(const json::Value& body) {
+  TRY_ASSIGN(const Fields fields, Fields::of(body, {"partition", "key", "value", "headers"}));
+  cli::RecordToSend record;
+  TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
+  if (partition) record.partition = static_cast<int32_t>(*partition);
+  TRY_ASSIGN(record.key, data_from_json(fields.find("key"), "key"));
+  TRY_ASSIGN(record.value, data_from_json(fields.find("value"), "value"));
+  TRY_ASSIGN(const auto headers, fields.array("headers"));
+  for (const json::Value& element : headers) {
+    TRY_ASSIGN(const Fields header, Fields::of(element, {"key", "value"}));
+    TRY_ASSIGN(std::string key, header.text("key"));
+    TRY_ASSIGN(auto value, data_from_json(header.find("value"), "A header's value"));
+    record.headers.emplace_back(std::move(key), std::move(value));
+  }
+  return record;
+}
+
+// A record without a key goes to a partition that has a leader, if there is one.
+int32_t partition_for_record(const cli::TopicInfo& topic, const cli::RecordToSend& record,
+                             int32_t preferred) {
+  if (record.partition) return *record.partition;
+  if (record.key || topic.partition(preferred)->has_leader()) return preferred;
+  const auto led = std::ranges::find_if(topic.partitions, &cli::PartitionInfo::has_leader);
+  return led == topic.partitions.end() ? preferred : led->index;
+}
+
+// The sender's messages about retries and missing topics are for the command line.
+Error produce_error(const std::string& topic, const Error& error) {
+  if (error.code == ErrorCode::kRequestTimedOut || error.code == ErrorCode::kNotEnoughReplicasAfterAppend)
+    return {error.code, "The record was not acknowledged in time. It may have been written."};
+  if (error.code == ErrorCode::kNotEnoughReplicas)
+    return {error.code, "The record was not written, because too few replicas are in sync."};
+  if (is_retriable(error.code)) return topic_error("write to", topic, error.code);
+  return topic_error("write to", topic, error.code, error.message);
+}
+
+}  // namespace
+
+Result<json::Object> read_records(const Call& call) {
+  TRY_ASSIGN(const Fields fields, Fields::of(call.body, {"start", "offset", "time", "positions", "partition",
+                                                         "filter", "read_committed", "limit"}));
+  RecordQuery query;
+  TRY(read_record_start(fields, query));
+  TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
+  TRY_ASSIGN(const auto filter, fields.optional_text("filter"));
+  TRY_ASSIGN(query.read_committed, fields.flag("read_committed"));
+  TRY_ASSIGN(const auto limit, fields.optional_integer("limit", {1, kMaxRecordsPerPage}));
+  if (filter) query.filter = absl::AsciiStrToLower(*filter);
+  if (limit) query.limit = static_cast<size_t>(*limit);
+  query.rotation = static_cast<size_t>(call.now) * 2654435761U >> 8;  // differs widely between calls
+
+  TRY_ASSIGN(const cli::TopicInfo topic, topic_of_call(call));
+  for (const auto& [index, offset] : query.positions) TRY(check_partition_exists(topic, index));
+  if (partition) TRY(check_partition_exists(topic, *partition));
+  for (const cli::PartitionInfo& one : topic.partitions)
+    if (!partition || one.index == *partition) query.partitions.push_back(one.index);
+  LeaderRecordSource source(call.cluster, topic, query.read_committed);
+  auto page = search_records(source, query);
+  if (!page) return std::unexpected(topic_error("read", topic.name, page.error().code));
+  return page;
+}
+
+Result<json::Object> produce_record(const Call& call) {
+  TRY_ASSIGN(const cli::RecordToSend record, record_from_json(call.body));
+  TRY_ASSIGN(const cli::TopicInfo topic, topic_of_call(call));
+  TRY(check_partition_exists(topic, record.partition.value_or(0)));
+  cli::Sender sender(call.cluster, topic, {});
+  const int32_t partition = partition_for_record(topic, record, sender.choose_partition(record));
+  if (!topic.partition(partition)->has_leader())
+    return fail(ErrorCode::kLeaderNotAvailable,
+                fmt::format("The record was not written, because partition {} has no leader.", partition));
+  if (const Status begun = sender.begin(); !begun)
+    return fail(begun.error().code, "The record was not written, because the cluster gave no producer id.");
+  sender.add(record, partition, call.now);
+  if (const Status sent = sender.flush(); !sent)
+    return std::unexpected(produce_error(topic.name, sent.error()));
+  return json::Object{{"partition", partition}, {"offset", sender.sent().at(partition).first_offset}};
+}
+
+}  // namespace moldau::console
