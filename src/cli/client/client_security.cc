@@ -87,7 +87,7 @@ Result<ClientSecurity> ClientSecurity::load(io::Runtime& runtime, const config::
   }
   if (protocol.starts_with("SASL_")) {
     TRY_ASSIGN(auto transport, make_sasl_transport(runtime, *security.brokers_, properties));
-    security.brokers_ = security.layers_.emplace_back(std::move(transport)).get();
+    security.add_layer(std::move(transport));
   }
   return security;
 }

@@ -16,6 +16,11 @@ class ClientSecurity {
   // Reads the stores. Keys that are not about security are ignored. Error: INVALID_CONFIG.
   static Result<ClientSecurity> load(io::Runtime& runtime, const config::Properties& properties);
 
+  // `layer` was made over to_brokers(), and takes its place.
+  void add_layer(std::unique_ptr<io::Transport> layer) {
+    brokers_ = layers_.emplace_back(std::move(layer)).get();
+  }
+
   io::Transport& to_brokers() const { return *brokers_; }
   io::Transport& to_admin_ports() const { return *admin_; }
 

@@ -47,6 +47,7 @@ std::optional<io::Endpoint> Cluster::address(BrokerId id) const {
 }
 
 std::unexpected<Error> Cluster::unreachable(const io::Endpoint& at, const io::IoError& why) const {
+  if (!options_.advises_options) return fail(ErrorCode::kBrokerNotAvailable, why.message + ".");
   const bool is_bootstrap = std::ranges::find(options_.bootstrap, at) != options_.bootstrap.end();
   std::string what_to_do;
   switch (why.kind) {
@@ -84,7 +85,7 @@ Result<protocol::Decoder> Cluster::body_of(const Answer& answer) {
 
 Buffer Cluster::encode(const Question& question, int16_t version) {
   auto encoded =
-      protocol::encode_request(*question.info, question.request, version, ++correlation_, "moldau-cli");
+      protocol::encode_request(*question.info, question.request, version, ++correlation_, options_.client_id);
   return encoded ? std::move(encoded->bytes) : Buffer{};
 }
 
@@ -103,7 +104,7 @@ Status Cluster::take_versions(const io::Endpoint& from, Buffer frame, int16_t as
 void Cluster::ask_versions(const std::vector<io::Endpoint>& with, int16_t version, Duration limit,
                            Failures& failures) {
   protocol::ApiVersionsRequest request;
-  request.client_software_name = "moldau-cli";
+  request.client_software_name = options_.client_id;
   request.client_software_version = options_.software_version;
   std::vector<Outgoing> batch;
   for (const io::Endpoint& at : with) {
@@ -164,8 +165,10 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
   for (size_t i = 0; i < questions.size(); ++i) {
     const Question& q = questions[i];
     if (!q.to) {
-      out[i] = fail(ErrorCode::kBrokerNotAvailable,
-                    "the broker id is unknown or fenced; `moldau cluster brokers` lists the brokers");
+      out[i] =
+          fail(ErrorCode::kBrokerNotAvailable,
+               fmt::format("the broker id is unknown or fenced{}",
+                           options_.advises_options ? "; `moldau cluster brokers` lists the brokers" : ""));
       continue;
     }
     if (const auto failed = failures.find(q.to->text()); failed != failures.end()) {
@@ -193,8 +196,9 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
     mark_lost(from, answers[k].error());
     if (answers[k].error().kind == io::IoError::Kind::kFailed) {
       result = fail(ErrorCode::kRequestTimedOut,
-                    fmt::format("{} ({}, {:g} s). Check that broker's log, or raise --timeout.",
-                                answers[k].error().message, result->api->name, seconds(limit)));
+                    fmt::format("{} ({}, {:g} s). Check that broker's log{}.", answers[k].error().message,
+                                result->api->name, seconds(limit),
+                                options_.advises_options ? ", or raise --timeout" : ""));
     } else {
       result = unreachable(from, answers[k].error());
     }

@@ -23,6 +23,8 @@ struct ClusterOptions {
   std::vector<io::Endpoint> bootstrap;
   Duration timeout = std::chrono::seconds(15);  // of one call
   std::string software_version;
+  std::string client_id = "moldau-cli";  // also the software's name
+  bool advises_options = true;           // errors name the options and commands that may help
 };
 
 struct Broker {

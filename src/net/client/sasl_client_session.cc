@@ -71,7 +71,7 @@ void SaslClientSession::handshake(Result<std::unique_ptr<sasl::ClientMechanism>>
     const auto code = static_cast<ErrorCode>(response.error_code);
     if (code == ErrorCode::kNone) return step({});
     if (code == ErrorCode::kUnsupportedSaslMechanism)
-      return deny(fmt::format("the listener enables only {}", fmt::join(response.mechanisms, ", ")));
+      return deny(fmt::format("{}{}", kEnabledMechanismsPrefix, fmt::join(response.mechanisms, ", ")));
     if (!renew_at_) return deny("the listener does not use SASL");
     // Servers allow one re-authentication a second. A new connection can authenticate at once.
     connection_.close({io::IoError::Kind::kClosed, server_.text() + " refused to re-authenticate"});
@@ -120,7 +120,7 @@ void SaslClientSession::release() {
 
 void SaslClientSession::deny(std::string_view why) {
   const auto connection = connection_.shared_from_this();
-  std::string message = fmt::format("SASL authentication with {} at {} failed: {}", transport_.mechanism(),
+  std::string message = fmt::format("{}{} at {} failed: {}", kSaslFailurePrefix, transport_.mechanism(),
                                     server_.text(), escape_controls(why.substr(0, kMaxServerText)));
   transport_.report_failure(message);
   connection->close({io::IoError::Kind::kDenied, std::move(message)});

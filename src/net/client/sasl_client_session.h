@@ -14,6 +14,11 @@
 
 namespace moldau::net {
 
+// The message of each failure starts with the first text. If the listener lacks the mechanism, the message ends with the second
+// text and the mechanisms that it has.
+inline constexpr std::string_view kSaslFailurePrefix = "SASL authentication with ";
+inline constexpr std::string_view kEnabledMechanismsPrefix = "the listener enables only ";
+
 class SaslClientSession {
  public:
   struct Held {
