@@ -47,6 +47,18 @@ const RegisteredListener* best_listener(const ClusterImage& image, const TargetO
   return best;
 }
 
+config::Properties dynamic_trust_store(const ClusterImage& image, BrokerId node,
+                                       const std::string& listener) {
+  config::Properties found;
+  const std::string prefix = "listener.name." + listener + ".ssl.truststore.";
+  if (const ConfigValues* own = image.configs(ConfigType::kBroker, std::to_string(node.value))) {
+    own->for_each([&](const std::string& key, const std::string& value) {
+      if (config::equal_any_case(std::string_view(key).substr(0, prefix.size()), prefix)) found[key] = value;
+    });
+  }
+  return found;
+}
+
 }  // namespace
 
 Result<Target> choose_target(const ClusterImage& image, const TargetOptions& options) {
@@ -70,6 +82,8 @@ Result<Target> choose_target(const ClusterImage& image, const TargetOptions& opt
   });
   if (target.own_address) target.bootstrap.insert(target.bootstrap.begin(), *target.own_address);
   target.bootstrap.insert(target.bootstrap.end(), fenced.begin(), fenced.end());
+  if (target.uses_tls)
+    target.dynamic_trust_store = dynamic_trust_store(image, options.node_id, target.listener);
   return target;
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "config/properties.h"
 #include "io/transport.h"
 
 namespace moldau {
@@ -25,6 +26,7 @@ struct Target {
   bool needs_login = false;                 // the listener uses SASL
   std::vector<io::Endpoint> bootstrap;      // not empty; this node first, fenced brokers last
   std::optional<io::Endpoint> own_address;  // as advertised, if this node has the listener
+  config::Properties dynamic_trust_store;   // this node's dynamic ssl.truststore.* keys for the listener
 
   bool operator==(const Target&) const = default;
 };
