@@ -16,14 +16,14 @@ namespace {
 
 using BannerRows = std::vector<std::pair<std::string_view, std::string>>;
 
-std::string metrics_address(const server::Node& node) {
+std::string admin_url(const server::Node& node, std::string_view path) {
   const auto admin = node.admin_bound();
   if (!admin) return "off";
   const std::string_view scheme =
       server::uses_tls(server::admin_security(node.options()).protocol) ? "https" : "http";
   if (!admin->host.empty() && admin->host != "0.0.0.0" && admin->host != "::")
-    return fmt::format("{}://{}/metrics", scheme, admin->text());
-  return fmt::format("{}://localhost:{}/metrics (listening on all addresses)", scheme, admin->port);
+    return fmt::format("{}://{}{}", scheme, admin->text(), path);
+  return fmt::format("{}://localhost:{}{} (listening on all addresses)", scheme, admin->port, path);
 }
 
 // The first advertised listener, with the port that was bound if it asked for any.
@@ -54,12 +54,15 @@ BannerRows node_rows(const server::Node& node) {
     metadata +=
         " (Apache Kafka nodes cannot join; for a mixed cluster, run moldau storage format before the first "
         "start)";
-  return {{"node id", fmt::format("{} ({})", options.node_id.value, fmt::join(roles, ", "))},
-          {"cluster id", node.cluster_id()},
-          {"metadata", metadata},
-          {"listeners", fmt::to_string(fmt::join(listeners, ", "))},
-          {"data", fmt::to_string(fmt::join(directories, ", "))},
-          {"metrics", metrics_address(node)}};
+  BannerRows rows{{"node id", fmt::format("{} ({})", options.node_id.value, fmt::join(roles, ", "))},
+                  {"cluster id", node.cluster_id()},
+                  {"metadata", metadata},
+                  {"listeners", fmt::to_string(fmt::join(listeners, ", "))},
+                  {"data", fmt::to_string(fmt::join(directories, ", "))},
+                  {"metrics", admin_url(node, "/metrics")}};
+  if (node.admin_bound() && options.boolean("moldau.console.enable"))
+    rows.emplace_back("console", admin_url(node, "/"));
+  return rows;
 }
 
 }  // namespace

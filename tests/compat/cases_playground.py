@@ -10,6 +10,7 @@ import socket
 from harness import ROOT
 from harness.broker import MOLDAU
 from harness.cases import case
+from harness.console import Console
 from harness.processes import Process, free_port, run
 from harness.waiting import wait_until
 
@@ -66,6 +67,10 @@ def playground_tour_of_the_manual(context):
     first, *lines = [line for block in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) for line in block.splitlines()]
     playground = Playground(context)
     playground.start(first)
+    console = f"http://127.0.0.1:{playground.admin_port}/"
+    assert console in playground.process.output()
+    assert json.loads(playground.run("moldau playground status --format json").stdout)["console"] == console
+    assert Console(playground).get("/cluster")["cluster_id"]
     printed = {}
     for line in lines:
         printed.setdefault(line.partition(" --")[0], []).append(playground.run(line).stdout)

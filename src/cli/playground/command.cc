@@ -145,9 +145,12 @@ class Command {
                             loopback_address(ports.broker_of(id)), loopback_address(ports.admin_of(id)),
                             node_log(setup_.folder, id)});
     }
+    const Cell console =
+        snapshot.has_console ? Cell("http://" + loopback_address(ports.admin) + "/") : Cell();
     print(out_, format_ == "json" ? Format::kJson : Format::kTable,
           Description{{{"bootstrap_server", loopback_address(ports.bootstrap)},
                        {"admin", loopback_address(ports.admin)},
+                       {"console", console},
                        {"folder", setup_.folder}},
                       {std::move(nodes)}});
   }

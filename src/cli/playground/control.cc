@@ -44,7 +44,7 @@ std::string encode_response(const Result<Snapshot>& response) {
   std::string text = fmt::format("ok {} {}", response->ports.bootstrap, response->ports.admin);
   for (const Snapshot::Node& node : response->nodes)
     text += fmt::format(" {} {}", name_of(node.state), node.pid);
-  return text;
+  return response->has_console ? text + " console" : text;
 }
 
 Result<Snapshot> decode_response(std::string_view text) {
@@ -61,6 +61,7 @@ Result<Snapshot> decode_response(std::string_view text) {
     valid = valid && in && name != std::end(kStateNames);
     if (valid) node.state = static_cast<NodeState>(name - std::begin(kStateNames));
   }
+  snapshot.has_console = in >> word && word == "console";
   if (!valid)
     return fail(ErrorCode::kCorruptMessage,
                 "the playground's response cannot be read; is it of another release?");

@@ -33,6 +33,7 @@ struct Snapshot {
   };
   Ports ports;
   std::array<Node, kNodeCount> nodes;
+  bool has_console = false;
 
   const Node& node(int id) const { return nodes.at(static_cast<size_t>(id - 1)); }
   bool operator==(const Snapshot&) const = default;

@@ -8,7 +8,7 @@ namespace {
 using enum NodeState;
 
 Snapshot with_states(NodeState one, NodeState two, NodeState three) {
-  return {{}, {{{one, 11}, {two, 12}, {three, 0}}}};
+  return {{}, {{{one, 11}, {two, 12}, {three, 0}}}, true};
 }
 
 TEST(PlaygroundControl, MessagesSurviveEncoding) {
@@ -62,6 +62,8 @@ TEST(PlaygroundLayout, PortRangesAndOverridesAreChecked) {
        {Ports{100, 106}, Ports{103, 100}, Ports{65530, 1}, Ports{0, 100}, Ports{1, INT32_MAX}})
     EXPECT_FALSE(check_ports(ports));
   EXPECT_TRUE(check_overrides({"num.partitions=3"}));
+  EXPECT_TRUE(enables_console({"num.partitions=3"}));
+  EXPECT_FALSE(enables_console({"moldau.console.enable=true", "moldau.console.enable = False"}));
   for (const char* text : {"num.partitions", "=3", " log.dirs =/var/lib/moldau", "listeners=PLAINTEXT://:1"})
     EXPECT_FALSE(check_overrides({text})) << text;
 }

@@ -44,6 +44,16 @@ Status check_overrides(const std::vector<std::string>& overrides) {
   return {};
 }
 
+bool enables_console(const std::vector<std::string>& overrides) {
+  bool enabled = true;
+  for (const std::string_view text : overrides) {
+    const size_t equals = text.find('=');
+    if (config::trim(text.substr(0, equals)) == "moldau.console.enable")
+      enabled = config::equal_any_case(config::trim(text.substr(equals + 1)), "true");
+  }
+  return enabled;
+}
+
 std::string loopback_address(int port) {
   return fmt::format("127.0.0.1:{}", port);
 }

@@ -26,6 +26,7 @@ struct Ports {
 Status check_ports(const Ports& ports);
 // INVALID_REQUEST: an override is not key=value, or sets a key that the layout depends on.
 Status check_overrides(const std::vector<std::string>& overrides);
+bool enables_console(const std::vector<std::string>& overrides);
 
 std::string loopback_address(int port);
 // Paths in it are relative to the node's folder.

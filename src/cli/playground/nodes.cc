@@ -68,7 +68,7 @@ void Nodes::update() {
 }
 
 Snapshot Nodes::snapshot() const {
-  Snapshot snapshot{setup_.ports, {}};
+  Snapshot snapshot{setup_.ports, {}, enables_console(setup_.overrides)};
   for (size_t i = 0; i < nodes_.size(); ++i)
     snapshot.nodes[i] = {nodes_[i].process.is_paused() ? NodeState::kPaused : nodes_[i].state,
                          nodes_[i].process.pid()};
