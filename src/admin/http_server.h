@@ -1,5 +1,10 @@
-// HttpServer: HTTP/1.1 for machines that watch the node: GET and HEAD, answers of known length, connections kept. Small
-// limits, because nobody but an operator's tools speaks to it.
+// HttpServer: HTTP/1.1 for the admin port, with responses of known length and persistent connections. An HttpHandler serves GET
+// and HEAD without a body. The paths of an HttpApplication may also have other methods and bodies.
+//
+// 1. A new connection at the limit replaces the one that has waited longest for a request.
+// 2. A body is buffered only after the application has accepted the head. Large bodies share kMaxBufferedBytes.
+// 3. A head and a body each have a deadline that further bytes do not extend.
+// 4. The application's requests occupy at most three quarters of the connections, so that probes and scrapes get the rest.
 //
 // Owner: the lane that it was made with.
 #pragma once
@@ -9,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "admin/http_application.h"
 #include "http/http.h"
 #include "io/transport.h"
 
@@ -31,21 +37,31 @@ class HttpServer {
   static constexpr size_t kMostConnections = 64;
   static constexpr size_t kLongestHead = 8 << 10;
   static constexpr Duration kMostIdle = std::chrono::seconds(75);
+  static constexpr Duration kBodyTimeout = std::chrono::seconds(30);
+  static constexpr size_t kMaxBodyBytes = 4 << 20;
+  static constexpr size_t kSmallBodyBytes = 64 << 10;  // does not count towards kMaxBufferedBytes
+  static constexpr size_t kMaxBufferedBytes = 16 << 20;
 
   // `descriptors`: lowers the number of connections below kMostConnections.
   HttpServer(io::Lane& lane, HttpHandler& handler, size_t descriptors = kMostConnections);
   ~HttpServer();
 
+  void set_application(HttpApplication& application) { application_ = &application; }
   io::IoResult<io::Endpoint> listen(io::Transport& transport, const io::Endpoint& at);
   void close();
 
  private:
   class Connection;
+  bool make_room();  // false: every connection is busy
+
   io::Lane& lane_;
   HttpHandler& handler_;
+  HttpApplication* application_ = nullptr;
   size_t max_connections_;
+  size_t buffered_bytes_ = 0;
+  size_t application_requests_ = 0;  // being handled or responded to
   std::unique_ptr<io::Listener> listener_;
-  std::list<std::shared_ptr<Connection>> connections_;
+  std::list<std::shared_ptr<Connection>> connections_;  // the one that has waited longest is first
 };
 
 }  // namespace moldau::admin

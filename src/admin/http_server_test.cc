@@ -46,11 +46,33 @@ class EchoPath : public HttpHandler {
   Done later;
 };
 
+class EchoBody : public HttpApplication {
+ public:
+  bool serves(std::string_view path) const override { return path.starts_with("/app"); }
+  std::optional<http::Response> check(const HttpRequest& request) override {
+    return request.head.path == "/app/refused" ? std::optional(refusal(403, "refused")) : std::nullopt;
+  }
+  void handle(HttpRequest request, Done done) override {
+    if (request.head.path == "/app/later") return later.push_back(std::move(done));
+    done({200, "text/plain", request.head.method + " " + request.body, {{"X-Peer", request.peer}}});
+  }
+  http::Response refusal(int status, std::string message) const override {
+    return {status, "text/plain", std::move(message)};
+  }
+  void close() override {}
+  std::vector<Done> later;
+};
+
+std::string post_head(const std::string& path, size_t size) {
+  return "POST " + path + " HTTP/1.1\r\nContent-Length: " + std::to_string(size) + "\r\n\r\n";
+}
+
 class HttpServerTest : public ::testing::Test {
  protected:
   HttpServerTest() : world_({}), client_(world_.add_node("client")), machine_(world_.add_node("server")) {
     machine_.post([this] {
       server_.emplace(*machine_.runtime().lanes()[0], handler_);
+      server_->set_application(application_);
       ASSERT_TRUE(server_->listen(machine_.runtime().transport(), {"", 80}));
     });
     world_.run_for(1s);
@@ -67,7 +89,10 @@ class HttpServerTest : public ::testing::Test {
     world_.run_for(1s);
   }
   ~HttpServerTest() override {
-    client_.post([this] { socket_.reset(); });
+    client_.post([this] {
+      socket_.reset();
+      others_.clear();
+    });
     machine_.post([this] { server_.reset(); });
     world_.run_for(1s);
   }
@@ -79,10 +104,24 @@ class HttpServerTest : public ::testing::Test {
     return *received_;
   }
 
+  // Opens further connections, which send `request` and stay open.
+  void connect_others(size_t count, const std::string& request) {
+    client_.post([=, this] {
+      for (size_t n = 0; n < count; ++n)
+        client_.runtime().transport().connect(
+            *client_.runtime().lanes()[0], {"server", 80}, [=, this](auto socket) {
+              write_all(*others_.emplace_back(*std::move(socket)), std::make_shared<std::string>(request), 0);
+            });
+    });
+    world_.run_for(1s);
+  }
+
   sim::SimWorld world_;
   sim::SimNode& client_;
   sim::SimNode& machine_;
   EchoPath handler_;
+  EchoBody application_;
+  std::vector<std::unique_ptr<io::Socket>> others_;
   std::optional<HttpServer> server_;
   std::unique_ptr<io::Socket> socket_;
   std::shared_ptr<std::string> received_ = std::make_shared<std::string>();
@@ -151,6 +190,71 @@ TEST_F(HttpServerTest, ClosesOnRubbish) {
 TEST_F(HttpServerTest, ClosesOnAHeadWithoutEnd) {
   EXPECT_TRUE(answer("GET /a HTTP/1.1\r\nX: " + std::string(20'000, 'x')).starts_with("HTTP/1.1 400"));
   EXPECT_TRUE(ended_);
+}
+
+TEST_F(HttpServerTest, PassesBodiesToTheApplication) {
+  EXPECT_EQ(answer(post_head("/app", 5) + "ab"), "");
+  const std::string both = answer("cdeDELETE /app HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(both.contains("POST abcdeHTTP/1.1 200") && both.ends_with("DELETE ") &&
+              both.contains("X-Peer: "))
+      << both;
+  EXPECT_FALSE(ended_);
+}
+
+TEST_F(HttpServerTest, RefusesBeforeTheBodyAndNeverReadsItAsARequest) {
+  const std::string body = "GET /a HTTP/1.1\r\n\r\n";
+  EXPECT_TRUE(answer(post_head("/app/refused", body.size())).starts_with("HTTP/1.1 403"));
+  EXPECT_FALSE(ended_);
+  EXPECT_EQ(answer(body), "");
+  EXPECT_TRUE(ended_);
+}
+
+TEST_F(HttpServerTest, RefusesLargeAndChunkedBodies) {
+  EXPECT_TRUE(answer(post_head("/app", HttpServer::kMaxBodyBytes + 1)).starts_with("HTTP/1.1 413"));
+  world_.run_for(6s);
+  EXPECT_TRUE(ended_);
+  connect();
+  EXPECT_TRUE(answer("POST /app HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n").starts_with("HTTP/1.1 400"));
+}
+
+TEST_F(HttpServerTest, LargeBodiesShareALimitUntilTheirDeadline) {
+  connect_others(HttpServer::kMaxBufferedBytes / HttpServer::kMaxBodyBytes,
+                 post_head("/app", HttpServer::kMaxBodyBytes));
+  EXPECT_TRUE(answer(post_head("/app", 1) + "x").starts_with("HTTP/1.1 200"));
+  const std::string large = post_head("/app", 500'000) + std::string(500'000, 'x');
+  EXPECT_TRUE(answer(large).starts_with("HTTP/1.1 429"));
+  world_.run_for(HttpServer::kBodyTimeout);
+  connect();
+  EXPECT_TRUE(answer(large).starts_with("HTTP/1.1 200"));
+}
+
+TEST_F(HttpServerTest, ASlowSenderDoesNotExtendItsDeadline) {
+  for (const std::string& start : {std::string("GET /a"), post_head("/app", 1000)}) {
+    ended_ = false;
+    answer(start);
+    for (Duration passed{}; !ended_ && passed <= HttpServer::kMostIdle; passed += 1s) answer("x");
+    EXPECT_TRUE(ended_) << start;
+    connect();
+  }
+}
+
+TEST_F(HttpServerTest, ANewConnectionReplacesTheLongestIdleOne) {
+  connect_others(HttpServer::kMostConnections - 1, "");
+  EXPECT_TRUE(answer("GET /a HTTP/1.1\r\n\r\n").ends_with("/a"));
+  connect_others(HttpServer::kMostConnections - 1, "");
+  EXPECT_FALSE(ended_);
+  connect_others(1, "");
+  EXPECT_TRUE(ended_);
+  connect();
+  EXPECT_TRUE(answer("GET /b HTTP/1.1\r\n\r\n").ends_with("/b"));
+}
+
+TEST_F(HttpServerTest, TheApplicationLeavesConnectionsForProbes) {
+  connect_others(HttpServer::kMostConnections, "GET /app/later HTTP/1.1\r\n\r\n");
+  EXPECT_EQ(application_.later.size(), 48u);
+  connect();
+  EXPECT_TRUE(answer("GET /app HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 429"));
+  EXPECT_TRUE(answer("GET /a HTTP/1.1\r\n\r\n").ends_with("/a"));
 }
 
 TEST_F(HttpServerTest, ClosesWhoIsIdle) {

@@ -1,9 +1,12 @@
 #include "http/http.h"
 
+#include <algorithm>
 #include <boost/beast/core/buffers_to_string.hpp>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
+#include <charconv>
+#include <map>
 
 namespace moldau::http {
 namespace {
@@ -14,7 +17,44 @@ using Input = boost::beast::net::const_buffer;
 
 constexpr unsigned kVersion = 11;
 
+std::vector<Header> joined_headers(const beast::fields& fields) {
+  std::map<std::string, std::string> by_name;
+  for (const auto& field : fields) {
+    const auto [at, is_new] = by_name.try_emplace(lower_case(field.name_string()));
+    at->second.append(is_new ? "" : ", ").append(std::string_view(field.value()));
+  }
+  std::vector<Header> headers;
+  for (auto& [name, value] : by_name) headers.push_back({name, std::move(value)});
+  return headers;
+}
+
 }  // namespace
+
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return lower;
+}
+
+Result<std::string> percent_decode(std::string_view text) {
+  std::string decoded;
+  for (size_t mark = text.find('%'); mark != text.npos; mark = text.find('%')) {
+    const std::string_view digits = text.substr(mark + 1, 2);
+    uint8_t byte = 0;
+    if (std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr - digits.data() != 2)
+      return invalid_request("A % in the URL is not followed by two hexadecimal digits.");
+    decoded.append(text.substr(0, mark)).push_back(static_cast<char>(byte));
+    text.remove_prefix(mark + 3);
+  }
+  return decoded.append(text);
+}
+
+std::optional<std::string_view> RequestHead::header(std::string_view lower_name) const {
+  const auto found = std::ranges::find(headers, lower_name, &Header::name);
+  if (found == headers.end()) return std::nullopt;
+  return found->value;
+}
 
 Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uint32_t max_size) {
   beast::request_parser<beast::empty_body> parser;
@@ -27,19 +67,24 @@ Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uin
   const auto& request = parser.get();
   const std::string_view target = request.target();
   const size_t mark = target.find('?');
-  return RequestHead{size,
-                     request.method_string(),
-                     std::string(target.substr(0, mark)),
-                     mark == target.npos ? "" : std::string(target.substr(mark + 1)),
-                     request.keep_alive(),
-                     !parser.is_done()};
+  return RequestHead{
+      size,
+      request.method_string(),
+      std::string(target.substr(0, mark)),
+      mark == target.npos ? "" : std::string(target.substr(mark + 1)),
+      request.keep_alive(),
+      !parser.is_done(),
+      parser.chunked() ? std::nullopt : std::optional<uint64_t>(parser.content_length().value_or(0)),
+      joined_headers(request)};
 }
 
 std::string format_response_head(const Response& response, bool keep_alive) {
   beast::fields fields;
-  if (response.status != 204) fields.set(beast::field::content_length, std::to_string(response.body.size()));
+  if (response.status != 204 && response.status != 304)
+    fields.set(beast::field::content_length, std::to_string(response.body.size()));
   if (!response.body.empty()) fields.set(beast::field::content_type, response.content_type);
   if (response.status == 405) fields.set(beast::field::allow, "GET, HEAD");
+  for (const Header& header : response.headers) fields.set(header.name, header.value);
   if (!keep_alive) fields.set(beast::field::connection, "close");
   return buffers_to_string(
       beast::fields::writer(fields, kVersion, static_cast<unsigned>(response.status)).get());

@@ -3,15 +3,21 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
 namespace moldau::http {
 
+struct Header {
+  std::string name, value;
+};
+
 struct Response {
   int status = 200;
   std::string content_type;
   std::string body;
+  std::vector<Header> headers{};  // further ones that a server sends
 };
 
 // ---- for a server
@@ -21,13 +27,23 @@ struct RequestHead {
   std::string method, path, query;
   bool keep_alive = false;
   bool has_body = false;
+  std::optional<uint64_t> body_size = 0;  // nothing: the body is chunked
+  // Names are in lower case. The values of a repeated header are joined by commas.
+  std::vector<Header> headers;
+
+  std::optional<std::string_view> header(std::string_view lower_name) const;
 };
 
 // The request at the front of `text`. Nothing: more text is needed. INVALID_REQUEST: malformed, or longer than `max_size`.
 Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uint32_t max_size);
 
-// The status line and the headers, up to the body. A response with 405 allows GET and HEAD.
+// The status line and the headers, up to the body. A response with 405 allows GET and HEAD, unless it has an Allow header.
 std::string format_response_head(const Response& response, bool keep_alive);
+
+// INVALID_REQUEST: a % is not followed by two hexadecimal digits.
+Result<std::string> percent_decode(std::string_view text);
+
+std::string lower_case(std::string_view text);  // of ASCII letters
 
 // ---- for a client
 

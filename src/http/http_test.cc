@@ -6,6 +6,22 @@
 namespace moldau::http {
 namespace {
 
+TEST(HttpRequest, JoinsRepeatedHeadersAndReadsTheBodySize) {
+  const auto head = [](const std::string& headers) {
+    return parse_request_head("POST / HTTP/1.1\r\n" + headers + "\r\n", 1000).value().value();
+  };
+  EXPECT_EQ(head("HOST: a\r\nhost: b\r\n").header("host"), "a, b");
+  EXPECT_EQ(head("").header("host"), std::nullopt);
+  EXPECT_EQ(head("").body_size, 0u);
+  EXPECT_EQ(head("Content-Length: 7\r\n").body_size, 7u);
+  EXPECT_EQ(head("Transfer-Encoding: chunked\r\n").body_size, std::nullopt);
+}
+
+TEST(HttpRequest, DecodesPercentEscapesOnce) {
+  EXPECT_EQ(percent_decode("a%2Fb%2520+%ff").value(), "a/b%20+\xff");
+  for (const char* text : {"%", "%2", "%2g", "%-1", "a%%20"}) EXPECT_FALSE(percent_decode(text)) << text;
+}
+
 TEST(HttpClient, AsksTheServerToClose) {
   EXPECT_EQ(format_get("a:1", "/p?q=1"), "GET /p?q=1 HTTP/1.1\r\nHost: a:1\r\nConnection: close\r\n\r\n");
 }
