@@ -21,7 +21,7 @@ function(moldau_target_name folder out)
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS http sasl/mechanisms sasl/driver sasl/server health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/assets cmd)
+set(COLD_FOLDERS http sasl/mechanisms sasl/driver sasl/server health server server/format cli/client cli/balance cli/consumer cli/context cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/gate console console/assets cmd)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
 set(PARSING_FOLDERS sasl/mechanisms base json protocol record log/state log/cleaner)
@@ -138,6 +138,7 @@ set(TEST_USES_server moldau_server_format moldau_sim)
 set(TEST_USES_server_format moldau_sim)
 set(TEST_USES_sim_cluster moldau_server_format)
 set(TEST_USES_admin moldau_sim)
+set(TEST_USES_console moldau_sim)
 set(TEST_USES_cli moldau_sim_cluster)
 
 file(GLOB config_schemas CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/schema/config/*.config
