@@ -268,9 +268,9 @@ components:
       content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}
     Error:
       description: |
-        400: the request is invalid. 401: log in. 403: an ACL or a rule of the console refuses it. 404: not found.
+        400: the request is invalid. 401: log in. 403: an ACL or a rule of the console refuses it. 404: not found. 405: the path has no such method.
         409: the state of the cluster does not allow it. 413: the body is too large. 415: the body is not JSON.
-        429: too many calls. 501: a node does not support it. 503: the cluster did not respond; try again.
+        429: too many calls. 500: an unexpected error. 501: a node does not support it. 503: the cluster did not respond; try again.
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
   schemas:
     Error:

@@ -12,6 +12,7 @@
 #include <cstring>
 
 #include "base/planted_bug.h"
+#include "cmd/node_console.h"
 #include "cmd/read_node_options.h"
 #include "cmd/ready_banner.h"
 #include "cmd/service_manager.h"
@@ -130,8 +131,10 @@ int run_start(const StartCommand& command) {
   // Half of the descriptors are for log segments; net::DescriptorShares divides the rest.
   const size_t open_files = std::min<size_t>(options->descriptor_limit / 2, 20'000);
   node = std::make_unique<server::Node>(*runtime, std::move(*options), open_files, std::move(events));
+  auto console = attach_console(*runtime, *node);
   runtime->control_lane().post([&] { node->start(); });
   runtime->run();
+  console.reset();
   node.reset();
   // The runtime's handlers end with it. A repeated signal must not change the exit code of a clean stop.
   sigset_t signals;

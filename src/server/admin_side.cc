@@ -72,6 +72,20 @@ void AdminSide::serve(Parts parts) {
 void AdminSide::close() {
   probes_.stop();
   server_.close();
+  if (console_) console_->close();
+}
+
+void AdminSide::serve_console(admin::HttpApplication& console) {
+  console_ = &console;
+  server_.set_application(console);
+}
+
+Result<std::shared_ptr<const ClusterImage>> AdminSide::image() const {
+  if (shutting_down_) return fail(ErrorCode::kBrokerNotAvailable, "The node is shutting down.");
+  if (!parts_)
+    return fail(ErrorCode::kBrokerNotAvailable,
+                "The node " + (starting_ ? starting_() : "is starting") + ".");
+  return parts_->images.shared(home_);
 }
 
 void AdminSide::get(std::string_view path, std::string_view query, Done done) {
@@ -84,8 +98,9 @@ void AdminSide::get(std::string_view path, std::string_view query, Done done) {
   if (path == "/controller") return answer_controller(std::move(done));
   if (path == "/controller/partition") return answer_partition(query, std::move(done));
   done({404, "text/plain; charset=utf-8",
-        "the routes are /metrics, /ready, /live, /health, /safe-to-stop?broker=ID, /controller and "
-        "/controller/partition?topic=T&partition=P\n"});
+        std::string(console_ ? "the console is at /; the other " : "the ") +
+            "routes are /metrics, /ready, /live, /health, /safe-to-stop?broker=ID, /controller and "
+            "/controller/partition?topic=T&partition=P\n"});
 }
 
 void AdminSide::answer_ready(Done done) const {

@@ -48,7 +48,9 @@ class AdminSide final : public admin::HttpHandler {
   std::optional<io::Endpoint> bound() const { return bound_; }
   // Until then: what the start waits for, as a part of a sentence.
   void say_while_starting(std::function<std::string()> what) { starting_ = std::move(what); }
-  void serve(Parts parts);  // the node is running
+  void serve_console(admin::HttpApplication& console);
+  Result<std::shared_ptr<const ClusterImage>> image() const;  // the error says why the node is not ready
+  void serve(Parts parts);                                    // the node is running
   void begin_shutdown() { shutting_down_ = true; }
   void close();
 
@@ -81,6 +83,7 @@ class AdminSide final : public admin::HttpHandler {
   double cpu_seconds_ = 0;
   admin::RequestWindow requests_;
   admin::HttpServer server_;
+  admin::HttpApplication* console_ = nullptr;
   std::optional<io::Endpoint> bound_;
   std::function<std::string()> starting_;
   std::optional<Parts> parts_;

@@ -55,6 +55,7 @@ class Node::Core : public ImageSubscriber,
   const std::string& cluster_id() const { return storage_->identity.cluster_id; }
   std::vector<io::Endpoint> bound() const { return clients_.bound(); }
   std::optional<io::Endpoint> admin_bound() const { return admin_.bound(); }
+  AdminSide& admin_side() { return admin_; }
   std::string metadata_version() const {
     if (!follower_) return {};
     const ClusterImage& image = follower_->images().current(home_);
@@ -327,6 +328,12 @@ int Node::busy_with_logs(const NodeOptions& options) {
 Node::Node(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)
     : core_(std::make_shared<Core>(runtime, std::move(options), open_files, std::move(events))) {}
 Node::~Node() = default;
+void Node::serve_console(admin::HttpApplication& console) {
+  core_->admin_side().serve_console(console);
+}
+Result<std::shared_ptr<const ClusterImage>> Node::image() const {
+  return core_->admin_side().image();
+}
 void Node::start() {
   core_->start();
 }

@@ -16,10 +16,15 @@
 #include "server/node_options.h"
 
 namespace moldau {
+class ClusterImage;
 class MetadataFollower;
 class Partitions;
 class RaftDriver;
 }  // namespace moldau
+
+namespace moldau::admin {
+class HttpApplication;
+}
 
 namespace moldau::server {
 
@@ -46,6 +51,8 @@ class Node {
   Node(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events);
   ~Node();
 
+  // Before start(). The node closes `console` when it stops.
+  void serve_console(admin::HttpApplication& console);
   void start();
   void stop();  // a controlled shutdown; also while it still starts
 
@@ -56,6 +63,8 @@ class Node {
   // The addresses that are really listened on, in the order of options().listeners (port 0 is any free one).
   std::vector<io::Endpoint> bound() const;
   std::optional<io::Endpoint> admin_bound() const;  // none: there is no admin port
+  // While the node starts or stops, the error says what it waits for.
+  Result<std::shared_ptr<const ClusterImage>> image() const;
   NodeInside inside() const;
 
  private:

@@ -1,0 +1,58 @@
+#include "cmd/node_console.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <climits>
+
+#include "cmd/console_clients.h"
+#include "config/value.h"
+#include "console/routes.h"
+#include "server/security_options.h"
+
+namespace moldau::cmd {
+namespace {
+
+std::vector<std::string> console_hosts(const server::NodeOptions& options) {
+  std::vector<std::string> hosts{options.admin_listener->host};
+  for (const auto* listeners : {&options.listeners, &options.advertised, &options.advertised_controllers})
+    for (const server::Listener& listener : *listeners) hosts.push_back(listener.address.host);
+  const std::string configured = options.text("moldau.console.hosts");
+  for (const std::string_view host : config::split_list(configured)) hosts.emplace_back(host);
+  std::array<char, HOST_NAME_MAX + 1> machine{};
+  if (::gethostname(machine.data(), machine.size() - 1) == 0) hosts.emplace_back(machine.data());
+  return hosts;
+}
+
+console::ConsoleOptions console_options(const server::NodeOptions& options) {
+  return {options.node_id,
+          options.version,
+          {.hosts = console_hosts(options),
+           .is_https = server::uses_tls(server::admin_security(options).protocol),
+           .allow_remote = options.boolean("moldau.console.allow.remote")}};
+}
+
+Result<console::ClusterView> cluster_view(const server::Node& node) {
+  TRY_ASSIGN(auto image, node.image());
+  const server::NodeOptions& options = node.options();
+  const std::string listener = options.text("moldau.console.listener.name");
+  TRY_ASSIGN(auto target,
+             console::choose_target(*image, {options.node_id, listener, options.inter_broker_listener_name}));
+  return console::ClusterView{std::move(image), std::move(target)};
+}
+
+}  // namespace
+
+NodeConsole::NodeConsole(io::Runtime& runtime, server::Node& node)
+    : clients_(make_console_clients(runtime, [&node]() -> const server::Node& { return node; })),
+      console_(runtime, console_options(node.options()), console::api_routes(), *clients_,
+               [&node] { return cluster_view(node); }) {
+  node.serve_console(console_);
+}
+
+std::unique_ptr<NodeConsole> attach_console(io::Runtime& runtime, server::Node& node) {
+  if (!node.options().admin_listener || !node.options().boolean("moldau.console.enable")) return nullptr;
+  return std::make_unique<NodeConsole>(runtime, node);
+}
+
+}  // namespace moldau::cmd

@@ -1,0 +1,22 @@
+// Assembles a node's web console.
+#pragma once
+#include <memory>
+
+#include "console/console.h"
+#include "server/node.h"
+
+namespace moldau::cmd {
+
+class NodeConsole {
+ public:
+  NodeConsole(io::Runtime& runtime, server::Node& node);
+
+ private:
+  std::unique_ptr<console::Clients> clients_;
+  console::Console console_;
+};
+
+// Call it before the node starts, and destroy the result after it has stopped. Null: the node has no console.
+std::unique_ptr<NodeConsole> attach_console(io::Runtime& runtime, server::Node& node);
+
+}  // namespace moldau::cmd

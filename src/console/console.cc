@@ -1,0 +1,254 @@
+#include "console/console.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "base/assert.h"
+#include "console/api/input.h"
+#include "console/assets/assets.h"
+#include "console/gate/responses.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr std::string_view kSessionPath = "/session";
+
+std::unexpected<http::Response> refuse(const Error& error) {
+  return std::unexpected(api_error(error));
+}
+
+std::unexpected<http::Response> refuse_method(std::string allowed) {
+  http::Response response =
+      api_error(405, {ErrorCode::kInvalidRequest, fmt::format("This path supports only {}.", allowed)});
+  response.headers.push_back({"Allow", std::move(allowed)});
+  return std::unexpected(std::move(response));
+}
+
+Result<json::Value> parse_body(std::string_view body) {
+  if (body.empty()) return json::Value();
+  auto value = json::parse(body);
+  if (!value) return invalid_request("The body is not valid JSON: " + value.error().message);
+  return value;
+}
+
+Result<Identity> read_credentials(std::string_view body) {
+  TRY_ASSIGN(const json::Value value, parse_body(body));
+  TRY_ASSIGN(const Fields fields, Fields::of(value, {"username", "password"}));
+  TRY_ASSIGN(std::string user, fields.text("username"));
+  TRY_ASSIGN(std::string password, fields.text("password"));
+  // SASL/PLAIN separates its fields by NUL.
+  if (user.empty() || password.empty() || user.contains('\0') || password.contains('\0'))
+    return invalid_request("The user name and the password must not be empty or contain NUL.");
+  return Identity{std::move(user), std::move(password), {}};
+}
+
+Identity identity_of(const Login& login) {
+  return {login.user, login.password, login.mechanism};
+}
+
+}  // namespace
+
+struct Console::Admitted {
+  const Route* route = nullptr;  // null: the request is for an asset
+  ClusterView view;
+  std::optional<Identity> identity;
+  std::optional<std::string> restriction;
+};
+
+Console::Console(io::Runtime& runtime, ConsoleOptions options, std::span<const Route> routes,
+                 Clients& clients, ViewSource view)
+    : runtime_(runtime),
+      lane_(runtime.control_lane()),
+      options_(std::move(options)),
+      routes_(routes),
+      clients_(clients),
+      view_(std::move(view)) {}
+
+bool Console::serves(std::string_view path) const {
+  return path == "/" || path.starts_with("/console/") || path.starts_with("/api/");
+}
+
+http::Response Console::refusal(int status, std::string message) const {
+  const ErrorCode code = status == 413   ? ErrorCode::kMessageTooLarge
+                         : status == 429 ? ErrorCode::kThrottlingQuotaExceeded
+                                         : ErrorCode::kInvalidRequest;
+  return api_error(status, {code, std::move(message)});
+}
+
+void Console::close() {
+  ASSERT(lane_.inside());
+  lifetime_.end();
+  clients_.close();
+  expiry_.cancel();
+  sessions_ = {};
+}
+
+// ---- admission
+
+std::optional<http::Response> Console::check(const admin::HttpRequest& request) {
+  ASSERT(lane_.inside());
+  Admission admission = admit(request);
+  if (admission) return std::nullopt;
+  return std::move(admission.error());
+}
+
+Console::Admission Console::admit(const admin::HttpRequest& request) {
+  const http::RequestHead& head = request.head;
+  if (const Status host = check_host(head, options_.guards); !host) return refuse(host.error());
+  if (head.path.starts_with("/api/"))
+    if (const Status origin = check_origin(head, options_.guards); !origin) return refuse(origin.error());
+
+  const Route* route = find_route(routes_, head.method, head.path);
+  if (!route && !find_asset(head.path)) {
+    if (std::string allowed = allowed_methods(routes_, head.path); !allowed.empty())
+      return refuse_method(std::move(allowed));
+    return refuse({ErrorCode::kResourceNotFound,
+                   "The console has no such path. /api/v1/openapi.yaml describes its API."});
+  }
+  if (!route && head.method != "GET" && head.method != "HEAD") return refuse_method("GET, HEAD");
+
+  const bool takes_body = head.method == "POST" || head.method == "PUT" || head.method == "PATCH";
+  if (takes_body && !has_json_type(head))
+    return std::unexpected(refusal(415, "Send the header Content-Type: application/json."));
+  if (!takes_body && head.has_body) return std::unexpected(refusal(400, head.method + " takes no body."));
+  return route ? admit_call(request, *route) : Admitted{};
+}
+
+Console::Admission Console::admit_call(const admin::HttpRequest& request, const Route& route) {
+  auto view = view_();
+  if (!view) return std::unexpected(api_error(503, view.error()));
+  const bool needs_login = view->target.needs_login;
+  Admitted admitted{&route, std::move(*view), std::nullopt,
+                    restriction(is_local(request.head, request.peer), needs_login, options_.guards)};
+  const std::string_view token = bearer_token(request.head);
+  if (const Login* login = needs_login ? sessions_.use(token, lane_.clock().now()) : nullptr)
+    admitted.identity = identity_of(*login);
+
+  if (route.path == kSessionPath && route.method == "GET") return admitted;
+  if (route.path == kSessionPath && route.method == "POST") {
+    if (!needs_login) return refuse({ErrorCode::kInvalidRequest, "This cluster needs no login."});
+    if (admitted.restriction) return refuse({ErrorCode::kPolicyViolation, *admitted.restriction});
+    if (request.head.body_size.value_or(0) > kMaxLoginBytes)
+      return refuse({ErrorCode::kMessageTooLarge, "The user name or the password is too long."});
+    return admitted;
+  }
+  if (needs_login && !admitted.identity)
+    return refuse({ErrorCode::kSaslAuthenticationFailed,
+                   token.empty() ? "Log in first." : "The session has ended. Log in again."});
+  if (!needs_login && route.restricted && admitted.restriction)
+    return refuse({ErrorCode::kPolicyViolation, *admitted.restriction});
+  return admitted;
+}
+
+// ---- serving
+
+void Console::handle(admin::HttpRequest request, Done done) {
+  ASSERT(lane_.inside());
+  Admission admitted = admit(request);
+  if (!admitted) return done(std::move(admitted.error()));
+  const Route* route = admitted->route;
+  if (!route) return serve_asset(request.head, std::move(done));
+  if (route->path != kSessionPath)
+    return run_handler(std::move(request), std::move(*admitted), std::move(done));
+  if (route->method == "GET") return done(describe_session(*admitted));
+  if (route->method == "POST") return log_in(request.body, std::move(admitted->view.target), std::move(done));
+  end_session(bearer_token(request.head));
+  done(api_response(R"({"warnings":[]})"));
+}
+
+void Console::serve_asset(const http::RequestHead& head, Done done) {
+  const Asset* asset = find_asset(head.path);
+  http::Response response = with_protection(
+      {200,
+       std::string(asset->content_type),
+       {},
+       {{"ETag", std::string(asset->etag)}, {"Cache-Control", "no-cache"}, {"Vary", "Accept-Encoding"}}});
+  if (head.header("if-none-match").value_or("").contains(asset->etag)) {
+    response.status = 304;
+    return done(std::move(response));
+  }
+  if (accepts_gzip(head)) {
+    response.headers.push_back({"Content-Encoding", "gzip"});
+    response.body = asset->gzipped;
+    return done(std::move(response));
+  }
+  runtime_.pool().call(
+      lane_, [asset] { return gunzip(*asset); },
+      lifetime_.guard([response = std::move(response), done = std::move(done)](std::string content) mutable {
+        response.body = std::move(content);
+        done(std::move(response));
+      }));
+}
+
+void Console::run_handler(admin::HttpRequest request, Admitted admitted, Done done) {
+  auto parameters = read_parameters(*admitted.route, request.head.path, request.head.query);
+  if (!parameters) return done(api_error(parameters.error()));
+  auto work = [handler = admitted.route->handler, image = std::move(admitted.view.image),
+               parameters = std::move(*parameters), body = std::move(request.body),
+               now = lane_.clock().wall_ms()](cli::Cluster& cluster) -> Result<std::string> {
+    TRY_ASSIGN(json::Value parsed, parse_body(body));
+    TRY_ASSIGN(json::Object result, handler(Call{cluster, *image, parameters, std::move(parsed), now}));
+    return json::serialize(json::Value(std::move(result)));
+  };
+  clients_.run(std::move(admitted.view.target), std::move(admitted.identity), std::move(work),
+               [this, token = std::string(bearer_token(request.head)),
+                done = std::move(done)](Result<std::string> body) mutable {
+                 if (body) return done(api_response(std::move(*body)));
+                 if (body.error().code == ErrorCode::kSaslAuthenticationFailed) end_session(token);
+                 done(api_error(body.error()));
+               });
+}
+
+// ---- sessions
+
+http::Response Console::describe_session(const Admitted& admitted) const {
+  return api_response(json::serialize(json::Object{
+      {"node_id", options_.node_id.value},
+      {"version", options_.version},
+      {"needs_login", admitted.view.target.needs_login},
+      {"user", json::or_null(admitted.identity ? std::optional(admitted.identity->user) : std::nullopt)},
+      {"restriction", json::or_null(admitted.restriction)}}));
+}
+
+void Console::log_in(const std::string& body, Target target, Done done) {
+  auto credentials = read_credentials(body);
+  if (!credentials) return done(api_error(credentials.error()));
+  if (logins_ >= kMaxLogins) return done(refusal(429, "Too many logins are under way. Try again."));
+  ++logins_;
+  clients_.log_in(std::move(target), std::move(credentials->user), std::move(credentials->password),
+                  [this, done = std::move(done)](Result<Identity> identity) mutable {
+                    --logins_;
+                    if (!identity) return done(api_error(identity.error()));
+                    const auto token = start_session(*identity);
+                    done(token ? api_response(json::serialize(json::Object{{"token", *token}}))
+                               : api_error(token.error()));
+                  });
+}
+
+Result<std::string> Console::start_session(const Identity& identity) {
+  std::string token;
+  for (int part = 0; part < 4; ++part) token += fmt::format("{:016x}", runtime_.random().next());
+  const Status added =
+      sessions_.add(token, {identity.user, identity.password, identity.mechanism}, lane_.clock().now());
+  on_sessions_changed();
+  if (added) return token;
+  clients_.forget(identity);
+  return std::unexpected(added.error());
+}
+
+void Console::end_session(std::string_view token) {
+  sessions_.end(token);
+  on_sessions_changed();
+}
+
+void Console::on_sessions_changed() {
+  for (const Login& login : sessions_.take_ended()) clients_.forget(identity_of(login));
+  if (sessions_.empty()) return expiry_.cancel();
+  expiry_ = lane_.at(sessions_.next_expiry(), [this] {
+    sessions_.expire(lane_.clock().now());
+    on_sessions_changed();
+  });
+}
+
+}  // namespace moldau::console

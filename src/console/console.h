@@ -1,0 +1,80 @@
+// Console: serves the web console's page and its JSON API on the admin port.
+//
+// 1. A request passes the guards, and has a valid token if it needs one, before its body is read. It is checked again afterwards.
+// 2. Handlers run on the threads of Clients, and their JSON is parsed and written there. Only a login, of at most
+//    kMaxLoginBytes, is parsed on the lane.
+// 3. There is a timer only while there are sessions.
+//
+// Owner: the control lane.
+#pragma once
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+
+#include "admin/http_application.h"
+#include "console/clients/clients.h"
+#include "console/gate/guards.h"
+#include "console/gate/router.h"
+#include "console/gate/sessions.h"
+#include "io/lifetime.h"
+#include "io/runtime.h"
+
+namespace moldau::console {
+
+struct ConsoleOptions {
+  BrokerId node_id;
+  std::string version;
+  GuardOptions guards;
+};
+
+struct ClusterView {
+  std::shared_ptr<const ClusterImage> image;
+  Target target;
+};
+
+class Console final : public admin::HttpApplication {
+ public:
+  static constexpr size_t kMaxLoginBytes = 8 << 10;
+  static constexpr size_t kMaxLogins =
+      2;  // at a time, so that the other threads of Clients stay free for logged-in users
+
+  // The error says what the node waits for.
+  using ViewSource = std::function<Result<ClusterView>()>;
+
+  Console(io::Runtime& runtime, ConsoleOptions options, std::span<const Route> routes, Clients& clients,
+          ViewSource view);
+
+  bool serves(std::string_view path) const override;
+  std::optional<http::Response> check(const admin::HttpRequest& request) override;
+  void handle(admin::HttpRequest request, Done done) override;
+  http::Response refusal(int status, std::string message) const override;
+  void close() override;
+
+ private:
+  struct Admitted;
+  using Admission = std::expected<Admitted, http::Response>;
+
+  Admission admit(const admin::HttpRequest& request);
+  Admission admit_call(const admin::HttpRequest& request, const Route& route);
+  void serve_asset(const http::RequestHead& head, Done done);
+  void run_handler(admin::HttpRequest request, Admitted admitted, Done done);
+  http::Response describe_session(const Admitted& admitted) const;
+  void log_in(const std::string& body, Target target, Done done);
+  Result<std::string> start_session(const Identity& identity);
+  void end_session(std::string_view token);
+  void on_sessions_changed();
+
+  io::Runtime& runtime_;
+  io::Lane& lane_;
+  const ConsoleOptions options_;
+  const std::span<const Route> routes_;
+  Clients& clients_;
+  ViewSource view_;
+  Sessions sessions_;
+  io::Timer expiry_;
+  size_t logins_ = 0;  // under way
+  io::Lifetime lifetime_;
+};
+
+}  // namespace moldau::console

@@ -1,0 +1,48 @@
+#include "console/routes.h"
+
+#include "console/api/handlers.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr bool kRestricted = true;
+
+constexpr Route kRoutes[] = {
+    {"GET", "/session"},
+    {"POST", "/session"},
+    {"DELETE", "/session"},
+    {"GET", "/cluster", get_cluster},
+    {"GET", "/health", get_health},
+    {"GET", "/traffic", get_traffic},
+    {"GET", "/topics", list_topics},
+    {"POST", "/topics", create_topic, kRestricted},
+    {"GET", "/topics/{topic}", get_topic},
+    {"DELETE", "/topics/{topic}", delete_topic, kRestricted},
+    {"POST", "/topics/{topic}/partitions", add_partitions, kRestricted},
+    {"GET", "/topics/{topic}/configs", get_topic_configs},
+    {"PATCH", "/topics/{topic}/configs", alter_topic_configs, kRestricted},
+    {"POST", "/topics/{topic}/records", produce_record, kRestricted},
+    {"POST", "/topics/{topic}/records/read", read_records, kRestricted},
+    {"GET", "/groups", list_groups},
+    {"GET", "/group", get_group},
+    {"GET", "/group/rebalances", get_rebalances},
+    {"POST", "/group/offsets/preview", preview_offsets},
+    {"PUT", "/group/offsets", commit_offsets, kRestricted},
+    {"GET", "/transactions", list_transactions},
+    {"GET", "/controller", get_controller},
+    {"GET", "/controller/history", get_partition_history},
+    {"GET", "/slow-replicas", list_slow_replicas},
+    {"GET", "/reassignments", list_reassignments},
+    {"POST", "/reassignments", start_reassignments, kRestricted},
+    {"POST", "/reassignments/plan", plan_reassignments},
+    {"POST", "/reassignments/cancel", cancel_reassignments, kRestricted},
+    {"DELETE", "/reassignments/throttle", remove_throttle, kRestricted},
+};
+
+}  // namespace
+
+std::span<const Route> api_routes() {
+  return kRoutes;
+}
+
+}  // namespace moldau::console
