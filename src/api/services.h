@@ -22,6 +22,7 @@
 #include "ports/partitions.h"
 #include "ports/producer_ids.h"
 #include "ports/quorum.h"
+#include "ports/reports.h"
 #include "ports/transactions.h"
 #include "ports/voting.h"
 #include "protocol/api_info.h"
@@ -78,6 +79,7 @@ struct Services {
   ports::ControllerPort* own_controller = nullptr;  // null: this node has none, or `controller` is it
   ports::ForwardingPort* forwarding = nullptr;      // null: the active controller is here always
   Authorization* authorization = nullptr;           // null: there is no authorizer
+  ports::ReportsPort* reports = nullptr;            // null: requests for reports are refused
   AutoCreateOptions auto_create;
   FetchLimits fetch_limits;
   std::vector<FetchSessions> fetch_sessions;           // by lane; each used on its lane only

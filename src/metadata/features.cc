@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "metadata/reports.h"
 #include "protocol/metadata/cluster_id_record.h"
 
 namespace moldau {
@@ -57,7 +58,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithSecurity},
+    {kMoldauFeature, 0, kMoldauVersionWithReports},
     {kQuorumAcksFeature, 0, 1},
     {kTransactionFeature, 0, 2},
 };

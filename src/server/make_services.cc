@@ -1,6 +1,7 @@
 #include "server/make_services.h"
 
 #include "config/internal_topics.h"
+#include "controller/status/controller_status.h"
 
 namespace moldau::server {
 namespace {
@@ -17,6 +18,31 @@ api::AutoCreateOptions auto_create_options(const NodeOptions& options) {
   }
   out.request_timeout_ms = static_cast<int32_t>(options.integer("request.timeout.ms"));
   return out;
+}
+
+Result<admin::NodeReports::Writer> controller_report(const ReportParts& parts,
+                                                     const ports::ReportRequest& request) {
+  if (!parts.controller) return fail(ErrorCode::kNotLeaderOrFollower);
+  if (request.kind == ReportKind::kControllerStatus) {
+    auto status = parts.controller->status();
+    if (!status) return fail(ErrorCode::kNotLeaderOrFollower);
+    return [status = std::move(*status), image = parts.images.shared(parts.services.runtime.control_lane())] {
+      return status_json(status, *image);
+    };
+  }
+  auto history = parts.controller->history(request.topic, request.partition);
+  if (!history) return fail(ErrorCode::kNotLeaderOrFollower);
+  if (!history->now && history->transitions.empty()) return fail(ErrorCode::kUnknownTopicOrPartition);
+  return [history = std::move(*history)] { return history_json(history); };
+}
+
+admin::TrafficSample lane_traffic(const ReportParts& parts, size_t lane) {
+  ASSERT(parts.broker, "only broker listeners accept requests for the traffic");
+  const metrics::ProduceTraffic& produced = parts.broker->partitions().lane(lane).host()->traffic;
+  admin::LaneSample requests;
+  parts.clients.sample(lane, requests);
+  return {produced.records, produced.bytes, parts.services.fetch_counters[lane].total().bytes,
+          requests.apis[static_cast<int16_t>(protocol::ApiKey::kProduce)].total_time};
 }
 
 }  // namespace
@@ -51,6 +77,21 @@ std::unique_ptr<api::Services> make_services(const ServiceParts& parts, const No
                                           static_cast<int>(lanes));
   }
   return services;
+}
+
+std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const NodeOptions& options) {
+  io::Runtime& runtime = parts.services.runtime;
+  return std::make_unique<admin::NodeReports>(
+      runtime,
+      admin::NodeReports::Sources{
+          .node = options.node_id,
+          .min_insync_replicas = static_cast<int32_t>(options.integer("min.insync.replicas")),
+          .survey = {parts.services.quorum, parts.controller_peers,
+                     [&raft = parts.raft] { return raft.leader().endpoint; },
+                     [&images = parts.images, &runtime] { return images.shared(runtime.control_lane()); }},
+          .controller =
+              [parts](const ports::ReportRequest& request) { return controller_report(parts, request); },
+          .traffic = [parts](size_t lane) { return lane_traffic(parts, lane); }});
 }
 
 }  // namespace moldau::server

@@ -2,7 +2,10 @@
 #pragma once
 #include <memory>
 
+#include "admin/node_reports.h"
 #include "api/services.h"
+#include "server/broker_side.h"
+#include "server/client_side.h"
 #include "server/controller_side.h"
 
 namespace moldau::server {
@@ -20,5 +23,17 @@ struct ServiceParts {
 
 std::unique_ptr<api::Services> make_services(const ServiceParts& parts, const NodeOptions& options,
                                              const std::string& cluster_id);
+
+struct ReportParts {  // all outlive the reports
+  api::Services& services;
+  const ClientSide& clients;
+  BrokerSide* broker;      // null: the node is only a controller
+  Controller* controller;  // null: it is only a broker
+  LaneImages& images;
+  RaftDriver& raft;
+  ports::PeersPort& controller_peers;
+};
+
+std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const NodeOptions& options);
 
 }  // namespace moldau::server

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/access.h"
+#include "api/cluster/reports.h"
 #include "api/services.h"
 #include "protocol/messages/describe_cluster.h"
 
@@ -83,6 +84,12 @@ void handle_broker_describe_cluster(Services& services, Call call) {
   if (!request) return;
   if (const Status fits = check(*request, call.version(), EndpointType::kBroker); !fits)
     return call.refuse_whole(fits.error());
+  if (request->report != 0) {
+    if (!require(services, call, AclOperation::kDescribe, ResourceType::kCluster, kClusterResource)) return;
+    return reply_with_report<DescribeClusterResponse>(services, std::move(call),
+                                                      {ReportKind{request->report}},
+                                                      {ReportKind::kHealth, ReportKind::kTraffic});
+  }
   DescribeClusterResponse response;
   std::vector<BrokerId> unfenced;
   services.image(call.lane()).brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "api/cluster/reports.h"
 #include "api/services.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/describe_quorum.h"
@@ -74,6 +75,12 @@ void answer(Call& call, const Services& services, const ports::QuorumState& stat
 void handle_describe_quorum(Services& services, Call call) {
   const auto request = call.decode<DescribeQuorumRequest>();
   if (!request) return;
+  if (request->report != 0)
+    return reply_with_report<DescribeQuorumResponse>(
+        services, std::move(call),
+        {ReportKind{request->report}, std::string(request->report_partition.topic_name),
+         PartitionId(request->report_partition.partition_index)},
+        {ReportKind::kControllerStatus, ReportKind::kPartitionHistory});
   if (!asks_for_the_quorum(*request)) return call.reply(refusal(*request));
   io::Lane& lane = call.lane();
   auto open = std::make_shared<Call>(std::move(call));

@@ -1,0 +1,19 @@
+// Reports: what the console shows and Kafka's protocol does not have. They travel in tagged fields of existing requests;
+// docs/internals/protocol.md lists them.
+#pragma once
+#include <cstdint>
+
+namespace moldau {
+
+// Of moldau.version: the node responds to requests for reports.
+inline constexpr int16_t kMoldauVersionWithReports = 3;
+
+// The values of the requests' field `report`.
+enum class ReportKind : int8_t {
+  kControllerStatus = 1,  // DescribeQuorum
+  kPartitionHistory = 2,  // DescribeQuorum
+  kHealth = 3,            // DescribeCluster, on a broker listener
+  kTraffic = 4,           // likewise
+};
+
+}  // namespace moldau
