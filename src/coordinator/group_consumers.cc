@@ -28,11 +28,15 @@ void add_records(std::vector<GroupRecord>& records, Effects& out) {
   std::ranges::move(records, std::back_inserter(out.records));
 }
 
-void add_draft(consumer::GroupDraft& draft, const consumer::ClusterView& cluster, Effects& out) {
+void add_draft(consumer::GroupDraft& draft, const consumer::ClusterView& cluster, Effects& out,
+               std::optional<std::string_view> client_reason = std::nullopt) {
   if (draft.records().empty()) return;
   add_records(draft.records(), out);
   const consumer::ConsumerGroup& group = draft.group();
-  if (draft.cause()) out.events.push_back(rebalance_started(group, *draft.cause()));
+  if (std::optional<consumer::RebalanceCause> cause = draft.cause()) {
+    cause->action = with_client_reason(std::move(cause->action), client_reason);
+    out.events.push_back(rebalance_started(group, *cause));
+  }
   if (draft.completes_rebalance())
     out.events.push_back(rebalance_completed(group, cluster.assignor_of(group).name));
 }
@@ -181,7 +185,7 @@ Effects GroupShard::join_consumers(const consumer::ConsumerGroup& group, const J
     if (after.state() != consumer::State::kStable)
       write.rebalance_cause = "it was converted during a rebalance";
   } else {
-    add_draft(draft, consumers_.cluster(), out);
+    add_draft(draft, consumers_.cluster(), out, request.reason);
   }
   out.storing = std::move(write);
   return out;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <limits>
+
 #include "coordinator/group_shard.h"
 
 namespace moldau {
@@ -11,8 +13,11 @@ constexpr size_t kMaxQuotedBytes = 255;  // Java clients shorten their reasons t
 
 // The logger escapes control characters.
 std::string in_quotes(std::string_view text) {
+  // A UTF-8 character has up to three continuation bytes, and is not split.
+  size_t end = kMaxQuotedBytes;
+  while (end < text.size() && end > kMaxQuotedBytes - 3 && (text[end] & 0xc0) == 0x80) --end;
   std::string out = "\"";
-  for (const char c : text.substr(0, kMaxQuotedBytes)) {
+  for (const char c : text.substr(0, end)) {
     if (c == '"' || c == '\\') out += '\\';
     out += c;
   }
@@ -30,6 +35,11 @@ std::string client_text(std::string_view id, std::string_view host) {
 
 }  // namespace
 
+std::string with_client_reason(std::string action, std::optional<std::string_view> client_reason) {
+  if (client_reason && !client_reason->empty()) action += "; client reason: " + in_quotes(*client_reason);
+  return action;
+}
+
 std::string member_cause(const ClassicMember& member, std::string_view action,
                          std::optional<std::string_view> client_reason) {
   return members_cause(member, 1, action, client_reason);
@@ -41,14 +51,15 @@ std::string members_cause(const ClassicMember& first, size_t count, std::string_
       fmt::format("member {} ({})", in_quotes(first.id), client_text(first.client_id, first.client_host));
   if (count > 1) out += " and " + counted(count - 1, "other member");
   (out += ' ') += action;
-  if (client_reason && !client_reason->empty()) out += "; client reason: " + in_quotes(*client_reason);
-  return out;
+  return with_client_reason(std::move(out), client_reason);
 }
 
 GroupEvent rebalance_started(const ClassicGroup& group, std::string_view cause) {
+  const int32_t next = group.generation() == std::numeric_limits<int32_t>::max() ? 1 : group.generation() + 1;
   return {GroupEvent::Kind::kRebalanceStarted,
           fmt::format("group {} started a rebalance at generation {}: {}", in_quotes(group.id()),
-                      group.generation(), cause)};
+                      group.generation(), cause),
+          group.id(), GroupEvent::Rebalance{next, std::string(cause)}};
 }
 
 GroupEvent rebalance_completed(const ClassicGroup& group) {
@@ -67,9 +78,11 @@ std::string cause_text(const consumer::RebalanceCause& cause) {
 }
 
 GroupEvent rebalance_started(const consumer::ConsumerGroup& group, const consumer::RebalanceCause& cause) {
-  return {GroupEvent::Kind::kRebalanceStarted,
-          fmt::format("group {} started a rebalance to epoch {}: {}", in_quotes(group.id()), group.epoch(),
-                      cause_text(cause))};
+  const std::string text = cause_text(cause);
+  return {
+      GroupEvent::Kind::kRebalanceStarted,
+      fmt::format("group {} started a rebalance to epoch {}: {}", in_quotes(group.id()), group.epoch(), text),
+      group.id(), GroupEvent::Rebalance{group.epoch(), text}};
 }
 
 GroupEvent rebalance_completed(const consumer::ConsumerGroup& group, std::string_view assignor) {
@@ -94,7 +107,8 @@ GroupEvent members_removed(const ClassicGroup& group, std::string_view cause) {
 GroupEvent group_deleted(std::string_view group, size_t offsets, const GroupClient& client) {
   return {GroupEvent::Kind::kDeleted,
           fmt::format("group {} was deleted with {} by {}", in_quotes(group), counted(offsets, "offset"),
-                      client_text(client.id, client.host))};
+                      client_text(client.id, client.host)),
+          std::string(group)};
 }
 
 GroupEvent offsets_deleted(std::string_view group, size_t offsets, const GroupClient& client) {
@@ -111,11 +125,13 @@ GroupEvent offsets_of_deleted_topics_removed(std::string_view group, size_t offs
 GroupEvent offsets_expired(std::string_view group, size_t offsets, bool group_removed) {
   if (offsets == 0)
     return {GroupEvent::Kind::kExpired,
-            fmt::format("group {} was deleted: it has no members and no offsets", in_quotes(group))};
+            fmt::format("group {} was deleted: it has no members and no offsets", in_quotes(group)),
+            std::string(group)};
   return {GroupEvent::Kind::kExpired,
           fmt::format("group {} {} {}: the retention time has passed (offsets.retention.minutes)",
                       in_quotes(group), group_removed ? "was deleted with" : "lost",
-                      counted(offsets, "expired offset"))};
+                      counted(offsets, "expired offset")),
+          std::string(group)};
 }
 
 }  // namespace moldau

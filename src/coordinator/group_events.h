@@ -19,12 +19,21 @@ struct RebalanceCause;
 struct GroupEvent {
   // Each kind has its own rate limit, so that a storm of rebalances hides no deletion.
   enum class Kind : uint8_t { kRebalanceStarted, kRebalanceCompleted, kMembersRemoved, kDeleted, kExpired };
+  struct Rebalance {
+    int32_t epoch;  // the generation or group epoch that it leads to
+    std::string cause;
+  };
   Kind kind;
   std::string text;
+  // For RebalanceHistory: the id of a group that starts a rebalance or may be removed.
+  std::optional<std::string> group = std::nullopt;
+  std::optional<Rebalance> rebalance = std::nullopt;
 };
 
 // ---- causes of a rebalance
 
+// `action`, followed by the reason that the client sent (KIP-800), if any.
+std::string with_client_reason(std::string action, std::optional<std::string_view> client_reason);
 // `member "M" (client "C" at HOST) ACTION`, followed by the reason that the client sent (KIP-800).
 std::string member_cause(const ClassicMember& member, std::string_view action,
                          std::optional<std::string_view> client_reason = std::nullopt);

@@ -108,8 +108,11 @@ Outcome<protocol::LeaveGroupResponse> GroupShard::leave(const protocol::LeaveGro
     return out;
   }
   if (const auto* consumers = consumers_.find(request.group_id)) {
-    if (const auto departure = consumer::classic_leave(*consumers, request, out.response))
+    if (auto departure = consumer::classic_leave(*consumers, request, out.response)) {
+      // Clients give one reason for all members of a request.
+      departure->action = with_client_reason(std::move(departure->action), request.members.front().reason);
       remove_consumers(*departure, now, out.effects);
+    }
     return out;
   }
   ClassicGroup* group = find(request.group_id);

@@ -212,7 +212,7 @@ void GroupCoordinator::delete_offsets(ports::RequestContext caller,
 
 // ---- requests about several groups
 
-// plan(shard, index, arena, effects) returns the Piece of the response for one group. `done` gets the pieces in the order of
+// plan(hosted, index, arena, effects) returns the Piece of the response for one group. `done` gets the pieces in the order of
 // `groups`; their views are valid during that call. A group whose shard has failed gets a piece with its id and the error.
 template <class Piece, class Plan, class Done>
 void GroupCoordinator::each_group(io::Lane& from, const std::vector<std::string_view>& groups, Plan plan,
@@ -224,8 +224,7 @@ void GroupCoordinator::each_group(io::Lane& from, const std::vector<std::string_
                                std::span<const size_t> indexes) -> Result<Planned> {
         Planned out;
         out.response.reserve(indexes.size());
-        for (const size_t i : indexes)
-          out.response.push_back(plan(hosted.shard(), i, out.arena, out.effects));
+        for (const size_t i : indexes) out.response.push_back(plan(hosted, i, out.arena, out.effects));
         TRY(hosted.perform(operation, std::exchange(out.effects, {})));
         return out;
       },
@@ -256,8 +255,8 @@ void GroupCoordinator::fetch(ports::RequestContext caller, ports::Kept<protocol:
   for (const auto& group : message.groups) groups.push_back(group.group_id);
   each_group<Piece>(
       *caller.lane, groups,
-      [&message](GroupShard& shard, size_t i, Arena& arena, Effects&) {
-        return shard.fetch(message.groups[i], message.require_stable, arena);
+      [&message](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
+        return hosted.shard().fetch(message.groups[i], message.require_stable, arena);
       },
       [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
         // Older consumers know no other code that makes them look for the coordinator again.
@@ -274,10 +273,13 @@ void GroupCoordinator::describe(ports::RequestContext caller,
   using Piece = protocol::DescribeGroupsResponse::DescribedGroup;
   auto kept = std::make_unique<decltype(request)>(std::move(request));
   const auto& groups = kept->message.groups;
+  const bool rebalances = kept->message.report_rebalances;
   each_group<Piece>(
       *caller.lane, groups,
-      [&groups, version = caller.version](GroupShard& shard, size_t i, Arena& arena, Effects&) {
-        return shard.describe(groups[i], version, arena);
+      [&groups, version = caller.version, rebalances](HostedGroups& hosted, size_t i, Arena& arena,
+                                                      Effects&) {
+        return rebalances ? hosted.describe_rebalances(groups[i], arena)
+                          : hosted.shard().describe(groups[i], version, arena);
       },
       [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
         answer(ports::self_contained(protocol::DescribeGroupsResponse{.groups = std::move(pieces)}));
@@ -293,8 +295,8 @@ void GroupCoordinator::describe_consumers(ports::RequestContext caller,
   const auto& groups = kept->message.group_ids;
   each_group<Piece>(
       *caller.lane, groups,
-      [&groups](GroupShard& shard, size_t i, Arena& arena, Effects&) {
-        return shard.describe_consumers(groups[i], arena);
+      [&groups](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
+        return hosted.shard().describe_consumers(groups[i], arena);
       },
       [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
         // As in Kafka, whichever broker gets the request refuses the empty id, and lists it first.
@@ -313,8 +315,8 @@ void GroupCoordinator::remove(ports::RequestContext caller,
   const auto& groups = kept->message.groups_names;
   each_group<Piece>(
       *caller.lane, groups,
-      [&groups, caller](GroupShard& shard, size_t i, Arena&, Effects& effects) {
-        return shard.remove_group(groups[i], effects, client_of(caller));
+      [&groups, caller](HostedGroups& hosted, size_t i, Arena&, Effects& effects) {
+        return hosted.shard().remove_group(groups[i], effects, client_of(caller));
       },
       [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
         answer(ports::self_contained(protocol::DeleteGroupsResponse{.results = std::move(pieces)}));

@@ -48,8 +48,8 @@ Status HostedGroups::perform(ShardOperation& operation, Effects effects) {
       effects.events.clear();
     }
     // A change of membership takes effect even if its record is not stored. A change that is replayed does not.
-    if (stored == ErrorCode::kNone || !effects.replay)
-      for (const GroupEvent& event : effects.events) log_event(logger_, event);
+    for (GroupEvent& event : effects.events)
+      note_event(event, stored == ErrorCode::kNone || !effects.replay, operation.now().wall_ms);
     respond_to_parked(operation, joins_, effects.joins);
     respond_to_parked(operation, syncs_, effects.syncs);
     if (!effects.storing) break;
@@ -59,6 +59,25 @@ Status HostedGroups::perform(ShardOperation& operation, Effects effects) {
   }
   if (*first != ErrorCode::kNone) return fail(storing_error(*first));
   return {};
+}
+
+void HostedGroups::note_event(GroupEvent& event, bool took_effect, WallMs now) {
+  if (took_effect) log_event(logger_, event);
+  if (!event.group) return;
+  // A write that is not atomic may have removed the group before it failed.
+  if (!shard_.find_any(*event.group)) return rebalances_.forget(*event.group);
+  if (took_effect && event.rebalance)
+    rebalances_.add(*event.group, {now, event.rebalance->epoch, std::move(event.rebalance->cause)});
+}
+
+protocol::DescribeGroupsResponse::DescribedGroup HostedGroups::describe_rebalances(std::string_view group,
+                                                                                   Arena& arena) const {
+  protocol::DescribeGroupsResponse::DescribedGroup out;
+  out.group_id = group;
+  if (!shard_.find_any(group)) out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
+  for (const RebalanceHistory::Entry& entry : rebalances_.of(group))
+    out.rebalances.push_back({entry.at_ms, entry.epoch, arena.keep(entry.reason)});
+  return out;
 }
 
 CallId HostedGroups::park(JoinCallback callback) {

@@ -4,8 +4,11 @@
 #pragma once
 #include <absl/container/btree_map.h>
 
+#include <algorithm>
+
 #include "coordinator/group_sample.h"
 #include "coordinator/group_shard.h"
+#include "coordinator/rebalance_history.h"
 #include "coordinator/runtime/shard.h"
 #include "io/logger.h"
 #include "ports/kept.h"
@@ -17,8 +20,13 @@ class HostedGroups final : public Shard {
   using JoinCallback = ShardReply<ports::Kept<protocol::JoinGroupResponse>>;
   using SyncCallback = ShardReply<ports::Kept<protocol::SyncGroupResponse>>;
 
+  static constexpr size_t kMaxRebalanceBytes = 16 << 20;  // of all shards together
+
   HostedGroups(ShardIdentity identity, const GroupOptions& options, io::Logger& logger)
-      : identity_(std::move(identity)), logger_(logger), shard_(options) {}
+      : identity_(std::move(identity)),
+        logger_(logger),
+        shard_(options),
+        rebalances_(kMaxRebalanceBytes / static_cast<size_t>(std::max(identity_.partitions, 1))) {}
 
   GroupShard& shard() { return shard_; }
   // Fails with the code for the client if the records could not be appended.
@@ -29,6 +37,9 @@ class HostedGroups final : public Shard {
   // The topics of the last change that deleted any, sorted. Request handlers learn of a deletion later than the shard.
   const std::vector<Uuid>& deleted_topics() const { return deleted_topics_; }
   GroupSamples sample(std::string_view from, size_t max_items) const;
+  // For a group of either kind. The result has only its id, and its rebalances or GROUP_ID_NOT_FOUND.
+  protocol::DescribeGroupsResponse::DescribedGroup describe_rebalances(std::string_view group,
+                                                                       Arena& arena) const;
 
   Status replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId producer) override {
     return shard_.replay(key, value, offset, producer);
@@ -43,12 +54,14 @@ class HostedGroups final : public Shard {
   void on_unloaded() override;
 
  private:
+  void note_event(GroupEvent& event, bool took_effect, WallMs now);
   bool note_deleted_topics(const ClusterDelta& delta);
   void remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted);
 
   const ShardIdentity identity_;
   io::Logger& logger_;
   GroupShard shard_;
+  RebalanceHistory rebalances_;
   std::vector<Uuid> deleted_topics_;
   CallId last_call_ = 0;
   absl::btree_map<CallId, JoinCallback> joins_;  // ordered, so that a simulator seed replays
