@@ -106,6 +106,7 @@ class Node::Core : public ImageSubscriber,
   std::unique_ptr<OwnQuorum> quorum_;
   std::unique_ptr<api::Authorization> authorization_;  // null: there is no authorizer
   std::unique_ptr<api::Services> services_;
+  std::unique_ptr<admin::NodeReports> reports_;
   std::unique_ptr<ClusterIdDiscovery> discovery_;
   io::Timer start_limit_;
   bool stopping_ = false;
@@ -256,6 +257,10 @@ void Node::Core::serve_controllers() {
                             options_, cluster_id());
   services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
   services_->authorization = authorization_.get();
+  reports_ = make_reports({*services_, clients_, broker_.get(), controllers_->own(), follower_->images(),
+                           *storage_->raft, *controller_peers_},
+                          options_);
+  services_->reports = reports_.get();
   if (Controller* own = controllers_->own()) clients_.observe_controller_closes(own->close_observer());
   clients_.open_controllers(*services_);
 }
@@ -298,6 +303,7 @@ void Node::Core::shut_down() {
 
 void Node::Core::close_clients() {
   admin_.close();
+  if (reports_) reports_->stop();
   security_.close();
   clients_.close([self = shared_from_this()] { self->close_logs(); });
 }
