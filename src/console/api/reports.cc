@@ -1,0 +1,292 @@
+// The operations whose data nodes send as reports (metadata/reports.h). Only nodes that have registered for them are asked.
+#include "metadata/reports.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "console/api/handlers.h"
+#include "console/api/input.h"
+#include "console/api/warnings.h"
+#include "health/quorum_view.h"
+#include "health/verdict.h"
+#include "metadata/cluster_image.h"
+#include "metadata/topic_names.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/describe_groups.h"
+#include "protocol/messages/describe_quorum.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr Duration kControllerReportTimeout = std::chrono::seconds(3);
+constexpr Duration kHealthReportTimeout = std::chrono::seconds(5);  // a broker's survey takes at most 4 s
+constexpr protocol::VersionRange kVersionsWithRebalances{5, protocol::DescribeGroupsRequest::kVersions.last};
+
+bool announces_reports(const FeatureRanges& features) {
+  const auto own = features.find(kMoldauFeature);
+  return own != features.end() && own->second.max_level >= kMoldauVersionWithReports;
+}
+
+bool broker_reports(const ClusterImage& image, BrokerId id) {
+  const BrokerRegistration* broker = image.broker(id);
+  return broker && announces_reports(broker->features);
+}
+
+std::unexpected<Error> lacks_report(std::string_view node, std::string_view subject) {
+  return fail(
+      ErrorCode::kUnsupportedVersion,
+      fmt::format("{} runs Apache Kafka or an older Moldau, which does not report {}.", node, subject));
+}
+
+std::unexpected<Error> report_denied() {
+  return fail(ErrorCode::kClusterAuthorizationFailed, "This needs the Describe permission on the cluster.");
+}
+
+Result<json::Object> parse_report(Bytes report) {
+  auto value = json::parse(as_text(report));
+  if (!value || !value->is_object())
+    return fail(ErrorCode::kUnknownServerError, "A node responded without a valid report.");
+  return std::move(value->get_object());
+}
+
+template <class Request>
+Result<cli::Reply<typename Request::Response>> request_report(
+    cli::Cluster& cluster, BrokerId broker, Request request, Duration limit,
+    protocol::VersionRange versions = Request::kVersions) {
+  const cli::Cluster::Ask<Request> ask{broker, std::move(request)};
+  return std::move(cluster.ask_each(std::span(&ask, 1), versions, limit).front());
+}
+
+// The unfenced brokers. The first is the one that has just responded, which is this node if possible.
+Result<std::vector<BrokerId>> report_brokers(const Call& call) {
+  TRY_ASSIGN(const auto metadata, call.cluster.metadata({}));
+  TRY_ASSIGN(const io::Endpoint responded, call.cluster.reachable());
+  std::vector<BrokerId> brokers;
+  brokers.reserve(metadata->brokers.size());
+  for (const auto& broker : metadata->brokers) brokers.emplace_back(broker.node_id);
+  if (brokers.empty()) return fail(ErrorCode::kBrokerNotAvailable, "All brokers are fenced.");
+  std::ranges::stable_partition(
+      brokers, [&](BrokerId id) { return call.cluster.brokers().at(id).address == responded; });
+  return brokers;
+}
+
+// ---- a broker's reports
+
+protocol::DescribeClusterRequest broker_report_request(ReportKind kind) {
+  return {.report = std::to_underlying(kind)};
+}
+
+// Each error but a denial is BROKER_NOT_AVAILABLE.
+Result<json::Object> read_broker_report(BrokerId broker,
+                                        const Result<cli::Reply<protocol::DescribeClusterResponse>>& reply) {
+  if (!reply)
+    return fail(ErrorCode::kBrokerNotAvailable, fmt::format("Broker {} did not respond.", broker.value));
+  const auto code = static_cast<ErrorCode>((*reply)->error_code);
+  if (code == ErrorCode::kClusterAuthorizationFailed) return report_denied();
+  auto report = parse_report((*reply)->report);
+  if (report) return report;
+  return fail(ErrorCode::kBrokerNotAvailable,
+              fmt::format("Broker {} sent no report. {}", broker.value,
+                          code == ErrorCode::kNone ? "Its version may have changed."
+                                                   : (*reply)->error_message.value_or(error_name(code))));
+}
+
+Result<json::Object> request_health(const Call& call) {
+  const Instant start = call.cluster.wire().now();
+  TRY_ASSIGN(const std::vector<BrokerId> brokers, report_brokers(call));
+  Result<json::Object> verdict = lacks_report("Every running broker", "the cluster's health");
+  for (const BrokerId broker : brokers) {
+    if (!broker_reports(call.image, broker)) continue;
+    verdict = read_broker_report(
+        broker, request_report(call.cluster, broker, broker_report_request(ReportKind::kHealth),
+                               kHealthReportTimeout));
+    if (verdict || verdict.error().code != ErrorCode::kBrokerNotAvailable) break;
+    if (call.cluster.wire().now() - start >= call.cluster.short_timeout()) break;
+  }
+  return verdict;
+}
+
+// ---- the active controller's reports
+
+// A node with both roles has one release, so its broker's registration serves where controllers do not register.
+Status check_controller_reports(const ClusterImage& image, BrokerId id, std::string_view subject) {
+  const ControllerRegistration* controller = image.controllers().find(id);
+  const BrokerRegistration* broker = image.broker(id);
+  if (controller || broker) {
+    if (announces_reports(controller ? controller->features : broker->features)) return {};
+    return lacks_report(fmt::format("The active controller, node {},", id.value), subject);
+  }
+  if (image.empty() || image.metadata_version().controller_registration)
+    return fail(ErrorCode::kNotController);  // its registration is on the way
+  return fail(
+      ErrorCode::kUnsupportedVersion,
+      fmt::format(
+          "It is unknown whether the active controller, node {}, reports {}. Controllers announce that from "
+          "metadata.version 3.7 on, but the cluster is at {}.",
+          id.value, subject, image.metadata_version().name));
+}
+
+// NOT_CONTROLLER: try again. BROKER_NOT_AVAILABLE: try again at another broker.
+Result<cli::Reply<protocol::DescribeQuorumResponse>> request_from_controller(
+    const Call& call, BrokerId broker, const protocol::DescribeQuorumRequest& request, Instant deadline) {
+  const Duration left = deadline - call.cluster.wire().now();
+  if (left <= Duration::zero()) return fail(ErrorCode::kNotController);
+  auto reply = request_report(call.cluster, broker, request, std::min(left, call.cluster.short_timeout()));
+  if (!reply) return fail(ErrorCode::kBrokerNotAvailable);
+  const auto code = static_cast<ErrorCode>((*reply)->error_code);
+  switch (code) {
+    case ErrorCode::kNone: return reply;
+    case ErrorCode::kClusterAuthorizationFailed: return report_denied();
+    case ErrorCode::kUnknownTopicOrPartition:
+      return fail(code, "The partition does not exist and was not deleted recently.");
+    case ErrorCode::kThrottlingQuotaExceeded:
+      return fail(code, "Too many requests wait for the controller's reports.");
+    case ErrorCode::kNotLeaderOrFollower:
+    case ErrorCode::kNotController:
+    case ErrorCode::kBrokerNotAvailable:
+    case ErrorCode::kRequestTimedOut: return fail(ErrorCode::kNotController);
+    default: return fail(code, fmt::format("The active controller responded with {}.", error_name(code)));
+  }
+}
+
+// The first request finds the active controller. If another one takes over before the second and has no reports, it skips the
+// tagged fields, and the next attempt finds out why.
+Result<json::Object> try_controller_report(const Call& call, BrokerId broker,
+                                           protocol::DescribeQuorumRequest request, std::string_view subject,
+                                           Instant deadline) {
+  request.topics = {{kClusterMetadataTopic, {{0}}}};
+  TRY_ASSIGN(const auto plain, request_from_controller(call, broker, {.topics = request.topics}, deadline));
+  const auto quorum = health::read_quorum(plain.message);
+  if (!quorum) return fail(ErrorCode::kNotController);
+  TRY(check_controller_reports(call.image, BrokerId(quorum->leader), subject));
+  TRY_ASSIGN(const auto reply, request_from_controller(call, broker, request, deadline));
+  if (reply->report.empty()) return fail(ErrorCode::kNotController);
+  return parse_report(reply->report);
+}
+
+Result<json::Object> request_controller_report(const Call& call,
+                                               const protocol::DescribeQuorumRequest& request,
+                                               std::string_view subject) {
+  TRY_ASSIGN(std::vector<BrokerId> brokers, report_brokers(call));
+  // Any broker forwards the request without reading it, so the others serve if none has reports.
+  std::ranges::stable_partition(brokers, [&](BrokerId id) { return broker_reports(call.image, id); });
+  const Instant deadline = call.cluster.wire().now() + kControllerReportTimeout;
+  cli::Retry retry(call.cluster, kControllerReportTimeout);
+  for (size_t next = 0;;) {
+    auto report = try_controller_report(call, brokers[next], request, subject, deadline);
+    if (report) return report;
+    if (report.error().code == ErrorCode::kBrokerNotAvailable)
+      next = (next + 1) % brokers.size();
+    else if (report.error().code != ErrorCode::kNotController)
+      return report;
+    if (!retry.again(ErrorCode::kNotController))
+      return fail(ErrorCode::kNotController,
+                  "No active controller responded. Check that a majority of the controllers is running and "
+                  "can be reached.");
+  }
+}
+
+// ---- rebalances
+
+Result<json::Object> try_rebalance_report(const Call& call, const std::string& group) {
+  TRY_ASSIGN(const BrokerId coordinator, call.cluster.coordinator(group));
+  if (!broker_reports(call.image, coordinator))
+    return lacks_report(fmt::format("The group's coordinator, broker {},", coordinator.value), "rebalances");
+  const auto reply =
+      request_report(call.cluster, coordinator,
+                     protocol::DescribeGroupsRequest{.groups = {group}, .report_rebalances = true},
+                     call.cluster.short_timeout(), kVersionsWithRebalances);
+  if (!reply || (*reply)->groups.empty())
+    return fail(ErrorCode::kCoordinatorNotAvailable,
+                fmt::format("The group's coordinator, broker {}, did not respond.", coordinator.value));
+  const auto& described = (*reply)->groups.front();
+  const auto code = static_cast<ErrorCode>(described.error_code);
+  if (code == ErrorCode::kGroupIdNotFound) return fail(code, "The group does not exist.");
+  if (code == ErrorCode::kGroupAuthorizationFailed)
+    return fail(code, "This needs the Describe permission on the group.");
+  if (code != ErrorCode::kNone)
+    return fail(code, fmt::format("The group's coordinator, broker {}, responded with {}.", coordinator.value,
+                                  error_name(code)));
+  json::Array rebalances;
+  for (const auto& rebalance : described.rebalances)
+    rebalances.push_back(
+        json::Object{{"at_ms", rebalance.at_ms}, {"epoch", rebalance.epoch}, {"reason", rebalance.reason}});
+  return json::Object{{"rebalances", std::move(rebalances)}};
+}
+
+}  // namespace
+
+Result<json::Object> get_health(const Call& call) {
+  auto report = request_health(call);
+  if (report || (report.error().code != ErrorCode::kBrokerNotAvailable &&
+                 report.error().code != ErrorCode::kRequestTimedOut))
+    return report;
+  // A cluster whose brokers do not respond is not healthy.
+  json::Array reasons;
+  for (const auto& [kind, message] : health::verdict_without_state(report.error()).reasons)
+    reasons.push_back(json::Object{{"reason", kind}, {"message", message}});
+  return json::Object{{"healthy", false},
+                      {"controller", nullptr},
+                      {"voters", nullptr},
+                      {"brokers", nullptr},
+                      {"partitions", nullptr},
+                      {"reasons", std::move(reasons)},
+                      {"affected_partitions", json::Array()}};
+}
+
+Result<json::Object> get_traffic(const Call& call) {
+  using Ask = cli::Cluster::Ask<protocol::DescribeClusterRequest>;
+  TRY_ASSIGN(std::vector<BrokerId> brokers, report_brokers(call));
+  std::ranges::sort(brokers);
+  Warnings warnings;
+  std::vector<Ask> asks;
+  for (const BrokerId broker : brokers) {
+    if (broker_reports(call.image, broker))
+      asks.push_back({broker, broker_report_request(ReportKind::kTraffic)});
+    else if (call.image.broker(broker))
+      warnings.add(lacks_report(fmt::format("Broker {}", broker.value), "its traffic").error().message);
+  }
+  const auto replies = call.cluster.ask_each(
+      std::span<const Ask>(asks), protocol::DescribeClusterRequest::kVersions, call.cluster.short_timeout());
+  json::Array counters;
+  for (size_t i = 0; i < asks.size(); ++i) {
+    auto report = read_broker_report(asks[i].broker, replies[i]);
+    if (report)
+      counters.push_back(*std::move(report));
+    else if (report.error().code == ErrorCode::kClusterAuthorizationFailed)
+      return report;
+    else if (replies[i])
+      warnings.add(report.error().message);
+    else
+      warnings.add_unresponsive({asks[i].broker}, "traffic counters");
+  }
+  return json::Object{{"brokers", std::move(counters)}, {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> get_controller(const Call& call) {
+  return request_controller_report(call, {.report = std::to_underlying(ReportKind::kControllerStatus)},
+                                   "its status");
+}
+
+Result<json::Object> get_partition_history(const Call& call) {
+  TRY_ASSIGN(const std::string topic, text_parameter(call, "topic"));
+  TRY_ASSIGN(const int64_t partition, integer_parameter(call, "partition", {}));
+  return request_controller_report(call,
+                                   {.report = std::to_underlying(ReportKind::kPartitionHistory),
+                                    .report_partition = {topic, static_cast<int32_t>(partition)}},
+                                   "the history of partitions");
+}
+
+Result<json::Object> get_rebalances(const Call& call) {
+  TRY_ASSIGN(const std::string group, text_parameter(call, "group"));
+  // FindCoordinator would create the topic.
+  if (!call.image.topic(kConsumerOffsetsTopic))
+    return fail(ErrorCode::kGroupIdNotFound, "The group does not exist.");
+  for (cli::Retry retry(call.cluster, call.cluster.short_timeout());;) {
+    auto report = try_rebalance_report(call, group);
+    if (report || !retry.again(report.error().code)) return report;
+  }
+}
+
+}  // namespace moldau::console
