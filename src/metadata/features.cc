@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "metadata/reports.h"
 #include "protocol/metadata/cluster_id_record.h"
+#include "protocol/reports.h"
 
 namespace moldau {
 namespace {

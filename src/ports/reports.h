@@ -1,4 +1,4 @@
-// ReportsPort: this node's reports (metadata/reports.h), as JSON. console/openapi.yaml describes their contents.
+// ReportsPort: this node's reports (protocol/reports.h), as JSON. console/openapi.yaml describes their contents.
 #pragma once
 #include <functional>
 #include <memory>
@@ -7,7 +7,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "io/lane.h"
-#include "metadata/reports.h"
+#include "protocol/reports.h"
 
 namespace moldau::ports {
 

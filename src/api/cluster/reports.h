@@ -1,4 +1,4 @@
-// What DescribeQuorum and DescribeCluster share when a request asks for a report (metadata/reports.h).
+// What DescribeQuorum and DescribeCluster share when a request asks for a report (protocol/reports.h).
 #pragma once
 #include <algorithm>
 #include <initializer_list>

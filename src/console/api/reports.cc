@@ -1,5 +1,4 @@
-// The operations whose data nodes send as reports (metadata/reports.h). Only nodes that have registered for them are asked.
-#include "metadata/reports.h"
+// The operations whose data nodes send as reports (protocol/reports.h). Only nodes that have registered for them are asked.
 
 #include <fmt/format.h>
 
@@ -15,6 +14,7 @@
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/describe_quorum.h"
+#include "protocol/reports.h"
 
 namespace moldau::console {
 namespace {
