@@ -1,0 +1,63 @@
+// Calls of the JSON API. The token is not a cookie, because a browser sends cookies to every port of a host.
+import { load, store } from "../lib/storage";
+import type { Api } from "./types";
+
+const TOKEN_KEY = "moldau.token";
+const TIMEOUT_MS = 30_000;
+
+/** Dispatched on the window when the node refuses the token. */
+export const SESSION_ENDED = "moldau-session-ended";
+
+export class ApiError extends Error {
+  /** The status is 0 if there was no response. */
+  constructor(
+    readonly status: number,
+    message: string,
+  ) {
+    super(message);
+  }
+
+  /** Whether the same call may succeed later without any change. */
+  get isTemporary(): boolean {
+    return this.status === 0 || this.status === 429 || (this.status >= 500 && this.status !== 501);
+  }
+}
+
+export function asApiError(error: unknown): ApiError {
+  if (error instanceof ApiError) return error;
+  return new ApiError(400, error instanceof Error ? error.message : String(error));
+}
+
+export function setToken(token: string | null): void {
+  store(TOKEN_KEY, token);
+}
+
+export function topicPath(topic: string, rest = ""): string {
+  return `/topics/${encodeURIComponent(topic)}${rest}`;
+}
+
+type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+
+export async function call<T>(method: Method, path: string, body?: unknown, signal?: AbortSignal): Promise<T> {
+  const headers = new Headers();
+  const token = load(TOKEN_KEY);
+  if (token) headers.set("Authorization", `Bearer ${token}`);
+  if (body !== undefined) headers.set("Content-Type", "application/json");
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  let response: Response;
+  try {
+    response = await fetch(`api/v1${path}`, {
+      method,
+      headers,
+      body: body === undefined ? null : JSON.stringify(body),
+      signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
+    });
+  } catch {
+    throw new ApiError(0, "This node does not respond. It may be down; the console of any other node works too.");
+  }
+  const result: unknown = await response.json().catch(() => null);
+  if (response.ok && result !== null) return result as T;
+  if (response.status === 401 && path !== "/session") window.dispatchEvent(new Event(SESSION_ENDED));
+  const message = (result as Partial<Api["Error"]> | null)?.error;
+  throw new ApiError(response.ok ? 0 : response.status, message ?? `Unexpected response (HTTP ${response.status}).`);
+}

@@ -1,0 +1,42 @@
+import { useCallback, useContext, useEffect, useRef, useState } from "preact/hooks";
+import { type ApiError, asApiError, call } from "./client";
+import { ConsoleContext } from "./context";
+import { repeat } from "./repeat";
+
+const RETRY_MS = 2000;
+const REFUSED_RETRY_MS = 10_000; // each refusal by an ACL is a line in a broker's log
+
+export interface Polled<T> {
+  /** The last response. It stays while the next one loads, and during a temporary error. */
+  data: T | undefined;
+  error: ApiError | undefined;
+  refresh: () => void;
+}
+
+/** Repeats a GET, by default at the pace that suits the cluster's size. An interval of null repeats it only after errors. */
+export function usePoll<T>(path: string, intervalMs?: number | null): Polled<T> {
+  const [state, setState] = useState<{ data?: T | undefined; error?: ApiError }>({});
+  const [round, setRound] = useState(0);
+  const { paceMs } = useContext(ConsoleContext);
+  const interval = useRef<number | null>(null);
+  interval.current = intervalMs === undefined ? paceMs : intervalMs;
+
+  useEffect(
+    () =>
+      repeat(async (signal) => {
+        try {
+          const data = await call<T>("GET", path, undefined, signal);
+          if (!signal.aborted) setState({ data });
+          return interval.current;
+        } catch (thrown) {
+          const error = asApiError(thrown);
+          if (!signal.aborted) setState((last) => ({ data: error.isTemporary ? last.data : undefined, error }));
+          return error.status === 403 ? REFUSED_RETRY_MS : RETRY_MS;
+        }
+      }),
+    [path, round],
+  );
+
+  const refresh = useCallback(() => setRound((last) => last + 1), []);
+  return { data: state.data, error: state.error, refresh };
+}

@@ -1,0 +1,20 @@
+import { useEffect, useState } from "preact/hooks";
+import { type Address, href, parseAddress, type Query } from "./address";
+
+export function useAddress(): Address {
+  const [fragment, setFragment] = useState(location.hash);
+  useEffect(() => {
+    const update = (): void => setFragment(location.hash);
+    window.addEventListener("hashchange", update);
+    update();
+    return () => window.removeEventListener("hashchange", update);
+  }, []);
+  return parseAddress(fragment);
+}
+
+/** Changes parameters of the present address, without a new entry in the history. Undefined removes one. */
+export function changeQuery(changes: Query): void {
+  const { path, query } = parseAddress(location.hash);
+  history.replaceState(null, "", href(path, { ...Object.fromEntries(query), ...changes }));
+  window.dispatchEvent(new Event("hashchange"));
+}

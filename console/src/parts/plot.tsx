@@ -1,0 +1,122 @@
+import type { VNode } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import uPlot from "uplot";
+import { time, UNKNOWN } from "../lib/format";
+import { THEME_CHANGED } from "./theme";
+
+const HEIGHT = 140;
+const MIN_SPAN_S = 30;
+const MAX_SPAN_MS = 15 * 60_000;
+
+export interface Sample {
+  atMs: number;
+  /** One for each series. Null leaves a gap. */
+  values: (number | null)[];
+}
+
+/** Adds a sample, and drops those that are too old for a plot. */
+export function withSample<T extends { atMs: number }>(samples: T[], sample: T): T[] {
+  return [...samples.filter(({ atMs }) => atMs > sample.atMs - MAX_SPAN_MS && atMs < sample.atMs), sample];
+}
+
+interface PlotProps {
+  /** The series' names. They, and `format`, must not change. */
+  series: string[];
+  format: (value: number) => string;
+  samples: Sample[];
+}
+
+// A canvas cannot use CSS variables, so the colours are read from the elements that have them.
+function options(
+  figure: HTMLElement,
+  { series, format }: PlotProps,
+  point: (index: number | null) => void,
+): uPlot.Options {
+  const style = (selector: string): CSSStyleDeclaration => getComputedStyle(figure.querySelector(selector) ?? figure);
+  const axis: uPlot.Axis = {
+    stroke: () => style(".canvas").color,
+    font: `11px ${getComputedStyle(figure).fontFamily}`,
+    ticks: { show: false },
+  };
+  return {
+    width: figure.clientWidth,
+    height: HEIGHT,
+    padding: [10, 24, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
+    scales: {
+      x: { range: (_, min, max) => [Math.min(min, max - MIN_SPAN_S), max] },
+      y: { range: (_, _min, max) => [0, max > 0 ? max * 1.1 : 1] },
+    },
+    axes: [
+      {
+        ...axis,
+        size: 26,
+        space: 80,
+        grid: { show: false },
+        values: (_, at) => at.map((s) => time(s * 1000).slice(11, 19)),
+      },
+      {
+        ...axis,
+        size: 68,
+        space: 30,
+        grid: { stroke: () => style(".canvas").borderTopColor, width: 1 },
+        values: (_, at) => at.map(format),
+      },
+    ],
+    series: [
+      {},
+      ...series.map((_, i) => ({ stroke: () => style(`.series-${i}`).color, width: 2, points: { show: false } })),
+    ],
+    hooks: { setCursor: [(plot) => point(plot.cursor.idx ?? null)] },
+  };
+}
+
+/** Lines over time. The legend has the latest values, or those under the pointer. */
+export function Plot(props: PlotProps): VNode {
+  const { series, format, samples } = props;
+  const figure = useRef<HTMLElement>(null);
+  const canvas = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot | null>(null);
+  const firstProps = useRef(props);
+  const [pointed, setPointed] = useState<number | null>(null);
+
+  useLayoutEffect(() => {
+    if (!figure.current || !canvas.current) return undefined;
+    const element = canvas.current;
+    const made = new uPlot(options(figure.current, firstProps.current, setPointed), [], element);
+    plot.current = made;
+    const resizes = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT }));
+    resizes.observe(element);
+    const redraw = (): void => made.redraw();
+    window.addEventListener(THEME_CHANGED, redraw);
+    return () => {
+      window.removeEventListener(THEME_CHANGED, redraw);
+      resizes.disconnect();
+      made.destroy();
+    };
+  }, []);
+
+  useEffect(() => {
+    const lines = firstProps.current.series.map((_, i) => samples.map(({ values }) => values[i] ?? null));
+    plot.current?.setData([samples.map(({ atMs }) => atMs / 1000), ...lines]);
+  }, [samples]);
+
+  const shown = samples.at(pointed ?? -1);
+  return (
+    <figure class="plot" ref={figure}>
+      <figcaption>
+        {series.map((name, i) => {
+          const value = shown?.values[i] ?? null;
+          return (
+            <span key={name}>
+              <i class={`series-${i}`} /> {name} <b>{value === null ? UNKNOWN : format(value)}</b>
+            </span>
+          );
+        })}
+      </figcaption>
+      <div class="canvas" ref={canvas} aria-hidden="true" />
+      {samples.length < 2 && <span class="collecting muted">Collecting…</span>}
+    </figure>
+  );
+}
