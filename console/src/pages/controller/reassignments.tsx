@@ -1,0 +1,160 @@
+// Running reassignments, and the form that plans new ones.
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { call } from "../../api/client";
+import { FAST_PACE_MS } from "../../api/context";
+import type { Api } from "../../api/types";
+import { useAction } from "../../api/use_action";
+import { usePoll } from "../../api/use_poll";
+import type { Address } from "../../lib/address";
+import { brokerList, bytes, counted, integer } from "../../lib/format";
+import { Dialog } from "../../parts/dialog";
+import { Card, PartitionLink, Progress } from "../../parts/layout";
+import { Empty, ErrorNotice, Loaded, Notice, Warnings } from "../../parts/states";
+import { type Column, PagedTable, partitionKey } from "../../parts/table";
+import { type Move, Planner } from "./planner";
+
+type Running = Api["ReassignmentList"]["reassignments"][number];
+
+function Steps({ running }: { running: Running }): VNode {
+  const { adding, removing, isr, copied_bytes: copied, total_bytes: total } = running;
+  const missing = adding.filter((id) => !isr.includes(id));
+  return (
+    <>
+      <ol class="steps">
+        <li class="done">Assign</li>
+        <li class={missing.length ? undefined : "done"} aria-current={missing.length ? "step" : undefined}>
+          Catch up{adding.length > 0 && ` on ${brokerList(adding)}`}
+        </li>
+        <li aria-current={missing.length ? undefined : "step"}>
+          {removing.length ? `Remove from ${brokerList(removing)}` : "Complete"}
+        </li>
+      </ol>
+      {copied !== null && total !== null && (
+        <Progress done={copied} of={total} label={`${bytes(copied)} of ${bytes(total)}`} />
+      )}
+    </>
+  );
+}
+
+function Cancel(props: { chosen: Running[]; onDone: (warnings: string[]) => void; onClose: () => void }): VNode {
+  const partitions = props.chosen.map(({ topic, partition }) => ({ topic, partition }));
+  const topics = [...new Set(partitions.map(({ topic }) => topic))];
+  const cancel = async (): Promise<void> =>
+    props.onDone((await call<Api["Done"]>("POST", "/reassignments/cancel", { partitions })).warnings);
+  return (
+    <Dialog
+      title={`Cancel ${counted(partitions.length, "reassignment")}`}
+      verb="Cancel reassignment"
+      confirm={topics.length === 1 ? topics[0] : "cancel all"}
+      submit={cancel}
+      onClose={props.onClose}
+    >
+      <p>Each partition returns to its former replicas. What was copied to the new ones is deleted.</p>
+    </Dialog>
+  );
+}
+
+function Throttle({ list, onDone }: { list: Api["ReassignmentList"]; onDone: () => void }): VNode | null {
+  const action = useAction();
+  if (list.throttle === null) return null;
+  const remove = async (): Promise<void> => {
+    await call("DELETE", "/reassignments/throttle");
+    onDone();
+  };
+  return (
+    <>
+      <Notice tone={list.total ? "info" : "warn"}>
+        Replication is throttled to {bytes(list.throttle)}/s.{" "}
+        {list.total === 0 && (
+          <>
+            That also slows down replicas that recover.{" "}
+            <button class="small" aria-busy={action.busy} onClick={() => action.run(remove)}>
+              Remove the throttle
+            </button>
+          </>
+        )}
+      </Notice>
+      <ErrorNotice error={action.error} />
+    </>
+  );
+}
+
+/** A reassignment can end before the next refresh, so those that this page started stay listed. */
+function Started({ moves }: { moves: Move[] }): VNode {
+  return (
+    <Card title="Requested here" aside={<span class="muted">A partition’s history shows each step</span>}>
+      <PagedTable
+        rows={moves}
+        rowKey={partitionKey}
+        columns={[
+          { title: "Partition", cell: ({ topic, partition }) => <PartitionLink topic={topic} partition={partition} /> },
+          { title: "Former replicas", cell: ({ current }) => brokerList(current) },
+          { title: "Target", cell: ({ replicas }) => brokerList(replicas) },
+        ]}
+      />
+    </Card>
+  );
+}
+
+export function Reassignments({ address }: { address: Address }): VNode {
+  const polled = usePoll<Api["ReassignmentList"]>("/reassignments", FAST_PACE_MS);
+  const [cancelling, setCancelling] = useState<Running[]>();
+  const [started, setStarted] = useState<Move[]>([]);
+  const [warnings, setWarnings] = useState<string[]>([]);
+  const changed = (newWarnings: string[]): void => {
+    setWarnings(newWarnings);
+    polled.refresh();
+  };
+  const { total = 0, reassignments: listed = [] } = polled.data ?? {};
+  const columns: Column<Running>[] = [
+    { title: "Partition", cell: ({ topic, partition }) => <PartitionLink topic={topic} partition={partition} /> },
+    { title: "Target", cell: ({ replicas, removing }) => brokerList(replicas.filter((id) => !removing.includes(id))) },
+    { title: "ISR", cell: ({ isr }) => brokerList(isr) },
+    { title: "Steps", cell: (running) => <Steps running={running} /> },
+    {
+      title: "Change",
+      class: "number",
+      cell: (running) => (
+        <button class="small" aria-label={`Cancel ${partitionKey(running)}`} onClick={() => setCancelling([running])}>
+          Cancel
+        </button>
+      ),
+    },
+  ];
+  const cancelAll = listed.length > 1 && (
+    <button class="small danger" onClick={() => setCancelling(listed)}>
+      {total > listed.length
+        ? `Cancel these ${integer(listed.length)} of ${integer(total)}`
+        : `Cancel all ${integer(total)}`}
+    </button>
+  );
+  return (
+    <>
+      <Warnings warnings={warnings} />
+      <Card title="Running reassignments" aside={cancelAll}>
+        <Loaded from={polled}>
+          {(list) => (
+            <>
+              <Throttle list={list} onDone={polled.refresh} />
+              {list.total ? (
+                <PagedTable columns={columns} rows={listed} rowKey={partitionKey} />
+              ) : (
+                <Empty title="No reassignment is running" />
+              )}
+            </>
+          )}
+        </Loaded>
+      </Card>
+      {started.length > 0 && <Started moves={started} />}
+      <Planner
+        topics={address.query.get("topics") ?? ""}
+        onStarted={(moves, newWarnings) => {
+          setStarted(moves);
+          changed(newWarnings);
+        }}
+      />
+      {cancelling && <Cancel chosen={cancelling} onDone={changed} onClose={() => setCancelling(undefined)} />}
+    </>
+  );
+}

@@ -1,0 +1,136 @@
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { Api } from "../../api/types";
+import { usePoll } from "../../api/use_poll";
+import { href, links, queryText } from "../../lib/address";
+import { compact, integer, time, UNKNOWN } from "../../lib/format";
+import { DialogButton } from "../../parts/dialog";
+import { Card, Facts, Name, PageHeader, TopicLink } from "../../parts/layout";
+import { Plot, type Sample, withSample } from "../../parts/plot";
+import { Empty, Loaded } from "../../parts/states";
+import { PagedTable, partitionKey, Table } from "../../parts/table";
+import { Assignment, GroupState } from "./parts";
+import { ResetOffsets } from "./reset";
+
+function LagPlot({ group }: { group: Api["Group"] }): VNode {
+  const [samples, setSamples] = useState<Sample[]>([]);
+  useEffect(() => setSamples((all) => withSample(all, { atMs: Date.now(), values: [group.lag] })), [group]);
+  return <Plot series={["Records behind"]} format={compact} samples={samples} />;
+}
+
+function Members({ members }: { members: Api["Group"]["members"] }): VNode {
+  if (!members.length) return <Empty title="No members" />;
+  return (
+    <PagedTable
+      rows={members}
+      rowKey={({ id }) => id}
+      columns={[
+        { title: "Client", cell: ({ client_id }) => <Name text={client_id} /> },
+        { title: "Host", cell: ({ host }) => <Name text={host.replace(/^\//, "")} /> },
+        {
+          title: "Member id",
+          class: "muted",
+          cell: ({ id, instance_id }) => <Name text={instance_id === null ? id : `${id} (instance ${instance_id})`} />,
+        },
+        { title: "Assignment", cell: ({ assignment }) => <Assignment assignment={assignment} /> },
+      ]}
+    />
+  );
+}
+
+function Offsets({ group }: { group: Api["Group"] }): VNode {
+  if (!group.offsets.length) return <Empty title="No partition is assigned or has a committed offset" />;
+  return (
+    <PagedTable
+      rows={group.offsets}
+      rowKey={partitionKey}
+      columns={[
+        { title: "Topic", cell: ({ topic }) => <TopicLink topic={topic} /> },
+        { title: "Partition", cell: ({ partition }) => partition },
+        {
+          title: "Client",
+          cell: ({ member }) => (member === null ? UNKNOWN : <Name text={group.members[member]?.client_id ?? ""} />),
+        },
+        {
+          title: "Committed",
+          class: "number",
+          cell: ({ topic, partition, committed: offset }) =>
+            offset === null ? (
+              UNKNOWN
+            ) : (
+              <a href={links.records(topic, { start: "offset", offset, partition })}>{integer(offset)}</a>
+            ),
+        },
+        { title: "End offset", class: "number", cell: ({ end_offset }) => integer(end_offset) },
+        { title: "Lag", class: "number", cell: ({ lag }) => integer(lag) },
+      ]}
+    />
+  );
+}
+
+function Rebalances({ id }: { id: string }): VNode {
+  const list = usePoll<Api["RebalanceList"]>(`/group/rebalances${queryText({ id })}`);
+  return (
+    <Loaded from={list}>
+      {({ rebalances }) =>
+        rebalances.length ? (
+          <Table
+            rows={rebalances.map((rebalance, index) => ({ ...rebalance, index })).reverse()}
+            rowKey={({ index }) => index}
+            columns={[
+              { title: "Time", class: "tight", cell: ({ at_ms }) => time(at_ms) },
+              { title: "Epoch", class: "tight", cell: ({ epoch }) => epoch },
+              { title: "Reason", cell: ({ reason }) => <Name text={reason} /> },
+            ]}
+          />
+        ) : (
+          <Empty title="None since this coordinator took over the group" />
+        )
+      }
+    </Loaded>
+  );
+}
+
+export function GroupPage({ id }: { id: string }): VNode {
+  const polled = usePoll<Api["Group"]>(`/group${queryText({ id })}`);
+  const { data } = polled;
+  return (
+    <>
+      <PageHeader title={id} parent={{ label: "Groups", href: href(["groups"]) }}>
+        {data && (
+          <DialogButton label="Reset offsets">
+            {(close) => <ResetOffsets group={data} onDone={polled.refresh} onClose={close} />}
+          </DialogButton>
+        )}
+      </PageHeader>
+      <Loaded from={polled}>
+        {(group) => (
+          <>
+            <Facts
+              facts={[
+                ["State", <GroupState key="state" state={group.state} />],
+                ["Type", group.type],
+                ["Assignor", group.assignor ? <Name key="assignor" text={group.assignor} /> : UNKNOWN],
+                ["Coordinator", `Broker ${group.coordinator}`],
+                ["Members", integer(group.members.length)],
+                ["Lag", integer(group.lag)],
+              ]}
+            />
+            <Card title="Lag" aside={<span class="muted">Since this page was opened</span>}>
+              <LagPlot group={group} />
+            </Card>
+            <Card title="Members">
+              <Members members={group.members} />
+            </Card>
+            <Card title="Offsets">
+              <Offsets group={group} />
+            </Card>
+            <Card title="Last rebalances">
+              <Rebalances id={id} />
+            </Card>
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}

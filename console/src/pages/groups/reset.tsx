@@ -1,0 +1,83 @@
+// Resets a group's offsets in two steps. The second commits exactly what the first has shown.
+import type { VNode } from "preact";
+import { useState } from "preact/hooks";
+import { call } from "../../api/client";
+import type { Api } from "../../api/types";
+import { parseInteger, queryText } from "../../lib/address";
+import { integer } from "../../lib/format";
+import { Dialog } from "../../parts/dialog";
+import { Select, TextField } from "../../parts/fields";
+import { Name } from "../../parts/layout";
+import { Notice } from "../../parts/states";
+import { type Column, PagedTable, partitionKey } from "../../parts/table";
+
+type Change = Api["OffsetPreview"]["offsets"][number];
+
+const TARGETS = {
+  earliest: "The earliest offset",
+  latest: "The latest offset",
+  time: "A time",
+  offset: "An offset",
+  shift: "A shift from the committed offset",
+};
+
+const COLUMNS: Column<Change>[] = [
+  { title: "Partition", cell: (change) => <Name text={partitionKey(change)} /> },
+  { title: "Committed", class: "number", cell: ({ committed }) => integer(committed) },
+  { title: "New offset", class: "number", cell: ({ offset }) => <strong>{integer(offset)}</strong> },
+  { title: "New lag", class: "number", cell: ({ offset, end_offset }) => integer(end_offset - offset) },
+];
+
+export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; onClose: () => void }): VNode {
+  const { id, members } = props.group;
+  const [form, setForm] = useState({ to: "earliest", topic: "", number: "", time: "" });
+  // A preview belongs to the form that it was made from, which may have changed while it loaded.
+  const [previewed, setPreviewed] = useState<{ form: typeof form; changes: Change[] }>();
+  const changes = previewed?.form === form ? previewed.changes : undefined;
+  const set = (key: keyof typeof form) => (value: string) => setForm({ ...form, [key]: value });
+  const takesNumber = form.to === "offset" || form.to === "shift";
+
+  const preview = async (): Promise<false> => {
+    const value =
+      form.to === "time" ? new Date(form.time).getTime() : takesNumber ? parseInteger(form.number) : undefined;
+    const body = { to: form.to, value, topic: form.topic.trim() || undefined };
+    const { offsets } = await call<Api["OffsetPreview"]>("POST", `/group/offsets/preview${queryText({ id })}`, body);
+    setPreviewed({ form, changes: offsets });
+    return false;
+  };
+  const commit = async (): Promise<void> => {
+    const offsets = changes?.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+    await call("PUT", `/group/offsets${queryText({ id })}`, { offsets });
+    props.onDone();
+  };
+  return (
+    <Dialog
+      title="Reset offsets"
+      verb={changes ? "Reset" : "Preview"}
+      confirm={changes && id}
+      submit={changes ? commit : preview}
+      onClose={props.onClose}
+    >
+      {members.length > 0 && (
+        <Notice tone="warn">The group has members. Stop them before you reset its offsets.</Notice>
+      )}
+      <div class="columns">
+        <Select label="Reset to" options={TARGETS} value={form.to} onChange={set("to")} />
+        <TextField label="Topic" placeholder="All with offsets" value={form.topic} onChange={set("topic")} />
+      </div>
+      {form.to === "time" && (
+        <TextField label="Local time" kind="datetime-local" required value={form.time} onChange={set("time")} />
+      )}
+      {takesNumber && (
+        <TextField
+          label={form.to === "offset" ? "Offset" : "Shift; negative to go back"}
+          kind="integer"
+          required
+          value={form.number}
+          onChange={set("number")}
+        />
+      )}
+      {changes && <PagedTable columns={COLUMNS} rows={changes} rowKey={partitionKey} />}
+    </Dialog>
+  );
+}

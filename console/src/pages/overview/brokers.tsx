@@ -1,0 +1,79 @@
+import type { VNode } from "preact";
+import type { Api } from "../../api/types";
+import { duration, integer, UNKNOWN } from "../../lib/format";
+import { Name } from "../../parts/layout";
+import { Badge, Empty } from "../../parts/states";
+import { PagedTable } from "../../parts/table";
+
+const SILENT_MS = 3000; // a follower fetches twice a second
+
+type Broker = Api["Cluster"]["brokers"][number];
+
+function BrokerTile({ broker, isController }: { broker: Broker; isController: boolean }): VNode {
+  return (
+    <li class={broker.fenced ? "broker fenced" : "broker"}>
+      <div class="broker-name">
+        <strong>Broker {broker.id}</strong>
+        {broker.fenced ? <Badge tone="bad">Fenced</Badge> : <Badge tone="good">Active</Badge>}
+      </div>
+      <div class="muted">
+        <Name text={broker.host.includes(":") ? `[${broker.host}]:${broker.port}` : `${broker.host}:${broker.port}`} />
+      </div>
+      <div>
+        Leads {integer(broker.leaders)} of {integer(broker.replicas)}
+      </div>
+      {isController && <div class="accent">Active controller</div>}
+    </li>
+  );
+}
+
+export function Brokers({ cluster }: { cluster: Api["Cluster"] }): VNode {
+  if (!cluster.brokers.length) return <Empty title="No broker is registered" />;
+  const racks = [...new Set(cluster.brokers.map(({ rack }) => rack))].sort();
+  return (
+    <div class="racks">
+      {racks.map((rack) => (
+        <section key={rack}>
+          {rack !== null ? (
+            <h3>
+              Rack <Name text={rack} />
+            </h3>
+          ) : (
+            racks.length > 1 && <h3>No rack</h3>
+          )}
+          <ul>
+            {cluster.brokers
+              .filter((broker) => broker.rack === rack)
+              .map((broker) => (
+                <BrokerTile key={broker.id} broker={broker} isController={broker.id === cluster.quorum?.leader} />
+              ))}
+          </ul>
+        </section>
+      ))}
+    </div>
+  );
+}
+
+export function Quorum({ quorum }: { quorum: Api["Quorum"] | null }): VNode {
+  if (!quorum) return <Empty title="The quorum is unknown">Only an active controller can describe it.</Empty>;
+  type Member = Api["Quorum"]["members"][number];
+  const role = ({ id, voter }: Member): VNode | string =>
+    id === quorum.leader ? <Badge tone="info">Leader</Badge> : voter ? "Voter" : "Observer";
+  const lastFetch = ({ id, last_fetch_age_ms: age }: Member): VNode | string => {
+    if (id === quorum.leader) return UNKNOWN;
+    if (age === null) return <Badge tone="warn">Never</Badge>;
+    return age > SILENT_MS ? <Badge tone="warn">{duration(age)} ago</Badge> : "Just now";
+  };
+  return (
+    <PagedTable
+      rows={quorum.members}
+      rowKey={(member) => quorum.members.indexOf(member)}
+      columns={[
+        { title: "Node", cell: ({ id }) => id },
+        { title: "Role", cell: role },
+        { title: "Lag", class: "number", cell: ({ lag }) => integer(lag) },
+        { title: "Last fetch", class: "number", cell: lastFetch },
+      ]}
+    />
+  );
+}

@@ -1,0 +1,60 @@
+import type { VNode } from "preact";
+import type { Api } from "../../api/types";
+import { usePoll } from "../../api/use_poll";
+import { brokerList, capitalized, counted, visible } from "../../lib/format";
+import { PartitionLink } from "../../parts/layout";
+import type { Tone } from "../../parts/states";
+import { PagedTable, partitionKey } from "../../parts/table";
+
+function sentence(health: Api["Health"]): string {
+  if (!health.healthy) return `The cluster has ${counted(health.reasons.length, "problem")}.`;
+  return `The cluster is healthy, with ${counted(health.brokers ?? 0, "broker")} and ${counted(health.partitions ?? 0, "partition")}.`;
+}
+
+/** Bad if some clients cannot work. */
+function toneOf(health: Api["Health"]): Tone {
+  if (health.healthy) return "good";
+  const blocked = health.affected_partitions.some((p) => p.leader === null || p.isr.length < p.min_isr);
+  return blocked || health.controller === null ? "bad" : "warn";
+}
+
+function Affected({ partitions }: { partitions: Api["Health"]["affected_partitions"] }): VNode {
+  return (
+    <details>
+      <summary>Affected partitions</summary>
+      <PagedTable
+        rows={partitions}
+        rowKey={partitionKey}
+        columns={[
+          { title: "Partition", cell: (p) => <PartitionLink topic={p.topic} partition={p.partition} /> },
+          { title: "Problem", cell: (p) => p.reason.replaceAll("_", " ") },
+          { title: "Leader", cell: (p) => p.leader ?? "none" },
+          { title: "Replicas", cell: (p) => brokerList(p.replicas) },
+          { title: "ISR", cell: (p) => brokerList(p.isr) },
+          { title: "Min ISR", class: "number", cell: (p) => p.min_isr },
+        ]}
+      />
+    </details>
+  );
+}
+
+export function Health(): VNode {
+  const { data, error } = usePoll<Api["Health"]>("/health");
+  // An old verdict must not look current.
+  const health = error ? undefined : data;
+  const unknown = error ? "The cluster’s health is unknown." : "Checking the cluster’s health…";
+  const reasons = health?.reasons.map(({ message }) => message) ?? (error ? [error.message] : []);
+  return (
+    <section class={`health ${health ? toneOf(health) : "plain"}`} aria-label="Health">
+      <h2 aria-live="polite">{health ? sentence(health) : unknown}</h2>
+      {reasons.length > 0 && (
+        <ul>
+          {reasons.map((reason) => (
+            <li key={reason}>{capitalized(visible(reason))}</li>
+          ))}
+        </ul>
+      )}
+      {health && health.affected_partitions.length > 0 && <Affected partitions={health.affected_partitions} />}
+    </section>
+  );
+}

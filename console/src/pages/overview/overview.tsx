@@ -1,0 +1,34 @@
+import type { VNode } from "preact";
+import type { Api } from "../../api/types";
+import { usePoll } from "../../api/use_poll";
+import { Card, Name, PageHeader } from "../../parts/layout";
+import { Loaded } from "../../parts/states";
+import { Brokers, Quorum } from "./brokers";
+import { Health } from "./health";
+import { Traffic } from "./traffic";
+
+export function OverviewPage(): VNode {
+  const cluster = usePoll<Api["Cluster"]>("/cluster");
+  const quorum = cluster.data?.quorum;
+  return (
+    <>
+      <PageHeader title="Overview">
+        {cluster.data && (
+          <span class="muted">
+            Cluster <Name text={cluster.data.cluster_id} />
+          </span>
+        )}
+      </PageHeader>
+      <Health />
+      <Traffic />
+      <div class="columns wide-first">
+        <Card title="Brokers">
+          <Loaded from={cluster}>{(data) => <Brokers cluster={data} />}</Loaded>
+        </Card>
+        <Card title="Controller quorum" aside={quorum && <span class="muted">Epoch {quorum.epoch}</span>}>
+          {cluster.data && <Quorum quorum={cluster.data.quorum} />}
+        </Card>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,82 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { type ApiError, asApiError, call, topicPath } from "../../api/client";
+import { repeat } from "../../api/repeat";
+import type { Api } from "../../api/types";
+import type { Query } from "./query";
+
+export const MAX_KEPT = 500;
+const FOLLOW_MS = 1000;
+const MAX_FOLLOW_MS = 10_000;
+
+export interface RecordsState {
+  /** In the order in which they were read. */
+  records: Api["Record"][];
+  scanned: number;
+  /** The last response. Undefined until there is one. */
+  page?: Api["RecordPage"];
+  /** Following could not keep up, and jumped to the end. */
+  skipped: boolean;
+  busy: boolean;
+  error?: ApiError | undefined;
+}
+
+const INITIAL: RecordsState = { records: [], scanned: 0, skipped: false, busy: true };
+
+function withPage(state: RecordsState, page: Api["RecordPage"], jumped: boolean): RecordsState {
+  return {
+    records: [...(jumped ? [] : state.records), ...page.records].slice(-MAX_KEPT),
+    scanned: state.scanned + page.scanned,
+    page,
+    skipped: state.skipped || jumped,
+    busy: false,
+  };
+}
+
+/** Reads the records of a query that does not change, and goes on by itself while `follow` is set. */
+export function useRecords(topic: string, query: Query, follow: boolean): RecordsState & { more: () => void } {
+  const [state, setState] = useState(INITIAL);
+  const [round, setRound] = useState(0);
+  const first = useRef(query);
+  const positions = useRef<Api["Position"][] | null>(null);
+  const doneRound = useRef(-1);
+
+  useEffect(() => {
+    if (!follow && doneRound.current === round) return undefined;
+    const { start, partition, filter, read_committed } = first.current;
+    let jump = false;
+    return repeat(async (signal) => {
+      const body =
+        positions.current && !jump
+          ? {
+              start: "positions",
+              positions: positions.current,
+              partition,
+              filter,
+              read_committed,
+              limit: follow ? MAX_KEPT : undefined,
+            }
+          : first.current;
+      try {
+        const page = await call<Api["RecordPage"]>("POST", topicPath(topic, "/records/read"), body, signal);
+        if (signal.aborted) return null;
+        const jumped = jump;
+        positions.current = page.positions;
+        doneRound.current = round;
+        setState((last) => withPage(last, page, jumped));
+        jump = start === "newest" && page.remaining > MAX_KEPT;
+        // The cost of a call grows with the number of partitions.
+        return follow ? Math.min(MAX_FOLLOW_MS, Math.max(FOLLOW_MS, 2 * page.positions.length)) : null;
+      } catch (thrown) {
+        const error = asApiError(thrown);
+        if (!signal.aborted) setState((last) => ({ ...last, busy: false, error }));
+        return follow && error.isTemporary ? FOLLOW_MS : null;
+      }
+    });
+  }, [topic, follow, round]);
+
+  const more = (): void => {
+    setState((last) => ({ ...last, busy: true }));
+    setRound((last) => last + 1);
+  };
+  return { ...state, more };
+}

@@ -1,0 +1,34 @@
+import type { VNode } from "preact";
+import { type Address, href, links } from "../../lib/address";
+import { DialogButton } from "../../parts/dialog";
+import { PageHeader, Tabs } from "../../parts/layout";
+import { Records } from "../records/records";
+import { Configs } from "./configs";
+import { DeleteTopic } from "./dialogs";
+import { Partitions } from "./partitions";
+
+export function TopicPage({ topic, address }: { topic: string; address: Address }): VNode {
+  const tab = ["records", "configuration"].find((name) => name === address.path[2]);
+  return (
+    <>
+      <PageHeader title={topic} parent={{ label: "Topics", href: href(["topics"]) }}>
+        <a class="button" href={links.reassignments({ topics: topic })}>
+          Reassign
+        </a>
+        <DialogButton label="Delete topic" class="danger">
+          {(close) => <DeleteTopic topic={topic} onClose={close} />}
+        </DialogButton>
+      </PageHeader>
+      <Tabs
+        tabs={[
+          { label: "Partitions", href: links.topic(topic), current: tab === undefined },
+          { label: "Records", href: links.records(topic), current: tab === "records" },
+          { label: "Configuration", href: href(["topics", topic, "configuration"]), current: tab === "configuration" },
+        ]}
+      />
+      {tab === undefined && <Partitions topic={topic} address={address} />}
+      {tab === "records" && <Records topic={topic} address={address} />}
+      {tab === "configuration" && <Configs topic={topic} address={address} />}
+    </>
+  );
+}

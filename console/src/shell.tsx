@@ -1,0 +1,112 @@
+// The frame around every page.
+import type { VNode } from "preact";
+import { useEffect, useMemo, useRef } from "preact/hooks";
+import { call, setToken } from "./api/client";
+import { ConsoleContext, paceFor } from "./api/context";
+import type { Api } from "./api/types";
+import { usePoll } from "./api/use_poll";
+import { type Address, href } from "./lib/address";
+import { useAddress } from "./lib/use_address";
+import { ControllerPage } from "./pages/controller/controller";
+import { GroupPage } from "./pages/groups/group";
+import { GroupsPage } from "./pages/groups/groups";
+import { TransactionsPage } from "./pages/groups/transactions";
+import { OverviewPage } from "./pages/overview/overview";
+import { TopicPage } from "./pages/topics/topic";
+import { TopicsPage } from "./pages/topics/topics";
+import { Name, PageHeader } from "./parts/layout";
+import { Empty } from "./parts/states";
+import { ThemeSelect } from "./parts/theme";
+
+const SECTIONS = [
+  { label: "Overview", paths: [""] },
+  { label: "Topics", paths: ["topics"] },
+  { label: "Groups", paths: ["groups", "group"] },
+  { label: "Transactions", paths: ["transactions"] },
+  { label: "Controller", paths: ["controller"] },
+];
+const SIZE_INTERVAL_MS = 60_000;
+
+function Page({ address }: { address: Address }): VNode {
+  const [section, name] = address.path;
+  const group = address.query.get("id");
+  if (section === undefined) return <OverviewPage />;
+  if (section === "topics" && name !== undefined) return <TopicPage key={name} topic={name} address={address} />;
+  if (section === "topics") return <TopicsPage address={address} />;
+  if (section === "groups") return <GroupsPage address={address} />;
+  if (section === "group" && group !== null) return <GroupPage key={group} id={group} />;
+  if (section === "transactions") return <TransactionsPage />;
+  if (section === "controller") return <ControllerPage address={address} />;
+  return (
+    <>
+      <PageHeader title="Not found" />
+      <Empty title="No page has this address">
+        <a href={href([])}>Go to the overview</a>
+      </Empty>
+    </>
+  );
+}
+
+export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut: () => void }): VNode {
+  const address = useAddress();
+  const main = useRef<HTMLElement>(null);
+  const partitions = usePoll<Api["Cluster"]>("/cluster", SIZE_INTERVAL_MS).data?.partitions ?? 0;
+  const paceMs = paceFor(partitions);
+  const state = useMemo(() => ({ restriction: session.restriction, paceMs }), [session.restriction, paceMs]);
+
+  // After a link to another page, the keyboard and screen readers go on at its start. Tabs of one page keep the focus.
+  const page = address.path.slice(0, address.path[0] === "topics" ? 2 : 1).join("/");
+  const shownPage = useRef(page);
+  useEffect(() => {
+    if (shownPage.current === page) return;
+    shownPage.current = page;
+    main.current?.focus({ preventScroll: true });
+    window.scrollTo(0, 0);
+  }, [page]);
+
+  const logOut = async (): Promise<void> => {
+    await call("DELETE", "/session").catch(() => undefined); // the token is forgotten in any case
+    setToken(null);
+    onLogOut();
+  };
+  return (
+    <ConsoleContext.Provider value={state}>
+      <div class="shell">
+        <button class="skip" onClick={() => main.current?.focus()}>
+          Skip to the content
+        </button>
+        <aside>
+          <a class="brand" href={href([])}>
+            <img src="console/icon.svg" alt="" /> Moldau
+          </a>
+          <nav aria-label="Main">
+            {SECTIONS.map(({ label, paths }) => (
+              <a
+                key={label}
+                href={href(paths.slice(0, 1))}
+                aria-current={paths.includes(address.path[0] ?? "") ? "page" : undefined}
+              >
+                {label}
+              </a>
+            ))}
+          </nav>
+          <footer>
+            {session.user !== null && (
+              <div class="user">
+                <Name text={session.user} />
+                <button onClick={() => void logOut()}>Log out</button>
+              </div>
+            )}
+            <ThemeSelect />
+            <small>
+              Node {session.node_id} · version {session.version}
+            </small>
+          </footer>
+        </aside>
+        <main ref={main} tabIndex={-1}>
+          <Page address={address} />
+        </main>
+      </div>
+    </ConsoleContext.Provider>
+  );
+}
