@@ -2,7 +2,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <set>
 
 #include "cli/client/groups.h"
 #include "cli/client/topics.h"
@@ -43,15 +42,6 @@ Status list(Session& session, const ListOptions& options) {
 
 // ---- describe
 
-// Whose member reads each partition.
-std::map<TopicPartitionName, const GroupMember*> readers(const GroupInfo& group) {
-  std::map<TopicPartitionName, const GroupMember*> out;
-  for (const GroupMember& member : group.members)
-    for (const auto& [topic, partitions] : member.assignment)
-      for (int32_t partition : partitions) out[{topic, partition}] = &member;
-  return out;
-}
-
 Table members_table(const GroupInfo& group) {
   Table table{"members", {"member", "instance", "client", "host", "partitions"}, {}};
   for (const GroupMember& member : group.members) {
@@ -66,26 +56,19 @@ Table members_table(const GroupInfo& group) {
 // What is committed or read, where the partitions end, and how much lies between. `total`: of the known lags.
 Result<Table> offsets_table(Cluster& cluster, const GroupInfo& group, int64_t& total) {
   TRY_ASSIGN(const auto committed, committed_offsets(cluster, group.name));
-  const auto read_by = readers(group);
-  std::set<TopicPartitionName> all;
-  for (const auto& [name, offset] : committed) all.insert(name);
-  for (const auto& [name, member] : read_by) all.insert(name);
+  const auto all = partitions_of_group(group, committed);
   std::vector<OffsetQuery> queries;
-  for (const auto& name : all) queries.push_back({name.topic, name.partition, kLatest});
+  for (const auto& [name, partition] : all) queries.push_back({name.topic, name.partition, kLatest});
   TRY_ASSIGN(const auto ends, find_offsets(cluster, queries));
   Table table{
       "offsets", {"topic", "partition", "committed_offset", "end_offset", "lag", "member", "host"}, {}};
   size_t next = 0;
-  for (const auto& name : all) {
+  for (const auto& [name, partition] : all) {
     const std::optional<int64_t> end = ends[next++].known();
-    const auto at = committed.find(name);
-    std::optional<int64_t> offset, lag;
-    if (at != committed.end()) offset = at->second;
-    if (offset && end) lag = std::max<int64_t>(0, *end - *offset);
+    const std::optional<int64_t> lag = consumer_lag(partition.committed, end);
     total += lag.value_or(0);
-    const auto reader = read_by.find(name);
-    const GroupMember* member = reader == read_by.end() ? nullptr : reader->second;
-    table.rows.push_back({name.topic, name.partition, Cell(offset), Cell(end), Cell(lag),
+    const GroupMember* member = partition.member ? &group.members[*partition.member] : nullptr;
+    table.rows.push_back({name.topic, name.partition, Cell(partition.committed), Cell(end), Cell(lag),
                           member ? Cell(member->id) : Cell(), member ? Cell(member->host) : Cell()});
   }
   return table;

@@ -20,13 +20,6 @@ struct ResetOptions {
   std::string to_datetime, by_duration;
 };
 
-struct Plan {
-  TopicPartitionName name;
-  std::optional<int64_t> before;
-  int64_t first = 0, end = 0;
-  int64_t after = 0;
-};
-
 // The time to go to, if it is a time.
 Result<std::optional<WallMs>> wanted_time(const Session& session, const ResetOptions& options) {
   if (!options.to_datetime.empty()) {
@@ -43,47 +36,29 @@ Result<std::optional<WallMs>> wanted_time(const Session& session, const ResetOpt
               fmt::format("--by-duration {}: must be like PT1H30M or P2D", options.by_duration));
 }
 
-// Where each partition begins and ends, and where the wanted time is in it.
-Result<std::vector<Plan>> look_up(Cluster& cluster, const std::map<TopicPartitionName, int64_t>& committed,
-                                  const std::vector<TopicPartitionName>& names, std::optional<WallMs> time) {
-  std::vector<OffsetQuery> queries;
-  for (const auto& name : names) {
-    queries.push_back({name.topic, name.partition, kEarliest});
-    queries.push_back({name.topic, name.partition, kLatest});
-    // Negative timestamps have special meanings in ListOffsets.
-    if (time) queries.push_back({name.topic, name.partition, std::max<WallMs>(*time, 0)});
-  }
-  TRY_ASSIGN(const auto found, find_offsets(cluster, queries));
-  for (size_t i = 0; i < found.size(); ++i) {
-    if (found[i].error != ErrorCode::kNone)
-      return std::unexpected(answer_error(fmt::format("{}-{}", queries[i].topic, queries[i].partition),
-                                          static_cast<int16_t>(found[i].error)));
-  }
-  std::vector<Plan> out;
-  size_t next = 0;
-  for (const auto& name : names) {
-    Plan plan{name, {}, found[next].offset, found[next + 1].offset, 0};
-    if (time) plan.after = found[next + 2].offset < 0 ? plan.end : found[next + 2].offset;
-    if (const auto at = committed.find(name); at != committed.end()) plan.before = at->second;
-    out.push_back(plan);
-    next += time ? 3 : 2;
-  }
-  return out;
+ResetTarget target_of(const ResetOptions& options, std::optional<WallMs> time) {
+  if (time) return {ResetTo::kTime, *time};
+  if (options.to_earliest) return {ResetTo::kLogStart};
+  if (options.to_latest) return {ResetTo::kLogEnd};
+  if (options.to_offset >= 0) return {ResetTo::kOffset, options.to_offset};
+  return {ResetTo::kShift, options.shift_by};  // 0 with --to-current
 }
 
-// Never beyond what is there: the consumer would only be sent back.
-int64_t target(const Plan& plan, const ResetOptions& options) {
-  int64_t to = plan.after;
-  if (options.to_earliest) to = plan.first;
-  if (options.to_latest) to = plan.end;
-  if (options.to_current) to = plan.before.value_or(plan.end);
-  if (options.to_offset >= 0) to = options.to_offset;
-  if (options.shift_by != 0) {
-    const int64_t from = plan.before.value_or(plan.end);
-    if (__builtin_add_overflow(from, options.shift_by, &to))
-      to = options.shift_by < 0 ? plan.first : plan.end;
+// Never beyond what is there: the consumer would only be sent back. `found`: one partition's results of reset_queries().
+int64_t new_offset(ResetTarget target, std::optional<int64_t> before, std::span<const FoundOffset> found) {
+  const int64_t first = found[0].offset, end = found[1].offset;
+  int64_t to = end;
+  switch (target.to) {
+    case ResetTo::kLogStart: to = first; break;
+    case ResetTo::kLogEnd: break;
+    case ResetTo::kOffset: to = target.value; break;
+    case ResetTo::kShift:
+      if (__builtin_add_overflow(before.value_or(end), target.value, &to))
+        to = target.value < 0 ? first : end;
+      break;
+    case ResetTo::kTime: to = found[2].offset < 0 ? end : found[2].offset; break;
   }
-  return std::clamp(to, plan.first, plan.end);
+  return std::max(first, std::min(to, end));  // the two lookups are separate, so `first` can exceed `end`
 }
 
 Result<std::vector<TopicPartitionName>> chosen_partitions(
@@ -129,11 +104,13 @@ Status reset(Session& session, const ResetOptions& options) {
   TRY(refuse_active(session.cluster, options.group));
   TRY_ASSIGN(const auto committed, committed_offsets(session.cluster, options.group));
   TRY_ASSIGN(const auto names, chosen_partitions(session.cluster, options, committed));
-  TRY_ASSIGN(auto plans, look_up(session.cluster, committed, names, time));
+  const ResetTarget target = target_of(options, time);
+  TRY_ASSIGN(const auto found, find_offsets(session.cluster, reset_queries(names, target)));
+  TRY_ASSIGN(const auto plans, plan_reset(names, target, committed, found));
   std::map<TopicPartitionName, int64_t> wanted;
   Table table{"offsets", {"topic", "partition", "before", "after"}, {}};
-  for (const Plan& plan : plans) {
-    wanted[plan.name] = target(plan, options);
+  for (const PlannedOffset& plan : plans) {
+    wanted[plan.name] = plan.after;
     table.rows.push_back({plan.name.topic, plan.name.partition, Cell(plan.before), wanted[plan.name]});
   }
   if (options.execute && !wanted.empty()) TRY(commit_offsets(session.cluster, options.group, wanted));
@@ -143,6 +120,36 @@ Status reset(Session& session, const ResetOptions& options) {
 }
 
 }  // namespace
+
+std::vector<OffsetQuery> reset_queries(std::span<const TopicPartitionName> names, ResetTarget target) {
+  std::vector<OffsetQuery> queries;
+  for (const auto& name : names) {
+    queries.push_back({name.topic, name.partition, kEarliest});
+    queries.push_back({name.topic, name.partition, kLatest});
+    // Negative timestamps have special meanings in ListOffsets.
+    if (target.to == ResetTo::kTime)
+      queries.push_back({name.topic, name.partition, std::max<WallMs>(target.value, 0)});
+  }
+  return queries;
+}
+
+Result<std::vector<PlannedOffset>> plan_reset(std::span<const TopicPartitionName> names, ResetTarget target,
+                                              const std::map<TopicPartitionName, int64_t>& committed,
+                                              std::span<const FoundOffset> found) {
+  const size_t each = target.to == ResetTo::kTime ? 3 : 2;
+  std::vector<PlannedOffset> plans;
+  for (const auto& name : names) {
+    const auto own = found.subspan(plans.size() * each, each);
+    for (const FoundOffset& offset : own)
+      if (offset.error != ErrorCode::kNone)
+        return std::unexpected(answer_error(fmt::format("{}-{}", name.topic, name.partition),
+                                            static_cast<int16_t>(offset.error)));
+    const auto at = committed.find(name);
+    const auto before = at == committed.end() ? std::nullopt : std::optional(at->second);
+    plans.push_back({name, before, new_offset(target, before, own), own[1].offset});
+  }
+  return plans;
+}
 
 Result<std::map<TopicPartitionName, PartitionInfo>> named_partitions(Cluster& cluster,
                                                                      const std::vector<std::string>& texts) {

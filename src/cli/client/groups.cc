@@ -15,8 +15,6 @@
 namespace moldau::cli {
 namespace {
 
-constexpr protocol::VersionRange kOffsetFetch{2, 9};  // 10 names topics by id
-
 std::optional<std::string> text(const std::optional<std::string_view>& from) {
   return from ? std::optional<std::string>(*from) : std::nullopt;
 }
@@ -29,13 +27,8 @@ ErrorCode first_error(const Response& response) {
 
 // ---- the consumer protocol (KIP-848)
 
-Result<GroupInfo> describe_consumer(Cluster& cluster, const std::string& name) {
-  protocol::ConsumerGroupDescribeRequest request;
-  request.group_ids = {name};
-  TRY_ASSIGN(const auto reply,
-             ask_coordinator(cluster, name, request, first_error<protocol::ConsumerGroupDescribeResponse>));
-  if (reply->groups.empty()) return fail(ErrorCode::kGroupIdNotFound);
-  const auto& group = reply->groups.front();
+Result<GroupInfo> read_group(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group) {
+  const std::string name(group.group_id);
   if (group.error_code != 0)
     return std::unexpected(answer_error(name, group.error_code, group.error_message));
   GroupInfo out{name, "consumer", std::string(group.group_state), std::string(group.assignor_name), {}, {}};
@@ -66,13 +59,8 @@ std::map<std::string, std::vector<int32_t>> read_assignment(Bytes bytes) {
   return out;
 }
 
-Result<GroupInfo> describe_classic(Cluster& cluster, const std::string& name) {
-  protocol::DescribeGroupsRequest request;
-  request.groups = {name};
-  TRY_ASSIGN(const auto reply,
-             ask_coordinator(cluster, name, request, first_error<protocol::DescribeGroupsResponse>));
-  if (reply->groups.empty()) return fail(ErrorCode::kGroupIdNotFound);
-  const auto& group = reply->groups.front();
+Result<GroupInfo> read_group(const protocol::DescribeGroupsResponse::DescribedGroup& group) {
+  const std::string name(group.group_id);
   if (group.error_code != 0)
     return std::unexpected(
         answer_error(fmt::format("group {}", name), group.error_code, group.error_message));
@@ -89,14 +77,37 @@ Result<GroupInfo> describe_classic(Cluster& cluster, const std::string& name) {
   return out;
 }
 
+template <class Request>
+Result<GroupInfo> describe_with(Cluster& cluster, const std::string& name, const Request& request) {
+  TRY_ASSIGN(const auto reply,
+             ask_coordinator(cluster, name, request, first_error<typename Request::Response>));
+  if (reply->groups.empty()) return fail(ErrorCode::kGroupIdNotFound);
+  return read_group(reply->groups.front());
+}
+
+template <class Response>
+DescribedGroups read_each_group(const Response& response) {
+  DescribedGroups groups;
+  for (const auto& group : response.groups) groups.emplace(group.group_id, read_group(group));
+  return groups;
+}
+
 }  // namespace
+
+DescribedGroups read_groups(const protocol::ConsumerGroupDescribeResponse& response) {
+  return read_each_group(response);
+}
+
+DescribedGroups read_groups(const protocol::DescribeGroupsResponse& response) {
+  return read_each_group(response);
+}
 
 Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name) {
   // A coordinator answers only for the protocol of the group; which one that is, it doesn't say otherwise.
-  auto found = describe_consumer(cluster, name);
+  auto found = describe_with(cluster, name, protocol::ConsumerGroupDescribeRequest{.group_ids = {name}});
   const ErrorCode error = found ? ErrorCode::kNone : found.error().code;
   if (error == ErrorCode::kGroupIdNotFound || error == ErrorCode::kUnsupportedVersion)
-    found = describe_classic(cluster, name);
+    found = describe_with(cluster, name, protocol::DescribeGroupsRequest{.groups = {name}});
   if (!found) return found;
   TRY_ASSIGN(found->coordinator, cluster.coordinator(name));
   return found;
@@ -118,12 +129,17 @@ Result<std::vector<ListedGroup>> list_groups(Cluster& cluster, std::vector<Error
       failures.push_back(answer_error(fmt::format("broker {}", asks[i].broker.value), (*reply)->error_code));
       continue;
     }
-    for (const auto& group : (*reply)->groups)
-      out.push_back({std::string(group.group_id), std::string(group.group_type),
-                     std::string(group.protocol_type), std::string(group.group_state), asks[i].broker});
+    add_listed_groups(reply->message, asks[i].broker, out);
   }
   std::ranges::sort(out, {}, &ListedGroup::name);
   return out;
+}
+
+void add_listed_groups(const protocol::ListGroupsResponse& response, BrokerId coordinator,
+                       std::vector<ListedGroup>& groups) {
+  for (const auto& group : response.groups)
+    groups.push_back({std::string(group.group_id), std::string(group.group_type),
+                      std::string(group.protocol_type), std::string(group.group_state), coordinator});
 }
 
 // ---- offsets
@@ -135,8 +151,10 @@ Status take_offsets(const std::string& group, const Topics& topics,
                     std::map<TopicPartitionName, int64_t>& out) {
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) {
-      const std::string name = fmt::format("group {}, {}-{}", group, topic.name, partition.partition_index);
-      if (partition.error_code != 0) return std::unexpected(answer_error(name, partition.error_code));
+      if (partition.error_code != 0)
+        return std::unexpected(
+            answer_error(fmt::format("group {}, {}-{}", group, topic.name, partition.partition_index),
+                         partition.error_code));
       if (partition.committed_offset >= 0)
         out[{std::string(topic.name), partition.partition_index}] = partition.committed_offset;
     }
@@ -144,26 +162,52 @@ Status take_offsets(const std::string& group, const Topics& topics,
   return {};
 }
 
+ErrorCode offset_fetch_error(const protocol::OffsetFetchResponse& r) {
+  return static_cast<ErrorCode>(r.groups.empty() ? r.error_code : r.groups.front().error_code);
+}
+
 }  // namespace
 
-Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster, const std::string& group) {
+protocol::OffsetFetchRequest offset_fetch_request(const std::string& group) {
   protocol::OffsetFetchRequest request;
   request.group_id = group;
   request.topics.reset();
   auto& asked = request.groups.emplace_back();
   asked.group_id = group;
   asked.topics.reset();
-  const auto error_of = [](const protocol::OffsetFetchResponse& r) {
-    return static_cast<ErrorCode>(r.groups.empty() ? r.error_code : r.groups.front().error_code);
-  };
-  TRY_ASSIGN(const auto reply, ask_coordinator(cluster, group, request, error_of, kOffsetFetch));
-  if (const ErrorCode error = error_of(reply.message); error != ErrorCode::kNone)
+  return request;
+}
+
+Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster, const std::string& group) {
+  TRY_ASSIGN(const auto reply, ask_coordinator(cluster, group, offset_fetch_request(group),
+                                               offset_fetch_error, kOffsetFetchVersions));
+  return read_committed_offsets(group, reply.message);
+}
+
+Result<std::map<TopicPartitionName, int64_t>> read_committed_offsets(
+    const std::string& group, const protocol::OffsetFetchResponse& response) {
+  if (const ErrorCode error = offset_fetch_error(response); error != ErrorCode::kNone)
     return std::unexpected(
         answer_error(fmt::format("offsets of group {}", group), static_cast<int16_t>(error)));
   std::map<TopicPartitionName, int64_t> out;
-  TRY(take_offsets(group, reply->topics, out));
-  for (const auto& answered : reply->groups) TRY(take_offsets(group, answered.topics, out));
+  TRY(take_offsets(group, response.topics, out));
+  for (const auto& answered : response.groups) TRY(take_offsets(group, answered.topics, out));
   return out;
+}
+
+std::map<TopicPartitionName, GroupPartition> partitions_of_group(
+    const GroupInfo& group, const std::map<TopicPartitionName, int64_t>& committed) {
+  std::map<TopicPartitionName, GroupPartition> all;
+  for (const auto& [name, offset] : committed) all.emplace_hint(all.end(), name, GroupPartition{offset, {}});
+  for (size_t i = 0; i < group.members.size(); ++i)
+    for (const auto& [topic, partitions] : group.members[i].assignment)
+      for (const int32_t partition : partitions) all[{topic, partition}].member = i;
+  return all;
+}
+
+std::optional<int64_t> consumer_lag(std::optional<int64_t> committed, std::optional<int64_t> end) {
+  if (!committed || !end) return std::nullopt;
+  return *end > *committed ? *end - *committed : 0;
 }
 
 protocol::OffsetCommitRequest commit_request(const std::string& group,

@@ -8,8 +8,13 @@
 #include "cli/client/cluster.h"
 
 namespace moldau::protocol {
+struct ConsumerGroupDescribeResponse;
+struct DescribeGroupsResponse;
+struct ListGroupsResponse;
 struct OffsetCommitRequest;
 struct OffsetCommitResponse;
+struct OffsetFetchRequest;
+struct OffsetFetchResponse;
 }  // namespace moldau::protocol
 
 namespace moldau::cli {
@@ -31,12 +36,19 @@ struct GroupInfo {
 // Groups of both protocols. A group that isn't there: GROUP_ID_NOT_FOUND.
 Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name);
 
+// The groups of a response, by id, without their coordinator.
+using DescribedGroups = std::map<std::string, Result<GroupInfo>>;
+DescribedGroups read_groups(const protocol::ConsumerGroupDescribeResponse& response);
+DescribedGroups read_groups(const protocol::DescribeGroupsResponse& response);
+
 struct ListedGroup {
   std::string name, type, protocol, state;
   BrokerId coordinator = kNoBroker;
 };
 // Of all brokers, by name. `failures`: brokers that didn't answer.
 Result<std::vector<ListedGroup>> list_groups(Cluster& cluster, std::vector<Error>& failures);
+void add_listed_groups(const protocol::ListGroupsResponse& response, BrokerId coordinator,
+                       std::vector<ListedGroup>& groups);
 
 struct TopicPartitionName {
   std::string topic;
@@ -46,6 +58,21 @@ struct TopicPartitionName {
 
 // Everything that the group has committed.
 Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster, const std::string& group);
+// Its request, which points into `group`, and the reading of the response.
+inline constexpr protocol::VersionRange kOffsetFetchVersions{2, 9};  // 10 names topics by id
+protocol::OffsetFetchRequest offset_fetch_request(const std::string& group);
+Result<std::map<TopicPartitionName, int64_t>> read_committed_offsets(
+    const std::string& group, const protocol::OffsetFetchResponse& response);
+
+// A partition that is assigned to a member of a group, or for which the group has committed.
+struct GroupPartition {
+  std::optional<int64_t> committed;
+  std::optional<size_t> member;  // an index into GroupInfo::members
+};
+std::map<TopicPartitionName, GroupPartition> partitions_of_group(
+    const GroupInfo& group, const std::map<TopicPartitionName, int64_t>& committed);
+// Never negative, although a group can commit an offset beyond the end.
+std::optional<int64_t> consumer_lag(std::optional<int64_t> committed, std::optional<int64_t> end);
 
 // As nobody's member: the group has to be empty. One error a partition at most, in the order of the map.
 Status commit_offsets(Cluster& cluster, const std::string& group,
