@@ -29,6 +29,8 @@ struct TransactionDescription {
   int32_t timeout_ms = 0;
   WallMs start_time = -1;                   // negative: no transaction has started
   std::set<TopicPartitionName> partitions;  // those that will get a marker
+
+  bool is_running() const { return state == "Ongoing" || state.starts_with("Prepare"); }
 };
 
 using TransactionsByProducer = std::map<int64_t, TransactionDescription>;

@@ -119,19 +119,7 @@ Result<TransactionDescription> describe_once(Cluster& cluster, const std::string
   TRY_ASSIGN(const auto reply, send_to(cluster, coordinator, protocol::DescribeTransactionsRequest{{id}}));
   if (reply->transaction_states.empty())
     return fail(ErrorCode::kUnknownServerError, "the DescribeTransactions response lacks " + subject);
-  const auto& state = reply->transaction_states.front();
-  if (state.error_code != 0) return std::unexpected(answer_error(subject, state.error_code));
-  TransactionDescription description{.transactional_id = id,
-                                     .state = std::string(state.transaction_state),
-                                     .coordinator = coordinator,
-                                     .producer_id = state.producer_id,
-                                     .producer_epoch = state.producer_epoch,
-                                     .timeout_ms = state.transaction_timeout_ms,
-                                     .start_time = state.transaction_start_time_ms};
-  for (const auto& topic : state.topics)
-    for (const int32_t index : topic.partitions)
-      description.partitions.insert({std::string(topic.topic), index});
-  return description;
+  return std::move(read_transactions(reply.message, coordinator).front());
 }
 
 Status add_open_transactions(const protocol::DescribeProducersResponse& response,
@@ -216,6 +204,30 @@ Result<std::vector<ListedTransaction>> list_transactions(Cluster& cluster, const
     auto listed = list_once(cluster, filter, failures);
     if (!listed || failures.empty() || !retry.again(failures.front().code)) return listed;
   }
+}
+
+std::vector<Result<TransactionDescription>> read_transactions(
+    const protocol::DescribeTransactionsResponse& response, BrokerId coordinator) {
+  std::vector<Result<TransactionDescription>> all;
+  for (const auto& state : response.transaction_states) {
+    if (state.error_code != 0) {
+      all.emplace_back(std::unexpected(
+          answer_error(fmt::format("transactional id {}", state.transactional_id), state.error_code)));
+      continue;
+    }
+    TransactionDescription description{.transactional_id = std::string(state.transactional_id),
+                                       .state = std::string(state.transaction_state),
+                                       .coordinator = coordinator,
+                                       .producer_id = state.producer_id,
+                                       .producer_epoch = state.producer_epoch,
+                                       .timeout_ms = state.transaction_timeout_ms,
+                                       .start_time = state.transaction_start_time_ms};
+    for (const auto& topic : state.topics)
+      for (const int32_t index : topic.partitions)
+        description.partitions.insert({std::string(topic.topic), index});
+    all.emplace_back(std::move(description));
+  }
+  return all;
 }
 
 Result<TransactionDescription> describe_transaction(Cluster& cluster, const std::string& transactional_id) {

@@ -8,6 +8,10 @@
 #include "cli/client/cluster.h"
 #include "cli/txn/hanging.h"
 
+namespace moldau::protocol {
+struct DescribeTransactionsResponse;
+}  // namespace moldau::protocol
+
 namespace moldau::cli {
 
 struct TransactionFilter {
@@ -29,6 +33,10 @@ Result<std::vector<ListedTransaction>> list_transactions(Cluster& cluster, const
 
 // TRANSACTIONAL_ID_NOT_FOUND if the coordinator does not know the id.
 Result<TransactionDescription> describe_transaction(Cluster& cluster, const std::string& transactional_id);
+
+// One result for each transactional id of the response.
+std::vector<Result<TransactionDescription>> read_transactions(
+    const protocol::DescribeTransactionsResponse& response, BrokerId coordinator);
 
 // What the coordinators know about the producers of `open`. Fails unless every coordinator responds.
 Result<TransactionsByProducer> describe_producers_transactions(Cluster& cluster,

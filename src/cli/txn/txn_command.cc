@@ -31,7 +31,7 @@ Description description_of(const TransactionDescription& t, WallMs now) {
   for (const TopicPartitionName& p : t.partitions) partitions.rows.push_back({p.topic, p.partition});
   const bool started = t.start_time >= 0;
   // The coordinator keeps the start time of a completed transaction, but not its end.
-  const bool running = started && (t.state == "Ongoing" || t.state.starts_with("Prepare"));
+  const bool running = started && t.is_running();
   return {{{"transactional_id", t.transactional_id},
            {"coordinator", t.coordinator.value},
            {"producer_id", t.producer_id},
