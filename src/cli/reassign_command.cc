@@ -46,21 +46,6 @@ struct PlanOptions {
   int64_t throttle = 0;  // bytes per second; 0: none
 };
 
-// Of a partition that moves, those that it will have: what runs is replaced, and is what is wished for now.
-Status look_at_targets(Session& session, std::vector<TopicInfo>& topics) {
-  TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
-  for (const Reassignment& r : running) {
-    const auto topic = std::ranges::find(topics, r.topic, &TopicInfo::name);
-    if (topic == topics.end()) continue;
-    const auto p = std::ranges::find(topic->partitions, r.partition, &PartitionInfo::index);
-    if (p == topic->partitions.end()) continue;
-    p->replicas = r.replicas;
-    std::erase_if(p->replicas,
-                  [&](int32_t id) { return std::ranges::find(r.removing, id) != r.removing.end(); });
-  }
-  return {};
-}
-
 Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options) {
   if (!options.file.empty()) return read_plan(session, options.file);
   if (options.from.empty() && options.to.empty() && options.replication_factor == 0 && !options.balance)
@@ -68,7 +53,8 @@ Result<std::vector<Move>> make_plan(Session& session, const PlanOptions& options
         ErrorCode::kInvalidRequest,
         "no moves were given: use --from, --to, --replication-factor, --balance, or --file with a plan");
   TRY_ASSIGN(auto topics, all_topics(session.cluster));  // also for what the brokers carry
-  TRY(look_at_targets(session, topics));
+  TRY_ASSIGN(const auto running, running_reassignments(session.cluster));
+  apply_targets(running, topics);
   for (const std::string& name : options.topics)
     if (std::ranges::find(topics, name, &TopicInfo::name) == topics.end())
       return std::unexpected(no_topic({.name = name, .error = ErrorCode::kUnknownTopicOrPartition}));

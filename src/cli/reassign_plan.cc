@@ -46,9 +46,14 @@ bool may_use(const MoveWish& wish, int32_t id) {
   return !wish.from.contains(id) && (wish.to.empty() || wish.to.contains(id));
 }
 
-bool is_chosen(const MoveWish& wish, const TopicInfo& topic) {
-  return wish.topics.empty() || std::ranges::find(wish.topics, topic.name) != wish.topics.end();
-}
+class ChosenTopics {
+ public:
+  explicit ChosenTopics(const MoveWish& wish) : names_(wish.topics.begin(), wish.topics.end()) {}
+  bool contains(const TopicInfo& topic) const { return names_.empty() || names_.contains(topic.name); }
+
+ private:
+  std::set<std::string_view> names_;
+};
 
 class Planner {
  public:
@@ -179,13 +184,26 @@ std::string moves_json(const std::vector<Move>& moves) {
   return json::serialize(json::Object{{"version", 1}, {"partitions", std::move(partitions)}});
 }
 
+void apply_targets(std::span<const Reassignment> running, std::vector<TopicInfo>& topics) {
+  for (const Reassignment& r : running) {
+    const auto topic = std::ranges::lower_bound(topics, r.topic, {}, &TopicInfo::name);
+    if (topic == topics.end() || topic->name != r.topic) continue;
+    const auto p = std::ranges::lower_bound(topic->partitions, r.partition, {}, &PartitionInfo::index);
+    if (p == topic->partitions.end() || p->index != r.partition) continue;
+    p->replicas = r.replicas;
+    std::erase_if(p->replicas,
+                  [&](int32_t id) { return std::ranges::find(r.removing, id) != r.removing.end(); });
+  }
+}
+
 Result<std::vector<Move>> plan_moves(const std::vector<TopicInfo>& topics, const std::vector<Broker>& brokers,
                                      const MoveWish& wish) {
   TRY(check_brokers(brokers, wish.to));  // one to be left may be gone already
   Planner planner(topics, brokers, wish);
+  const ChosenTopics chosen(wish);
   std::vector<Move> moves;
   for (const TopicInfo& topic : topics) {
-    if (!is_chosen(wish, topic)) continue;
+    if (!chosen.contains(topic)) continue;
     for (const PartitionInfo& partition : topic.partitions) {
       TRY_ASSIGN(auto move, planner.plan(topic.name, partition));
       if (move) moves.push_back(std::move(*move));
@@ -202,9 +220,10 @@ Result<BalancedPlan> plan_balanced_moves(const std::vector<TopicInfo>& topics,
     if (may_use(wish, broker.id.value)) racks[broker.id.value] = broker.rack.value_or("");
   std::vector<const PartitionInfo*> current;
   std::vector<BalancedPartition> partitions;
+  const ChosenTopics chosen(wish);
   auto next = required.begin();  // in the same order
   for (size_t t = 0; t < topics.size(); ++t) {
-    if (!is_chosen(wish, topics[t])) continue;
+    if (!chosen.contains(topics[t])) continue;
     for (const PartitionInfo& p : topics[t].partitions) {
       const bool moves =
           next != required.end() && next->topic == topics[t].name && next->partition == p.index;

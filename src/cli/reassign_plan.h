@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/client/log_dir_moves.h"
+#include "cli/client/reassignments.h"
 #include "cli/client/topics.h"
 
 namespace moldau::cli {
@@ -26,6 +27,9 @@ Result<std::vector<Move>> parse_moves(std::string_view json);
 std::string moves_json(const std::vector<Move>& moves);
 // The replicas for which the move names a directory.
 std::map<ReplicaId, std::string> log_dirs_of(const Move& move);
+
+// Gives each partition that is being reassigned its target replicas, because a new plan starts from those. `topics` is sorted by name.
+void apply_targets(std::span<const Reassignment> running, std::vector<TopicInfo>& topics);
 
 struct MoveWish {
   std::vector<std::string> topics;            // empty: all

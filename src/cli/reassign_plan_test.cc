@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/client/throttles.h"
+
 #include <map>
 
 namespace moldau::cli {
@@ -122,6 +124,30 @@ TEST(ReassignPlan, PlansAreThoseOfKafkasTool) {
     EXPECT_EQ(refused.error().code, ErrorCode::kInvalidRequest);
     EXPECT_NE(refused.error().message.find(says), std::string::npos) << refused.error().message;
   }
+}
+
+TEST(ReassignPlan, RunningReassignmentsCountWithTheirTargets) {
+  std::vector<TopicInfo> all{{.name = "t", .partitions = {{.index = 0, .replicas = {2, 1}}}}};
+  const std::vector<Reassignment> running{
+      {"gone", 0, {3}, {}, {}}, {"t", 0, {2, 1}, {2}, {1}}, {"t", 1, {3}, {}, {}}};
+  apply_targets(running, all);
+  EXPECT_EQ(all[0].partitions[0].replicas, std::vector<int32_t>{2});
+}
+
+TEST(ReassignPlan, ProgressCountsEachNewReplicaUpToTheLeadersSize) {
+  const Reassignment r{"t", 0, {1, 2, 3, 4}, {2, 3, 4}, {}};
+  const PartitionInfo partition{.leader = BrokerId(1), .isr = {1, 2}};
+  const ReplicaSizes sizes{{{"t", 0, 1}, {100}}, {{"t", 0, 2}, {60}}, {{"t", 0, 3}, {30}}};
+  const CopyProgress progress = copy_progress(r, &partition, sizes).value();
+  EXPECT_EQ(progress.copied_bytes, 130);
+  EXPECT_EQ(progress.total_bytes, 300);
+  EXPECT_FALSE(copy_progress(r, &partition, {}));
+}
+
+TEST(ReassignPlan, LowestThrottleRateComparesNumbers) {
+  EXPECT_FALSE(lowest_throttle_rate({{1, {}}}));
+  EXPECT_EQ(lowest_throttle_rate({{1, {{"leader", "1000"}}}, {2, {{"leader", "900"}, {"follower", "5000"}}}}),
+            900);
 }
 
 }  // namespace

@@ -22,8 +22,7 @@ std::vector<std::string> what_it_waits_for(const PartitionInfo& p, const Reassig
 }  // namespace
 
 const PartitionInfo* ReassignmentProgress::Look::partition(const std::string& topic, int32_t index) const {
-  const auto at = std::ranges::find(topics, topic, &TopicInfo::name);
-  return at == topics.end() ? nullptr : at->partition(index);
+  return find_partition(topics, topic, index);
 }
 
 const Reassignment* ReassignmentProgress::Look::reassignment(const std::string& topic, int32_t index) const {
@@ -32,20 +31,9 @@ const Reassignment* ReassignmentProgress::Look::reassignment(const std::string& 
   return at == running.end() ? nullptr : &*at;
 }
 
-// What is in the ISR is complete, however its segments lie.
 ReassignmentProgress::Bytes ReassignmentProgress::Look::bytes(const Reassignment& r) const {
-  const PartitionInfo* p = partition(r.topic, r.partition);
-  const auto leader = p ? sizes.find({r.topic, r.partition, p->leader.value}) : sizes.end();
-  if (leader == sizes.end()) return {};
-  Bytes bytes{0, 0, true};
-  for (int32_t id : r.adding) {
-    const int64_t all = leader->second.bytes;
-    const auto replica = sizes.find({r.topic, r.partition, id});
-    const bool in_sync = std::ranges::find(p->isr, id) != p->isr.end();
-    bytes.all += all;
-    bytes.there += in_sync ? all : replica == sizes.end() ? 0 : std::min(all, replica->second.bytes);
-  }
-  return bytes;
+  const auto progress = copy_progress(r, partition(r.topic, r.partition), sizes);
+  return progress ? Bytes{progress->copied_bytes, progress->total_bytes, true} : Bytes{};
 }
 
 Result<ReassignmentProgress::Look> ReassignmentProgress::look(std::set<BrokerId> skipped) {

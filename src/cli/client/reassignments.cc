@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/describe_log_dirs.h"
@@ -13,7 +12,6 @@ namespace moldau::cli {
 namespace {
 
 using Sizes = protocol::DescribeLogDirsRequest;
-using Topic = protocol::AlterPartitionReassignmentsRequest::ReassignableTopic;
 
 void take_sizes(const protocol::DescribeLogDirsResponse& answer, int32_t broker, ReplicaSizes& sizes) {
   for (const auto& directory : answer.results)
@@ -47,14 +45,12 @@ Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
   request.timeout_ms = cluster.timeout_ms();
   request.allow_replication_factor_change = allow_replication_factor_change;
   std::map<std::pair<std::string_view, int32_t>, size_t> places;
+  std::map<std::string_view, size_t> topic_places;
   for (size_t i = 0; i < wishes.size(); ++i) {
     const ReassignmentWish& wish = wishes[i];
-    auto topic = std::ranges::find(request.topics, std::string_view(wish.topic), &Topic::name);
-    if (topic == request.topics.end()) {
-      request.topics.push_back({wish.topic, {}});
-      topic = std::prev(request.topics.end());
-    }
-    topic->partitions.push_back({wish.partition, wish.replicas});
+    const auto [topic, is_new] = topic_places.try_emplace(wish.topic, request.topics.size());
+    if (is_new) request.topics.push_back({wish.topic, {}});
+    request.topics[topic->second].partitions.push_back({wish.partition, wish.replicas});
     places[{wish.topic, wish.partition}] = i;
   }
   TRY_ASSIGN(const auto reply, cluster.ask(request));
@@ -85,13 +81,8 @@ Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignmen
     for (int32_t broker : r.replicas) {
       if (!cluster.brokers().contains(BrokerId(broker)) || unresponsive.contains(BrokerId(broker))) continue;
       auto& topics = *requests[broker].topics;
-      auto topic =
-          std::ranges::find(topics, std::string_view(r.topic), &Sizes::DescribableLogDirTopic::topic);
-      if (topic == topics.end()) {
-        topics.push_back({r.topic, {}});
-        topic = std::prev(topics.end());
-      }
-      topic->partitions.push_back(r.partition);
+      if (topics.empty() || topics.back().topic != r.topic) topics.push_back({r.topic, {}});
+      topics.back().partitions.push_back(r.partition);
     }
   }
   std::vector<Cluster::Ask<Sizes>> asks;
@@ -106,6 +97,30 @@ Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignmen
       unresponsive.insert(asks[i].broker);
   }
   return sizes;
+}
+
+// What is in the ISR is complete, however its segments lie.
+std::optional<CopyProgress> copy_progress(const Reassignment& r, const PartitionInfo* p,
+                                          const ReplicaSizes& sizes) {
+  const auto leader = p ? sizes.find({r.topic, r.partition, p->leader.value}) : sizes.end();
+  if (leader == sizes.end()) return std::nullopt;
+  CopyProgress progress;
+  for (int32_t id : r.adding) {
+    const int64_t all = leader->second.bytes;
+    const auto replica = sizes.find({r.topic, r.partition, id});
+    const bool in_sync = std::ranges::find(p->isr, id) != p->isr.end();
+    progress.total_bytes += all;
+    progress.copied_bytes += in_sync                  ? all
+                             : replica == sizes.end() ? 0
+                                                      : std::min(all, replica->second.bytes);
+  }
+  return progress;
+}
+
+const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
+                                    int32_t index) {
+  const auto at = std::ranges::lower_bound(topics, topic, {}, &TopicInfo::name);
+  return at == topics.end() || at->name != topic ? nullptr : at->partition(index);
 }
 
 }  // namespace moldau::cli

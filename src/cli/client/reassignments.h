@@ -45,4 +45,15 @@ using ReplicaSizes =
 Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignment> of,
                                    std::set<BrokerId>& unresponsive);
 
+struct CopyProgress {
+  int64_t copied_bytes = 0, total_bytes = 0;  // of all replicas that are being added
+};
+// A replica without a size has copied nothing. nullopt: `partition` is null, or its leader's size is unknown. Pure.
+std::optional<CopyProgress> copy_progress(const Reassignment& reassignment, const PartitionInfo* partition,
+                                          const ReplicaSizes& sizes);
+
+// `topics` is sorted by name. Null: there is no such partition.
+const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
+                                    int32_t index);
+
 }  // namespace moldau::cli

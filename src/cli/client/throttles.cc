@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "cli/client/configs.h"
+#include "protocol/messages/describe_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::cli {
@@ -35,6 +37,55 @@ Status check_throttle_response(const protocol::IncrementalAlterConfigsResponse& 
   return {};
 }
 
+// Fails only if the user may not describe the configuration of brokers.
+Result<ThrottleKeys> own_throttle_keys(const protocol::DescribeConfigsResponse::DescribeConfigsResult& result,
+                                       config::Source own) {
+  if (static_cast<ErrorCode>(result.error_code) == ErrorCode::kClusterAuthorizationFailed)
+    return std::unexpected(
+        answer_error(fmt::format("the throttle of broker {}", result.resource_name), result.error_code));
+  ThrottleKeys keys;
+  for (const auto& entry : result.configs)
+    if (entry.value && static_cast<config::Source>(entry.config_source) == own)
+      keys.emplace(entry.name, *entry.value);
+  return keys;
+}
+
+// A topic that is deleted, or that the user may not describe, has no keys.
+Result<std::map<std::string, ThrottleKeys>> read_throttled_replicas(
+    Cluster& cluster, std::span<const std::string_view> topics) {
+  std::map<std::string, ThrottleKeys> all;
+  while (!topics.empty()) {
+    protocol::DescribeConfigsRequest request;
+    for (const std::string_view name : topics.first(std::min(topics.size(), kMaxTopicsPerRequest)))
+      request.resources.push_back(
+          {static_cast<int8_t>(ConfigKind::kTopic), name, std::vector{kLeaderReplicas, kFollowerReplicas}});
+    topics = topics.subspan(request.resources.size());
+    TRY_ASSIGN(const auto reply, cluster.ask(request));
+    for (const auto& result : reply->results) {
+      TRY_ASSIGN(all[std::string(result.resource_name)], own_throttle_keys(result, config::Source::kTopic));
+    }
+  }
+  return all;
+}
+
+std::optional<std::string_view> throttle_value(const ThrottleKeys& keys, std::string_view key) {
+  const auto at = keys.find(key);
+  return at == keys.end() ? std::nullopt : std::optional<std::string_view>(at->second);
+}
+
+Status alter_broker_throttle(Cluster& cluster, int32_t broker,
+                             std::vector<ThrottleRequest::AlterableConfig> changes) {
+  const std::string name = std::to_string(broker);
+  Cluster::Ask<ThrottleRequest> ask{BrokerId(broker), {}};
+  ask.request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, std::move(changes)});
+  const auto reply =
+      std::move(cluster.ask_each(std::span<const Cluster::Ask<ThrottleRequest>>(&ask, 1)).front());
+  if (!reply)
+    return fail(reply.error().code,
+                fmt::format("the throttle of broker {}: {}", name, reply.error().message));
+  return check_throttle_response(reply->message);
+}
+
 Status alter_topic_throttles(Cluster& cluster,
                              std::span<const ThrottleRequest::AlterConfigsResource> topics) {
   while (!topics.empty()) {
@@ -53,17 +104,10 @@ Status alter_broker_rates(Cluster& cluster, const std::set<int32_t>* only,
   TRY_ASSIGN(const auto active, cluster.metadata({}));
   for (const auto& broker : active->brokers) {
     if (only && !only->contains(broker.node_id)) continue;
-    const std::string name = std::to_string(broker.node_id);
-    Cluster::Ask<ThrottleRequest> ask{BrokerId(broker.node_id), {}};
-    ask.request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, {}});
-    for (const std::string_view key : keys)
-      ask.request.resources.back().configs.push_back(throttle_change(key, rate));
-    const auto reply =
-        std::move(cluster.ask_each(std::span<const Cluster::Ask<ThrottleRequest>>(&ask, 1)).front());
-    if (!reply)
-      return fail(reply.error().code,
-                  fmt::format("the throttle of broker {}: {}", name, reply.error().message));
-    TRY(check_throttle_response(reply->message));
+    std::vector<ThrottleRequest::AlterableConfig> changes;
+    changes.reserve(keys.size());
+    for (const std::string_view key : keys) changes.push_back(throttle_change(key, rate));
+    TRY(alter_broker_throttle(cluster, broker.node_id, std::move(changes)));
   }
   return {};
 }
@@ -81,9 +125,7 @@ ThrottlePlan plan_throttles(const std::vector<TopicInfo>& topics, std::span<cons
     for (const int32_t id : r.adding) std::erase(copy.sources, id);
   }
   for (const ReassignmentWish& target : targets) {
-    const auto topic = std::ranges::lower_bound(topics, target.topic, {}, &TopicInfo::name);
-    const bool exists = topic != topics.end() && topic->name == target.topic;
-    const PartitionInfo* partition = exists ? topic->partition(target.partition) : nullptr;
+    const PartitionInfo* partition = find_partition(topics, target.topic, target.partition);
     if (!partition || !target.replicas) continue;
     Copy& copy =
         copies.try_emplace({target.topic, target.partition}, Copy{partition->replicas, {}}).first->second;
@@ -106,31 +148,95 @@ ThrottlePlan plan_throttles(const std::vector<TopicInfo>& topics, std::span<cons
   return plan;
 }
 
-Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets, int64_t rate) {
+Result<std::map<int32_t, ThrottleKeys>> read_throttle_rates(Cluster& cluster, const std::set<int32_t>* only,
+                                                            std::set<BrokerId>& unresponsive) {
+  using Request = protocol::DescribeConfigsRequest;
+  TRY_ASSIGN(const auto active, cluster.metadata({}));
+  std::map<BrokerId, std::string> names;
+  for (const auto& broker : active->brokers)
+    if ((!only || only->contains(broker.node_id)) && !unresponsive.contains(BrokerId(broker.node_id)))
+      names.emplace(BrokerId(broker.node_id), std::to_string(broker.node_id));
+  std::vector<Cluster::Ask<Request>> asks;
+  asks.reserve(names.size());
+  for (const auto& [id, name] : names)
+    asks.push_back({id,
+                    {.resources = {{static_cast<int8_t>(ConfigKind::kBroker), name,
+                                    std::vector{kLeaderRate, kFollowerRate}}}}});
+  const auto replies = cluster.ask_each(std::span<const Cluster::Ask<Request>>(asks), Request::kVersions,
+                                        cluster.short_timeout());
+  std::map<int32_t, ThrottleKeys> rates;
+  for (size_t i = 0; i < replies.size(); ++i) {
+    if (!replies[i] || replies[i]->message.results.empty()) {
+      unresponsive.insert(asks[i].broker);
+      continue;
+    }
+    TRY_ASSIGN(rates[asks[i].broker.value],
+               own_throttle_keys(replies[i]->message.results.front(), config::Source::kDynamicBroker));
+  }
+  return rates;
+}
+
+std::optional<int64_t> lowest_throttle_rate(const std::map<int32_t, ThrottleKeys>& brokers) {
+  std::optional<int64_t> lowest;
+  for (const auto& [id, keys] : brokers) {
+    for (const auto& [key, text] : keys) {
+      int64_t rate = 0;
+      if (std::from_chars(text.data(), text.data() + text.size(), rate).ec == std::errc())
+        lowest = std::min(rate, lowest.value_or(rate));
+    }
+  }
+  return lowest;
+}
+
+Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets, int64_t rate,
+                     FormerThrottles* former) {
   TRY_ASSIGN(const auto topics, all_topics(cluster));
   TRY_ASSIGN(const auto running, running_reassignments(cluster));
   const ThrottlePlan plan = plan_throttles(topics, running, targets);
+  if (former) {
+    std::set<BrokerId> unresponsive;
+    TRY_ASSIGN(auto rates, read_throttle_rates(cluster, &plan.brokers, unresponsive));
+    if (!unresponsive.empty())
+      return fail(ErrorCode::kBrokerNotAvailable,
+                  fmt::format("broker {} did not respond", unresponsive.begin()->value));
+    former->brokers = std::move(rates);
+  }
   TRY(alter_broker_rates(cluster, &plan.brokers, std::to_string(rate)));
-  std::vector<ConfigResource> resources;
-  resources.reserve(plan.topics.size());
-  for (const auto& [name, replicas] : plan.topics) resources.push_back({ConfigKind::kTopic, name});
-  TRY_ASSIGN(const auto configs, describe_configs(cluster, resources));
+  std::vector<std::string_view> names;
+  names.reserve(plan.topics.size());
+  for (const auto& [name, replicas] : plan.topics) names.push_back(name);
+  TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, names));
+  if (former) former->topics = lists;
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
-  size_t next = 0;
   for (const auto& [name, replicas] : plan.topics) {
-    const std::vector<ConfigEntry>& entries = configs[next++].entries;
-    const auto covers_all = [&](std::string_view key) {
-      return std::ranges::any_of(entries,
-                                 [&](const ConfigEntry& e) { return e.name == key && e.value == "*"; });
-    };
+    const ThrottleKeys& keys = lists[name];
     ThrottleRequest::AlterConfigsResource change{static_cast<int8_t>(ConfigKind::kTopic), name, {}};
-    if (!covers_all(kLeaderReplicas))
+    if (throttle_value(keys, kLeaderReplicas) != "*")
       change.configs.push_back(throttle_change(kLeaderReplicas, replicas.leaders));
-    if (!covers_all(kFollowerReplicas))
+    if (throttle_value(keys, kFollowerReplicas) != "*")
       change.configs.push_back(throttle_change(kFollowerReplicas, replicas.followers));
     if (!change.configs.empty()) changes.push_back(std::move(change));
   }
   return alter_topic_throttles(cluster, changes);
+}
+
+Status restore_throttles(Cluster& cluster, const FormerThrottles& former) {
+  const auto restore = [](const ThrottleKeys& keys, std::string_view leader, std::string_view follower) {
+    return std::vector{throttle_change(leader, throttle_value(keys, leader)),
+                       throttle_change(follower, throttle_value(keys, follower))};
+  };
+  Status all;
+  for (const auto& [id, keys] : former.brokers) {
+    Status one = alter_broker_throttle(cluster, id, restore(keys, kLeaderRate, kFollowerRate));
+    if (all) all = std::move(one);
+  }
+  std::vector<ThrottleRequest::AlterConfigsResource> changes;
+  changes.reserve(former.topics.size());
+  for (const auto& [name, keys] : former.topics)
+    changes.push_back(
+        {static_cast<int8_t>(ConfigKind::kTopic), name, restore(keys, kLeaderReplicas, kFollowerReplicas)});
+  const Status topics = alter_topic_throttles(cluster, changes);
+  return all ? topics : all;
 }
 
 Status set_log_dir_throttle(Cluster& cluster, const std::set<int32_t>* only, std::optional<int64_t> rate) {
@@ -143,17 +249,15 @@ Result<bool> remove_throttles(Cluster& cluster) {
   TRY_ASSIGN(const auto running, running_reassignments(cluster));
   if (!running.empty()) return false;
   TRY_ASSIGN(const auto topics, all_topics(cluster));
-  std::vector<ConfigResource> resources;
-  resources.reserve(topics.size());
-  for (const TopicInfo& topic : topics) resources.push_back({ConfigKind::kTopic, topic.name});
-  TRY_ASSIGN(const auto configs, describe_configs(cluster, resources));
+  std::vector<std::string_view> names;
+  names.reserve(topics.size());
+  for (const TopicInfo& topic : topics) names.push_back(topic.name);
+  TRY_ASSIGN(const auto lists, read_throttled_replicas(cluster, names));
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
-  for (size_t i = 0; i < topics.size(); ++i) {
-    ThrottleRequest::AlterConfigsResource change{static_cast<int8_t>(ConfigKind::kTopic), topics[i].name, {}};
-    for (const ConfigEntry& entry : configs[i].entries)
-      if ((entry.name == kLeaderReplicas || entry.name == kFollowerReplicas) &&
-          entry.source == config::Source::kTopic && entry.value != "*")
-        change.configs.push_back(throttle_change(entry.name, std::nullopt));
+  for (const auto& [name, keys] : lists) {
+    ThrottleRequest::AlterConfigsResource change{static_cast<int8_t>(ConfigKind::kTopic), name, {}};
+    for (const auto& [key, value] : keys)
+      if (value != "*") change.configs.push_back(throttle_change(key, std::nullopt));
     if (!change.configs.empty()) changes.push_back(std::move(change));
   }
   TRY(alter_topic_throttles(cluster, changes));
