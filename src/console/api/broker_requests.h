@@ -1,0 +1,77 @@
+// BrokerRequests: the requests of one call to particular brokers, such as coordinators.
+// Each waits for the cluster's short timeout, and a broker that did not respond gets no further request. So a stalled broker
+// delays a call only once.
+#pragma once
+#include <fmt/format.h>
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cli/client/topics.h"
+#include "console/api/warnings.h"
+
+namespace moldau::console {
+
+class BrokerRequests {
+ public:
+  explicit BrokerRequests(cli::Cluster& cluster) : cluster_(cluster) {}
+
+  // Sends all at once. The result lacks the brokers that did not respond, or that lack the API in these versions.
+  template <class Request>
+  std::map<BrokerId, cli::Reply<typename Request::Response>> send(
+      std::map<BrokerId, Request> requests, protocol::VersionRange versions = Request::kVersions) {
+    std::vector<cli::Cluster::Ask<Request>> asks;
+    for (auto& [broker, request] : requests)
+      if (!unresponsive_.contains(broker)) asks.push_back({broker, std::move(request)});
+    std::map<BrokerId, cli::Reply<typename Request::Response>> replies;
+    if (asks.empty()) return replies;
+    auto results = cluster_.ask_each(std::span<const cli::Cluster::Ask<Request>>(asks), versions,
+                                     cluster_.short_timeout());
+    for (size_t i = 0; i < results.size(); ++i) {
+      if (results[i])
+        replies.emplace(asks[i].broker, std::move(*results[i]));
+      else if (results[i].error().code != ErrorCode::kUnsupportedVersion)
+        unresponsive_.insert(asks[i].broker);
+    }
+    return replies;
+  }
+
+  // Sends `request` to the leaders of a coordinators' topic, or to all brokers if the user may not describe that topic.
+  // `listed`: what the coordinators keep, such as "groups", for the warnings.
+  template <class Request>
+  Result<std::map<BrokerId, cli::Reply<typename Request::Response>>> list_at_coordinators(
+      std::string_view topic, const Request& request, std::string_view listed, Warnings& warnings) {
+    const std::string name(topic);
+    TRY_ASSIGN(const auto found, cli::named_topics(cluster_, std::span(&name, 1)));
+    std::map<BrokerId, Request> requests;
+    for (const cli::TopicInfo& info : found) {
+      if (info.error != ErrorCode::kNone && info.error != ErrorCode::kUnknownTopicOrPartition)
+        for (const auto& [id, broker] : cluster_.brokers()) requests.try_emplace(id, request);
+      for (const cli::PartitionInfo& partition : info.partitions) {
+        if (partition.has_leader())
+          requests.try_emplace(partition.leader, request);
+        else
+          warnings.add(
+              fmt::format("Partitions of {} have no leader, so their {} are missing.", topic, listed));
+      }
+    }
+    auto replies = send(std::move(requests));
+    warnings.add_unresponsive(unresponsive_, listed);
+    for (const auto& [id, reply] : replies)
+      if (reply->error_code != 0)
+        warnings.add(fmt::format("Broker {} reported {}, so some of its {} may be missing.", id.value,
+                                 error_name(static_cast<ErrorCode>(reply->error_code)), listed));
+    return replies;
+  }
+
+  cli::Cluster& cluster() { return cluster_; }
+  std::set<BrokerId>& unresponsive() { return unresponsive_; }
+
+ private:
+  cli::Cluster& cluster_;
+  std::set<BrokerId> unresponsive_;
+};
+
+}  // namespace moldau::console

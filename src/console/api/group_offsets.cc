@@ -1,0 +1,115 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/group_reset.h"
+#include "console/api/group_reader.h"
+#include "console/api/handlers.h"
+#include "console/api/partition_changes.h"
+#include "protocol/messages/offset_commit.h"
+
+namespace moldau::console {
+namespace {
+
+Result<cli::ResetTarget> parse_reset_target(const Fields& body) {
+  TRY_ASSIGN(const std::string to, body.text("to"));
+  if (to == "earliest" || to == "latest") {
+    if (body.find("value")) return invalid_request(fmt::format("\"{}\" takes no value.", to));
+    return cli::ResetTarget{to == "earliest" ? cli::ResetTo::kLogStart : cli::ResetTo::kLogEnd};
+  }
+  if (to != "offset" && to != "time" && to != "shift")
+    return invalid_request("to must be earliest, latest, offset, time or shift.");
+  using Limits = std::numeric_limits<int64_t>;
+  TRY_ASSIGN(const int64_t value, body.integer("value", {to == "shift" ? Limits::min() : 0, Limits::max()}));
+  if (to == "shift") return cli::ResetTarget{cli::ResetTo::kShift, value};
+  return cli::ResetTarget{to == "time" ? cli::ResetTo::kTime : cli::ResetTo::kOffset, value};
+}
+
+// All partitions of `topic`, or else those of `committed` that still exist.
+Result<std::vector<cli::TopicPartitionName>> partitions_to_reset(
+    cli::Cluster& cluster, const std::optional<std::string>& topic,
+    const std::map<cli::TopicPartitionName, int64_t>& committed) {
+  std::vector<std::string> topic_names;
+  if (topic)
+    topic_names.push_back(*topic);
+  else
+    for (const auto& [name, offset] : committed)
+      if (topic_names.empty() || topic_names.back() != name.topic) topic_names.push_back(name.topic);
+  TRY_ASSIGN(const auto topics, cli::named_topics(cluster, topic_names));
+  std::vector<cli::TopicPartitionName> names;
+  for (const cli::TopicInfo& info : topics) {
+    if (topic && info.error == ErrorCode::kUnknownTopicOrPartition)
+      return fail(info.error, fmt::format("The topic \"{}\" does not exist.", info.name));
+    if (topic && info.error != ErrorCode::kNone) return std::unexpected(cli::no_topic(info));
+    for (const cli::PartitionInfo& partition : info.partitions) {
+      cli::TopicPartitionName name{info.name, partition.index};
+      if (!topic && !committed.contains(name)) continue;
+      // Leaving it out would make a reset look complete that is not.
+      if (!partition.has_leader())
+        return fail(ErrorCode::kLeaderNotAvailable,
+                    fmt::format("{}-{} has no leader, so its new offset cannot be computed.", info.name,
+                                partition.index));
+      names.push_back(std::move(name));
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+Result<json::Object> preview_offsets(const Call& call) {
+  TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"to", "value", "topic"}));
+  TRY_ASSIGN(const cli::ResetTarget target, parse_reset_target(body));
+  TRY_ASSIGN(const auto topic, body.optional_text("topic"));
+  Warnings about_members;
+  BrokerRequests brokers(call.cluster);
+  TRY_ASSIGN(const cli::GroupInfo group, read_existing_group(call, brokers, id, about_members));
+  TRY_ASSIGN(const auto committed, read_group_offsets(brokers, group));
+  TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, committed));
+  std::set<BrokerId> unresponsive;
+  TRY_ASSIGN(const auto found,
+             cli::find_offsets_quickly(call.cluster, cli::reset_queries(names, target), unresponsive));
+  if (!unresponsive.empty())
+    return fail(ErrorCode::kBrokerNotAvailable,
+                fmt::format("Broker {} did not respond, so the new offsets cannot be computed.",
+                            unresponsive.begin()->value));
+  TRY_ASSIGN(const auto plans, cli::plan_reset(names, target, committed, found));
+  json::Array offsets;
+  for (const cli::PlannedOffset& plan : plans)
+    offsets.push_back(json::Object{{"topic", plan.name.topic},
+                                   {"partition", plan.name.partition},
+                                   {"committed", json::or_null(plan.before)},
+                                   {"offset", plan.after},
+                                   {"end_offset", plan.end}});
+  return json::Object{{"offsets", std::move(offsets)}};
+}
+
+Result<json::Object> commit_offsets(const Call& call) {
+  TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"offsets"}));
+  TRY_ASSIGN(const auto offsets, parse_new_offsets(body));
+  // The commit would create a group that does not exist.
+  Warnings about_members;
+  BrokerRequests brokers(call.cluster);
+  TRY_ASSIGN(const cli::GroupInfo group, read_existing_group(call, brokers, id, about_members));
+  if (group.is_active()) return group_has_members();
+
+  using Ask = cli::Cluster::Ask<protocol::OffsetCommitRequest>;
+  const Ask ask{group.coordinator, cli::commit_request(id, offsets)};
+  const auto reply = std::move(call.cluster.ask_each(std::span(&ask, 1), cli::kOffsetCommitVersions).front());
+  if (!reply)
+    return fail(
+        reply.error().code,
+        fmt::format("Broker {}, the group's coordinator, did not respond. The offsets may have been changed.",
+                    group.coordinator.value));
+  std::map<cli::TopicPartitionName, ErrorCode> results;
+  for (const auto& topic : (*reply)->topics)
+    for (const auto& partition : topic.partitions)
+      results[{std::string(topic.name), partition.partition_index}] =
+          static_cast<ErrorCode>(partition.error_code);
+  TRY(commit_outcome(results));
+  return Warnings().done();
+}
+
+}  // namespace moldau::console

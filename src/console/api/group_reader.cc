@@ -1,0 +1,138 @@
+#include "console/api/group_reader.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "metadata/cluster_image.h"
+#include "metadata/topic_names.h"
+#include "protocol/messages/consumer_group_describe.h"
+#include "protocol/messages/describe_groups.h"
+#include "protocol/messages/find_coordinator.h"
+#include "protocol/messages/list_groups.h"
+#include "protocol/messages/offset_fetch.h"
+
+namespace moldau::console {
+namespace {
+
+std::unexpected<Error> group_failure(const std::string& id, ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kGroupIdNotFound: return fail(code, fmt::format("The group \"{}\" does not exist.", id));
+    case ErrorCode::kGroupAuthorizationFailed:
+      return fail(code, fmt::format("You may not describe the group \"{}\".", id));
+    default:
+      return fail(code, fmt::format("The coordinator of the group \"{}\" is not available: {}.", id,
+                                    error_name(code)));
+  }
+}
+
+template <class Request>
+Result<cli::Reply<typename Request::Response>> send_to_group_coordinator(
+    BrokerRequests& brokers, BrokerId coordinator, Request request,
+    protocol::VersionRange versions = Request::kVersions) {
+  auto replies = brokers.send(std::map<BrokerId, Request>{{coordinator, std::move(request)}}, versions);
+  if (!replies.empty()) return std::move(replies.begin()->second);
+  if (!brokers.unresponsive().contains(coordinator))
+    return fail(
+        ErrorCode::kUnsupportedVersion,
+        fmt::format("Broker {}, the group's coordinator, does not support the request.", coordinator.value));
+  return fail(ErrorCode::kBrokerNotAvailable,
+              fmt::format("Broker {}, the group's coordinator, did not respond.", coordinator.value));
+}
+
+// Unlike Cluster::coordinator(), it makes one attempt.
+Result<BrokerId> find_group_coordinator(cli::Cluster& cluster, const std::string& id) {
+  protocol::FindCoordinatorRequest request;
+  request.key = id;
+  TRY_ASSIGN(const auto reply, cluster.ask(request, {0, 3}));  // the versions with a single key
+  if (reply->error_code != 0) return group_failure(id, static_cast<ErrorCode>(reply->error_code));
+  TRY(cluster.metadata({}));  // for the coordinator's address
+  return BrokerId(reply->node_id);
+}
+
+template <class Request>
+Result<cli::GroupInfo> describe_one_group(BrokerRequests& brokers, BrokerId coordinator,
+                                          const std::string& id) {
+  TRY_ASSIGN(const auto reply, send_to_group_coordinator(brokers, coordinator, Request{{id}}));
+  cli::DescribedGroups groups = cli::read_groups(reply.message);
+  if (groups.empty()) return group_failure(id, ErrorCode::kGroupIdNotFound);
+  Result<cli::GroupInfo>& group = groups.begin()->second;
+  if (!group) return group_failure(id, group.error().code);
+  group->coordinator = coordinator;
+  return std::move(group);
+}
+
+// ListGroups has the state, and needs no right on topics.
+Result<cli::GroupInfo> group_without_members(BrokerRequests& brokers, BrokerId coordinator,
+                                             const std::string& id) {
+  TRY_ASSIGN(const auto reply,
+             send_to_group_coordinator(brokers, coordinator,
+                                       protocol::ListGroupsRequest{.types_filter = {"consumer"}}));
+  for (const auto& group : reply->groups)
+    if (group.group_id == id)
+      return cli::GroupInfo{id, "consumer", std::string(group.group_state), {}, coordinator, {}};
+  return group_failure(id, ErrorCode::kNotCoordinator);
+}
+
+Result<cli::GroupInfo> read_group_once(BrokerRequests& brokers, const std::string& id, Warnings& warnings) {
+  TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(brokers.cluster(), id));
+  auto group = describe_one_group<protocol::ConsumerGroupDescribeRequest>(brokers, coordinator, id);
+  switch (group ? ErrorCode::kNone : group.error().code) {
+    case ErrorCode::kGroupIdNotFound:
+    case ErrorCode::kUnsupportedVersion:
+      return describe_one_group<protocol::DescribeGroupsRequest>(brokers, coordinator, id);
+    case ErrorCode::kTopicAuthorizationFailed:
+      warnings.add("The members are missing, because you may not describe all topics that they read.");
+      return group_without_members(brokers, coordinator, id);
+    default: return group;
+  }
+}
+
+// There is no group yet. Any broker can tell whether the user may know that.
+std::unexpected<Error> no_groups_yet(cli::Cluster& cluster, const std::string& id) {
+  const auto reply = cluster.ask(protocol::DescribeGroupsRequest{{id}});
+  if (!reply) return std::unexpected(reply.error());
+  const bool forbidden = std::ranges::any_of((*reply)->groups, [](const auto& group) {
+    return static_cast<ErrorCode>(group.error_code) == ErrorCode::kGroupAuthorizationFailed;
+  });
+  return group_failure(id, forbidden ? ErrorCode::kGroupAuthorizationFailed : ErrorCode::kGroupIdNotFound);
+}
+
+}  // namespace
+
+Result<cli::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers, const std::string& id,
+                                           Warnings& warnings) {
+  // FindCoordinator would create the topic, and most users may not describe it.
+  if (!call.image.topic(kConsumerOffsetsTopic)) return no_groups_yet(call.cluster, id);
+  for (cli::Retry retry(call.cluster, call.cluster.short_timeout());;) {
+    auto group = read_group_once(brokers, id, warnings);
+    if (group || !retry.again(group.error().code)) return group;
+  }
+}
+
+Result<std::map<cli::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
+                                                                      const cli::GroupInfo& group) {
+  TRY_ASSIGN(const auto reply,
+             send_to_group_coordinator(brokers, group.coordinator, cli::offset_fetch_request(group.name),
+                                       cli::kOffsetFetchVersions));
+  return cli::read_committed_offsets(group.name, reply.message);
+}
+
+void read_end_offsets(BrokerRequests& brokers, EndOffsets& ends, Warnings& warnings) {
+  std::vector<cli::OffsetQuery> queries;
+  for (const auto& [topic, partitions] : ends)
+    for (const auto& [index, end] : partitions) queries.push_back({topic, index, cli::kLatest});
+  const auto found = cli::find_offsets_quickly(brokers.cluster(), queries, brokers.unresponsive());
+  if (!found) return warnings.add("The end offsets are missing: " + found.error().message);
+  auto next = found->begin();
+  for (auto& [topic, partitions] : ends) {
+    for (auto& [index, end] : partitions) {
+      if (next->error == ErrorCode::kLeaderNotAvailable)
+        warnings.add("Some partitions have no leader, so their lag is missing.");
+      end = (next++)->known();
+    }
+  }
+  warnings.add_unresponsive(brokers.unresponsive(), "offsets");
+}
+
+}  // namespace moldau::console

@@ -1,0 +1,26 @@
+// Reads one group from its coordinator, and the ends of logs. Creates nothing, and waits only for the cluster's short timeout.
+#pragma once
+#include <map>
+#include <string>
+
+#include "cli/client/groups.h"
+#include "console/api/broker_requests.h"
+#include "console/api/call.h"
+
+namespace moldau::console {
+
+// Waits for a coordinator that moves or loads. GROUP_ID_NOT_FOUND if there is no such group.
+// Without the right to describe all topics of a group of the consumer protocol, the result has no members, and a warning.
+Result<cli::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers, const std::string& id,
+                                           Warnings& warnings);
+
+// Those of the topics that the user may describe.
+Result<std::map<cli::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
+                                                                      const cli::GroupInfo& group);
+
+// High watermarks by topic and partition.
+using EndOffsets = std::map<std::string, std::map<int32_t, std::optional<int64_t>>, std::less<>>;
+// Fills in the partitions that `ends` names. One that is deleted, forbidden or offline stays without a value.
+void read_end_offsets(BrokerRequests& brokers, EndOffsets& ends, Warnings& warnings);
+
+}  // namespace moldau::console

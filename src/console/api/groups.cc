@@ -1,0 +1,221 @@
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "console/api/group_reader.h"
+#include "console/api/handlers.h"
+#include "console/api/input.h"
+#include "metadata/topic_names.h"
+#include "protocol/messages/consumer_group_describe.h"
+#include "protocol/messages/describe_groups.h"
+#include "protocol/messages/list_groups.h"
+#include "protocol/messages/offset_fetch.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr size_t kGroupsPerOffsetFetch = 50;
+constexpr size_t kMaxOffsetsPerPage = 200'000;  // no further groups are fetched after this many
+constexpr protocol::VersionRange kBatchedOffsetFetch{8, cli::kOffsetFetchVersions.last};
+
+void add_known_lag(std::optional<int64_t>& sum, std::optional<int64_t> lag) {
+  if (lag) sum = sum.value_or(0) + *lag;
+}
+
+// The members and the lag of the groups of one page, with a few requests to each coordinator.
+class GroupPage {
+ public:
+  GroupPage(BrokerRequests& brokers, std::span<const cli::ListedGroup> groups, Warnings& warnings)
+      : brokers_(brokers), groups_(groups), warnings_(warnings) {}
+
+  json::Array read() {
+    count_members();
+    sum_lags();
+    json::Array rows;
+    for (const cli::ListedGroup& group : groups_)
+      rows.push_back(json::Object{{"id", group.name},
+                                  {"type", type_of(group)},
+                                  {"state", group.state},
+                                  {"coordinator", group.coordinator.value},
+                                  {"members", json::or_null(members_[group.name])},
+                                  {"lag", json::or_null(lags_[group.name])}});
+    return rows;
+  }
+
+ private:
+  // Older brokers list no type. Apache Kafka's brokers write it with a capital letter.
+  static std::string type_of(const cli::ListedGroup& group) {
+    return group.type.empty() ? "classic" : absl::AsciiStrToLower(group.type);
+  }
+
+  void count_members() {
+    std::map<BrokerId, protocol::DescribeGroupsRequest> classic;
+    std::map<BrokerId, protocol::ConsumerGroupDescribeRequest> consumer;
+    for (const cli::ListedGroup& group : groups_) {
+      if (group.state == "Empty")
+        members_[group.name] = 0;
+      else if (type_of(group) == "classic")
+        classic[group.coordinator].groups.push_back(group.name);
+      else if (type_of(group) == "consumer")
+        consumer[group.coordinator].group_ids.push_back(group.name);
+    }
+    take_members(brokers_.send(std::move(classic)));
+    take_members(brokers_.send(std::move(consumer)));
+  }
+
+  void take_members(const auto& replies) {
+    for (const auto& [broker, reply] : replies)
+      for (const auto& group : reply->groups)
+        if (accepts(group.error_code)) members_[std::string(group.group_id)] = std::ssize(group.members);
+  }
+
+  // A group that is forbidden, or was deleted after it was listed, gets nulls without a warning.
+  bool accepts(int16_t code) {
+    const auto error = static_cast<ErrorCode>(code);
+    if (is_retriable(error))
+      warnings_.add(
+          fmt::format("A coordinator reported {}, so some members and lags are missing.", error_name(error)));
+    return error == ErrorCode::kNone;
+  }
+
+  // Also names their partitions in `ends`.
+  std::vector<cli::Reply<protocol::OffsetFetchResponse>> fetch_offsets(EndOffsets& ends) {
+    std::vector<cli::Reply<protocol::OffsetFetchResponse>> all;
+    size_t offsets = 0;
+    for (auto rest = groups_; !rest.empty();) {
+      if (offsets > kMaxOffsetsPerPage) {
+        warnings_.add(
+            "These groups have too many committed offsets, so the lag of the last ones is missing.");
+        break;
+      }
+      const auto batch = rest.first(std::min(rest.size(), kGroupsPerOffsetFetch));
+      rest = rest.subspan(batch.size());
+      std::map<BrokerId, protocol::OffsetFetchRequest> requests;
+      for (const cli::ListedGroup& group : batch)
+        requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
+      for (auto& [broker, reply] : brokers_.send(std::move(requests), kBatchedOffsetFetch)) {
+        offsets += name_partitions(reply.message, ends);
+        all.push_back(std::move(reply));
+      }
+    }
+    return all;
+  }
+
+  size_t name_partitions(const protocol::OffsetFetchResponse& response, EndOffsets& ends) {
+    size_t count = 0;
+    for (const auto& group : response.groups) {
+      if (!accepts(group.error_code)) continue;
+      for (const auto& topic : group.topics) {
+        auto& partitions = ends[std::string(topic.name)];
+        for (const auto& partition : topic.partitions) partitions.try_emplace(partition.partition_index);
+        count += topic.partitions.size();
+      }
+    }
+    return count;
+  }
+
+  void sum_lags() {
+    EndOffsets ends;
+    const auto replies = fetch_offsets(ends);
+    read_end_offsets(brokers_, ends, warnings_);
+    for (const auto& reply : replies) {
+      for (const auto& group : reply->groups) {
+        std::optional<int64_t>& sum = lags_[std::string(group.group_id)];
+        for (const auto& topic : group.topics) {
+          auto& partitions = ends[std::string(topic.name)];
+          for (const auto& p : topic.partitions)
+            if (p.error_code == 0 && p.committed_offset >= 0)
+              add_known_lag(sum, cli::consumer_lag(p.committed_offset, partitions[p.partition_index]));
+        }
+      }
+    }
+  }
+
+  BrokerRequests& brokers_;
+  std::span<const cli::ListedGroup> groups_;
+  Warnings& warnings_;
+  std::map<std::string, std::optional<int64_t>> members_, lags_;  // by group id
+};
+
+json::Array group_members_json(const cli::GroupInfo& group) {
+  json::Array members;
+  for (const cli::GroupMember& member : group.members) {
+    json::Array assignment;
+    for (auto [topic, partitions] : member.assignment) {
+      std::ranges::sort(partitions);
+      assignment.push_back(json::Object{{"topic", topic}, {"partitions", json::array_of(partitions)}});
+    }
+    members.push_back(json::Object{{"id", member.id},
+                                   {"instance_id", json::or_null(member.instance_id)},
+                                   {"client_id", member.client_id},
+                                   {"host", member.host},
+                                   {"assignment", std::move(assignment)}});
+  }
+  return members;
+}
+
+}  // namespace
+
+Result<json::Object> list_groups(const Call& call) {
+  TRY_ASSIGN(const Page page, page_parameters(call));
+  std::string search;
+  if (call.parameters.contains("search")) {
+    TRY_ASSIGN(search, text_parameter(call, "search"));
+  }
+  absl::AsciiStrToLower(&search);
+  Warnings warnings;
+  BrokerRequests brokers(call.cluster);
+  TRY_ASSIGN(
+      const auto replies,
+      brokers.list_at_coordinators(kConsumerOffsetsTopic, protocol::ListGroupsRequest{}, "groups", warnings));
+  std::vector<cli::ListedGroup> groups;
+  for (const auto& [broker, reply] : replies) cli::add_listed_groups(reply.message, broker, groups);
+  std::erase_if(groups,
+                [&](const cli::ListedGroup& group) { return !contains_ignoring_case(group.name, search); });
+  std::ranges::sort(groups, {}, &cli::ListedGroup::name);
+  // While a coordinator moves, two brokers can list a group.
+  const auto repeated = std::ranges::unique(groups, {}, &cli::ListedGroup::name);
+  groups.erase(repeated.begin(), repeated.end());
+  json::Array rows = GroupPage(brokers, page.of(groups), warnings).read();
+  return json::Object{
+      {"matching", groups.size()}, {"groups", std::move(rows)}, {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> get_group(const Call& call) {
+  TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
+  Warnings warnings;
+  BrokerRequests brokers(call.cluster);
+  TRY_ASSIGN(cli::GroupInfo group, read_existing_group(call, brokers, id, warnings));
+  std::ranges::sort(group.members, {}, &cli::GroupMember::id);  // the same order in each response
+  TRY_ASSIGN(const auto committed, read_group_offsets(brokers, group));
+  const auto partitions = cli::partitions_of_group(group, committed);
+  EndOffsets ends;
+  for (const auto& [name, partition] : partitions) ends[name.topic].try_emplace(name.partition);
+  read_end_offsets(brokers, ends, warnings);
+
+  json::Array offsets;
+  std::optional<int64_t> total;
+  for (const auto& [name, partition] : partitions) {
+    const std::optional<int64_t> end = ends[name.topic][name.partition];
+    const std::optional<int64_t> lag = cli::consumer_lag(partition.committed, end);
+    add_known_lag(total, lag);
+    offsets.push_back(json::Object{{"topic", name.topic},
+                                   {"partition", name.partition},
+                                   {"committed", json::or_null(partition.committed)},
+                                   {"end_offset", json::or_null(end)},
+                                   {"lag", json::or_null(lag)},
+                                   {"member", json::or_null(partition.member)}});
+  }
+  return json::Object{{"id", group.name},
+                      {"type", group.type},
+                      {"state", group.state},
+                      {"assignor", group.assignor},
+                      {"coordinator", group.coordinator.value},
+                      {"members", group_members_json(group)},
+                      {"offsets", std::move(offsets)},
+                      {"lag", json::or_null(total)},
+                      {"warnings", warnings.to_json()}};
+}
+
+}  // namespace moldau::console

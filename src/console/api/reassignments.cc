@@ -1,0 +1,191 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/client/throttles.h"
+#include "cli/reassign_plan.h"
+#include "console/api/handlers.h"
+#include "console/api/partition_changes.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr size_t kMaxListedReassignments = 500;
+
+json::Object reassignment_json(const cli::Reassignment& r, const cli::PartitionInfo* partition,
+                               const cli::ReplicaSizes& sizes, const std::set<BrokerId>& unresponsive) {
+  const auto progress = cli::copy_progress(r, partition, sizes);
+  const bool copied_is_known = progress && std::ranges::none_of(r.adding, [&](int32_t id) {
+                                 const bool is_silent = unresponsive.contains(BrokerId(id)) ||
+                                                        std::ranges::count(partition->offline, id) > 0;
+                                 return is_silent && std::ranges::count(partition->isr, id) == 0;
+                               });
+  return {{"topic", r.topic},
+          {"partition", r.partition},
+          {"replicas", json::array_of(r.replicas)},
+          {"adding", json::array_of(r.adding)},
+          {"removing", json::array_of(r.removing)},
+          {"isr", partition ? json::array_of(partition->isr) : json::Array()},
+          {"copied_bytes", copied_is_known ? json::Value(progress->copied_bytes) : json::Value()},
+          {"total_bytes", progress ? json::Value(progress->total_bytes) : json::Value()}};
+}
+
+// `running` is sorted.
+Result<json::Array> reassignment_rows(cli::Cluster& cluster, std::span<const cli::Reassignment> running,
+                                      std::set<BrokerId>& unresponsive) {
+  json::Array rows;
+  if (running.empty()) return rows;
+  std::vector<std::string> names;
+  for (const cli::Reassignment& r : running)
+    if (names.empty() || names.back() != r.topic) names.push_back(r.topic);
+  TRY_ASSIGN(const auto topics, cli::named_topics(cluster, names));
+  TRY_ASSIGN(const auto sizes, cli::replica_sizes(cluster, running, unresponsive));
+  for (const cli::Reassignment& r : running)
+    rows.push_back(
+        reassignment_json(r, cli::find_partition(topics, r.topic, r.partition), sizes, unresponsive));
+  return rows;
+}
+
+Result<cli::MoveWish> parse_plan_request(const Fields& body) {
+  cli::MoveWish wish;
+  TRY_ASSIGN(wish.topics, body.texts("topics"));
+  if (body.find("topics") && wish.topics.empty())
+    return invalid_request("topics must name at least one topic. Leave it out to plan all topics.");
+  TRY_ASSIGN(const auto brokers, body.ids("brokers"));
+  if (body.find("brokers")) TRY(check_broker_list(brokers, "brokers"));
+  wish.to.insert(brokers.begin(), brokers.end());
+  TRY_ASSIGN(const auto factor,
+             body.optional_integer("replication_factor", {1, std::numeric_limits<int16_t>::max()}));
+  if (factor) wish.replication_factor = static_cast<int32_t>(*factor);
+  return wish;
+}
+
+// Cluster::brokers() also has those that were fenced since an earlier request.
+Result<std::vector<cli::Broker>> brokers_to_plan_with(cli::Cluster& cluster, const std::set<int32_t>& named) {
+  TRY_ASSIGN(const auto reply, cluster.metadata({}));
+  std::vector<cli::Broker> brokers;
+  for (const auto& broker : reply->brokers) brokers.push_back(cluster.brokers().at(BrokerId(broker.node_id)));
+  for (const int32_t id : named)
+    if (std::ranges::find(brokers, BrokerId(id), &cli::Broker::id) == brokers.end())
+      return invalid_request(fmt::format("Broker {} is unknown or fenced.", id));
+  return brokers;
+}
+
+// After these errors, the controller may still have received the request.
+bool may_have_started(ErrorCode error) {
+  return error == ErrorCode::kRequestTimedOut || error == ErrorCode::kBrokerNotAvailable ||
+         error == ErrorCode::kNetworkException || error == ErrorCode::kNotController;
+}
+
+std::unexpected<Error> without_new_throttle(cli::Cluster& cluster, const cli::FormerThrottles& former,
+                                            Error error) {
+  // A user who may not set the throttle may not restore it either. Then nothing has changed.
+  const Status restored = cli::restore_throttles(cluster, former);
+  if (!restored && (is_retriable(restored.error().code) || may_have_started(restored.error().code)))
+    error.message += " The throttle may still be set.";
+  return std::unexpected(std::move(error));
+}
+
+}  // namespace
+
+Result<json::Object> list_reassignments(const Call& call) {
+  TRY_ASSIGN(const auto running, cli::running_reassignments(call.cluster));
+  Warnings warnings;
+  std::set<BrokerId> unresponsive;
+  const auto shown = std::span(running).first(std::min(running.size(), kMaxListedReassignments));
+  TRY_ASSIGN(json::Array rows, reassignment_rows(call.cluster, shown, unresponsive));
+  const auto rates = cli::read_throttle_rates(call.cluster, nullptr, unresponsive);
+  if (!rates && rates.error().code != ErrorCode::kClusterAuthorizationFailed)
+    warnings.add("The throttle is missing: " + rates.error().message);
+  if (rates || !running.empty())
+    warnings.add_unresponsive(unresponsive, running.empty() ? "throttles" : "sizes and throttles");
+  return json::Object{{"total", running.size()},
+                      {"reassignments", std::move(rows)},
+                      {"throttle", json::or_null(rates ? cli::lowest_throttle_rate(*rates) : std::nullopt)},
+                      {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> plan_reassignments(const Call& call) {
+  TRY_ASSIGN(const Fields body,
+             Fields::of(call.body, {"topics", "brokers", "replication_factor", "balance"}));
+  TRY_ASSIGN(cli::MoveWish wish, parse_plan_request(body));
+  TRY_ASSIGN(const bool balance, body.flag("balance"));
+  TRY_ASSIGN(const auto running, cli::running_reassignments(call.cluster));
+  TRY_ASSIGN(const auto topics, cli::all_topics(call.cluster));  // also for the load of the brokers
+  for (const std::string& name : wish.topics)
+    if (!std::ranges::binary_search(topics, name, {}, &cli::TopicInfo::name))
+      return fail(ErrorCode::kUnknownTopicOrPartition,
+                  fmt::format("The topic \"{}\" does not exist, or you may not describe it.", name));
+  TRY_ASSIGN(const auto brokers, brokers_to_plan_with(call.cluster, wish.to));
+  if (wish.to.empty())
+    for (const cli::Broker& broker : brokers) wish.to.insert(broker.id.value);
+
+  std::vector<cli::TopicInfo> targets = topics;
+  cli::apply_targets(running, targets);
+  std::vector<cli::Move> moves;
+  if (balance) {
+    // No partition is pinned, because each replica outside `wish.to` moves.
+    TRY_ASSIGN(cli::BalancedPlan plan, cli::plan_balanced_moves(targets, brokers, wish));
+    moves = std::move(plan.moves);
+  } else {
+    TRY_ASSIGN(moves, cli::plan_moves(targets, brokers, wish));
+  }
+  Warnings warnings;
+  if (!running.empty()) warnings.add("Reassignments are running. The plan starts from their targets.");
+  json::Array rows;
+  for (const cli::Move& move : moves)
+    rows.push_back(json::Object{
+        {"topic", move.topic},
+        {"partition", move.partition},
+        {"current", json::array_of(cli::find_partition(topics, move.topic, move.partition)->replicas)},
+        {"replicas", json::array_of(move.replicas)}});
+  return json::Object{{"moves", std::move(rows)}, {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> start_reassignments(const Call& call) {
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"moves", "throttle"}));
+  TRY_ASSIGN(const auto targets, parse_new_reassignments(body));
+  TRY_ASSIGN(const auto rate, body.optional_integer("throttle", {1, std::numeric_limits<int64_t>::max()}));
+  cli::FormerThrottles former;
+  if (rate) {
+    if (Status set = cli::set_throttles(call.cluster, targets, *rate, &former); !set) {
+      set.error().message = fmt::format("Nothing was started, because the throttle could not be set ({}).",
+                                        set.error().message);
+      return without_new_throttle(call.cluster, former, std::move(set.error()));
+    }
+  }
+  const auto results = cli::alter_reassignments(call.cluster, targets, true);
+  if (!results && may_have_started(results.error().code))
+    return fail(results.error().code,
+                fmt::format("The controller did not respond. The reassignments may have started{}.",
+                            rate ? ", so the throttle stays" : ""));
+  const auto warnings = results ? reassignment_outcome(*results) : std::unexpected(results.error());
+  if (!warnings) return without_new_throttle(call.cluster, former, warnings.error());
+  return warnings->done();
+}
+
+Result<json::Object> cancel_reassignments(const Call& call) {
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"partitions"}));
+  TRY_ASSIGN(const auto cancellations, parse_cancellations(body));
+  TRY_ASSIGN(const auto results, cli::alter_reassignments(call.cluster, cancellations, true));
+  TRY_ASSIGN(const Warnings warnings, reassignment_outcome(results));
+  return warnings.done();
+}
+
+Result<json::Object> remove_throttle(const Call& call) {
+  // Fails early, and before anything is changed, if a broker is stalled or the user lacks the right.
+  std::set<BrokerId> unresponsive;
+  TRY(cli::read_throttle_rates(call.cluster, nullptr, unresponsive));
+  if (!unresponsive.empty())
+    return fail(ErrorCode::kBrokerNotAvailable,
+                fmt::format("Broker {} did not respond, so the throttle was not removed.",
+                            unresponsive.begin()->value));
+  TRY_ASSIGN(const bool removed, cli::remove_throttles(call.cluster));
+  if (!removed)
+    return fail(
+        ErrorCode::kReassignmentInProgress,
+        "Reassignments are running. Remove the throttle after they have finished, or cancel them first.");
+  return Warnings().done();
+}
+
+}  // namespace moldau::console
