@@ -123,6 +123,20 @@ class OffsetSearch {
     std::erase_if(open_, [this](const auto& entry) { return !passes(found_[entry.second].error); });
     return {};
   }
+  Status only_round(std::set<BrokerId>& unresponsive) {
+    TRY_ASSIGN(const auto topics, named_topics(cluster_, names()));
+    std::vector<OffsetAsk> asks = assign(topics);
+    std::erase_if(asks, [&](const OffsetAsk& ask) { return unresponsive.contains(ask.broker); });
+    const auto answers = cluster_.ask_each(std::span<const OffsetAsk>(asks),
+                                           protocol::ListOffsetsRequest::kVersions, cluster_.short_timeout());
+    for (size_t i = 0; i < answers.size(); ++i) {
+      if (answers[i])
+        take(answers[i]->message, asks[i].request.topics.front().partitions.front().timestamp);
+      else
+        unresponsive.insert(asks[i].broker);
+    }
+    return {};
+  }
   // Of one that may pass; NONE: nothing is open.
   ErrorCode error() const { return open_.empty() ? ErrorCode::kNone : found_[open_.begin()->second].error; }
   std::vector<FoundOffset> found() && { return std::move(found_); }
@@ -163,8 +177,9 @@ class OffsetSearch {
     std::map<std::pair<int64_t, BrokerId>, OffsetAsk> asks;
     for (const auto& [key, index] : open_) {
       const auto& [timestamp, name, number] = key;
-      const auto topic = std::ranges::find(topics, name, &TopicInfo::name);
-      const PartitionInfo* partition = topic == topics.end() ? nullptr : topic->partition(number);
+      const auto topic = std::ranges::lower_bound(topics, name, {}, &TopicInfo::name);
+      const PartitionInfo* partition =
+          topic == topics.end() || topic->name != name ? nullptr : topic->partition(number);
       ErrorCode& error = found_[index].error;
       error = !partition                 ? ErrorCode::kUnknownTopicOrPartition
               : !partition->has_leader() ? ErrorCode::kLeaderNotAvailable
@@ -223,6 +238,13 @@ Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::spa
     TRY(search.round(&unresponsive));
     if (unresponsive.size() > known || !retry.again(search.error())) return std::move(search).found();
   }
+}
+
+Result<std::vector<FoundOffset>> find_offsets_once(Cluster& cluster, std::span<const OffsetQuery> queries,
+                                                   std::set<BrokerId>& unresponsive) {
+  OffsetSearch search(cluster, queries, false);
+  if (!queries.empty()) TRY(search.only_round(unresponsive));
+  return std::move(search).found();
 }
 
 }  // namespace moldau::cli

@@ -68,5 +68,9 @@ Result<std::vector<FoundOffset>> find_offsets(Cluster& cluster, std::span<const 
 // and its queries keep an error. A leader that is reached gets the whole timeout; exceeding that fails the call.
 Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::span<const OffsetQuery> queries,
                                                       std::set<BrokerId>& unresponsive);
+// One attempt, which waits for the cluster's short timeout. Skips the leaders in `unresponsive`, and adds those that do not
+// respond. Their queries keep an error.
+Result<std::vector<FoundOffset>> find_offsets_once(Cluster& cluster, std::span<const OffsetQuery> queries,
+                                                   std::set<BrokerId>& unresponsive);
 
 }  // namespace moldau::cli
