@@ -27,10 +27,15 @@ Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster) {
   protocol::ListPartitionReassignmentsRequest request;
   request.timeout_ms = cluster.timeout_ms();
   TRY_ASSIGN(const auto reply, cluster.ask(request));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error("reassignments", reply->error_code, reply->error_message));
+  return read_reassignments(reply.message);
+}
+
+Result<std::vector<Reassignment>> read_reassignments(
+    const protocol::ListPartitionReassignmentsResponse& response) {
+  if (response.error_code != 0)
+    return std::unexpected(answer_error("reassignments", response.error_code, response.error_message));
   std::vector<Reassignment> out;
-  for (const auto& topic : reply->topics)
+  for (const auto& topic : response.topics)
     for (const auto& p : topic.partitions)
       out.push_back(
           {std::string(topic.name), p.partition_index, p.replicas, p.adding_replicas, p.removing_replicas});

@@ -10,6 +10,10 @@
 
 #include "cli/client/topics.h"
 
+namespace moldau::protocol {
+struct ListPartitionReassignmentsResponse;
+}  // namespace moldau::protocol
+
 namespace moldau::cli {
 
 struct Reassignment {
@@ -19,6 +23,8 @@ struct Reassignment {
 };
 // Those that run, by topic and partition.
 Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster);
+Result<std::vector<Reassignment>> read_reassignments(
+    const protocol::ListPartitionReassignmentsResponse& response);
 
 struct ReassignmentWish {
   std::string topic;

@@ -37,35 +37,30 @@ Status check_throttle_response(const protocol::IncrementalAlterConfigsResponse& 
   return {};
 }
 
-// Fails only if the user may not describe the configuration of brokers.
-Result<ThrottleKeys> own_throttle_keys(const protocol::DescribeConfigsResponse::DescribeConfigsResult& result,
-                                       config::Source own) {
-  if (static_cast<ErrorCode>(result.error_code) == ErrorCode::kClusterAuthorizationFailed)
+// A topic that is deleted, or that the user may not describe, has no keys.
+Result<std::map<std::string, ThrottleKeys>> read_throttled_replicas(Cluster& cluster,
+                                                                    std::span<const ConfigResource> topics) {
+  TRY_ASSIGN(const auto configs,
+             describe_configs(cluster, topics, {.keys = std::vector{kLeaderReplicas, kFollowerReplicas}}));
+  std::map<std::string, ThrottleKeys> all;
+  for (size_t i = 0; i < topics.size(); ++i) {
+    ThrottleKeys& keys = all[topics[i].name];
+    for (const ConfigEntry& entry : configs[i].entries)
+      if (entry.value && entry.source == config::Source::kTopic) keys.emplace(entry.name, *entry.value);
+  }
+  return all;
+}
+
+Result<ThrottleKeys> read_broker_rates(
+    const protocol::DescribeConfigsResponse::DescribeConfigsResult& result) {
+  if (result.error_code != 0)
     return std::unexpected(
         answer_error(fmt::format("the throttle of broker {}", result.resource_name), result.error_code));
   ThrottleKeys keys;
   for (const auto& entry : result.configs)
-    if (entry.value && static_cast<config::Source>(entry.config_source) == own)
+    if (entry.value && static_cast<config::Source>(entry.config_source) == config::Source::kDynamicBroker)
       keys.emplace(entry.name, *entry.value);
   return keys;
-}
-
-// A topic that is deleted, or that the user may not describe, has no keys.
-Result<std::map<std::string, ThrottleKeys>> read_throttled_replicas(
-    Cluster& cluster, std::span<const std::string_view> topics) {
-  std::map<std::string, ThrottleKeys> all;
-  while (!topics.empty()) {
-    protocol::DescribeConfigsRequest request;
-    for (const std::string_view name : topics.first(std::min(topics.size(), kMaxTopicsPerRequest)))
-      request.resources.push_back(
-          {static_cast<int8_t>(ConfigKind::kTopic), name, std::vector{kLeaderReplicas, kFollowerReplicas}});
-    topics = topics.subspan(request.resources.size());
-    TRY_ASSIGN(const auto reply, cluster.ask(request));
-    for (const auto& result : reply->results) {
-      TRY_ASSIGN(all[std::string(result.resource_name)], own_throttle_keys(result, config::Source::kTopic));
-    }
-  }
-  return all;
 }
 
 std::optional<std::string_view> throttle_value(const ThrottleKeys& keys, std::string_view key) {
@@ -170,8 +165,7 @@ Result<std::map<int32_t, ThrottleKeys>> read_throttle_rates(Cluster& cluster, co
       unresponsive.insert(asks[i].broker);
       continue;
     }
-    TRY_ASSIGN(rates[asks[i].broker.value],
-               own_throttle_keys(replies[i]->message.results.front(), config::Source::kDynamicBroker));
+    TRY_ASSIGN(rates[asks[i].broker.value], read_broker_rates(replies[i]->message.results.front()));
   }
   return rates;
 }
@@ -202,10 +196,10 @@ Status set_throttles(Cluster& cluster, std::span<const ReassignmentWish> targets
     former->brokers = std::move(rates);
   }
   TRY(alter_broker_rates(cluster, &plan.brokers, std::to_string(rate)));
-  std::vector<std::string_view> names;
-  names.reserve(plan.topics.size());
-  for (const auto& [name, replicas] : plan.topics) names.push_back(name);
-  TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, names));
+  std::vector<ConfigResource> resources;
+  resources.reserve(plan.topics.size());
+  for (const auto& [name, replicas] : plan.topics) resources.push_back({ConfigKind::kTopic, name});
+  TRY_ASSIGN(auto lists, read_throttled_replicas(cluster, resources));
   if (former) former->topics = lists;
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
   for (const auto& [name, replicas] : plan.topics) {
@@ -249,10 +243,10 @@ Result<bool> remove_throttles(Cluster& cluster) {
   TRY_ASSIGN(const auto running, running_reassignments(cluster));
   if (!running.empty()) return false;
   TRY_ASSIGN(const auto topics, all_topics(cluster));
-  std::vector<std::string_view> names;
-  names.reserve(topics.size());
-  for (const TopicInfo& topic : topics) names.push_back(topic.name);
-  TRY_ASSIGN(const auto lists, read_throttled_replicas(cluster, names));
+  std::vector<ConfigResource> resources;
+  resources.reserve(topics.size());
+  for (const TopicInfo& topic : topics) resources.push_back({ConfigKind::kTopic, topic.name});
+  TRY_ASSIGN(const auto lists, read_throttled_replicas(cluster, resources));
   std::vector<ThrottleRequest::AlterConfigsResource> changes;
   for (const auto& [name, keys] : lists) {
     ThrottleRequest::AlterConfigsResource change{static_cast<int8_t>(ConfigKind::kTopic), name, {}};

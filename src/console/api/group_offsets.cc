@@ -6,6 +6,8 @@
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"
+#include "console/api/topic_lookup.h"
+#include "metadata/topic_names.h"
 #include "protocol/messages/offset_commit.h"
 
 namespace moldau::console {
@@ -38,9 +40,8 @@ Result<std::vector<cli::TopicPartitionName>> partitions_to_reset(
   TRY_ASSIGN(const auto topics, cli::named_topics(cluster, topic_names));
   std::vector<cli::TopicPartitionName> names;
   for (const cli::TopicInfo& info : topics) {
-    if (topic && info.error == ErrorCode::kUnknownTopicOrPartition)
-      return fail(info.error, fmt::format("The topic \"{}\" does not exist.", info.name));
-    if (topic && info.error != ErrorCode::kNone) return std::unexpected(cli::no_topic(info));
+    if (topic && info.error != ErrorCode::kNone)
+      return std::unexpected(topic_error("describe", info.name, info.error));
     for (const cli::PartitionInfo& partition : info.partitions) {
       cli::TopicPartitionName name{info.name, partition.index};
       if (!topic && !committed.contains(name)) continue;
@@ -62,6 +63,7 @@ Result<json::Object> preview_offsets(const Call& call) {
   TRY_ASSIGN(const Fields body, Fields::of(call.body, {"to", "value", "topic"}));
   TRY_ASSIGN(const cli::ResetTarget target, parse_reset_target(body));
   TRY_ASSIGN(const auto topic, body.optional_text("topic"));
+  if (topic) TRY(validate_topic_name(*topic));
   Warnings about_members;
   BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(const cli::GroupInfo group, read_existing_group(call, brokers, id, about_members));
@@ -69,7 +71,7 @@ Result<json::Object> preview_offsets(const Call& call) {
   TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, committed));
   std::set<BrokerId> unresponsive;
   TRY_ASSIGN(const auto found,
-             cli::find_offsets_quickly(call.cluster, cli::reset_queries(names, target), unresponsive));
+             cli::find_offsets_once(call.cluster, cli::reset_queries(names, target), unresponsive));
   if (!unresponsive.empty())
     return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("Broker {} did not respond, so the new offsets cannot be computed.",

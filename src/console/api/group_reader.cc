@@ -122,7 +122,7 @@ void read_end_offsets(BrokerRequests& brokers, EndOffsets& ends, Warnings& warni
   std::vector<cli::OffsetQuery> queries;
   for (const auto& [topic, partitions] : ends)
     for (const auto& [index, end] : partitions) queries.push_back({topic, index, cli::kLatest});
-  const auto found = cli::find_offsets_quickly(brokers.cluster(), queries, brokers.unresponsive());
+  const auto found = cli::find_offsets_once(brokers.cluster(), queries, brokers.unresponsive());
   if (!found) return warnings.add("The end offsets are missing: " + found.error().message);
   auto next = found->begin();
   for (auto& [topic, partitions] : ends) {

@@ -5,10 +5,11 @@
 #include <algorithm>
 #include <set>
 
+#include "metadata/topic_names.h"
+
 namespace moldau::console {
 namespace {
 
-constexpr size_t kMaxChangedTopicBytes = 249;
 constexpr size_t kMaxNamedRanges = 20;
 
 // Calls `take(name, fields)` for each element of the array `list`.
@@ -21,8 +22,7 @@ Status for_each_listed_partition(const Fields& body, std::string_view list,
   for (const json::Value& element : elements) {
     TRY_ASSIGN(const Fields fields, Fields::of(element, known));
     TRY_ASSIGN(std::string topic, fields.text("topic"));
-    if (topic.empty() || topic.size() > kMaxChangedTopicBytes)
-      return invalid_request(fmt::format("topic must have 1 to {} characters.", kMaxChangedTopicBytes));
+    TRY(validate_topic_name(topic));
     TRY_ASSIGN(const int64_t index, fields.integer("partition"));
     const auto [name, is_new] = seen.insert({std::move(topic), static_cast<int32_t>(index)});
     if (!is_new) return invalid_request(fmt::format("{}-{} is listed twice.", name->topic, index));

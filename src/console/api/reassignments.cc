@@ -4,13 +4,29 @@
 
 #include "cli/client/throttles.h"
 #include "cli/reassign_plan.h"
+#include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"
+#include "console/api/topic_lookup.h"
+#include "protocol/messages/list_partition_reassignments.h"
 
 namespace moldau::console {
 namespace {
 
 constexpr size_t kMaxListedReassignments = 500;
+
+// Without an active controller, a broker holds the request for longer than a page can wait.
+Result<std::vector<cli::Reassignment>> running_reassignments_briefly(cli::Cluster& cluster) {
+  using Request = protocol::ListPartitionReassignmentsRequest;
+  TRY(cluster.learn_brokers());
+  const auto replies =
+      BrokerRequests(cluster).send(std::map<BrokerId, Request>{{responsive_broker(cluster), {}}});
+  if (replies.empty()) return fail(ErrorCode::kRequestTimedOut, "The controller did not respond.");
+  auto running = cli::read_reassignments(replies.begin()->second.message);
+  if (!running && running.error().code == ErrorCode::kClusterAuthorizationFailed)
+    running.error().message = "You may not list reassignments. That needs the right Describe on the cluster.";
+  return running;
+}
 
 json::Object reassignment_json(const cli::Reassignment& r, const cli::PartitionInfo* partition,
                                const cli::ReplicaSizes& sizes, const std::set<BrokerId>& unresponsive) {
@@ -89,7 +105,7 @@ std::unexpected<Error> without_new_throttle(cli::Cluster& cluster, const cli::Fo
 }  // namespace
 
 Result<json::Object> list_reassignments(const Call& call) {
-  TRY_ASSIGN(const auto running, cli::running_reassignments(call.cluster));
+  TRY_ASSIGN(const auto running, running_reassignments_briefly(call.cluster));
   Warnings warnings;
   std::set<BrokerId> unresponsive;
   const auto shown = std::span(running).first(std::min(running.size(), kMaxListedReassignments));
@@ -110,7 +126,7 @@ Result<json::Object> plan_reassignments(const Call& call) {
              Fields::of(call.body, {"topics", "brokers", "replication_factor", "balance"}));
   TRY_ASSIGN(cli::MoveWish wish, parse_plan_request(body));
   TRY_ASSIGN(const bool balance, body.flag("balance"));
-  TRY_ASSIGN(const auto running, cli::running_reassignments(call.cluster));
+  TRY_ASSIGN(const auto running, running_reassignments_briefly(call.cluster));
   TRY_ASSIGN(const auto topics, cli::all_topics(call.cluster));  // also for the load of the brokers
   for (const std::string& name : wish.topics)
     if (!std::ranges::binary_search(topics, name, {}, &cli::TopicInfo::name))
