@@ -15,17 +15,6 @@
 namespace moldau::console {
 namespace {
 
-std::unexpected<Error> group_failure(const std::string& id, ErrorCode code) {
-  switch (code) {
-    case ErrorCode::kGroupIdNotFound: return fail(code, fmt::format("The group \"{}\" does not exist.", id));
-    case ErrorCode::kGroupAuthorizationFailed:
-      return fail(code, fmt::format("You may not describe the group \"{}\".", id));
-    default:
-      return fail(code, fmt::format("The coordinator of the group \"{}\" is not available: {}.", id,
-                                    error_name(code)));
-  }
-}
-
 template <class Request>
 Result<cli::Reply<typename Request::Response>> send_to_group_coordinator(
     BrokerRequests& brokers, BrokerId coordinator, Request request,
@@ -38,16 +27,6 @@ Result<cli::Reply<typename Request::Response>> send_to_group_coordinator(
         fmt::format("Broker {}, the group's coordinator, does not support the request.", coordinator.value));
   return fail(ErrorCode::kBrokerNotAvailable,
               fmt::format("Broker {}, the group's coordinator, did not respond.", coordinator.value));
-}
-
-// Unlike Cluster::coordinator(), it makes one attempt.
-Result<BrokerId> find_group_coordinator(cli::Cluster& cluster, const std::string& id) {
-  protocol::FindCoordinatorRequest request;
-  request.key = id;
-  TRY_ASSIGN(const auto reply, cluster.ask(request, {0, 3}));  // the versions with a single key
-  if (reply->error_code != 0) return group_failure(id, static_cast<ErrorCode>(reply->error_code));
-  TRY(cluster.metadata({}));  // for the coordinator's address
-  return BrokerId(reply->node_id);
 }
 
 template <class Request>
@@ -74,8 +53,9 @@ Result<cli::GroupInfo> group_without_members(BrokerRequests& brokers, BrokerId c
   return group_failure(id, ErrorCode::kNotCoordinator);
 }
 
-Result<cli::GroupInfo> read_group_once(BrokerRequests& brokers, const std::string& id, Warnings& warnings) {
-  TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(brokers.cluster(), id));
+Result<cli::GroupInfo> read_group_once(const Call& call, BrokerRequests& brokers, const std::string& id,
+                                       Warnings& warnings) {
+  TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, id));
   auto group = describe_one_group<protocol::ConsumerGroupDescribeRequest>(brokers, coordinator, id);
   switch (group ? ErrorCode::kNone : group.error().code) {
     case ErrorCode::kGroupIdNotFound:
@@ -100,12 +80,32 @@ std::unexpected<Error> no_groups_yet(cli::Cluster& cluster, const std::string& i
 
 }  // namespace
 
-Result<cli::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers, const std::string& id,
-                                           Warnings& warnings) {
+std::unexpected<Error> group_failure(const std::string& id, ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kGroupIdNotFound: return fail(code, fmt::format("The group \"{}\" does not exist.", id));
+    case ErrorCode::kGroupAuthorizationFailed:
+      return fail(code, fmt::format("You may not describe the group \"{}\".", id));
+    default:
+      return fail(code, fmt::format("The coordinator of the group \"{}\" is not available: {}.", id,
+                                    error_name(code)));
+  }
+}
+
+Result<BrokerId> find_group_coordinator(const Call& call, const std::string& id) {
   // FindCoordinator would create the topic, and most users may not describe it.
   if (!call.image.topic(kConsumerOffsetsTopic)) return no_groups_yet(call.cluster, id);
+  protocol::FindCoordinatorRequest request;
+  request.key = id;
+  TRY_ASSIGN(const auto reply, call.cluster.ask(request, {0, 3}));  // the versions with a single key
+  if (reply->error_code != 0) return group_failure(id, static_cast<ErrorCode>(reply->error_code));
+  TRY(call.cluster.metadata({}));  // for the coordinator's address
+  return BrokerId(reply->node_id);
+}
+
+Result<cli::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers, const std::string& id,
+                                           Warnings& warnings) {
   for (cli::Retry retry(call.cluster, call.cluster.short_timeout());;) {
-    auto group = read_group_once(brokers, id, warnings);
+    auto group = read_group_once(call, brokers, id, warnings);
     if (group || !retry.again(group.error().code)) return group;
   }
 }

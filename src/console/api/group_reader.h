@@ -9,6 +9,12 @@
 
 namespace moldau::console {
 
+// Words an error code of a request about the group.
+std::unexpected<Error> group_failure(const std::string& id, ErrorCode code);
+
+// Unlike Cluster::coordinator(), it makes one attempt. GROUP_ID_NOT_FOUND if the cluster has never had a group.
+Result<BrokerId> find_group_coordinator(const Call& call, const std::string& id);
+
 // Waits for a coordinator that moves or loads. GROUP_ID_NOT_FOUND if there is no such group.
 // Without the right to describe all topics of a group of the consumer protocol, the result has no members, and a warning.
 Result<cli::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers, const std::string& id,

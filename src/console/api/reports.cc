@@ -1,9 +1,9 @@
 // The operations whose data nodes send as reports (protocol/reports.h). Only nodes that have registered for them are asked.
-
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
@@ -40,7 +40,7 @@ std::unexpected<Error> lacks_report(std::string_view node, std::string_view subj
 }
 
 std::unexpected<Error> report_denied() {
-  return fail(ErrorCode::kClusterAuthorizationFailed, "This needs the Describe permission on the cluster.");
+  return fail(ErrorCode::kClusterAuthorizationFailed, "You may not describe the cluster.");
 }
 
 Result<json::Object> parse_report(Bytes report) {
@@ -190,7 +190,7 @@ Result<json::Object> request_controller_report(const Call& call,
 // ---- rebalances
 
 Result<json::Object> try_rebalance_report(const Call& call, const std::string& group) {
-  TRY_ASSIGN(const BrokerId coordinator, call.cluster.coordinator(group));
+  TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, group));
   if (!broker_reports(call.image, coordinator))
     return lacks_report(fmt::format("The group's coordinator, broker {},", coordinator.value), "rebalances");
   const auto reply =
@@ -198,16 +198,10 @@ Result<json::Object> try_rebalance_report(const Call& call, const std::string& g
                      protocol::DescribeGroupsRequest{.groups = {group}, .report_rebalances = true},
                      call.cluster.short_timeout(), kVersionsWithRebalances);
   if (!reply || (*reply)->groups.empty())
-    return fail(ErrorCode::kCoordinatorNotAvailable,
+    return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("The group's coordinator, broker {}, did not respond.", coordinator.value));
   const auto& described = (*reply)->groups.front();
-  const auto code = static_cast<ErrorCode>(described.error_code);
-  if (code == ErrorCode::kGroupIdNotFound) return fail(code, "The group does not exist.");
-  if (code == ErrorCode::kGroupAuthorizationFailed)
-    return fail(code, "This needs the Describe permission on the group.");
-  if (code != ErrorCode::kNone)
-    return fail(code, fmt::format("The group's coordinator, broker {}, responded with {}.", coordinator.value,
-                                  error_name(code)));
+  if (described.error_code != 0) return group_failure(group, static_cast<ErrorCode>(described.error_code));
   json::Array rebalances;
   for (const auto& rebalance : described.rebalances)
     rebalances.push_back(
@@ -280,9 +274,6 @@ Result<json::Object> get_partition_history(const Call& call) {
 
 Result<json::Object> get_rebalances(const Call& call) {
   TRY_ASSIGN(const std::string group, text_parameter(call, "group"));
-  // FindCoordinator would create the topic.
-  if (!call.image.topic(kConsumerOffsetsTopic))
-    return fail(ErrorCode::kGroupIdNotFound, "The group does not exist.");
   for (cli::Retry retry(call.cluster, call.cluster.short_timeout());;) {
     auto report = try_rebalance_report(call, group);
     if (report || !retry.again(report.error().code)) return report;
