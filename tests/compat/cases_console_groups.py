@@ -140,12 +140,14 @@ def console_previews_and_commits_offsets(context):
     store(node, "a/b", "orders", 4)
 
     def preview(to, group="a/b", **more):
-        return [(o["committed"], o["offset"], o["end_offset"]) for o in console.post("/group/offsets/preview", {"to": to, **more}, id=group)["offsets"]]
+        response = console.post("/group/offsets/preview", {"to": to, **more}, id=group)
+        return [(o["committed"], o["offset"], o["end_offset"]) for o in response["offsets"]]
     assert preview("earliest") == preview("shift", value=-INT64_MAX - 1) == preview("time", value=0) == [(4, 0, 10)]
     assert preview("latest") == preview("shift", value=INT64_MAX) == preview("time", value=INT64_MAX) == [(4, 10, 10)]
     assert preview("offset", value=15, topic="orders") == [(4, 10, 10), (None, 15, 20)]
     assert preview("shift", value=-1, topic="orders") == [(4, 3, 10), (None, 19, 20)]
-    for body in ({}, [], {"to": "never"}, {"to": "offset"}, {"to": "time", "value": -1}, {"to": "shift", "value": 2**63}, {"to": "latest", "value": 1}):
+    for body in ({}, [], {"to": "never"}, {"to": "offset"}, {"to": "time", "value": -1}, {"to": "shift", "value": 2**63},
+                 {"to": "latest", "value": 1}):
         assert refusal(console.post, "/group/offsets/preview", body, id="a/b") == INVALID, body
     assert refusal(preview, "latest", topic="none") == (404, "UNKNOWN_TOPIC_OR_PARTITION")
     assert refusal(preview, "latest", group="none") == refusal(console.put, "/group/offsets", offsets(("orders", 0, 1)), id="none") == NO_GROUP

@@ -2,8 +2,6 @@
 // Each waits for the cluster's short timeout, and a broker that did not respond gets no further request. So a stalled broker
 // delays a call only once.
 #pragma once
-#include <fmt/format.h>
-
 #include <map>
 #include <set>
 #include <string>
@@ -43,33 +41,27 @@ class BrokerRequests {
   template <class Request>
   Result<std::map<BrokerId, cli::Reply<typename Request::Response>>> list_at_coordinators(
       std::string_view topic, const Request& request, std::string_view listed, Warnings& warnings) {
-    const std::string name(topic);
-    TRY_ASSIGN(const auto found, cli::named_topics(cluster_, std::span(&name, 1)));
+    TRY_ASSIGN(const std::set<BrokerId> ids, coordinators(topic, listed, warnings));
     std::map<BrokerId, Request> requests;
-    for (const cli::TopicInfo& info : found) {
-      if (info.error != ErrorCode::kNone && info.error != ErrorCode::kUnknownTopicOrPartition)
-        for (const auto& [id, broker] : cluster_.brokers()) requests.try_emplace(id, request);
-      for (const cli::PartitionInfo& partition : info.partitions) {
-        if (partition.has_leader())
-          requests.try_emplace(partition.leader, request);
-        else
-          warnings.add(
-              fmt::format("Partitions of {} have no leader, so their {} are missing.", topic, listed));
-      }
-    }
+    for (const BrokerId id : ids) requests.emplace(id, request);
     auto replies = send(std::move(requests));
     warnings.add_unresponsive(unresponsive_, listed);
     for (const auto& [id, reply] : replies)
       if (reply->error_code != 0)
-        warnings.add(fmt::format("Broker {} reported {}, so some of its {} may be missing.", id.value,
-                                 error_name(static_cast<ErrorCode>(reply->error_code)), listed));
+        warnings.add(incomplete_list(id, static_cast<ErrorCode>(reply->error_code), listed));
     return replies;
   }
+
+  // The warning for a coordinator that responded with an error.
+  static std::string incomplete_list(BrokerId broker, ErrorCode error, std::string_view listed);
 
   cli::Cluster& cluster() { return cluster_; }
   std::set<BrokerId>& unresponsive() { return unresponsive_; }
 
  private:
+  Result<std::set<BrokerId>> coordinators(std::string_view topic, std::string_view listed,
+                                          Warnings& warnings);
+
   cli::Cluster& cluster_;
   std::set<BrokerId> unresponsive_;
 };

@@ -1,5 +1,3 @@
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <tuple>
 
@@ -63,8 +61,7 @@ Result<json::Object> list_transactions(const Call& call) {
       if (transaction && transaction->is_running())  // it may have ended since it was listed
         open.push_back(std::move(*transaction));
       else if (!transaction && is_retriable(transaction.error().code))
-        warnings.add(fmt::format("Broker {} reported {}, so some of its transactions may be missing.",
-                                 broker.value, error_name(transaction.error().code)));
+        warnings.add(BrokerRequests::incomplete_list(broker, transaction.error().code, "transactions"));
     }
   }
   warnings.add_unresponsive(brokers.unresponsive(), "transactions");
