@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Holds the tree to the house's rules: layers, pure folders, names that are given twice, file sizes, sleeps in tests, format,
-durations, links. New files also pass clang-tidy, ruff and mypy.
+durations, links. New files also pass clang-tidy, ruff and mypy. The web console passes tsc, ESLint and Prettier.
 
 Prints one line a finding and exits with 1 if there is any.
 """
@@ -12,6 +12,7 @@ import sys
 
 import new_files
 from clang_tidy import check_clang_tidy
+from console_checks import check_console, format_console
 from doc_links import check_links
 from duration_rule import check_durations
 
@@ -157,6 +158,7 @@ def check_new_files(findings):
 def main():
     if "--fix" in sys.argv:
         fix_format()
+        format_console()
         new_files.forget_deleted_files()
     table, findings = layers(), []
     for path in sorted(SRC.rglob("*")):
@@ -170,6 +172,7 @@ def main():
     check_config_document(findings)
     findings += check_links(ROOT)
     check_new_files(findings)
+    findings += check_console()
     for finding in findings:
         print(finding)
     print(f"check: {len(findings)} findings")
