@@ -145,6 +145,22 @@ def console_reports_without_a_controller_or_with_a_stopped_broker(context):
     eventually(node, "/controller", lambda status: status["node_id"] == CONTROLLER_ID)
 
 
+@case(full=True)
+def console_reports_do_not_hold_up_a_shutdown(context):
+    """The stopped voter keeps the survey of the health report waiting."""
+    cluster = Cluster(context, ["moldau"] * 3, controller=None).start()
+    leader = eventually(cluster.brokers[1], "/controller", bool)["node_id"]
+    stopping, stalled = (node for number, node in cluster.brokers.items() if number != leader)
+    with Connection(stopping.port) as connection:
+        connection.call("ApiVersions", 0, {})
+        stalled.process.signal(signal.SIGSTOP)
+        connection.send("DescribeCluster", 2, {"report": HEALTH})
+        stopping.stop(within=30)
+        stalled.process.signal(signal.SIGCONT)
+        response = connection.receive()
+    assert response["error_code"] == 8 or json.loads(response["report"])["reasons"], response
+
+
 def join_classic(connection, group):
     """The group has no other member, or is a consumer group."""
     request = join(group, metadata=subscription("t"), session=600_000)
@@ -238,7 +254,7 @@ def console_reports_need_the_describe_permission(context):
             assert error.status == 403, error
 
 
-@case()
+@case(full=True)
 def console_reports_before_controllers_register(context):
     """Only a controller that is also a broker is known to have reports."""
     both = context.new_broker(folder="both")
