@@ -27,6 +27,25 @@ std::vector<io::IoResult<Buffer>> CallWire::exchange(std::vector<cli::Outgoing> 
     const io::IoError ended{io::IoError::Kind::kFailed, "The call has run out of time"};
     return std::vector<io::IoResult<Buffer>>(batch.size(), std::unexpected(ended));
   }
+  std::vector<io::IoResult<Buffer>> results(batch.size());
+  std::vector<cli::Outgoing> sent;
+  std::vector<size_t> places;
+  for (size_t i = 0; i < batch.size(); ++i) {
+    const auto missed = missed_limits_.find(batch[i].to.text());
+    if (missed != missed_limits_.end() && limit <= missed->second) {
+      results[i] = std::unexpected(
+          io::IoError{io::IoError::Kind::kFailed, missed->first + " did not respond in time"});
+      continue;
+    }
+    sent.push_back(std::move(batch[i]));
+    places.push_back(i);
+  }
+  auto responses = send(std::move(sent), limit);
+  for (size_t i = 0; i < places.size(); ++i) results[places[i]] = std::move(responses[i]);
+  return results;
+}
+
+std::vector<io::IoResult<Buffer>> CallWire::send(std::vector<cli::Outgoing> batch, Duration limit) {
   const Instant until = below_.now() + std::min(limit, deadline_ - below_.now());
   std::vector<io::Endpoint> endpoints;
   endpoints.reserve(batch.size());
@@ -54,13 +73,20 @@ std::vector<io::IoResult<Buffer>> CallWire::exchange(std::vector<cli::Outgoing> 
     auto repeated = below_.exchange(std::move(again), rest);
     for (size_t i = 0; i < places.size(); ++i) results[places[i]] = std::move(repeated[i]);
   }
-  for (size_t i = 0; i < results.size(); ++i)
-    if (!results[i]) note_failure(endpoints[i], results[i].error());
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i])
+      missed_limits_.erase(endpoints[i].text());
+    else
+      note_failure(endpoints[i], results[i].error(), limit);
+  }
   return results;
 }
 
-void CallWire::note_failure(const io::Endpoint& at, const io::IoError& error) {
-  if (error.kind == io::IoError::Kind::kFailed) findings_.silent.insert(at.text());
+void CallWire::note_failure(const io::Endpoint& at, const io::IoError& error, Duration limit) {
+  if (error.kind == io::IoError::Kind::kFailed) {
+    findings_.silent.insert(at.text());
+    missed_limits_[at.text()] = limit;
+  }
   if (error.kind != io::IoError::Kind::kDenied) return;
   (error.message.starts_with(net::kSaslFailurePrefix) ? findings_.sasl_failure : findings_.tls_failure) =
       error.message;

@@ -5,8 +5,11 @@
 //
 // A kept connection may have been closed by its broker. Each call has a new cli::Cluster, whose first request to a broker is
 // ApiVersions. That request is sent again if the connection turns out to be closed, so no change is sent on a stale connection.
+//
+// A broker that has missed a time limit is not waited for again in this call, except with a longer limit.
 // Owner: the thread of the call.
 #pragma once
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -47,7 +50,8 @@ class CallWire final : public cli::Wire {
 
  private:
   bool has_ended() const { return is_overdue() || findings_.sasl_failure || cancelled_(); }
-  void note_failure(const io::Endpoint& at, const io::IoError& error);
+  std::vector<io::IoResult<Buffer>> send(std::vector<cli::Outgoing> batch, Duration limit);
+  void note_failure(const io::Endpoint& at, const io::IoError& error, Duration limit);
 
   cli::Wire& below_;
   const Instant deadline_;
@@ -55,6 +59,7 @@ class CallWire final : public cli::Wire {
   std::function<bool()> handler_cancelled_;
   Duration skipped_{};
   std::set<std::string> contacted_;
+  std::map<std::string, Duration> missed_limits_;  // by endpoint
   Findings findings_;
 };
 

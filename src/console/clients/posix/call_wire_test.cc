@@ -65,6 +65,15 @@ TEST_F(CallWireTest, TheDeadlineShortensAnExchange) {
   EXPECT_EQ(below_.requests, 1);
 }
 
+TEST_F(CallWireTest, OnlyALongerLimitWaitsForASilentBrokerAgain) {
+  below_.errors = {{Kind::kFailed, "silent"}};
+  EXPECT_FALSE(send(std::chrono::seconds(2)));
+  EXPECT_FALSE(send(std::chrono::seconds(2)));
+  EXPECT_EQ(below_.requests, 1);
+  EXPECT_TRUE(send(std::chrono::seconds(6)));
+  EXPECT_TRUE(send(std::chrono::seconds(2)));
+}
+
 TEST_F(CallWireTest, RetriesOfACancelledCallEndWithoutWaiting) {
   cli::Cluster cluster(wire_, {});
   cancelled_ = true;
