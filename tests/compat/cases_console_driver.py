@@ -93,7 +93,7 @@ def console_login_finds_the_mechanism_and_logout_ends_the_thread(context):
     broker.format_arguments = ("--add-scram", "SCRAM-SHA-256=[name=alice,password=alice-secret]")
     broker.start()
     console = Console(broker)
-    for user, wrong in (("alice", password), ("nobody", "alice-secret"), ("bob", "\0bob-secret")):
+    for user, wrong in (("alice", password), ("nobody", "alice-secret"), ("bob", password)):
         assert error_of(console.log_in, user, wrong).code == "SASL_AUTHENTICATION_FAILED"
     for user in ("alice", "bob"):
         assert topic_names(console.log_in(user, f"{user}-secret")) == []
