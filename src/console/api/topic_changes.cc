@@ -44,7 +44,7 @@ Result<json::Object> create_topic(const Call& call) {
   topic.num_partitions = static_cast<int32_t>(partitions.value_or(-1));
   topic.replication_factor = static_cast<int16_t>(factor.value_or(-1));
   TRY(add_new_topic_configs(fields.find("configs"), topic));
-  TRY_ASSIGN(const auto reply, call.cluster.ask(request));
+  TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("create", name, reply->topics));
   cli::wait_until_shown(call.cluster, std::span(&name, 1), [](const cli::TopicInfo& shown) {
     return shown.error != ErrorCode::kUnknownTopicOrPartition;
@@ -61,7 +61,7 @@ Result<json::Object> delete_topic(const Call& call) {
   request.timeout_ms = call.cluster.timeout_ms();
   request.topics.push_back({name, {}});
   request.topic_names.emplace_back(name);
-  TRY_ASSIGN(const auto reply, call.cluster.ask(request));
+  TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("delete", name, reply->responses));
   cli::wait_until_shown(call.cluster, std::span(&name, 1),
                         [](const cli::TopicInfo& shown) { return shown.error != ErrorCode::kNone; });
@@ -78,7 +78,7 @@ Result<json::Object> add_partitions(const Call& call) {
   protocol::CreatePartitionsRequest request;
   request.timeout_ms = call.cluster.timeout_ms();
   request.topics.push_back({name, static_cast<int32_t>(count), std::nullopt});
-  TRY_ASSIGN(const auto reply, call.cluster.ask(request));
+  TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("add partitions to", name, reply->results));
   cli::wait_until_shown(call.cluster, std::span(&name, 1), [&](const cli::TopicInfo& shown) {
     return std::cmp_greater_equal(shown.partitions.size(), count);

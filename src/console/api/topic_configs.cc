@@ -81,7 +81,7 @@ Result<json::Object> alter_topic_configs(const Call& call) {
   for (const ConfigValue& change : changes)
     resource.configs.push_back({change.key, change.value ? kSetTopicKey : kDeleteTopicKey, change.value});
   const auto before = topic_config_entries(call.cluster, topic, false);
-  TRY_ASSIGN(const auto reply, call.cluster.ask(request));
+  TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("configure", topic, reply->responses));
   if (before) wait_until_configs_shown(call.cluster, topic, changes, *before);
   return Warnings().done();

@@ -20,6 +20,16 @@ inline constexpr Duration kBrokerWait = std::chrono::seconds(1);
 Error topic_error(std::string_view action, std::string_view topic, ErrorCode code,
                   std::optional<std::string_view> message = std::nullopt);
 
+// Sends a request that changes a topic.
+template <protocol::Message Request>
+Result<cli::Reply<typename Request::Response>> request_topic_change(cli::Cluster& cluster,
+                                                                    const Request& request) {
+  auto reply = cluster.ask(request);
+  if (!reply && reply.error().code == ErrorCode::kRequestTimedOut)
+    reply.error().message = "The cluster did not confirm the change in time. It may still take effect.";
+  return reply;
+}
+
 // Checks the results of a request that changes one topic.
 Status check_topic_result(std::string_view action, std::string_view topic, const auto& results) {
   if (results.empty()) return std::unexpected(topic_error(action, topic, ErrorCode::kUnknownServerError));
