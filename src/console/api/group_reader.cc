@@ -59,6 +59,7 @@ Result<cli::GroupInfo> read_group_once(const Call& call, BrokerRequests& brokers
   auto group = describe_one_group<protocol::ConsumerGroupDescribeRequest>(brokers, coordinator, id);
   switch (group ? ErrorCode::kNone : group.error().code) {
     case ErrorCode::kGroupIdNotFound:
+    case ErrorCode::kInvalidGroupId:  // only a classic group can have the empty id
     case ErrorCode::kUnsupportedVersion:
       return describe_one_group<protocol::DescribeGroupsRequest>(brokers, coordinator, id);
     case ErrorCode::kTopicAuthorizationFailed:
