@@ -42,9 +42,10 @@ def eventually(method, *arguments, until=lambda _: True, **query):
     return wait_until(response, 60, lambda: method(*arguments, **query))
 
 
-def append(node, topic, partition, values):
-    succeeds(node, "Produce", 9, produce(topic, batch(values), partition=partition),
-             lambda response: response["responses"][0]["partition_responses"][0]["error_code"])
+def append(node, topic, partition, values, times=1):
+    request = produce(topic, batch(values), partition=partition)
+    for _ in range(times):
+        succeeds(node, "Produce", 9, request, lambda response: response["responses"][0]["partition_responses"][0]["error_code"])
 
 
 def store(node, group, topic, *offsets):
@@ -225,8 +226,7 @@ def console_plans_throttles_and_cancels_reassignments(context):
     first, _ = two_brokers(context)
     console = Console(first)
     create_on(first, "t", [1], [1])
-    for _ in range(12):
-        append(first, "t", 0, [b"x" * 900_000])
+    append(first, "t", 0, [b"x" * 100_000], times=60)
 
     def plan(**request):
         return [(m["partition"], m["current"], m["replicas"]) for m in console.post("/reassignments/plan", request)["moves"]]
@@ -253,7 +253,7 @@ def console_plans_throttles_and_cancels_reassignments(context):
     assert warning.startswith("t-7"), warning
     (running,) = throttle_is(1000)["reassignments"]
     assert (running["adding"], running["removing"], running["isr"]) == ([2], [1], [1]), running
-    assert 0 <= running["copied_bytes"] < running["total_bytes"] and running["total_bytes"] > 10_000_000, running
+    assert 0 <= running["copied_bytes"] < running["total_bytes"] and running["total_bytes"] > 6_000_000, running
     assert refusal(console.post, "/reassignments", moves(("t", 1, [9]), throttle=5)) == unknown_broker
     throttle_is(1000)
     assert refusal(console.delete, "/reassignments/throttle") == (409, "REASSIGNMENT_IN_PROGRESS")
