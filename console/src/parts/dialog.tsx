@@ -1,4 +1,4 @@
-import type { ComponentChildren, VNode } from "preact";
+import { type ComponentChildren, Fragment, type VNode } from "preact";
 import { useContext, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ConsoleContext } from "../api/context";
 import { useAction } from "../api/use_action";
@@ -73,13 +73,15 @@ interface DialogButtonProps {
 
 /** A button that opens a dialog. */
 export function DialogButton(props: DialogButtonProps): VNode {
-  const [open, setOpen] = useState(false);
+  // The browser reports a close later, so the button may have opened the next dialog by then.
+  const [opened, setOpened] = useState(0);
+  const [closed, setClosed] = useState(0);
   return (
     <>
-      <button type="button" class={props.class} onClick={() => setOpen(true)}>
+      <button type="button" class={props.class} onClick={() => setOpened(opened + 1)}>
         {props.label}
       </button>
-      {open && props.children(() => setOpen(false))}
+      {opened > closed && <Fragment key={opened}>{props.children(() => setClosed(opened))}</Fragment>}
     </>
   );
 }

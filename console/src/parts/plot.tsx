@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import { time, UNKNOWN } from "../lib/format";
-import { THEME_CHANGED } from "./theme";
+import { watchTheme } from "./theme";
 
 const HEIGHT = 140;
 const MIN_SPAN_S = 30;
@@ -41,7 +41,7 @@ function options(
   return {
     width: figure.clientWidth,
     height: HEIGHT,
-    padding: [10, 24, 0, 0],
+    padding: [14, 24, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
     scales: {
@@ -88,10 +88,9 @@ export function Plot(props: PlotProps): VNode {
     plot.current = made;
     const resizes = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT }));
     resizes.observe(element);
-    const redraw = (): void => made.redraw();
-    window.addEventListener(THEME_CHANGED, redraw);
+    const stopWatching = watchTheme(() => made.redraw());
     return () => {
-      window.removeEventListener(THEME_CHANGED, redraw);
+      stopWatching();
       resizes.disconnect();
       made.destroy();
     };

@@ -3,9 +3,18 @@ import { useState } from "preact/hooks";
 import { load, store } from "../lib/storage";
 
 const THEME_KEY = "moldau.theme";
+const THEME_CHANGED = "moldau-theme-changed";
 
-/** Dispatched on the window, for what is drawn on a canvas. */
-export const THEME_CHANGED = "moldau-theme-changed";
+/** For what is drawn on a canvas. Returns a function that stops the calls. */
+export function watchTheme(changed: () => void): () => void {
+  const system = matchMedia("(prefers-color-scheme: dark)");
+  system.addEventListener("change", changed);
+  window.addEventListener(THEME_CHANGED, changed);
+  return () => {
+    system.removeEventListener("change", changed);
+    window.removeEventListener(THEME_CHANGED, changed);
+  };
+}
 
 export function storedTheme(): string {
   return load(THEME_KEY) ?? "system";
