@@ -91,7 +91,7 @@ class Console:
         call = f"{method} {target}"
         assert response.headers.get_content_type() == "application/json", f"{call}: {response.status} without JSON: {response.body[:300]!r}"
         content = response.json()
-        check_response(method, path.partition("?")[0], response.status, content)
+        check_response(method, path.partition("?")[0], response.status, content, pairs)
         if response.status != 200:
             raise ApiError(call, response.status, content["code"], content["error"])
         return content
@@ -103,11 +103,13 @@ def specification():
     return yaml.load((ROOT / "console" / "openapi.yaml").read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
 
 
-def check_response(method, path, status, content):
-    """Fails unless `content` is what the specification says, with no other members."""
+def check_response(method, path, status, content, query=()):
+    """Fails unless `content` is what the specification says, with no other members. A success must have used only its parameters."""
     if status == 200:
         template = next((name for name in specification()["paths"] if re.fullmatch(re.sub(r"\{\w+}", "[^/]+", name), path)), None)
         assert method.lower() in specification()["paths"].get(template, ()), f"{method} {path} succeeded, but is not in openapi.yaml"
+        parameters = {_resolved(one)["name"] for one in specification()["paths"][template][method.lower()].get("parameters", ())}
+        assert set(query) <= parameters, f"{method} {path} has only the parameters {sorted(parameters)} in openapi.yaml"
         validator = _success_validator(template, method.lower())
     else:
         validator = _error_validator()

@@ -273,7 +273,7 @@ Result<json::Object> get_partition_history(const Call& call) {
 }
 
 Result<json::Object> get_rebalances(const Call& call) {
-  TRY_ASSIGN(const std::string group, text_parameter(call, "group"));
+  TRY_ASSIGN(const std::string group, text_parameter(call, "id"));
   for (cli::Retry retry(call.cluster, call.cluster.short_timeout());;) {
     auto report = try_rebalance_report(call, group);
     if (report || !retry.again(report.error().code)) return report;
