@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
-import { duration, integer, UNKNOWN } from "../../lib/format";
+import { counted, duration, integer, UNKNOWN } from "../../lib/format";
 import { Name } from "../../parts/layout";
 import { Badge, Empty } from "../../parts/states";
 import { PagedTable } from "../../parts/table";
@@ -20,7 +20,7 @@ function BrokerTile({ broker, isController }: { broker: Broker; isController: bo
         <Name text={broker.host.includes(":") ? `[${broker.host}]:${broker.port}` : `${broker.host}:${broker.port}`} />
       </div>
       <div>
-        Leads {integer(broker.leaders)} of {integer(broker.replicas)}
+        {counted(broker.replicas, "replica")}, leads {integer(broker.leaders)}
       </div>
       {isController && <div class="accent">Active controller</div>}
     </li>
@@ -55,7 +55,10 @@ export function Brokers({ cluster }: { cluster: Api["Cluster"] }): VNode {
 }
 
 export function Quorum({ quorum }: { quorum: Api["Quorum"] | null }): VNode {
-  if (!quorum) return <Empty title="The quorum is unknown">Only an active controller can describe it.</Empty>;
+  if (!quorum)
+    return (
+      <Empty title="The quorum is unknown">It takes an active controller, and the right to describe the cluster.</Empty>
+    );
   type Member = Api["Quorum"]["members"][number];
   const role = ({ id, voter }: Member): VNode | string =>
     id === quorum.leader ? <Badge tone="info">Leader</Badge> : voter ? "Voter" : "Observer";

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import { Card, Name, PageHeader } from "../../parts/layout";
-import { Loaded } from "../../parts/states";
+import { Loaded, Loading } from "../../parts/states";
 import { Brokers, Quorum } from "./brokers";
 import { Health } from "./health";
 import { Traffic } from "./traffic";
@@ -26,7 +26,7 @@ export function OverviewPage(): VNode {
           <Loaded from={cluster}>{(data) => <Brokers cluster={data} />}</Loaded>
         </Card>
         <Card title="Controller quorum" aside={quorum && <span class="muted">Epoch {quorum.epoch}</span>}>
-          {cluster.data && <Quorum quorum={cluster.data.quorum} />}
+          {cluster.data || cluster.error ? <Quorum quorum={quorum ?? null} /> : <Loading />}
         </Card>
       </div>
     </>
