@@ -178,12 +178,12 @@ def join_classic(connection, group):
 def console_reports_rebalances_of_both_protocols(context):
     node = context.new_broker(GROUPS).start()
     create_on(node, "t", [1])
-    refusal(node, "/group/rebalances", 404, group="g")
+    refusal(node, "/group/rebalances", 404, id="g")
     assert [topic["name"] for topic in call(node.port, "Metadata", 12, {"topics": None})["topics"]] == ["t"]
     create_on(node, OFFSETS, [1])
 
     def rebalances():
-        found = eventually(node, "/group/rebalances", bool, group="g")["rebalances"]
+        found = eventually(node, "/group/rebalances", bool, id="g")["rebalances"]
         assert all(abs(each["at_ms"] - time.time() * 1000) < 600_000 for each in found)
         return [(each["epoch"], each["reason"]) for each in found]
 
@@ -216,7 +216,7 @@ def console_reports_rebalances_of_both_protocols(context):
         assert [reason for _, reason in rebalances()] == [cause(f"m{n}", action) for n in range(8) for action in ("joined", "left")]
 
         assert connection.call("DeleteGroups", 2, {"groups_names": ["g"]})["results"][0]["error_code"] == 0
-        assert refusal(node, "/group/rebalances", 404, group="g").code == "GROUP_ID_NOT_FOUND"
+        assert refusal(node, "/group/rebalances", 404, id="g").code == "GROUP_ID_NOT_FOUND"
         epoch = heartbeat(joining("g", "new", ["t"]))
         assert rebalances() == [(epoch, cause("new", "joined"))]
 
@@ -286,7 +286,7 @@ def check_older_controller_and_broker(context, kind):
     assert [broker["id"] for broker in traffic["brokers"]] == [1] and "Broker 2 runs Apache Kafka" in traffic["warnings"][0], traffic
     eventually(node, "/health", lambda verdict: verdict["healthy"])
     create_on(node, OFFSETS, [2])
-    assert "broker 2" in refusal(node, "/group/rebalances", 501, group="g").message
+    assert "broker 2" in refusal(node, "/group/rebalances", 501, id="g").message
 
 
 def check_older_broker_forwards(context, kind):
