@@ -13,6 +13,8 @@ namespace moldau::console {
 namespace {
 
 constexpr std::string_view kSessionPath = "/session";
+// A parsed value takes up to 100 bytes, and its text may take two.
+constexpr size_t kMaxBodyValues = 300'000;
 
 std::unexpected<http::Response> refuse(const Error& error) {
   return std::unexpected(api_error(error));
@@ -25,8 +27,27 @@ std::unexpected<http::Response> refuse_method(std::string allowed) {
   return std::unexpected(std::move(response));
 }
 
+// Counts an empty array or object twice.
+size_t count_values(std::string_view body) {
+  size_t count = 1;
+  bool in_string = false;
+  for (size_t at = 0; at < body.size(); ++at) {
+    const char c = body[at];
+    if (c == '"')
+      in_string = !in_string;
+    else if (in_string && c == '\\')
+      ++at;
+    else if (!in_string && (c == ',' || c == '[' || c == '{'))
+      ++count;
+  }
+  return count;
+}
+
 Result<json::Value> parse_body(std::string_view body) {
   if (body.empty()) return json::Value();
+  if (count_values(body) > kMaxBodyValues)
+    return fail(ErrorCode::kMessageTooLarge,
+                fmt::format("The body has more than {} values.", kMaxBodyValues));
   auto value = json::parse(body);
   if (!value) return invalid_request("The body is not valid JSON: " + value.error().message);
   return value;
