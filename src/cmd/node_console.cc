@@ -5,6 +5,7 @@
 #include <array>
 #include <climits>
 
+#include "authorizer/configuration.h"
 #include "cmd/console_clients.h"
 #include "config/value.h"
 #include "console/routes.h"
@@ -36,8 +37,11 @@ Result<console::ClusterView> cluster_view(const server::Node& node) {
   TRY_ASSIGN(auto image, node.image());
   const server::NodeOptions& options = node.options();
   const std::string listener = options.text("moldau.console.listener.name");
+  const bool has_authorizer =
+      authorizer::read_configuration(options.given, options.controller_listener_names).has_value();
   TRY_ASSIGN(auto target,
-             console::choose_target(*image, {options.node_id, listener, options.inter_broker_listener_name}));
+             console::choose_target(
+                 *image, {options.node_id, listener, options.inter_broker_listener_name, has_authorizer}));
   return console::ClusterView{std::move(image), std::move(target)};
 }
 

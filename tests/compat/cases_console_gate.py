@@ -71,6 +71,8 @@ def console_guards_its_routes(context):
     refused(raw("POST", TOPICS, {"Content-Type": "text/plain"}, '{"name":"a"}'), 415)
     refused(raw("POST", TOPICS, JSON, "{"), 400, "not valid JSON")
     refused(raw("POST", TOPICS, JSON, " " * (5 << 20)), 413)
+    refused(raw("POST", TOPICS, JSON, json.dumps(["\\"] + [0] * 300_000)), 413, "values")
+    refused(raw("POST", TOPICS, JSON, json.dumps({"other": '"' + "," * 400_000})), 400)
     refused(raw("GET", TOPICS + "/%zz"), 400)
     refused(raw("GET", "/api/v1/other"), 404)
     refused(raw("POST", SESSION, JSON, credentials("a")), 400, "needs no login")
@@ -99,6 +101,12 @@ def console_can_be_opened_to_others_or_turned_off(context):
     node.properties["moldau.console.enable"] = "false"
     raw = Console(node.start()).raw
     assert [raw("GET", target).status for target in ("/", SESSION, "/ready")] == [404, 404, 204]
+
+
+@case()
+def console_is_not_anonymous_by_itself_on_a_cluster_with_acls(context):
+    node = context.new_broker({**acls.AUTHORIZER, "super.users": "User:ANONYMOUS"}, kind="moldau").start()
+    refused(Console(node).raw("GET", TOPICS), 503, "moldau.console.listener.name")
 
 
 @case()

@@ -22,8 +22,8 @@ bool has_sasl(const RegisteredListener& listener) {
   return listener.security_protocol == kSaslPlaintextId || listener.security_protocol == kSaslSslId;
 }
 
-// The lowest rank wins. Users log in where other clients do, with TLS if possible. Without a login, plain text needs no
-// certificate, and every broker can reach the others on the inter-broker listener.
+// The lowest rank wins. Users log in where other clients do, with TLS if possible. Without a login, every broker
+// can reach the others on the inter-broker listener.
 auto listener_rank(BrokerId broker, const RegisteredListener& listener, const TargetOptions& options) {
   const bool is_internal = listener.name == options.inter_broker_listener_name;
   const bool is_foreign = broker != options.node_id;
@@ -45,6 +45,19 @@ const RegisteredListener* best_listener(const ClusterImage& image, const TargetO
     }
   });
   return best;
+}
+
+bool may_bypass_security(const ClusterImage& image, const RegisteredListener& chosen,
+                         const TargetOptions& options) {
+  if (has_sasl(chosen)) return false;
+  bool any_has_tls = false, has_others = false;
+  image.brokers().for_each([&](BrokerId, const BrokerRegistration& broker) {
+    for (const RegisteredListener& listener : broker.listeners) {
+      any_has_tls = any_has_tls || has_tls(listener);
+      has_others = has_others || listener.name != chosen.name || has_tls(listener) != has_tls(chosen);
+    }
+  });
+  return options.has_authorizer || (any_has_tls && has_others);
 }
 
 config::Properties dynamic_trust_store(const ClusterImage& image, BrokerId node,
@@ -69,6 +82,11 @@ Result<Target> choose_target(const ClusterImage& image, const TargetOptions& opt
     return fail(ErrorCode::kListenerNotFound,
                 fmt::format("moldau.console.listener.name is {}, but no broker has a listener of that name.",
                             options.listener_name));
+  if (options.listener_name.empty() && may_bypass_security(image, *chosen, options))
+    return fail(ErrorCode::kListenerNotFound,
+                "This cluster uses ACLs or TLS, but has no SASL listener for a login. Add one, or name a "
+                "listener in moldau.console.listener.name to give everyone who opens the console the rights "
+                "of User:ANONYMOUS there.");
   Target target{.listener = chosen->name, .uses_tls = has_tls(*chosen), .needs_login = has_sasl(*chosen)};
   std::vector<io::Endpoint> fenced;
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {

@@ -3,6 +3,8 @@
 // Invariants
 //   T1  Unless the operator names a listener, a cluster in which any registered broker has a SASL listener needs a login.
 //       Fenced brokers count, and without any registered broker there is no target.
+//   T2  Nor is a listener without a login chosen if that could bypass the cluster's security: if there is an authorizer, or if the
+//       brokers have several listeners and one of them uses TLS, which may require client certificates.
 #pragma once
 #include <optional>
 #include <string>
@@ -35,9 +37,10 @@ struct TargetOptions {
   BrokerId node_id;
   std::string_view listener_name;  // moldau.console.listener.name; empty if it is not set
   std::string_view inter_broker_listener_name;
+  bool has_authorizer = false;
 };
 
-// Errors: BROKER_NOT_AVAILABLE if no broker has registered, LISTENER_NOT_FOUND if none has the named listener.
+// Errors: BROKER_NOT_AVAILABLE if no broker has registered, LISTENER_NOT_FOUND if none has the named listener or T2 applies.
 Result<Target> choose_target(const ClusterImage& image, const TargetOptions& options);
 
 }  // namespace moldau::console

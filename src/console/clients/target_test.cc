@@ -54,9 +54,23 @@ TEST_F(TargetTest, UsersLogInOnAClientListenerWithTls) {
 }
 
 TEST_F(TargetTest, WithoutSaslTheInterBrokerListenerIsPreferred) {
-  add_broker(1, {{"TLS", kSsl}, {"OUTSIDE", kPlaintext}, {"INTERNAL", kPlaintext}});
+  add_broker(1, {{"OUTSIDE", kPlaintext}, {"INTERNAL", kPlaintext}});
   EXPECT_EQ(choose(1).value().listener, "INTERNAL");
   EXPECT_FALSE(choose(1).value().needs_login);
+}
+
+TEST_F(TargetTest, BesideATlsListenerOneWithoutALoginMustBeNamed) {
+  add_broker(1, {{"INTERNAL", kPlaintext}});
+  add_broker(2, {{"INTERNAL", kPlaintext}, {"USERS", kSsl}}, true);
+  EXPECT_EQ(choose(1).error().code, ErrorCode::kListenerNotFound);
+  EXPECT_EQ(choose(1, "INTERNAL").value().listener, "INTERNAL");
+}
+
+TEST_F(TargetTest, TheOnlyListenerMustBeNamedIfThereIsAnAuthorizer) {
+  add_broker(1, {{"INTERNAL", kSsl}});
+  EXPECT_TRUE(choose(1).value().uses_tls);
+  EXPECT_FALSE(choose_target(replay_.image(), {BrokerId(1), "", "INTERNAL", true}));
+  EXPECT_TRUE(choose_target(replay_.image(), {BrokerId(1), "INTERNAL", "INTERNAL", true}));
 }
 
 TEST_F(TargetTest, TheNamedListenerWins) {
