@@ -551,6 +551,7 @@ components:
         offset: {type: integer, minimum: 0}
         time: {type: integer, minimum: 0}
         positions: {type: array, items: {$ref: "#/components/schemas/Position"}}
+        topic_id: {type: string, description: "From the call that returned `positions`. If the topic has another id now, reading starts at its oldest records, with a warning."}
         partition: {type: integer, description: "Default: all."}
         filter: {type: string, description: "Only records with this text in the key, the value or a header. The case of ASCII letters is ignored."}
         read_committed: {type: boolean, description: "Default: false."}
@@ -567,8 +568,9 @@ components:
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
     RecordPage:
       type: object
-      required: [records, positions, remaining, scanned, warnings]
+      required: [topic_id, records, positions, remaining, scanned, warnings]
       properties:
+        topic_id: {type: string, description: Changes when the topic is deleted and created again.}
         records: {type: array, items: {$ref: "#/components/schemas/Record"}, description: "Merged by time, the oldest first. Each partition keeps its order."}
         positions: {type: array, items: {$ref: "#/components/schemas/Position"}, description: "Where the next call continues without gaps or repeats. A negative offset stands for a start that could not be looked up yet; pass it back unchanged."}
         remaining: {type: integer, description: Offsets between `positions` and the ends of the logs.}

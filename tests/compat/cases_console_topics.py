@@ -181,6 +181,23 @@ def console_pages_through_records_and_follows_the_tail(context):
 
 
 @case()
+def console_reads_a_topic_that_was_created_again_from_its_start(context):
+    node = context.new_broker().start()
+    console = Console(node)
+    new_topic(console, "t", partitions=2, configs={"retention.ms": "-1"})
+    append(node, "t", batch([b"old"]))
+    old = read(console, "t", "oldest")
+    continued = {"positions": old["positions"], "topic_id": old["topic_id"]}
+    assert texts(read(console, "t", "positions", **continued)) == []
+    console.delete("/topics/t")
+    new_topic(console, "t", partitions=1, configs={"retention.ms": "-1"})
+    append(node, "t", batch([b"a", b"b"]))
+    new = read(console, "t", "positions", **continued)
+    assert (texts(new), new["topic_id"]) == (["a", "b"], console.get("/topics/t")["id"])
+    assert new["warnings"] == ["The topic was deleted and created again. Reading continues at its oldest records."]
+
+
+@case()
 def console_shows_topics_within_a_users_rights(context):
     node = add_users(context.new_broker({"moldau.console.listener.name": "USERS"}), ["alice"]).start()
     admin = Console(node).log_in("admin", "secret")

@@ -202,11 +202,12 @@ Error produce_error(const std::string& topic, const Error& error) {
 }  // namespace
 
 Result<json::Object> read_records(const Call& call) {
-  TRY_ASSIGN(const Fields fields, Fields::of(call.body, {"start", "offset", "time", "positions", "partition",
-                                                         "filter", "read_committed", "limit"}));
+  TRY_ASSIGN(const Fields fields, Fields::of(call.body, {"start", "offset", "time", "positions", "topic_id",
+                                                         "partition", "filter", "read_committed", "limit"}));
   RecordQuery query;
   TRY(read_record_start(fields, query));
   TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
+  TRY_ASSIGN(const auto topic_id, fields.optional_text("topic_id"));
   TRY_ASSIGN(const auto filter, fields.optional_text("filter"));
   TRY_ASSIGN(query.read_committed, fields.flag("read_committed"));
   TRY_ASSIGN(const auto limit, fields.optional_integer("limit", {1, kMaxRecordsPerPage}));
@@ -215,6 +216,9 @@ Result<json::Object> read_records(const Call& call) {
   query.rotation = static_cast<size_t>(call.now) * 2654435761U >> 8;  // differs widely between calls
 
   TRY_ASSIGN(const cli::TopicInfo topic, topic_of_call(call));
+  const bool is_other_topic =
+      query.start == RecordQuery::Start::kPositions && topic_id && *topic_id != topic.id.text();
+  if (is_other_topic) query.positions.clear();
   for (const auto& [index, offset] : query.positions) TRY(check_partition_exists(topic, index));
   if (partition) TRY(check_partition_exists(topic, *partition));
   for (const cli::PartitionInfo& one : topic.partitions)
@@ -222,6 +226,10 @@ Result<json::Object> read_records(const Call& call) {
   LeaderRecordSource source(call.cluster, topic, query.read_committed);
   auto page = search_records(source, query);
   if (!page) return std::unexpected(topic_error("read", topic.name, page.error().code));
+  (*page)["topic_id"] = topic.id.text();
+  if (is_other_topic)
+    (*page)["warnings"].as_array().emplace_back(
+        "The topic was deleted and created again. Reading continues at its oldest records.");
   return page;
 }
 

@@ -23,8 +23,9 @@ export interface RecordsState {
 const INITIAL: RecordsState = { records: [], scanned: 0, skipped: false, busy: true };
 
 function withPage(state: RecordsState, page: Api["RecordPage"], jumped: boolean): RecordsState {
+  const continues = !jumped && state.page?.topic_id === page.topic_id;
   return {
-    records: [...(jumped ? [] : state.records), ...page.records].slice(-MAX_KEPT),
+    records: [...(continues ? state.records : []), ...page.records].slice(-MAX_KEPT),
     scanned: state.scanned + page.scanned,
     page,
     skipped: state.skipped || jumped,
@@ -37,7 +38,7 @@ export function useRecords(topic: string, query: Query, follow: boolean): Record
   const [state, setState] = useState(INITIAL);
   const [round, setRound] = useState(0);
   const first = useRef(query);
-  const positions = useRef<Api["Position"][] | null>(null);
+  const previous = useRef<Api["RecordPage"] | null>(null);
   const doneRound = useRef(-1);
 
   useEffect(() => {
@@ -46,10 +47,11 @@ export function useRecords(topic: string, query: Query, follow: boolean): Record
     let jump = false;
     return repeat(async (signal) => {
       const body =
-        positions.current && !jump
+        previous.current && !jump
           ? {
               start: "positions",
-              positions: positions.current,
+              positions: previous.current.positions,
+              topic_id: previous.current.topic_id,
               partition,
               filter,
               read_committed,
@@ -60,7 +62,7 @@ export function useRecords(topic: string, query: Query, follow: boolean): Record
         const page = await call<Api["RecordPage"]>("POST", topicPath(topic, "/records/read"), body, signal);
         if (signal.aborted) return null;
         const jumped = jump;
-        positions.current = page.positions;
+        previous.current = page;
         doneRound.current = round;
         setState((last) => withPage(last, page, jumped));
         jump = start === "newest" && page.remaining > MAX_KEPT;
