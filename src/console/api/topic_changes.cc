@@ -34,6 +34,9 @@ Result<json::Object> create_topic(const Call& call) {
              Fields::of(call.body, {"name", "partitions", "replication_factor", "configs"}));
   TRY_ASSIGN(const std::string name, fields.text("name"));
   TRY(validate_topic_name(name));
+  if (is_internal_topic(name))
+    return invalid_request(
+        fmt::format("{} is an internal topic. The brokers create it with the settings that it needs.", name));
   TRY_ASSIGN(const auto partitions, fields.optional_integer("partitions", {.min = 1}));
   TRY_ASSIGN(const auto factor,
              fields.optional_integer("replication_factor", {1, std::numeric_limits<int16_t>::max()}));
