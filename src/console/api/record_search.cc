@@ -380,7 +380,9 @@ class RecordSearch {
       const std::string_view cause = error == ErrorCode::kLeaderNotAvailable   ? "there is no leader"
                                      : error == ErrorCode::kBrokerNotAvailable ? "the leader did not respond"
                                      : error == ErrorCode::kCorruptMessage     ? "the log is corrupt"
-                                                                               : error_name(error);
+                                     : error == ErrorCode::kThrottlingQuotaExceeded
+                                         ? "your quota is used up for now"
+                                         : error_name(error);
       warnings_.add(fmt::format("{} could not be read: {}.", subject, cause));
     }
   }

@@ -265,6 +265,15 @@ TEST(RecordSearchTest, CorruptAndHugeBatchesAreSkippedWithAWarning) {
   EXPECT_TRUE(warns_of(page, "Partition 1 could not be read: the log is corrupt."));
 }
 
+TEST(RecordSearchTest, AThrottledFetchKeepsThePosition) {
+  SearchedTopic topic(1);
+  topic.logs[0].append(2, 0);
+  topic.fetch_error = ErrorCode::kThrottlingQuotaExceeded;
+  const json::Object page = *topic.search({});
+  EXPECT_EQ(places_in(page, "positions"), (Places{{0, 0}}));
+  EXPECT_TRUE(warns_of(page, "your quota is used up"));
+}
+
 TEST(RecordSearchTest, NeedsTheRightToReadEvenWithoutRecords) {
   SearchedTopic topic(1);
   topic.fetch_error = ErrorCode::kTopicAuthorizationFailed;
