@@ -31,6 +31,11 @@ bool is_missing_in_first_release(protocol::ApiKey key) {
   return is_token_change(key) || key == protocol::ApiKey::kAlterUserScramCredentials;
 }
 
+// A change is made even if its client has closed the connection.
+bool is_read_only(protocol::ApiKey key) {
+  return key == protocol::ApiKey::kDescribeQuorum || key == protocol::ApiKey::kListPartitionReassignments;
+}
+
 void reply_unchanged(Call& call, Result<ports::KeptAny> response) {
   if (!response) return call.refuse(response.error());
   call.reply(response->message);
@@ -44,7 +49,8 @@ bool must_forward(const Services& services, const Call& call) {
 
 void forward(Services& services, Call call) {
   const auto open = std::make_shared<Call>(std::move(call));
-  services.forwarding->forward(open->context(), open->frame(), [open](const Result<Buffer>& response) {
+  const ports::ClientGone gone = is_read_only(open->api().key) ? open->client().gone : nullptr;
+  services.forwarding->forward(open->context(), open->frame(), gone, [open](const Result<Buffer>& response) {
     if (response) return open->reply_encoded(*response);
     if (response.error().code != ErrorCode::kUnsupportedVersion) return open->refuse(response.error());
     if (is_missing_in_first_release(open->api().key))

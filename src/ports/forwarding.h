@@ -1,6 +1,8 @@
 // ForwardingPort: the way of a client's request to the active controller on another node, as it came (KIP-590).
 #pragma once
+#include <atomic>
 #include <functional>
+#include <memory>
 
 #include "ports/request_context.h"
 
@@ -11,6 +13,9 @@ namespace moldau::ports {
 // disconnected; UNKNOWN_SERVER_ERROR: the two nodes don't understand each other.
 using ForwardedAnswer = std::move_only_function<void(Result<Buffer>)>;
 
+// Becomes true when the client closes its connection. Any lane may read it.
+using ClientGone = std::shared_ptr<const std::atomic<bool>>;
+
 class ForwardingPort {
  public:
   virtual ~ForwardingPort() = default;
@@ -18,7 +23,9 @@ class ForwardingPort {
   // controller answers NOT_CONTROLLER.
   virtual bool is_here(const io::Lane& lane) const = 0;
   // From any lane; `answer` runs on the context's lane, once. `frame` has the header and the body, without the length.
-  virtual void forward(const RequestContext& context, Buffer frame, ForwardedAnswer answer) = 0;
+  // `client_gone` is null unless the request may be dropped when its client is gone; the result is then REQUEST_TIMED_OUT.
+  virtual void forward(const RequestContext& context, Buffer frame, ClientGone client_gone,
+                       ForwardedAnswer answer) = 0;
 };
 
 }  // namespace moldau::ports

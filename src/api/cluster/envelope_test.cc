@@ -145,7 +145,9 @@ TEST_F(EnvelopeTest, ABrokersListenerDoesNotServeIt) {
 class TestForwarding final : public ports::ForwardingPort {
  public:
   bool is_here(const io::Lane&) const override { return here; }
-  void forward(const ports::RequestContext& context, Buffer frame, ports::ForwardedAnswer answer) override {
+  void forward(const ports::RequestContext& context, Buffer frame, ports::ClientGone client_gone,
+               ports::ForwardedAnswer answer) override {
+    gone_flags.push_back(std::move(client_gone));
     contexts.push_back(context);
     requests.push_back(std::move(frame));
     answers.push_back(std::move(answer));
@@ -153,6 +155,7 @@ class TestForwarding final : public ports::ForwardingPort {
   bool here = false;
   std::vector<ports::RequestContext> contexts;
   std::vector<Buffer> requests;
+  std::vector<ports::ClientGone> gone_flags;
   std::vector<ports::ForwardedAnswer> answers;
 };
 
@@ -183,6 +186,16 @@ TEST_F(PassOnTest, ARequestGoesAsItCameAndItsAnswerComesBack) {
   const auto frame = protocol::encode_response(created, 6, TestBench::kCorrelationId);
   answer(frame->bytes.slice(4, frame->bytes.size() - 4));
   EXPECT_EQ(bench.answer<CreateTopicsResponse>(ticket, 6).topics.at(0).name, "orders");
+}
+
+TEST_F(PassOnTest, OnlyReadsMayBeDroppedWhenTheirClientIsGone) {
+  bench.send(creation(), 6);
+  bench.send(protocol::DescribeQuorumRequest{}, 2);
+  bench.send(protocol::ListPartitionReassignmentsRequest{}, 0);
+  EXPECT_EQ(forwarding.gone_flags,
+            (std::vector<ports::ClientGone>{nullptr, bench.client->gone, bench.client->gone}));
+  for (auto& pending : forwarding.answers)
+    bench.runtime.run_on(0, [&] { pending(fail(ErrorCode::kRequestTimedOut)); });
 }
 
 TEST_F(PassOnTest, WhereTheControllerIsHereItIsAsked) {

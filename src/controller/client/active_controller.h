@@ -22,8 +22,9 @@ class ActiveController final : public ports::ControllerPort,
 
   // ports::ForwardingPort
   bool is_here(const io::Lane& lane) const override { return here_[static_cast<size_t>(lane.index())].value; }
-  void forward(const ports::RequestContext& context, Buffer frame, ports::ForwardedAnswer answer) override {
-    remote_.forward(context, std::move(frame), std::move(answer));
+  void forward(const ports::RequestContext& context, Buffer frame, ports::ClientGone client_gone,
+               ports::ForwardedAnswer answer) override {
+    remote_.forward(context, std::move(frame), std::move(client_gone), std::move(answer));
   }
 
   // ports::ControllerPort

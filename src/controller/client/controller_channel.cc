@@ -37,7 +37,8 @@ void ControllerChannel::set_controller(const std::optional<io::Endpoint>& at) {
 void ControllerChannel::send(ChannelRequest request) {
   ASSERT(lane_.inside());
   const bool endless = options_.retry_timeout == Duration::max();
-  waiting_.push_back({std::move(request), endless ? Instant::max() : now() + options_.retry_timeout});
+  watch_client(request);
+  waiting_.push_back({std::move(request), now(), endless ? Instant::max() : now() + options_.retry_timeout});
   arm();
   if (busy_ || !controller_) return;
   lane_.post([this, life = lifetime_.watch()] {
@@ -92,10 +93,21 @@ void ControllerChannel::again(Waiting first, Duration pause) {
   expire();
 }
 
+bool ControllerChannel::is_expired(const Waiting& waiting) const {
+  const ports::ClientGone& gone = waiting.request.client_gone;
+  return waiting.deadline <= now() || (gone && *gone && now() - waiting.since >= options_.gone_grace);
+}
+
 void ControllerChannel::expire() {
   std::vector<ChannelRequest> late;
-  for (; !waiting_.empty() && waiting_.front().deadline <= now(); waiting_.pop_front())
-    late.push_back(std::move(waiting_.front().request));
+  for (Waiting& waiting : std::exchange(waiting_, {})) {
+    if (is_expired(waiting)) {
+      late.push_back(std::move(waiting.request));
+    } else {
+      watch_client(waiting.request);
+      waiting_.push_back(std::move(waiting));
+    }
+  }
   arm();
   turn();
   const auto life = lifetime_.watch();
@@ -103,6 +115,14 @@ void ControllerChannel::expire() {
     if (!life.alive()) return;
     request.done(fail(ErrorCode::kRequestTimedOut, "no active controller responded in time"));
   }
+}
+
+void ControllerChannel::watch_client(const ChannelRequest& request) {
+  if (!request.client_gone || client_check_) return;
+  client_check_ = lane_.after(options_.gone_grace, [this] {
+    client_check_.cancel();
+    expire();
+  });
 }
 
 void ControllerChannel::arm() {

@@ -3,6 +3,7 @@
 // One request is under way at a time, so that they arrive in order whatever happens to the connection. A request whose
 // connection is lost, or that the other end answers NOT_CONTROLLER, is sent again, first of all, to whom the quorum names by
 // then; so an operation may be done twice, as in Kafka. Whoever has waited for `retry_timeout` is told REQUEST_TIMED_OUT.
+// So is a request with `client_gone` that has waited for `gone_grace` and whose client is gone.
 // Owner: the control lane.
 #pragma once
 #include <deque>
@@ -13,6 +14,7 @@
 
 #include "io/lane.h"
 #include "io/lifetime.h"
+#include "ports/forwarding.h"
 #include "ports/peer.h"
 
 namespace moldau {
@@ -24,6 +26,8 @@ struct ChannelOptions {
   Duration retry_backoff =
       std::chrono::milliseconds(50);            // before the same node is asked again; of connecting, too
   Duration farewell = std::chrono::seconds(1);  // how long a former controller may finish its answer
+  // A client that has only half-closed its connection counts as gone, but still reads a prompt response.
+  Duration gone_grace = std::chrono::seconds(1);
 };
 
 struct ChannelRequest {
@@ -35,6 +39,7 @@ struct ChannelRequest {
   std::function<bool(const ports::PeerReply&)> is_not_controller;
   // Errors: REQUEST_TIMED_OUT, UNSUPPORTED_VERSION. Never from inside send().
   std::move_only_function<void(Result<ports::PeerReply>)> done;
+  ports::ClientGone client_gone = nullptr;  // null: it is sent even if nobody waits for the response
 };
 
 class ControllerChannel {
@@ -49,6 +54,7 @@ class ControllerChannel {
  private:
   struct Waiting {
     ChannelRequest request;
+    Instant since;
     Instant deadline;
   };
 
@@ -56,7 +62,9 @@ class ControllerChannel {
   void ask(Waiting first);
   void answered(Waiting asked, Result<ports::PeerReply> reply);
   void again(Waiting first, Duration pause);
+  bool is_expired(const Waiting& waiting) const;
   void expire();
+  void watch_client(const ChannelRequest& request);
   void arm();
   Instant now() const { return lane_.clock().now(); }
 
@@ -71,6 +79,7 @@ class ControllerChannel {
   io::Timer farewell_;
   io::Timer expiry_;
   Instant expiry_at_{};
+  io::Timer client_check_;  // set while a request with `client_gone` waits
   io::Lifetime lifetime_;
 };
 

@@ -96,8 +96,9 @@ void RemoteController::send_own(ports::ControllerCommand command) {
 }
 
 void RemoteController::send_envelope(Buffer request, std::shared_ptr<const ports::Client> client,
-                                     ports::ForwardedAnswer done) {
+                                     ports::ClientGone client_gone, ports::ForwardedAnswer done) {
   ChannelRequest out{.key = protocol::ApiKey::kEnvelope, .versions = protocol::EnvelopeRequest::kVersions};
+  out.client_gone = std::move(client_gone);
   out.write = [request = std::move(request), client = std::move(client)](
                   int16_t version, protocol::Encoder& to) { write_envelope(request, *client, version, to); };
   out.is_not_controller = [](const ports::PeerReply& reply) {
@@ -117,8 +118,8 @@ void RemoteController::send_envelope(Buffer request, std::shared_ptr<const ports
 }
 
 void RemoteController::forward(const ports::RequestContext& context, Buffer frame,
-                               ports::ForwardedAnswer answer) {
-  send_envelope(std::move(frame), context.client,
+                               ports::ClientGone client_gone, ports::ForwardedAnswer answer) {
+  send_envelope(std::move(frame), context.client, std::move(client_gone),
                 [back = context.lane, answer = std::move(answer)](Result<Buffer> response) mutable {
                   back->post([answer = std::move(answer), response = std::move(response)]() mutable {
                     answer(std::move(response));
@@ -130,17 +131,17 @@ void RemoteController::execute(ports::ControllerCommand command) {
   if (!command.context.client) return send_own(std::move(command));
   Buffer request = encode_as_client(command.request.message, command.context);
   std::shared_ptr<const ports::Client> client = command.context.client;
-  send_envelope(
-      std::move(request), std::move(client), [command = std::move(command)](Result<Buffer> frame) mutable {
-        if (!frame) return command.complete(std::unexpected(std::move(frame).error()));
-        const protocol::ApiInfo& api = protocol::api_info(command.key());
-        protocol::Decoder in(*frame);
-        if (!protocol::decode_response_header(in, api, command.context.version))
-          return command.complete(
-              fail(ErrorCode::kUnknownServerError, "cannot decode the header of the controller's response"));
-        const size_t body = in.position();
-        command.complete(read_response(api, *std::move(frame), body, command.context.version));
-      });
+  send_envelope(std::move(request), std::move(client), nullptr,
+                [command = std::move(command)](Result<Buffer> frame) mutable {
+                  if (!frame) return command.complete(std::unexpected(std::move(frame).error()));
+                  const protocol::ApiInfo& api = protocol::api_info(command.key());
+                  protocol::Decoder in(*frame);
+                  if (!protocol::decode_response_header(in, api, command.context.version))
+                    return command.complete(fail(ErrorCode::kUnknownServerError,
+                                                 "cannot decode the header of the controller's response"));
+                  const size_t body = in.position();
+                  command.complete(read_response(api, *std::move(frame), body, command.context.version));
+                });
 }
 
 }  // namespace moldau

@@ -26,7 +26,8 @@ class RemoteController final : public ports::ControllerPort {
 
   void set_controller(const std::optional<io::Endpoint>& at);  // on the control lane
   // As ForwardingPort.
-  void forward(const ports::RequestContext& context, Buffer frame, ports::ForwardedAnswer answer);
+  void forward(const ports::RequestContext& context, Buffer frame, ports::ClientGone client_gone,
+               ports::ForwardedAnswer answer);
 
   // ports::ControllerPort
   void execute(ports::ControllerCommand command) override;
@@ -35,7 +36,7 @@ class RemoteController final : public ports::ControllerPort {
   ControllerChannel& channel_for(protocol::ApiKey key);
   void send_own(ports::ControllerCommand command);
   void send_envelope(Buffer request, std::shared_ptr<const ports::Client> client,
-                     ports::ForwardedAnswer done);
+                     ports::ClientGone client_gone, ports::ForwardedAnswer done);
 
   io::Lane& lane_;
   ControllerChannel heartbeats_;

@@ -212,12 +212,44 @@ TEST_F(RemoteControllerTest, ARequestThatCameIsForwardedByteForByte) {
   controller_is(0);
   std::string answer;
   on_broker([&] {
-    remote_->forward(caller(6, alice()), Buffer::copy_of(as_bytes(frame)),
+    remote_->forward(caller(6, alice()), Buffer::copy_of(as_bytes(frame)), nullptr,
                      [&](Result<Buffer> got) { answer = as_text(got.value()); });
   });
   ASSERT_TRUE(world_.run_until([&] { return !answer.empty(); }, 10s));
   EXPECT_EQ(answer, "answer");
   EXPECT_EQ(seen, frame);
+}
+
+TEST_F(RemoteControllerTest, AReadIsDroppedIfItHasToWaitAndItsClientIsGone) {
+  std::vector<std::string> seen;
+  scripts_[0].on_asked = [&](const Asked& asked) {
+    seen.emplace_back(as_text(asked.decode<protocol::EnvelopeRequest>().request_data));
+    protocol::EnvelopeResponse response;
+    response.response_data = as_bytes(std::string_view("response"));
+    asked.reply(response);
+  };
+  const auto read = [&](std::string_view frame, const ports::ClientGone& gone) {
+    auto outcome = std::make_shared<Outcome>();
+    on_broker([&] {
+      remote_->forward(caller(2, alice()), Buffer::copy_of(as_bytes(frame)), gone,
+                       [outcome](const Result<Buffer>& got) {
+                         outcome->there = true;
+                         if (!got) outcome->error = got.error().code;
+                       });
+    });
+    return outcome;
+  };
+  const auto gone = std::make_shared<std::atomic<bool>>(false);
+  const auto kept = read("kept", std::make_shared<std::atomic<bool>>(false));
+  const auto dropped = read("dropped", gone);
+  world_.run_for(5s);
+  EXPECT_FALSE(dropped->there);
+  *gone = true;
+  EXPECT_EQ(wait(dropped, 2s).error, ErrorCode::kRequestTimedOut);
+  controller_is(0);
+  EXPECT_EQ(wait(kept).error, ErrorCode::kNone);
+  EXPECT_EQ(wait(read("half-closed", gone)).error, ErrorCode::kNone);
+  EXPECT_EQ(seen, (std::vector<std::string>{"kept", "half-closed"}));
 }
 
 TEST_F(RemoteControllerTest, AHeartbeatWaitsForNothingElse) {
