@@ -64,8 +64,8 @@ def join_classic(node, group, assignment, protocol_type="consumer"):
         assert connection.call("SyncGroup", 5, request, "shop")["error_code"] == 0
 
 
-def assignment_of(topic, partition):
-    return struct.pack(f">hih{len(topic)}siii", 0, 1, len(topic), topic.encode(), 1, partition, -1)
+def assignment_of(topic, *indexes):
+    return struct.pack(f">hih{len(topic)}si{len(indexes)}ii", 0, 1, len(topic), topic.encode(), len(indexes), *indexes, -1)
 
 
 def lags(group):
@@ -132,6 +132,16 @@ def console_shows_groups_of_every_kind(context):
     delete(node, "orders")
     assert lags(console.get("/group", id="classic"))[-1] == ("orders", 1, None, None, None, 0)
     assert console.get("/groups")["matching"] == 7
+
+
+@case()
+def console_leaves_out_an_assignment_that_is_too_large(context):
+    node = context.new_broker(QUICK).start()
+    succeeds(node, "FindCoordinator", 3, {"key": "large"})
+    join_classic(node, "large", assignment_of("t" * 32_000, *range(1000)))
+    group = Console(node).get("/group", id="large")
+    assert (len(group["offsets"]), len(group["members"][0]["assignment"])) == (0, 0)
+    assert group["warnings"] == ["The members' assignments are too large, so some are missing."]
 
 
 @case()

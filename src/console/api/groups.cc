@@ -16,7 +16,9 @@ namespace moldau::console {
 namespace {
 
 constexpr size_t kGroupsPerOffsetFetch = 50;
-constexpr size_t kMaxOffsetsPerPage = 200'000;  // no further groups are fetched after this many
+constexpr size_t kMaxOffsetsPerPage = 200'000;   // no further groups are fetched after this many
+constexpr size_t kMaxAssignmentBytes = 8 << 20;  // of one group's rows of assigned partitions
+constexpr size_t kAssignmentRowBytes = 100;      // without the topic's name
 constexpr protocol::VersionRange kBatchedOffsetFetch{8, cli::kOffsetFetchVersions.last};
 
 void add_known_lag(std::optional<int64_t>& sum, std::optional<int64_t> lag) {
@@ -138,6 +140,21 @@ class GroupPage {
   std::map<std::string, std::optional<int64_t>> members_, lags_;  // by group id
 };
 
+// A classic group's leader can assign any names and numbers. Each partition becomes a row with a copy of its topic's name,
+// so an assignment of 1 MB could take gigabytes.
+void drop_excess_assignments(cli::GroupInfo& group, Warnings& warnings) {
+  size_t left = kMaxAssignmentBytes;
+  for (cli::GroupMember& member : group.members) {
+    const size_t dropped = std::erase_if(member.assignment, [&](const auto& topic) {
+      const size_t bytes = (topic.first.size() + kAssignmentRowBytes) * topic.second.size();
+      if (bytes > left) return true;
+      left -= bytes;
+      return false;
+    });
+    if (dropped > 0) warnings.add("The members' assignments are too large, so some are missing.");
+  }
+}
+
 json::Array group_members_json(const cli::GroupInfo& group) {
   json::Array members;
   for (const cli::GroupMember& member : group.members) {
@@ -188,6 +205,7 @@ Result<json::Object> get_group(const Call& call) {
   BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(cli::GroupInfo group, read_existing_group(call, brokers, id, warnings));
   std::ranges::sort(group.members, {}, &cli::GroupMember::id);  // the same order in each response
+  drop_excess_assignments(group, warnings);
   TRY_ASSIGN(const auto committed, read_group_offsets(brokers, group));
   const auto partitions = cli::partitions_of_group(group, committed);
   EndOffsets ends;
