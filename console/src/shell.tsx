@@ -1,6 +1,6 @@
 // The frame around every page.
 import type { VNode } from "preact";
-import { useEffect, useMemo, useRef } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { call, setToken } from "./api/client";
 import { ConsoleContext, paceFor } from "./api/context";
 import type { Api } from "./api/types";
@@ -57,7 +57,7 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
   // After a link to another page, the keyboard and screen readers go on at its start. Tabs of one page keep the focus.
   const page = address.path.slice(0, address.path[0] === "topics" ? 2 : 1).join("/");
   const shownPage = useRef(page);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (shownPage.current === page) return;
     shownPage.current = page;
     main.current?.focus({ preventScroll: true });
@@ -65,8 +65,9 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
   }, [page]);
 
   const logOut = async (): Promise<void> => {
-    await call("DELETE", "/session").catch(() => undefined); // the token is forgotten in any case
-    setToken(null);
+    const ended = call("DELETE", "/session");
+    setToken(null); // at once: the node may not respond
+    await ended.catch(() => undefined);
     onLogOut();
   };
   return (

@@ -32,6 +32,15 @@ export function setToken(token: string | null): void {
   store(TOKEN_KEY, token);
 }
 
+/** Reports a login or logout in another tab. Returns a function that stops the calls. */
+export function watchToken(changed: () => void): () => void {
+  const onStorage = ({ key }: StorageEvent): void => {
+    if (key === TOKEN_KEY || key === null) changed();
+  };
+  window.addEventListener("storage", onStorage);
+  return () => window.removeEventListener("storage", onStorage);
+}
+
 export function topicPath(topic: string, rest = ""): string {
   return `/topics/${encodeURIComponent(topic)}${rest}`;
 }
@@ -53,7 +62,11 @@ export async function call<T>(method: Method, path: string, body?: unknown, sign
       signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
     });
   } catch {
-    throw new ApiError(0, "This node does not respond. It may be down; the console of any other node works too.");
+    const onlyReads = method === "GET" || /^\/session|\/(read|preview|plan)(\?|$)/.test(path);
+    const advice = onlyReads
+      ? "It may be down; the console of any other node works too."
+      : "The change may have been made.";
+    throw new ApiError(0, `This node does not respond. ${advice}`);
   }
   const result: unknown = await response.json().catch(() => null);
   if (response.ok && result !== null) return result as T;

@@ -9,13 +9,15 @@ const REFUSED_RETRY_MS = 10_000; // each refusal by an ACL is a line in a broker
 export interface Polled<T> {
   /** The last response. It stays while the next one loads, and during a temporary error. */
   data: T | undefined;
+  /** The data is that of an earlier path. */
+  stale: boolean;
   error: ApiError | undefined;
   refresh: () => void;
 }
 
 /** Repeats a GET, by default at the pace that suits the cluster's size. An interval of null repeats it only after errors. */
 export function usePoll<T>(path: string, intervalMs?: number | null): Polled<T> {
-  const [state, setState] = useState<{ data?: T | undefined; error?: ApiError }>({});
+  const [state, setState] = useState<{ path?: string; data?: T | undefined; error?: ApiError }>({});
   const [round, setRound] = useState(0);
   const { paceMs } = useContext(ConsoleContext);
   const interval = useRef<number | null>(null);
@@ -26,11 +28,16 @@ export function usePoll<T>(path: string, intervalMs?: number | null): Polled<T> 
       repeat(async (signal) => {
         try {
           const data = await call<T>("GET", path, undefined, signal);
-          if (!signal.aborted) setState({ data });
+          if (!signal.aborted) setState({ path, data });
           return interval.current;
         } catch (thrown) {
           const error = asApiError(thrown);
-          if (!signal.aborted) setState((last) => ({ data: error.isTemporary ? last.data : undefined, error }));
+          if (!signal.aborted)
+            setState((last) => ({
+              path,
+              data: error.isTemporary && last.path === path ? last.data : undefined,
+              error,
+            }));
           return error.status === 403 ? REFUSED_RETRY_MS : RETRY_MS;
         }
       }),
@@ -38,5 +45,5 @@ export function usePoll<T>(path: string, intervalMs?: number | null): Polled<T> 
   );
 
   const refresh = useCallback(() => setRound((last) => last + 1), []);
-  return { data: state.data, error: state.error, refresh };
+  return { data: state.data, stale: state.path !== path, error: state.error, refresh };
 }

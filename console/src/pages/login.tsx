@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call, setToken } from "../api/client";
 import type { Api } from "../api/types";
 import { useAction } from "../api/use_action";
@@ -11,7 +11,7 @@ export function Login({ session, onDone }: { session: Api["Session"]; onDone: ()
   const [password, setPassword] = useState("");
   const form = useRef<HTMLFormElement>(null);
   const action = useAction();
-  useEffect(() => {
+  useLayoutEffect(() => {
     document.title = "Log in · Moldau";
     form.current?.querySelector("input")?.focus();
   }, []);

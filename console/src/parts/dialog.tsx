@@ -26,8 +26,15 @@ export function Dialog({ title, verb, confirm, submit, onClose, children }: Dial
   const action = useAction();
   const titleId = useId();
   useLayoutEffect(() => dialog.current?.showModal(), []);
+  // A name confirms only what was shown when it was typed. A button that this disables would lose the focus.
+  useLayoutEffect(() => {
+    setTyped("");
+    if (confirm !== undefined && document.activeElement?.closest("footer"))
+      dialog.current?.querySelector<HTMLElement>(".confirm input")?.focus();
+  }, [confirm]);
+  const phrase = confirm === undefined ? undefined : visible(confirm).replace(/[\t\n]/g, " ") || "confirm";
 
-  const allowed = restriction === null && (confirm === undefined || typed === confirm || typed === visible(confirm));
+  const allowed = restriction === null && (phrase === undefined || typed === phrase);
   const run = (): void => {
     if (!allowed) return;
     action.run(async () => {
@@ -44,8 +51,10 @@ export function Dialog({ title, verb, confirm, submit, onClose, children }: Dial
         <h2 id={titleId}>{title}</h2>
         {restriction !== null && <Notice tone="warn">{restriction}</Notice>}
         {children}
-        {confirm !== undefined && (
-          <TextField label={`Type “${visible(confirm)}” to confirm`} value={typed} onChange={setTyped} />
+        {phrase !== undefined && (
+          <div class="confirm">
+            <TextField label={`Type “${phrase}” to confirm`} value={typed} onChange={setTyped} />
+          </div>
         )}
         <ErrorNotice error={action.error} />
         <footer>
@@ -65,6 +74,22 @@ export function Dialog({ title, verb, confirm, submit, onClose, children }: Dial
   );
 }
 
+interface Opener<Subject> {
+  open: (subject: Subject) => void;
+  /** Renders the dialog while it is open. */
+  render: (dialog: (subject: Subject, close: () => void) => VNode) => VNode | null;
+}
+
+export function useDialog<Subject>(): Opener<Subject> {
+  const [opened, setOpened] = useState<{ subject: Subject }>();
+  // The browser reports a close later, so the next dialog may be open by then.
+  const close = (): void => setOpened((present) => (present === opened ? undefined : present));
+  return {
+    open: (subject) => setOpened({ subject }),
+    render: (dialog) => (opened ? <Fragment key={opened}>{dialog(opened.subject, close)}</Fragment> : null),
+  };
+}
+
 interface DialogButtonProps {
   label: string;
   class?: string;
@@ -73,15 +98,13 @@ interface DialogButtonProps {
 
 /** A button that opens a dialog. */
 export function DialogButton(props: DialogButtonProps): VNode {
-  // The browser reports a close later, so the button may have opened the next dialog by then.
-  const [opened, setOpened] = useState(0);
-  const [closed, setClosed] = useState(0);
+  const { open, render } = useDialog<null>();
   return (
     <>
-      <button type="button" class={props.class} onClick={() => setOpened(opened + 1)}>
+      <button type="button" class={props.class} onClick={() => open(null)}>
         {props.label}
       </button>
-      {opened > closed && <Fragment key={opened}>{props.children(() => setClosed(opened))}</Fragment>}
+      {render((_, close) => props.children(close))}
     </>
   );
 }

@@ -26,6 +26,13 @@ interface PlotProps {
   samples: Sample[];
 }
 
+/** A sample between two gaps makes no line, so it gets a dot. */
+function lonePoints(plot: uPlot, series: number): number[] {
+  const values = Array.from<number | null | undefined>(plot.data[series] ?? []);
+  const has = (i: number): boolean => typeof values[i] === "number";
+  return [...values.keys()].filter((i) => has(i) && !has(i - 1) && !has(i + 1));
+}
+
 // A canvas cannot use CSS variables, so the colours are read from the elements that have them.
 function options(
   figure: HTMLElement,
@@ -66,7 +73,11 @@ function options(
     ],
     series: [
       {},
-      ...series.map((_, i) => ({ stroke: () => style(`.series-${i}`).color, width: 2, points: { show: false } })),
+      ...series.map((_, i) => ({
+        stroke: () => style(`.series-${i}`).color,
+        width: 2,
+        points: { show: false, size: 5, filter: lonePoints },
+      })),
     ],
     hooks: { setCursor: [(plot) => point(plot.cursor.idx ?? null)] },
   };

@@ -77,6 +77,7 @@ export function Diagram({ machine, counts }: { machine: Machine; counts: Api["Co
       </svg>
       <details>
         <summary>Transitions</summary>
+        <p class="muted">Nothing stays in a dashed state, so it has no count.</p>
         <Table
           rows={transitions}
           rowKey={([from, to]) => from.name + to.name}

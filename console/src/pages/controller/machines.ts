@@ -18,7 +18,7 @@ export interface Machine {
 }
 
 function partitionMachine(): Machine {
-  const none: State = { name: "NonExistentPartition", label: "NonExistent", x: 80, y: 70 };
+  const none: State = { name: "NonExistentPartition", label: "Nonexistent", x: 80, y: 70 };
   const fresh: State = { name: "NewPartition", label: "New", x: 320, y: 70 };
   const online: State = { name: "OnlinePartition", label: "Online", x: 320, y: 220, tone: "good" };
   const offline: State = { name: "OfflinePartition", label: "Offline", x: 80, y: 220, tone: "bad" };
@@ -40,7 +40,7 @@ function partitionMachine(): Machine {
 }
 
 function replicaMachine(): Machine {
-  const none: State = { name: "NonExistentReplica", label: "NonExistent", x: 80, y: 160 };
+  const none: State = { name: "NonExistentReplica", label: "Nonexistent", x: 80, y: 160 };
   const fresh: State = { name: "NewReplica", label: "New", x: 320, y: 92, tone: "info" };
   const online: State = { name: "OnlineReplica", label: "Online", x: 560, y: 160, tone: "good" };
   const offline: State = { name: "OfflineReplica", label: "Offline", x: 320, y: 250, tone: "bad" };

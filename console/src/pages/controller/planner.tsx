@@ -16,6 +16,11 @@ export type Move = Api["Plan"]["moves"][number];
 
 type OnStarted = (moves: Move[], warnings: string[]) => void;
 
+interface Planned {
+  request: object;
+  plan: Api["Plan"];
+}
+
 const BROKERS_INTERVAL_MS = 10_000;
 
 function copiesOf({ current, replicas }: Move): number[] {
@@ -29,9 +34,24 @@ const COLUMNS: Column<Move>[] = [
   { title: "Copied to", cell: (move) => brokerList(copiesOf(move)) },
 ];
 
-function Start({ moves, onStarted, onClose }: { moves: Move[]; onStarted: OnStarted; onClose: () => void }): VNode {
+function requestPlan(request: object): Promise<Api["Plan"]> {
+  return call("POST", "/reassignments/plan", request);
+}
+
+function Start({
+  planned,
+  onStarted,
+  onClose,
+}: {
+  planned: Planned;
+  onStarted: OnStarted;
+  onClose: () => void;
+}): VNode {
+  const { moves } = planned.plan;
   const [throttle, setThrottle] = useState("");
   const start = async (): Promise<void> => {
+    if (JSON.stringify((await requestPlan(planned.request)).moves) !== JSON.stringify(moves))
+      throw new Error("The cluster has changed since this plan was made. Close this and plan again.");
     const kilobytes = parseInteger(throttle);
     const { warnings } = await call<Api["Done"]>("POST", "/reassignments", {
       moves: moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas })),
@@ -62,7 +82,8 @@ function Start({ moves, onStarted, onClose }: { moves: Move[]; onStarted: OnStar
   );
 }
 
-function PlanView({ plan, onStarted }: { plan: Api["Plan"]; onStarted: OnStarted }): VNode {
+function PlanView({ planned, onStarted }: { planned: Planned; onStarted: OnStarted }): VNode {
+  const { plan } = planned;
   if (!plan.moves.length) return <Empty title="Nothing has to move" />;
   return (
     <>
@@ -70,7 +91,7 @@ function PlanView({ plan, onStarted }: { plan: Api["Plan"]; onStarted: OnStarted
       <div class="pager">
         <span class="muted">{counted(plan.moves.length, "partition")} to change</span>
         <DialogButton label="Start reassignment" class="primary">
-          {(close) => <Start moves={plan.moves} onStarted={onStarted} onClose={close} />}
+          {(close) => <Start planned={planned} onStarted={onStarted} onClose={close} />}
         </DialogButton>
       </div>
     </>
@@ -81,8 +102,8 @@ export function Planner({ topics, onStarted }: { topics: string; onStarted: OnSt
   const cluster = usePoll<Api["Cluster"]>("/cluster", BROKERS_INTERVAL_MS);
   const [form, setForm] = useState({ topics, factor: "", balance: true, unused: new Set<number>() });
   // A plan belongs to the form that it was made from.
-  const [planned, setPlanned] = useState<{ form: typeof form; plan: Api["Plan"] }>();
-  const plan = planned?.form === form ? planned.plan : undefined;
+  const [last, setLast] = useState<Planned & { form: typeof form }>();
+  const planned = last?.form === form ? last : undefined;
   const action = useAction();
 
   const toggleBroker = (id: number): void => {
@@ -91,19 +112,20 @@ export function Planner({ topics, onStarted }: { topics: string; onStarted: OnSt
     setForm({ ...form, unused });
   };
   const makePlan = async (active: number[]): Promise<void> => {
+    setLast(undefined);
     const brokers = active.filter((id) => !form.unused.has(id));
     if (!brokers.length) throw new Error("Choose at least one broker.");
     const names = form.topics.split(/[\s,]+/).filter(Boolean);
-    const body = {
+    const request = {
       topics: names.length ? names : undefined,
       brokers,
       replication_factor: parseInteger(form.factor),
       balance: form.balance,
     };
-    setPlanned({ form, plan: await call("POST", "/reassignments/plan", body) });
+    setLast({ form, request, plan: await requestPlan(request) });
   };
   const started: OnStarted = (moves, warnings) => {
-    setPlanned(undefined);
+    setLast(undefined);
     onStarted(moves, warnings);
   };
   return (
@@ -157,8 +179,8 @@ export function Planner({ topics, onStarted }: { topics: string; onStarted: OnSt
         }}
       </Loaded>
       <ErrorNotice error={action.error} />
-      <Warnings warnings={plan?.warnings} />
-      {plan && <PlanView plan={plan} onStarted={started} />}
+      <Warnings warnings={planned?.plan.warnings} />
+      {planned && <PlanView planned={planned} onStarted={started} />}
     </Card>
   );
 }

@@ -1,6 +1,6 @@
 // Running reassignments, and the form that plans new ones.
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { call } from "../../api/client";
 import { FAST_PACE_MS } from "../../api/context";
 import type { Api } from "../../api/types";
@@ -8,7 +8,7 @@ import { useAction } from "../../api/use_action";
 import { usePoll } from "../../api/use_poll";
 import type { Address } from "../../lib/address";
 import { brokerList, bytes, counted, integer } from "../../lib/format";
-import { Dialog } from "../../parts/dialog";
+import { Dialog, useDialog } from "../../parts/dialog";
 import { Card, PartitionLink, Progress } from "../../parts/layout";
 import { Empty, ErrorNotice, Loaded, Notice, Warnings } from "../../parts/states";
 import { type Column, PagedTable, partitionKey } from "../../parts/table";
@@ -83,7 +83,10 @@ function Throttle({ list, onDone }: { list: Api["ReassignmentList"]; onDone: () 
 /** A reassignment can end before the next refresh, so those that this page started stay listed. */
 function Started({ moves }: { moves: Move[] }): VNode {
   return (
-    <Card title="Requested here" aside={<span class="muted">A partition’s history shows each step</span>}>
+    <Card
+      title="Your last request"
+      aside={<span class="muted">A partition’s history shows its steps and the outcome</span>}
+    >
       <PagedTable
         rows={moves}
         rowKey={partitionKey}
@@ -99,12 +102,15 @@ function Started({ moves }: { moves: Move[] }): VNode {
 
 export function Reassignments({ address }: { address: Address }): VNode {
   const polled = usePoll<Api["ReassignmentList"]>("/reassignments", FAST_PACE_MS);
-  const [cancelling, setCancelling] = useState<Running[]>();
+  const canceller = useDialog<Running[]>();
+  const top = useRef<HTMLDivElement>(null);
   const [started, setStarted] = useState<Move[]>([]);
   const [warnings, setWarnings] = useState<string[]>([]);
   const changed = (newWarnings: string[]): void => {
     setWarnings(newWarnings);
     polled.refresh();
+    // The button that made the change goes away. Its dialog has to close first.
+    setTimeout(() => top.current?.focus());
   };
   const { total = 0, reassignments: listed = [] } = polled.data ?? {};
   const columns: Column<Running>[] = [
@@ -116,27 +122,27 @@ export function Reassignments({ address }: { address: Address }): VNode {
       title: "Change",
       class: "number",
       cell: (running) => (
-        <button class="small" aria-label={`Cancel ${partitionKey(running)}`} onClick={() => setCancelling([running])}>
+        <button class="small" aria-label={`Cancel ${partitionKey(running)}`} onClick={() => canceller.open([running])}>
           Cancel
         </button>
       ),
     },
   ];
   const cancelAll = listed.length > 1 && (
-    <button class="small danger" onClick={() => setCancelling(listed)}>
+    <button class="small danger" onClick={() => canceller.open(listed)}>
       {total > listed.length
         ? `Cancel these ${integer(listed.length)} of ${integer(total)}`
         : `Cancel all ${integer(total)}`}
     </button>
   );
   return (
-    <>
+    <div class="stack" ref={top} tabIndex={-1}>
       <Warnings warnings={warnings} />
       <Card title="Running reassignments" aside={cancelAll}>
         <Loaded from={polled}>
           {(list) => (
             <>
-              <Throttle list={list} onDone={polled.refresh} />
+              <Throttle list={list} onDone={() => changed([])} />
               {list.total ? (
                 <PagedTable columns={columns} rows={listed} rowKey={partitionKey} />
               ) : (
@@ -154,7 +160,9 @@ export function Reassignments({ address }: { address: Address }): VNode {
           changed(newWarnings);
         }}
       />
-      {cancelling && <Cancel chosen={cancelling} onDone={changed} onClose={() => setCancelling(undefined)} />}
-    </>
+      {canceller.render((chosen, close) => (
+        <Cancel chosen={chosen} onDone={changed} onClose={close} />
+      ))}
+    </div>
   );
 }

@@ -10,8 +10,10 @@ import { Diagram } from "./diagram";
 import { PARTITION_MACHINE, REPLICA_MACHINE } from "./machines";
 import { Operations } from "./operations";
 
+const MAX_OF_A_KIND = 1000; // operations in the controller's status
+
 function SlowReplicas({ list }: { list: Api["SlowReplicaList"] }): VNode {
-  if (!list.topics) return <Empty title="No topic sets quorum.required.acks" />;
+  if (!list.topics) return <Empty title="No topic that you can see sets quorum.required.acks" />;
   if (!list.total)
     return <Empty title={`No replica lags in ${counted(list.partitions, "partition")} with quorum acknowledgements`} />;
   return (
@@ -95,7 +97,14 @@ export function Status(): VNode {
                 <Diagram machine={REPLICA_MACHINE} counts={status.replicas} />
               </Card>
             </div>
-            <Card title="Running operations">
+            <Card
+              title="Running operations"
+              aside={
+                status.operations.length >= MAX_OF_A_KIND && (
+                  <span class="muted">At most {integer(MAX_OF_A_KIND)} of each kind are listed</span>
+                )
+              }
+            >
               <Operations operations={status.operations} />
             </Card>
             {status.detected_crashes.count > 0 && <Crashes crashes={status.detected_crashes} />}

@@ -7,7 +7,7 @@ import { integer } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
 import { Search } from "../../parts/fields";
 import { Name, PageHeader } from "../../parts/layout";
-import { Empty, Loaded } from "../../parts/states";
+import { Empty, Loaded, Loading } from "../../parts/states";
 import { type Column, PAGE_SIZE, pageOf, Pager, Table } from "../../parts/table";
 import { GroupState } from "./parts";
 
@@ -62,7 +62,13 @@ export function GroupsPage({ address }: { address: Address }): VNode {
         <Loaded from={list}>
           {({ matching, groups }) => (
             <>
-              {matching > 0 ? <Table columns={COLUMNS} rows={groups} rowKey={({ id }) => id} /> : empty}
+              {list.stale ? (
+                <Loading />
+              ) : matching > 0 ? (
+                <Table columns={COLUMNS} rows={groups} rowKey={({ id }) => id} />
+              ) : (
+                empty
+              )}
               <Pager {...page} total={matching} />
             </>
           )}

@@ -18,7 +18,7 @@ export function Assignment({ assignment }: { assignment: Api["Assignment"] }): V
     <>
       {assignment.slice(0, MAX_TOPICS).map(({ topic, partitions }) => (
         <div key={topic}>
-          <TopicLink topic={topic} /> {ranges(partitions)}
+          <TopicLink topic={topic} /> [{ranges(partitions)}]
         </div>
       ))}
       {assignment.length > MAX_TOPICS && <div class="muted">and {assignment.length - MAX_TOPICS} more</div>}

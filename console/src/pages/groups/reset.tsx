@@ -28,6 +28,10 @@ const COLUMNS: Column<Change>[] = [
   { title: "New lag", class: "number", cell: ({ offset, end_offset }) => integer(end_offset - offset) },
 ];
 
+function committedOf(changes: Change[]): string {
+  return changes.map((change) => `${partitionKey(change)} ${change.committed ?? ""}`).join();
+}
+
 export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; onClose: () => void }): VNode {
   const { id, members } = props.group;
   const [form, setForm] = useState({ to: "earliest", topic: "", number: "", time: "" });
@@ -37,15 +41,24 @@ export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; o
   const set = (key: keyof typeof form) => (value: string) => setForm({ ...form, [key]: value });
   const takesNumber = form.to === "offset" || form.to === "shift";
 
-  const preview = async (): Promise<false> => {
+  const compute = async (): Promise<Change[]> => {
     const value =
       form.to === "time" ? new Date(form.time).getTime() : takesNumber ? parseInteger(form.number) : undefined;
     const body = { to: form.to, value, topic: form.topic.trim() || undefined };
     const { offsets } = await call<Api["OffsetPreview"]>("POST", `/group/offsets/preview${queryText({ id })}`, body);
-    setPreviewed({ form, changes: offsets });
+    return offsets;
+  };
+  const preview = async (): Promise<false> => {
+    const computed = await compute();
+    if (!computed.length) throw new Error("The group has no committed offsets. Name a topic.");
+    setPreviewed({ form, changes: computed });
     return false;
   };
   const commit = async (): Promise<void> => {
+    if (committedOf(await compute()) !== committedOf(changes ?? [])) {
+      setPreviewed(undefined);
+      throw new Error("The group has committed offsets since the preview, so nothing was changed. Preview again.");
+    }
     const offsets = changes?.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
     await call("PUT", `/group/offsets${queryText({ id })}`, { offsets });
     props.onDone();

@@ -6,6 +6,8 @@ import { PartitionLink } from "../../parts/layout";
 import type { Tone } from "../../parts/states";
 import { PagedTable, partitionKey } from "../../parts/table";
 
+const MAX_LISTED = 100;
+
 function sentence(health: Api["Health"]): string {
   if (!health.healthy) return `The cluster has ${counted(health.reasons.length, "problem")}.`;
   return `The cluster is healthy, with ${counted(health.brokers ?? 0, "broker")} and ${counted(health.partitions ?? 0, "partition")}.`;
@@ -21,7 +23,7 @@ function toneOf(health: Api["Health"]): Tone {
 function Affected({ partitions }: { partitions: Api["Health"]["affected_partitions"] }): VNode {
   return (
     <details>
-      <summary>Affected partitions</summary>
+      <summary>{partitions.length < MAX_LISTED ? "Affected partitions" : `The ${MAX_LISTED} worst partitions`}</summary>
       <PagedTable
         rows={partitions}
         rowKey={partitionKey}

@@ -9,7 +9,7 @@ import { Traffic } from "./traffic";
 
 export function OverviewPage(): VNode {
   const cluster = usePoll<Api["Cluster"]>("/cluster");
-  const quorum = cluster.data?.quorum;
+  const quorum = cluster.error ? null : cluster.data?.quorum;
   return (
     <>
       <PageHeader title="Overview">

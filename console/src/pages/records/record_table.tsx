@@ -4,6 +4,7 @@ import type { Api } from "../../api/types";
 import { bytesOf, type Data, hexDump, indentJson, preview, textOf } from "../../lib/data";
 import { bytes, time } from "../../lib/format";
 import { Name } from "../../parts/layout";
+import { recordKey } from "./kept";
 
 type View = "JSON" | "Text" | "Hex";
 
@@ -121,7 +122,7 @@ export function RecordTable({ records }: { records: Api["Record"][] }): VNode {
         </thead>
         <tbody>
           {records.map((record) => (
-            <Row key={`${record.partition} ${record.offset}`} record={record} />
+            <Row key={recordKey(record)} record={record} />
           ))}
         </tbody>
       </table>

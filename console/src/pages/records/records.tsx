@@ -7,10 +7,11 @@ import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox, Select, submitted, TextField } from "../../parts/fields";
 import { Empty, ErrorNotice, Failure, Loading, Notice, Warnings } from "../../parts/states";
+import { MAX_KEPT } from "./kept";
 import { ProduceRecord } from "./produce";
 import { type Query, queryOf, STARTS } from "./query";
 import { RecordTable } from "./record_table";
-import { MAX_KEPT, useRecords } from "./use_records";
+import { useRecords } from "./use_records";
 
 function draftOf(query: Query): Record<"start" | "offset" | "time" | "partition" | "filter", string> {
   return {
@@ -30,6 +31,7 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
   const fresh = { ...draftOf(query), committed: query.read_committed ?? false, version };
   const [kept, setKept] = useState(fresh);
   const draft = kept.version === version ? kept : fresh;
+  if (draft !== kept) setKept(draft);
   const set =
     <Key extends keyof typeof draft>(key: Key) =>
     (value: (typeof draft)[Key]) =>
@@ -85,9 +87,9 @@ function NoRecords({ query, follow }: { query: Query; follow: boolean }): VNode 
 }
 
 function Results({ topic, query, follow }: { topic: string; query: Query; follow: boolean }): VNode {
-  const { records, scanned, page, skipped, busy, error, more } = useRecords(topic, query, follow);
+  const { records, scanned, page, warnings, skipped, busy, error, more } = useRecords(topic, query, follow);
   if (!page) return error ? <Failure error={error} retry={more} /> : <Loading />;
-  const newestFirst = query.start === "newest";
+  const newestFirst = query.start === "newest" || follow;
   const summary = [
     counted(records.length, "record") + (records.length === MAX_KEPT ? " (the page keeps no more)" : ""),
     newestFirst && "newest first",
@@ -97,17 +99,17 @@ function Results({ topic, query, follow }: { topic: string; query: Query; follow
   return (
     <>
       <ErrorNotice error={error} />
-      <Warnings warnings={page.warnings} />
+      <Warnings warnings={warnings} />
       {skipped && (
-        <Notice tone="info">Records arrive faster than this page shows them, so it skips to the newest.</Notice>
+        <Notice tone="info">Some records were skipped, because they arrived faster than this page reads them.</Notice>
       )}
+      <p class="muted">{records.length > 0 || query.filter ? summary.filter(Boolean).join(" · ") : null}</p>
       {records.length ? (
         <RecordTable records={newestFirst ? [...records].reverse() : records} />
       ) : (
         <NoRecords query={query} follow={follow} />
       )}
-      <div class="pager">
-        <span class="muted">{summary.filter(Boolean).join(" · ")}</span>
+      <div class="actions">
         {!follow && (
           <button aria-busy={busy} onClick={more}>
             {page.remaining > 0 ? "Read more" : "Check for new records"}

@@ -2,36 +2,11 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, asApiError, call, topicPath } from "../../api/client";
 import { repeat } from "../../api/repeat";
 import type { Api } from "../../api/types";
+import { INITIAL, MAX_KEPT, type RecordsState, withPage } from "./kept";
 import type { Query } from "./query";
 
-export const MAX_KEPT = 500;
 const FOLLOW_MS = 1000;
 const MAX_FOLLOW_MS = 10_000;
-
-export interface RecordsState {
-  /** In the order in which they were read. */
-  records: Api["Record"][];
-  scanned: number;
-  /** The last response. Undefined until there is one. */
-  page?: Api["RecordPage"];
-  /** Following could not keep up, and jumped to the end. */
-  skipped: boolean;
-  busy: boolean;
-  error?: ApiError | undefined;
-}
-
-const INITIAL: RecordsState = { records: [], scanned: 0, skipped: false, busy: true };
-
-function withPage(state: RecordsState, page: Api["RecordPage"], jumped: boolean): RecordsState {
-  const continues = !jumped && state.page?.topic_id === page.topic_id;
-  return {
-    records: [...(continues ? state.records : []), ...page.records].slice(-MAX_KEPT),
-    scanned: state.scanned + page.scanned,
-    page,
-    skipped: state.skipped || jumped,
-    busy: false,
-  };
-}
 
 /** Reads the records of a query that does not change, and goes on by itself while `follow` is set. */
 export function useRecords(topic: string, query: Query, follow: boolean): RecordsState & { more: () => void } {
@@ -71,7 +46,7 @@ export function useRecords(topic: string, query: Query, follow: boolean): Record
       } catch (thrown) {
         const error = asApiError(thrown);
         if (!signal.aborted) setState((last) => ({ ...last, busy: false, error }));
-        return follow && error.isTemporary ? FOLLOW_MS : null;
+        return follow && (error.isTemporary || error.status === 404) ? FOLLOW_MS : null;
       }
     });
   }, [topic, follow, round]);

@@ -7,7 +7,7 @@ import { usePoll } from "../../api/use_poll";
 import { type Address, parseInteger } from "../../lib/address";
 import { bytes, duration } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
-import { Dialog } from "../../parts/dialog";
+import { Dialog, useDialog } from "../../parts/dialog";
 import { Checkbox, Search, TextField } from "../../parts/fields";
 import { Name } from "../../parts/layout";
 import { Badge, Empty, Loaded } from "../../parts/states";
@@ -75,7 +75,7 @@ function EditConfig(props: { topic: string; config: Config; onDone: () => void; 
 
 export function Configs({ topic, address }: { topic: string; address: Address }): VNode {
   const polled = usePoll<Api["ConfigList"]>(topicPath(topic, "/configs"), INTERVAL_MS);
-  const [edited, setEdited] = useState<Config>();
+  const editor = useDialog<Config>();
   const search = address.query.get("search") ?? "";
   const isOwn = (config: Config): boolean => config.source === TOPIC_SOURCE;
   const columns: Column<Config>[] = [
@@ -85,7 +85,7 @@ export function Configs({ topic, address }: { topic: string; address: Address })
       cell: (config) => (
         <>
           {config.sensitive ? <span class="muted">hidden</span> : <Value value={config.value} />}{" "}
-          <span class="muted">{inUnits(config)}</span>
+          <span class="muted units">{inUnits(config)}</span>
         </>
       ),
     },
@@ -98,7 +98,7 @@ export function Configs({ topic, address }: { topic: string; address: Address })
       class: "number",
       cell: (config) =>
         !config.read_only && (
-          <button class="small" aria-label={`Edit ${config.name}`} onClick={() => setEdited(config)}>
+          <button class="small" aria-label={`Edit ${config.name}`} onClick={() => editor.open(config)}>
             Edit
           </button>
         ),
@@ -117,9 +117,9 @@ export function Configs({ topic, address }: { topic: string; address: Address })
           return <Table columns={columns} rows={rows} rowKey={({ name }) => name} />;
         }}
       </Loaded>
-      {edited && (
-        <EditConfig topic={topic} config={edited} onDone={polled.refresh} onClose={() => setEdited(undefined)} />
-      )}
+      {editor.render((config, close) => (
+        <EditConfig topic={topic} config={config} onDone={polled.refresh} onClose={close} />
+      ))}
     </section>
   );
 }

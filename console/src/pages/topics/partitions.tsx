@@ -8,7 +8,7 @@ import { compact, counted, integer } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox } from "../../parts/fields";
-import { Badge, Empty, Loaded, type Tone } from "../../parts/states";
+import { Badge, Empty, Loaded, Loading, type Tone } from "../../parts/states";
 import { type Column, PAGE_SIZE, pageOf, Pager, Table } from "../../parts/table";
 import { AddPartitions } from "./dialogs";
 
@@ -118,7 +118,13 @@ export function Partitions({ topic, address }: { topic: string; address: Address
                 </DialogButton>
               </div>
             </div>
-            {data.matching > 0 ? <Grid topic={data} /> : <Empty title="Every partition has all its replicas in sync" />}
+            {polled.stale ? (
+              <Loading />
+            ) : data.matching > 0 ? (
+              <Grid topic={data} />
+            ) : (
+              <Empty title="Every partition has all its replicas in sync" />
+            )}
             <Pager {...page} total={data.matching} />
           </>
         )}
