@@ -41,7 +41,7 @@ def picture(page, name):
     folder = os.environ.get("MOLDAU_SCREENSHOTS")
     for theme in ("dark", "light") if folder else ():
         page.emulate_media(color_scheme=theme)
-        page.screenshot(path=pathlib.Path(folder) / f"{name}-{theme}.png", full_page=True)
+        page.screenshot(path=pathlib.Path(folder) / f"{name}-{theme}.png", full_page=not page.get_by_role("dialog").count())
 
 
 def button(scope, name):
@@ -198,7 +198,7 @@ def console_browses_records_as_text(context):
     order = {"id": 12345678901234567890, "note": MARKUP}
     rdkafka.produce_all(cluster, "orders", [{"key": f"order-{n}", "value": json.dumps({"id": n, "total": n * 1.5})} for n in range(60)] + [
         {"key": MARKUP, "value": json.dumps(order), "headers": [(MARKUP, MARKUP), ("trace", b"\xff\x01")]},
-        {"key": "a\u202eb", "value": b"\x00\xfe<p>"}])
+        {"key": "a\u202eb", "value": b"\x00\xfe<p>"}], linger_ms=10_000)  # one batch, which a read takes whole
     with console_of(cluster.brokers[2], "topics/orders/records") as page:
         rows = page.locator("tr.record")
         expect(rows).to_have_count(50)
@@ -230,7 +230,7 @@ def console_browses_records_as_text(context):
         fill(page.get_by_role("dialog"), Key="k", Value="typed onerror", Headers="a=b", Partition="2")
         picture(page, "produce")
         submit(page, "Produce")
-        expect(rows.last).to_contain_text("typed onerror")
+        expect(rows.first).to_contain_text("typed onerror")
         [message] = rdkafka.read(cluster, "orders", 1, partition=2)
         assert (message.key(), message.value(), message.headers()) == (b"k", b"typed onerror", [("a", b"b")])
 
@@ -305,7 +305,7 @@ def console_shows_traffic_groups_and_transactions(context):
         expect(page.get_by_role("row").nth(1).get_by_role("cell").last).to_have_text("20")
         picture(page, "groups")
         follow(page, group)
-        expect(region(page, "Members").get_by_role("row").nth(1)).to_contain_text(re.compile("billing-1.*orders 0–1"))
+        expect(region(page, "Members").get_by_role("row").nth(1)).to_contain_text(re.compile("billing-1.*orders .0–1"))
         expect(region(page, "Last rebalances")).to_contain_text("member")
         expect(region(page, "Lag")).to_contain_text("Records behind 20")
         rdkafka.produce_all(cluster, "orders", [{"value": "v"}] * 5)
@@ -319,9 +319,14 @@ def console_shows_traffic_groups_and_transactions(context):
         button(page, "Preview").click()
         expect(page.get_by_role("dialog").get_by_role("cell")).to_have_text(["orders-0", "10", "6", "29"])
         picture(page, "reset-offsets")
+        expect(page.get_by_label("to confirm")).to_be_focused()
         expect(page.get_by_text("The group has members")).to_have_count(0)
+        Console(cluster.brokers[1]).put("/group/offsets", {"offsets": [{"topic": "orders", "partition": 0, "offset": 12}]}, id=group)
+        type_and_enter(page, group)
+        expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text("since the preview")
+        button(page, "Preview").click()
         submit(page, "Reset", confirm=group)
-        expect(region(page, "Lag")).to_contain_text("Records behind 29")
+        expect(region(page, "Lag")).to_contain_text("Records behind 27")
 
         producer = rdkafka.producer(cluster, transactional_id=MARKUP)
         producer.init_transactions(60)
@@ -329,17 +334,15 @@ def console_shows_traffic_groups_and_transactions(context):
         producer.produce("orders", b"v", partition=1)
         assert producer.flush(60) == 0
         follow(page, "Transactions")
-        expect(page.get_by_role("row").nth(1)).to_contain_text(f"{MARKUP}Ongoingorders 1")
+        expect(page.get_by_role("row").nth(1)).to_contain_text(f"{MARKUP}Ongoingorders [1]")
         picture(page, "transactions")
 
         def plots_traffic():
             producer.produce("orders", bytes(1000), partition=1)
             producer.flush(60)
-            return re.search(r"p99 [\d.]+ m?s", region(page, "Produce latency").text_content())
+            return re.search(r"In [1-9].*Out.*p99 [\d.]+ m?s", " ".join(page.locator("figcaption").all_text_contents()))
         follow(page, "Overview")
-        wait_until(plots_traffic, 60, "a latency in the plot")
-        expect(region(page, "Throughput")).to_contain_text(re.compile(r"In [\d.]+ [kM]B/s"))
-        expect(page.get_by_text("Collecting…")).to_have_count(0)
+        wait_until(plots_traffic, 60, "throughput and latency in the plots")
         picture(page, "overview")
         producer.abort_transaction(60)
 
@@ -377,6 +380,8 @@ def console_refuses_a_user_without_rights(context):
         expect(region(page, "Brokers")).to_contain_text("Broker 3")
         picture(page, "overview-refused")
 
-        button(page, "Log out").click()
-        page.reload()
+        other_tab = page.context.new_page()
+        other_tab.goto("/")
+        button(other_tab, "Log out").click()
+        expect(button(other_tab, "Log in")).to_be_visible()
         expect(button(page, "Log in")).to_be_visible()
