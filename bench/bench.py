@@ -25,6 +25,7 @@ import figures
 import figures_acls
 import figures_app
 import figures_cluster
+import figures_console
 import figures_coordinators
 import figures_idle
 import figures_leader_kill
@@ -36,7 +37,8 @@ from subjects import ROOT
 
 FIGURES = [*figures.FIGURES, *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES,
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
-           *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES]
+           *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
+           *figures_console.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 DEFAULT_SET = ["first", "produce", "small", "fetch", "open-cpu", "app", "app-java", "cluster-app", "cluster-app-java", "beside-idle",
                "leader-kill", "leader-kill-controller"]
