@@ -11,9 +11,10 @@ from typing import Any
 import figures
 from figures import Figure, Setting
 from figures_cluster import NODES, ClusterSubject
-from subjects import call, new_broker
+from subjects import new_broker
 from harness.batches import batch
 from harness.browser import browser_page
+from harness.client import call
 from harness.console import Console
 from harness.waiting import wait_until
 
