@@ -21,7 +21,7 @@ from harness.waiting import wait_until
 LARGE, LARGE_PARTITIONS = "large", 5000
 SMALL_TOPICS, SMALL_PARTITIONS = 500, 10
 GROUP = "readers"
-REFRESH_SECS = 10  # of a page, at this size
+REFRESH_SECS = 20  # of the slowest page, at this size
 SETTLE_SECS = 3  # so that a window has neither the load of a page nor a refresh at its edge
 ASSETS = ["/", "/console/app.js", "/console/app.css", "/console/icon.svg", "/api/v1/openapi.yaml"]
 

@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
-import { useMemo } from "preact/hooks";
+import { useContext, useMemo } from "preact/hooks";
+import { ConsoleContext, FAST_PACE_MS } from "../../api/context";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import type { Address } from "../../lib/address";
@@ -90,7 +91,9 @@ function TopicTable({ topics, address }: { topics: Topic[]; address: Address }):
 }
 
 export function TopicsPage({ address }: { address: Address }): VNode {
-  const list = usePoll<Api["TopicList"]>("/topics");
+  // For the sizes, each broker lists all its replicas. That costs about twice as much as the other pages.
+  const { paceMs } = useContext(ConsoleContext);
+  const list = usePoll<Api["TopicList"]>("/topics", paceMs > FAST_PACE_MS ? 2 * paceMs : paceMs);
   return (
     <>
       <PageHeader title="Topics">
