@@ -56,11 +56,11 @@ json::Value quorum_or_warning(cli::Cluster& cluster, Warnings& warnings) {
     if (error == ErrorCode::kNone) return quorum_to_json(topics.front().partitions.front());
   }
   if (error == ErrorCode::kClusterAuthorizationFailed)
-    warnings.add("You may not describe the cluster, so the quorum is missing.");
+    warnings.add("You may not describe the cluster, so the quorum is not shown.");
   else if (!reply || is_retriable(error))
-    warnings.add("No active controller responded, so the quorum is missing.");
+    warnings.add("No active controller responded, so the quorum is not shown.");
   else
-    warnings.add(fmt::format("The quorum is missing: {}.", error_name(error)));
+    warnings.add(fmt::format("The quorum is not shown: {}.", error_name(error)));
   return nullptr;
 }
 

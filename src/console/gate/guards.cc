@@ -84,6 +84,10 @@ Status check_origin(const http::RequestHead& head, const GuardOptions& options) 
                     host = http::lower_case(head.header("host").value_or(""));
   // A proxy may serve a plain admin port over HTTPS.
   if (origin == "https://" + host || (!options.is_https && origin == "http://" + host)) return {};
+  if (origin == "http://" + host)
+    return fail(ErrorCode::kPolicyViolation,
+                "The admin port uses HTTPS, so the console refuses an Origin without it. A proxy must use "
+                "HTTPS too.");
   return fail(ErrorCode::kPolicyViolation,
               "The console refuses requests whose Origin differs from their Host. A proxy must forward the "
               "Host header unchanged.");
