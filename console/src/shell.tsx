@@ -98,6 +98,12 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
                 <button onClick={() => void logOut()}>Log out</button>
               </div>
             )}
+            {session.restriction !== null && (
+              <details class="read-only">
+                <summary>Read-only</summary>
+                <small>{session.restriction}</small>
+              </details>
+            )}
             <ThemeSelect />
             <small>
               Node {session.node_id} · version {session.version}

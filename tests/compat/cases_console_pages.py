@@ -132,6 +132,24 @@ def console_shows_a_placeholder_being_filled(context):
 
 
 @case()
+def console_shows_nothing_green_that_it_cannot_check(context):
+    cluster = three_nodes(context).start()
+    rdkafka.create(cluster, "orders", 3, replicas=3)
+    quorum_acks.kill_together(cluster.brokers[2], cluster.brokers[3])
+    with console_of(cluster.brokers[1]) as page:
+        expect(region(page, "Health")).to_contain_text("no working controller")
+        expect(page.locator(".broker .badge")).to_have_text(["Unknown"] * 3)
+        picture(page, "overview-no-controller")
+        follow(page, "Topics")
+        expect(page.locator("tbody .badge")).to_have_text("Unconfirmed")
+        follow(page, "orders")
+        expect(page.get_by_text("Leader, silent")).to_have_count(2)
+        picture(page, "topic-no-controller")
+        with quorum_acks.stalled(cluster.brokers[1]):
+            expect(page.get_by_role("alert")).to_contain_text("Not up to date. This node is slow to respond.")
+
+
+@case()
 def console_follows_a_reassignment(context):
     cluster = three_nodes(context, **{"replica.fetch.max.bytes": "100000"}).start()
     new = rdkafka.library_admin().NewTopic("events", replica_assignment=[[1]], num_partitions=1)

@@ -4,6 +4,8 @@ import type { Api } from "./types";
 
 const TOKEN_KEY = "moldau.token";
 const TIMEOUT_MS = 30_000;
+const OVERDUE_MS = 6000; // a node takes up to 5 s to find out that others are silent
+const NODE_IS_DOWN = [502, 503, 504]; // from a proxy
 
 /** Dispatched on the window when the node refuses the token. */
 export const SESSION_ENDED = "moldau-session-ended";
@@ -47,6 +49,14 @@ export function topicPath(topic: string, rest = ""): string {
 
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
+function noResponse(method: Method, path: string): ApiError {
+  const onlyReads = method === "GET" || /^\/session|\/(read|preview|plan)(\?|$)/.test(path);
+  const advice = onlyReads
+    ? "It may be down; the console of any other node works too."
+    : "The change may have been made.";
+  return new ApiError(0, `This node does not respond. ${advice}`);
+}
+
 export async function call<T>(method: Method, path: string, body?: unknown, signal?: AbortSignal): Promise<T> {
   const headers = new Headers();
   const token = load(TOKEN_KEY);
@@ -62,15 +72,22 @@ export async function call<T>(method: Method, path: string, body?: unknown, sign
       signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
     });
   } catch {
-    const onlyReads = method === "GET" || /^\/session|\/(read|preview|plan)(\?|$)/.test(path);
-    const advice = onlyReads
-      ? "It may be down; the console of any other node works too."
-      : "The change may have been made.";
-    throw new ApiError(0, `This node does not respond. ${advice}`);
+    throw noResponse(method, path);
   }
   const result: unknown = await response.json().catch(() => null);
   if (response.ok && result !== null) return result as T;
+  if (result === null && NODE_IS_DOWN.includes(response.status)) throw noResponse(method, path);
   if (response.status === 401 && path !== "/session") window.dispatchEvent(new Event(SESSION_ENDED));
   const message = (result as Partial<Api["Error"]> | null)?.error;
   throw new ApiError(response.ok ? 0 : response.status, message ?? `Unexpected response (HTTP ${response.status}).`);
+}
+
+/** Waits for the response, but reports it when it is late: old data must not look current while a node is frozen. */
+export async function orOverdue<T>(response: Promise<T>, late: (error: ApiError) => void): Promise<T> {
+  const timer = setTimeout(() => late(new ApiError(0, "This node is slow to respond.")), OVERDUE_MS);
+  try {
+    return await response;
+  } finally {
+    clearTimeout(timer);
+  }
 }

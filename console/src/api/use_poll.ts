@@ -1,5 +1,5 @@
 import { useCallback, useContext, useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, asApiError, call } from "./client";
+import { type ApiError, asApiError, call, orOverdue } from "./client";
 import { ConsoleContext } from "./context";
 import { repeat } from "./repeat";
 
@@ -26,18 +26,21 @@ export function usePoll<T>(path: string, intervalMs?: number | null): Polled<T> 
   useEffect(
     () =>
       repeat(async (signal) => {
-        try {
-          const data = await call<T>("GET", path, undefined, signal);
-          if (!signal.aborted) setState({ path, data });
-          return interval.current;
-        } catch (thrown) {
-          const error = asApiError(thrown);
+        const show = (error: ApiError): void => {
           if (!signal.aborted)
             setState((last) => ({
               path,
               data: error.isTemporary && last.path === path ? last.data : undefined,
               error,
             }));
+        };
+        try {
+          const data = await orOverdue(call<T>("GET", path, undefined, signal), show);
+          if (!signal.aborted) setState({ path, data });
+          return interval.current;
+        } catch (thrown) {
+          const error = asApiError(thrown);
+          show(error);
           return error.status === 403 ? REFUSED_RETRY_MS : RETRY_MS;
         }
       }),

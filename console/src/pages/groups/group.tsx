@@ -39,7 +39,8 @@ function Members({ members }: { members: Api["Group"]["members"] }): VNode {
 }
 
 function Offsets({ group }: { group: Api["Group"] }): VNode {
-  if (!group.offsets.length) return <Empty title="No partition is assigned or has a committed offset" />;
+  if (!group.offsets.length)
+    return <Empty title="No offsets">On a secured cluster, you see those of the topics that you may describe.</Empty>;
   return (
     <PagedTable
       rows={group.offsets}

@@ -43,7 +43,9 @@ export function GroupsPage({ address }: { address: Address }): VNode {
   const typed = address.query.get("search") ?? "";
   const search = useAfterTyping(typed) || undefined;
   const list = usePoll<Api["GroupList"]>(`/groups${queryText({ from: page.from, limit: PAGE_SIZE, search })}`);
-  const empty = search ? (
+  const empty = list.data?.warnings.length ? (
+    <Empty title="No groups could be listed" />
+  ) : search ? (
     <Empty title="No group matches the search" />
   ) : (
     <Empty title="No groups">A group appears when a consumer joins it or commits an offset.</Empty>

@@ -90,6 +90,7 @@ export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; o
           onChange={set("number")}
         />
       )}
+      {changes && takesNumber && <small>An offset outside a log is moved to its nearest end.</small>}
       {changes && <PagedTable columns={COLUMNS} rows={changes} rowKey={partitionKey} />}
     </Dialog>
   );

@@ -24,7 +24,7 @@ export function TransactionsPage(): VNode {
       <PageHeader title="Open transactions" />
       <section class="card">
         <Loaded from={list}>
-          {({ total, transactions }) => (
+          {({ total, transactions, warnings }) => (
             <>
               {total > transactions.length && (
                 <Notice tone="info">
@@ -34,7 +34,9 @@ export function TransactionsPage(): VNode {
               {transactions.length ? (
                 <PagedTable columns={COLUMNS} rows={transactions} rowKey={({ id }) => id} />
               ) : (
-                <Empty title="No open transactions">A transaction is listed until it is committed or aborted.</Empty>
+                <Empty title={warnings.length ? "No transactions could be listed" : "No open transactions"}>
+                  A transaction is listed until it is committed or aborted.
+                </Empty>
               )}
             </>
           )}

@@ -9,12 +9,14 @@ const SILENT_MS = 3000; // a follower fetches twice a second
 
 type Broker = Api["Cluster"]["brokers"][number];
 
-function BrokerTile({ broker, isController }: { broker: Broker; isController: boolean }): VNode {
+function BrokerTile(props: { broker: Broker; isController: boolean; confirmed: boolean }): VNode {
+  const { broker, isController, confirmed } = props;
+  const running = confirmed ? <Badge tone="good">Active</Badge> : <Badge>Unknown</Badge>;
   return (
     <li class={broker.fenced ? "broker fenced" : "broker"}>
       <div class="broker-name">
         <strong>Broker {broker.id}</strong>
-        {broker.fenced ? <Badge tone="bad">Fenced</Badge> : <Badge tone="good">Active</Badge>}
+        {broker.fenced ? <Badge tone="bad">Fenced</Badge> : running}
       </div>
       <div class="muted">
         <Name text={broker.host.includes(":") ? `[${broker.host}]:${broker.port}` : `${broker.host}:${broker.port}`} />
@@ -27,7 +29,7 @@ function BrokerTile({ broker, isController }: { broker: Broker; isController: bo
   );
 }
 
-export function Brokers({ cluster }: { cluster: Api["Cluster"] }): VNode {
+export function Brokers({ cluster, confirmed }: { cluster: Api["Cluster"]; confirmed: boolean }): VNode {
   if (!cluster.brokers.length) return <Empty title="No broker is registered" />;
   const racks = [...new Set(cluster.brokers.map(({ rack }) => rack))].sort();
   return (
@@ -45,7 +47,12 @@ export function Brokers({ cluster }: { cluster: Api["Cluster"] }): VNode {
             {cluster.brokers
               .filter((broker) => broker.rack === rack)
               .map((broker) => (
-                <BrokerTile key={broker.id} broker={broker} isController={broker.id === cluster.quorum?.leader} />
+                <BrokerTile
+                  key={broker.id}
+                  broker={broker}
+                  isController={confirmed && broker.id === cluster.quorum?.leader}
+                  confirmed={confirmed}
+                />
               ))}
           </ul>
         </section>

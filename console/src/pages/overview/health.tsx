@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
-import { usePoll } from "../../api/use_poll";
+import type { Polled } from "../../api/use_poll";
 import { brokerList, capitalized, counted, visible } from "../../lib/format";
 import { PartitionLink } from "../../parts/layout";
 import type { Tone } from "../../parts/states";
@@ -9,6 +9,8 @@ import { PagedTable, partitionKey } from "../../parts/table";
 const MAX_LISTED = 100;
 
 function sentence(health: Api["Health"]): string {
+  if (health.controller === null)
+    return "The cluster has no working controller, so the state of brokers and partitions is unknown.";
   if (!health.healthy) return `The cluster has ${counted(health.reasons.length, "problem")}.`;
   return `The cluster is healthy, with ${counted(health.brokers ?? 0, "broker")} and ${counted(health.partitions ?? 0, "partition")}.`;
 }
@@ -40,8 +42,7 @@ function Affected({ partitions }: { partitions: Api["Health"]["affected_partitio
   );
 }
 
-export function Health(): VNode {
-  const { data, error } = usePoll<Api["Health"]>("/health");
+export function Health({ polled: { data, error } }: { polled: Polled<Api["Health"]> }): VNode {
   // An old verdict must not look current.
   const health = error ? undefined : data;
   const unknown = error ? "The cluster’s health is unknown." : "Checking the cluster’s health…";

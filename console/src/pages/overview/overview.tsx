@@ -9,6 +9,9 @@ import { Traffic } from "./traffic";
 
 export function OverviewPage(): VNode {
   const cluster = usePoll<Api["Cluster"]>("/cluster");
+  const health = usePoll<Api["Health"]>("/health");
+  // Only an active controller fences a broker that is down.
+  const confirmed = !cluster.error && health.data?.controller !== null;
   const quorum = cluster.error ? null : cluster.data?.quorum;
   return (
     <>
@@ -19,11 +22,11 @@ export function OverviewPage(): VNode {
           </span>
         )}
       </PageHeader>
-      <Health />
+      <Health polled={health} />
       <Traffic />
       <div class="columns wide-first">
         <Card title="Brokers">
-          <Loaded from={cluster}>{(data) => <Brokers cluster={data} />}</Loaded>
+          <Loaded from={cluster}>{(data) => <Brokers cluster={data} confirmed={confirmed} />}</Loaded>
         </Card>
         <Card title="Controller quorum" aside={quorum && <span class="muted">Epoch {quorum.epoch}</span>}>
           {cluster.data || cluster.error ? <Quorum quorum={quorum ?? null} /> : <Loading />}

@@ -15,6 +15,8 @@ export function queryOf(parameters: URLSearchParams): Query {
   if (partition !== undefined) query.partition = partition;
   const filter = parameters.get("filter");
   if (filter) query.filter = filter;
+  const limit = parseInteger(parameters.get("limit"));
+  if (limit !== undefined) query.limit = limit;
   if (parameters.has("read_committed")) query.read_committed = true;
   return query;
 }

@@ -13,7 +13,9 @@ import { type Query, queryOf, STARTS } from "./query";
 import { RecordTable } from "./record_table";
 import { useRecords } from "./use_records";
 
-function draftOf(query: Query): Record<"start" | "offset" | "time" | "partition" | "filter", string> {
+const COUNTS = { 50: "50", 200: "200", 500: "500" };
+
+function draftOf(query: Query): Record<"start" | "offset" | "time" | "partition" | "limit" | "filter", string> {
   return {
     start: query.start,
     offset: String(query.offset ?? 0),
@@ -21,6 +23,7 @@ function draftOf(query: Query): Record<"start" | "offset" | "time" | "partition"
       .slice(0, 19)
       .replace(" ", "T"),
     partition: String(query.partition ?? ""),
+    limit: String(query.limit ?? ""),
     filter: query.filter ?? "",
   };
 }
@@ -42,6 +45,7 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
       offset: draft.start === "offset" ? parseInteger(draft.offset) : undefined,
       time: draft.start === "time" ? new Date(draft.time).getTime() : undefined,
       partition: parseInteger(draft.partition),
+      limit: parseInteger(draft.limit),
       filter: draft.filter || undefined,
       read_committed: draft.committed || undefined,
     });
@@ -63,6 +67,7 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
         value={draft.partition}
         onChange={set("partition")}
       />
+      <Select label="Count" options={COUNTS} value={draft.limit || "50"} onChange={set("limit")} />
       <TextField
         label="Filter"
         placeholder="Text in the key, value or headers"
@@ -75,9 +80,10 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
   );
 }
 
-function NoRecords({ query, follow }: { query: Query; follow: boolean }): VNode {
+function NoRecords({ query, follow, incomplete }: { query: Query; follow: boolean; incomplete: boolean }): VNode {
+  if (incomplete) return <Empty title="No records could be read" />;
   if (follow) return <Empty title="Waiting for records" />;
-  if (!query.filter) return <Empty title="No records here" />;
+  if (!query.filter) return <Empty title="No records here">The Partitions tab has the range of offsets.</Empty>;
   return (
     <Empty title="No record matches so far">
       {query.start === "newest" &&
@@ -107,7 +113,7 @@ function Results({ topic, query, follow }: { topic: string; query: Query; follow
       {records.length ? (
         <RecordTable records={newestFirst ? [...records].reverse() : records} />
       ) : (
-        <NoRecords query={query} follow={follow} />
+        <NoRecords query={query} follow={follow} incomplete={page.warnings.length > 0} />
       )}
       <div class="actions">
         {!follow && (

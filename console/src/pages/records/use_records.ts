@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { type ApiError, asApiError, call, topicPath } from "../../api/client";
+import { type ApiError, asApiError, call, orOverdue, topicPath } from "../../api/client";
 import { repeat } from "../../api/repeat";
 import type { Api } from "../../api/types";
 import { INITIAL, MAX_KEPT, type RecordsState, withPage } from "./kept";
@@ -18,7 +18,7 @@ export function useRecords(topic: string, query: Query, follow: boolean): Record
 
   useEffect(() => {
     if (!follow && doneRound.current === round) return undefined;
-    const { start, partition, filter, read_committed } = first.current;
+    const { start, partition, filter, read_committed, limit } = first.current;
     let jump = false;
     return repeat(async (signal) => {
       const body =
@@ -30,11 +30,17 @@ export function useRecords(topic: string, query: Query, follow: boolean): Record
               partition,
               filter,
               read_committed,
-              limit: follow ? MAX_KEPT : undefined,
+              limit: follow ? MAX_KEPT : limit,
             }
           : first.current;
+      const show = (error: ApiError): void => {
+        if (!signal.aborted) setState((last) => ({ ...last, busy: false, error }));
+      };
       try {
-        const page = await call<Api["RecordPage"]>("POST", topicPath(topic, "/records/read"), body, signal);
+        const page = await orOverdue(
+          call<Api["RecordPage"]>("POST", topicPath(topic, "/records/read"), body, signal),
+          show,
+        );
         if (signal.aborted) return null;
         const jumped = jump;
         previous.current = page;
@@ -45,7 +51,7 @@ export function useRecords(topic: string, query: Query, follow: boolean): Record
         return follow ? Math.min(MAX_FOLLOW_MS, Math.max(FOLLOW_MS, 2 * page.positions.length)) : null;
       } catch (thrown) {
         const error = asApiError(thrown);
-        if (!signal.aborted) setState((last) => ({ ...last, busy: false, error }));
+        show(error);
         return follow && (error.isTemporary || error.status === 404) ? FOLLOW_MS : null;
       }
     });

@@ -18,6 +18,9 @@ type Replica = Partition["replicas"][number];
 const MAX_COLUMNS_WITHOUT_REPLICAS = 8;
 
 function stateOf(replica: Replica, partition: Partition): [Tone, string] {
+  // Its broker or the leader did not respond, and the controller has not acted on that.
+  if (replica.in_sync && !replica.offline && replica.lag === null && partition.leader !== null)
+    return ["plain", replica.broker === partition.leader ? "Leader, silent" : "Unconfirmed"];
   if (replica.broker === partition.leader) return ["info", "Leader"];
   if (replica.offline) return ["bad", "Offline"];
   if (replica.in_sync) return ["good", "In sync"];

@@ -13,7 +13,8 @@ import { Badge, Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, pageOf } from "../../parts/table";
 import { CreateTopic } from "./dialogs";
 
-type Topic = Api["TopicList"]["topics"][number];
+/** Unconfirmed: a leader did not respond, and the controller may not have acted on that yet. */
+type Topic = Api["TopicList"]["topics"][number] & { unconfirmed?: boolean };
 
 function Status({ topic }: { topic: Topic }): VNode {
   const { offline, under_replicated: behind, placeholders } = topic;
@@ -22,7 +23,8 @@ function Status({ topic }: { topic: Topic }): VNode {
       {offline > 0 && <Badge tone="bad">{integer(offline)} offline</Badge>}
       {behind > 0 && <Badge tone="warn">{integer(behind)} under-replicated</Badge>}
       {placeholders > 0 && <Badge tone="info">{counted(placeholders, "placeholder")}</Badge>}
-      {offline + behind + placeholders === 0 && <Badge tone="good">In sync</Badge>}
+      {offline + behind + placeholders === 0 &&
+        (topic.unconfirmed ? <Badge>Unconfirmed</Badge> : <Badge tone="good">In sync</Badge>)}
     </span>
   );
 }
@@ -66,17 +68,18 @@ const COLUMNS: SortedColumn[] = [
   { key: "size", title: "Size", class: "number", cell: (t) => bytes(t.size_bytes), rank: (t) => t.size_bytes ?? -1 },
 ];
 
-function TopicTable({ topics, address }: { topics: Topic[]; address: Address }): VNode {
+function TopicTable({ list, address }: { list: Api["TopicList"]; address: Address }): VNode {
   const search = address.query.get("search")?.trim().toLowerCase() ?? "";
   const internal = address.query.has("internal");
   const sort = address.query.get("sort") ?? "name";
   const descending = address.query.has("descending");
   const rows = useMemo(() => {
+    const topics: Topic[] = list.warnings.length ? list.topics.map((t) => ({ ...t, unconfirmed: true })) : list.topics;
     const matching = topics.filter((t) => (internal || !t.internal) && t.name.toLowerCase().includes(search));
     const rank = COLUMNS.find(({ key }) => key === sort)?.rank;
     if (rank) return matching.sort((a, b) => (descending ? rank(b) - rank(a) : rank(a) - rank(b)));
     return descending ? matching.reverse() : matching;
-  }, [topics, search, internal, sort, descending]);
+  }, [list, search, internal, sort, descending]);
 
   if (!rows.length && search) return <Empty title="No topic matches the search" />;
   if (!rows.length)
@@ -114,7 +117,7 @@ export function TopicsPage({ address }: { address: Address }): VNode {
             onChange={(internal) => changeQuery({ internal: internal || undefined, from: undefined })}
           />
         </div>
-        <Loaded from={list}>{({ topics }) => <TopicTable topics={topics} address={address} />}</Loaded>
+        <Loaded from={list}>{(data) => <TopicTable list={data} address={address} />}</Loaded>
       </section>
     </>
   );
