@@ -246,7 +246,7 @@ def console_reports_need_the_describe_permission(context):
 
     viewer, nobody = (Console(node).log_in(user, "secret") for user in ("viewer", "nobody"))
     for path, query in {"/health": {}, "/traffic": {}, "/controller": {}, "/controller/history": {"topic": "t", "partition": 0},
-                        "/group/rebalances": {"group": "g"}}.items():
+                        "/group/rebalances": {"id": "g"}}.items():
         assert viewer.get(path, **query)
         try:
             raise AssertionError(nobody.get(path, **query))
