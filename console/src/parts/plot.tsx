@@ -126,7 +126,7 @@ export function Plot(props: PlotProps): VNode {
         })}
       </figcaption>
       <div class="canvas" ref={canvas} aria-hidden="true" />
-      {samples.length < 2 && <span class="collecting muted">Collecting…</span>}
+      {samples.length === 0 && <span class="collecting muted">Collecting…</span>}
     </figure>
   );
 }
