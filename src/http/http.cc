@@ -24,6 +24,7 @@ std::vector<Header> joined_headers(const beast::fields& fields) {
     at->second.append(is_new ? "" : ", ").append(std::string_view(field.value()));
   }
   std::vector<Header> headers;
+  headers.reserve(by_name.size());
   for (auto& [name, value] : by_name) headers.push_back({name, std::move(value)});
   return headers;
 }

@@ -79,7 +79,8 @@ def submit(page, verb, confirm=None):
 def documented_transitions():
     """From the tables that the controller's own tests generate."""
     text = (ROOT / "docs/internals/controller.md").read_text()
-    return {f"{a} → {b}: {when}" for a, b, when in re.findall(r"^\| (\w*(?:Partition|Replica)\w*) \| (\w*(?:Partition|Replica)\w*) \| (.+?) \|", text, re.M)}
+    state = r"(\w*(?:Partition|Replica)\w*)"
+    return {f"{a} → {b}: {when}" for a, b, when in re.findall(rf"^\| {state} \| {state} \| (.+?) \|", text, re.M)}
 
 
 @case()

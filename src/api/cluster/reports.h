@@ -11,14 +11,14 @@ namespace moldau::api {
 
 // The response has the report or an error, and nothing else. `kinds`: the reports of the call's API.
 template <class Response>
-void reply_with_report(Services& services, Call call, ports::ReportRequest request,
+void reply_with_report(Services& services, Call call, const ports::ReportRequest& request,
                        std::initializer_list<ReportKind> kinds) {
   if (!services.reports || std::ranges::find(kinds, request.kind) == kinds.end())
     return call.refuse_whole(
         {ErrorCode::kInvalidRequest, "Unknown report " + std::to_string(std::to_underlying(request.kind))});
   io::Lane& lane = call.lane();
   call.take_frame();
-  services.reports->report(lane, std::move(request),
+  services.reports->report(lane, request,
                            [call = std::move(call)](const ports::ReportsPort::Report& report) mutable {
                              if (!report) return call.refuse_whole(report.error());
                              Response response;
