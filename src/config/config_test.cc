@@ -25,7 +25,7 @@ TEST(Keys, EveryTableIsSortedAndEveryDefaultIsValid) {
         EXPECT_TRUE(find(broker_keys(), synonym.key)) << synonym.key;
     }
   }
-  EXPECT_EQ(broker_keys().size(), 387u) << "379 of Apache Kafka, two of its authorizer, and six of ours";
+  EXPECT_EQ(broker_keys().size(), 391u) << "379 of Apache Kafka, two of its authorizer, and ten of ours";
   EXPECT_EQ(topic_keys().size(), 39u);
 }
 
