@@ -154,6 +154,9 @@ void Quorum::on_vote_answer(const VoteRequest& asked, BrokerId from, const VoteR
       asked.epoch == epoch_ && role_ == (asked.pre_vote ? Role::kProspective : Role::kCandidate);
   if (!open) return;
   if (response.error != ErrorCode::kNone) return ballot_.retry(from, now + start_.times.retry_backoff);
+  // This request may have overtaken the EndQuorumEpoch, without which that voter refuses pre-votes.
+  if (!response.granted && asked.pre_vote && ended_epoch_ == epoch_ && from != leader_)
+    return ballot_.retry(from, now + kTurnToStand);
   const bool taken_for_dead = leader_ != kNoBroker && disconnects_ >= kDisconnectsOfTheDead;
   if (response.granted || !taken_for_dead) return ballot_.record(from, response.granted);
   // That voter may not have noticed yet: it waits for its disk, or is Kafka's.

@@ -340,5 +340,15 @@ TEST(QuorumTest, who_takes_its_leader_for_dead_keeps_asking_until_that_leader_an
   EXPECT_TRUE(quorum.fetch_target(now + milliseconds(20)));
 }
 
+TEST(QuorumTest, ASuccessorAsksAgainIfItsPreVoteOvertookTheResignation) {
+  Quorum quorum = following(true);
+  VoteResponse refusal;
+  refusal.leader = quorum.leader();
+  quorum.on_end_epoch(quorum.leader(), {{BrokerId(1), {}}, {BrokerId(3), {}}}, kStart);
+  const VoteRequest asked = polled(quorum, kStart).votes.at(0).second;
+  quorum.on_vote_answer(asked, BrokerId(3), refusal, kStart);
+  EXPECT_EQ(polled(quorum, kStart + milliseconds(100)).votes.at(0).first, BrokerId(3));
+}
+
 }  // namespace
 }  // namespace moldau
