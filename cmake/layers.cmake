@@ -14,7 +14,6 @@ set(EXTERNAL_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded when it is 
 set(EXTERNAL_coordinator_consumer -l:libre2.a)  # xxHash is used as a header
 set(EXTERNAL_transaction_driver -l:libre2.a)
 set(EXTERNAL_console_api absl::strings)
-set(EXTERNAL_console_assets z)
 
 function(moldau_target_name folder out)
   string(REPLACE "/" "_" name ${folder})

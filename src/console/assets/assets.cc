@@ -1,8 +1,9 @@
 #include "console/assets/assets.h"
 
-#include <zlib.h>
+#include <isa-l/igzip_lib.h>
 
 #include <cstdint>
+#include <memory>
 
 #include "base/assert.h"
 
@@ -15,16 +16,15 @@ std::string gunzip(const Asset& asset) {
     size = size << 8U | static_cast<uint8_t>(asset.gzipped[asset.gzipped.size() - i]);
   }
   std::string content(size, '\0');
-  z_stream stream{};
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(asset.gzipped.data()));
-  stream.avail_in = static_cast<uInt>(asset.gzipped.size());
-  stream.next_out = reinterpret_cast<Bytef*>(content.data());
-  stream.avail_out = size;
-  constexpr int kGzipWindowBits = 16 + MAX_WBITS;
-  const bool complete =
-      inflateInit2(&stream, kGzipWindowBits) == Z_OK && inflate(&stream, Z_FINISH) == Z_STREAM_END;
-  inflateEnd(&stream);
-  ASSERT(complete);
+  const auto state = std::make_unique_for_overwrite<inflate_state>();
+  isal_inflate_init(state.get());
+  state->crc_flag = ISAL_GZIP;
+  state->next_in = reinterpret_cast<uint8_t*>(const_cast<char*>(asset.gzipped.data()));
+  state->avail_in = static_cast<uint32_t>(asset.gzipped.size());
+  state->next_out = reinterpret_cast<uint8_t*>(content.data());
+  state->avail_out = size;
+  const int code = isal_inflate(state.get());
+  ASSERT(code == ISAL_DECOMP_OK && state->block_state == ISAL_BLOCK_FINISH);
   return content;
 }
 
