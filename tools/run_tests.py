@@ -24,7 +24,9 @@ SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster)"
 # Each takes a minute or more under ASan. The first seed, which runs, reaches the same code.
 MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
 FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
-THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed")
+THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed",
+                          "console_logs_users_in_and_obeys_acls", "console_follows_a_reassignment")
+CONSOLE_API_CASES = [f"tests/compat/cases_console_{name}.py" for name in ("driver", "gate", "groups", "reports", "topics")]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -144,6 +146,7 @@ def run_sanitized(run: Run) -> None:
     tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}
     run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "^sim_search_test/"], environment=units))
     run.parts(pytest("asan wire cases", "not alone", SLOW_WORKERS, "tests/wire", "--sanitized", environment=asan),
+              pytest("asan console cases", "not alone and not full", SLOW_WORKERS, *CONSOLE_API_CASES, "--sanitized", environment=asan),
               pytest("tsan cluster", "", 0, "--sanitized", "--exactly", *(f"--case={name}" for name in THREAD_SANITIZER_CASES), environment=tsan),
               background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {"UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "200"}))
     run.part(pytest("asan wire cases that run alone", "alone", 0, "tests/wire", "--sanitized", environment=asan))
