@@ -3,7 +3,7 @@ import collections
 import dataclasses
 import math
 import shutil
-import statistics
+
 import time
 from collections.abc import Callable
 from typing import Any
@@ -128,7 +128,7 @@ def _visit(subject: Any, blank: Any, page: _Page, window_secs: float) -> tuple[f
 
 
 def _measure_pages(setting: Setting) -> Runs:
-    """A run measures the idle cluster, each page, and the idle cluster again."""
+    """The idle cluster is measured before and after the pages. It is not subtracted: its periodic work varies as much as a page costs."""
     options: Any = setting.options
     window_secs = REFRESH_SECS * math.ceil(2 * options.secs / REFRESH_SECS)
     values: Runs = collections.defaultdict(list)
@@ -147,7 +147,7 @@ def _measure_pages(setting: Setting) -> Runs:
                 idle.append(_cpu_percent(subject, blank, window_secs)[0])
                 for name, (shown_ms, nodes, browser) in visits.items():
                     values[f"{name}-shown"].append(shown_ms)
-                    values[f"{name}-cpu"].append(nodes - statistics.mean(idle[-2:]))
+                    values[f"{name}-cpu"].append(nodes)
                     values[f"{name}-browser"].append(browser)
     finally:
         subject.stop()
@@ -211,6 +211,6 @@ FIGURES = [
     Figure("console-assets", "console: assets, compressed", "KB", _asset_size, at_most=300, group="console"),
     Figure("console-memory", "console, unused: resident memory above a node without it", "MB", _unused_memory, at_most=1, group="console"),
     *_page_figures("shown", "until it is shown", "ms", 1000),
-    *_page_figures("cpu", "CPU of three nodes above idle", "% of a core", 2),
+    *_page_figures("cpu", "CPU of three nodes, with their idle work", "% of a core", 2),
     *_page_figures("browser", "CPU of the browser", "% of a core", None),
 ]
