@@ -3,7 +3,6 @@ import collections
 import dataclasses
 import math
 import shutil
-
 import time
 from collections.abc import Callable
 from typing import Any
