@@ -171,7 +171,7 @@ std::optional<http::Response> HttpServer::Connection::check_body_size(const http
   if (head.header("transfer-encoding"))
     return application.refusal(400, "Send the body with Content-Length, and without Transfer-Encoding.");
   if (*head.body_size > kMaxBodyBytes)
-    return application.refusal(413, fmt::format("The body is larger than {} MB.", kMaxBodyBytes >> 20));
+    return application.refusal(413, fmt::format("The body is larger than {} MiB.", kMaxBodyBytes >> 20));
   if (*head.body_size > kSmallBodyBytes && server_.buffered_bytes_ + *head.body_size > kMaxBufferedBytes)
     return application.refusal(429, "The node is handling too many large requests. Try again.");
   return std::nullopt;

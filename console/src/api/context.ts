@@ -1,6 +1,6 @@
 import { createContext } from "preact";
 
-export interface ConsoleState {
+interface ConsoleState {
   /** Why records and changes are not available to this browser. */
   restriction: string | null;
   /** The time between two refreshes of data whose cost grows with the number of partitions. */

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { type ApiError, asApiError } from "./client";
 
-export interface Action {
+interface Action {
   busy: boolean;
   error: ApiError | undefined;
   /** Does nothing while an earlier run is under way. */

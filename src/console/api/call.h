@@ -1,8 +1,8 @@
 // Call: one call of the console's JSON API, as its handler sees it. console/openapi.yaml describes the calls.
 //
 // A handler is sequential code, like a command: it sends Kafka requests as the logged-in user and waits for the responses.
-// It learns nothing about the cluster in any other way, so it cannot show more than the ACLs allow.
-// Owner: one thread of the console's pool.
+// Its results come only from those responses, so it cannot show more than the ACLs allow.
+// Owner: the thread of the call's client.
 #pragma once
 #include <map>
 #include <string>
@@ -26,7 +26,5 @@ struct Call {
   json::Value body;       // null if there is none
   WallMs now = 0;
 };
-
-using Handler = Result<json::Object> (*)(const Call&);
 
 }  // namespace moldau::console

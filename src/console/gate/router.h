@@ -17,7 +17,7 @@ inline constexpr std::string_view kApiPrefix = "/api/v1";
 struct Route {
   std::string_view method;
   std::string_view path;  // after kApiPrefix; a segment such as {topic} is a parameter
-  Result<json::Object> (*handler)(const Call&) = nullptr;  // null for /session, which needs no Kafka client
+  Result<json::Object> (*handler)(const Call&) = nullptr;  // null for /session, which Console serves itself
   bool restricted = false;                                 // it reads records or changes the cluster
 };
 
