@@ -7,9 +7,9 @@ info:
     sends as the logged-in user, so ACLs and quotas apply.
 
     A request with a body needs `Content-Type: application/json`. Times are milliseconds since 1970. `warnings` says what is missing
-    from a response, for example because a broker did not respond; the affected values are null.
-    Operations with `x-restricted` read records or change the cluster. Without a login they are available on loopback only, unless
-    `moldau.console.allow.remote` is true.
+    from a response, for example because a broker did not respond; the affected values are null or left out.
+    Operations with `x-restricted` read records or change the cluster. If the console needs no login, only clients on the node's own
+    machine may use them, unless `moldau.console.allow.remote` is true.
 servers: [{url: /api/v1}]
 security: [{token: []}, {}]
 paths:
@@ -270,7 +270,8 @@ components:
       description: |
         400: the request is invalid. 401: log in. 403: an ACL or a rule of the console refuses it. 404: not found. 405: the path has no such method.
         409: the state of the cluster does not allow it. 413: the body is too large. 415: the body is not JSON.
-        429: too many calls. 500: an unexpected error. 501: a node does not support it. 503: the cluster did not respond; try again.
+        429: too many calls. 500: an unexpected error. 501: a node does not support it.
+        503: the cluster did not respond, and a change may still take effect; or, with LISTENER_NOT_FOUND, the console has no usable listener.
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
   schemas:
     Error:
@@ -293,7 +294,7 @@ components:
       properties:
         node_id: {type: integer, description: The node that serves the console.}
         version: {type: string}
-        needs_login: {type: boolean, description: The cluster uses SASL.}
+        needs_login: {type: boolean, description: The console's listener uses SASL.}
         user: {type: [string, "null"], description: Null without a valid token.}
         restriction:
           type: [string, "null"]
@@ -431,7 +432,7 @@ components:
               offline: {type: integer, description: Partitions without a leader.}
               under_replicated: {type: integer, description: "Partitions with a leader, and a replica on a broker that is not in the ISR."}
               placeholders: {type: integer, description: Placeholder replicas.}
-              size_bytes: {type: [integer, "null"], description: "Of one replica of each partition. Null, without a warning, if the user may not describe the cluster."}
+              size_bytes: {type: [integer, "null"], description: "The size of one replica of each partition, summed. Null, without a warning, if the user may not describe the cluster."}
         warnings: {$ref: "#/components/schemas/Warnings"}
     NewTopic:
       type: object
