@@ -260,12 +260,6 @@ void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, const LogN
 // ---- 2: changes
 
 void Assignment::update_changed(const std::shared_ptr<Step>& step) {
-  for (const auto& [topic_id, change] : step->delta->topics) {
-    if (change.kind != TopicChange::Kind::kChanged) continue;
-    for (PartitionId partition : change.partitions) {
-      if (hosted_.contains({topic_id, partition})) update_one(step, {topic_id, partition}, false);
-    }
-  }
   bool all = false;  // the broker's own configuration is behind every topic's
   std::set<Uuid> topics;
   for (const ConfigResource& resource : step->delta->configs) {
@@ -273,9 +267,16 @@ void Assignment::update_changed(const std::shared_ptr<Step>& step) {
     if (resource.type != ConfigType::kTopic) continue;
     if (const TopicImage* topic = step->image->topic(resource.name)) topics.insert(topic->id);
   }
+  const auto reconfigured = [&](const Uuid& topic_id) { return all || topics.contains(topic_id); };
+  for (const auto& [topic_id, change] : step->delta->topics) {
+    if (change.kind != TopicChange::Kind::kChanged || reconfigured(topic_id)) continue;
+    for (PartitionId partition : change.partitions) {
+      if (hosted_.contains({topic_id, partition})) update_one(step, {topic_id, partition}, false);
+    }
+  }
   if (!all && topics.empty()) return;
   for (const auto& [id, hosted] : hosted_) {
-    if (all || topics.contains(id.topic_id)) update_one(step, id, true);
+    if (reconfigured(id.topic_id)) update_one(step, id, true);
   }
 }
 

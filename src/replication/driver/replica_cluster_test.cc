@@ -1,6 +1,8 @@
 // Brokers that replicate from each other, with everything that can happen to them in between.
 #include "replication/driver/testdata/replica_cluster.h"
 
+#include <tuple>
+
 namespace moldau {
 namespace {
 
@@ -40,6 +42,23 @@ TEST(ReplicaCluster, with_too_few_in_sync_a_produce_is_refused_and_acks_that_wai
   c.world().network().heal_all();
   ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 30s));
   EXPECT_EQ(c.node(0).partition(c.id(0))->high_watermark(), Offset(1));
+}
+
+TEST(ReplicaCluster, an_isr_and_a_min_isr_from_one_image_take_effect_together) {
+  for (const auto& [before, after, committed] : {std::tuple{1, 2, 0}, {2, 1, 1}}) {
+    ReplicaCluster c({.seed = 4, .partitions = 1});
+    c.change_with_min_isr(0, {}, {1, 2, 3}, before);
+    ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 20s));
+    c.world().network().isolate(2);
+    const auto sent = c.produce(0);
+    const auto elected = c.node(1).partition(c.id(0));
+    ASSERT_TRUE(c.world().run_until([&] { return elected->log().log_end() == Offset(1); }, 2s));
+    c.world().network().isolate(0);
+    c.change_with_min_isr(0, 2, {2}, after);
+    ASSERT_TRUE(c.world().run_until([&] { return sent->outcome && elected->leads(); }, 2s));
+    EXPECT_EQ(sent->outcome->error, ErrorCode::kNotLeaderOrFollower);
+    EXPECT_EQ(elected->high_watermark(), Offset(committed));
+  }
 }
 
 TEST(ReplicaCluster, a_leader_that_is_deposed_tells_those_who_wait_who_leads_now) {

@@ -46,6 +46,7 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
   if (leader_) {
     if (new_epoch && !must_flush_first())
       leader_->on_append(log().log_end(), now);  // else the flush will show it
+    leader_->set_rules(leader_rules());
     leader_->change(std::move(term), now);
   } else {
     leader_.emplace(host_->self, *host_->brokers, leader_rules(), std::move(term), known_high_watermark,
@@ -128,7 +129,6 @@ LogPosition Partition::position() const {
 void Partition::set_options(TopicOptions options) {
   options_ = std::move(options);
   log().update_options(options_.log);
-  update_rules();
   if (log().unflushed() > 0) owner_.flush_within(options_.log.flush_ms);
 }
 

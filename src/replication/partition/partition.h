@@ -101,6 +101,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void lead(Leader::Term term, Offset known_high_watermark);
   // Somebody else leads, or nobody (kNoBroker). True if the leader epoch is a new one: fetching begins anew.
   bool follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark);
+  // Call lead() or follow() next, in the same task and from the same metadata: a leader gets its min ISR only together with its
+  // ISR. With one new and the other old, it could commit records that an eligible replica lacks.
   void set_options(TopicOptions options);
   // Runs the task once the log is not away: mostly at once.
   void when_back(io::Task task);
@@ -174,7 +176,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // ---- as a leader of followers
   // Proposes to let go of followers that lag; now and then.
   void shrink_isr();
-  // After the options or the host's shutting_down have changed.
+  // After the host's shutting_down has changed.
   void update_rules();
   void on_isr_answer(uint64_t number, const IsrAnswer& answer);
 

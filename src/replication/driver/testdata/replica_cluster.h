@@ -8,6 +8,7 @@
 
 #include "metadata/bootstrap_records.h"
 #include "protocol/metadata/broker_registration_change_record.h"
+#include "protocol/metadata/config_record.h"
 #include "protocol/metadata/partition_change_record.h"
 #include "protocol/metadata/partition_record.h"
 #include "protocol/metadata/register_broker_record.h"
@@ -96,6 +97,18 @@ class ReplicaCluster {
     record.isr.emplace(isr.begin(), isr.end());
     record.directories.emplace(replicas.size());
     note_record(record, 1);
+    publish();
+  }
+
+  // Brokers get both changes in one image.
+  void change_with_min_isr(int partition, std::optional<int32_t> leader, std::vector<int32_t> isr, int min_isr) {
+    const std::string value = std::to_string(min_isr);
+    note_record(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(ConfigType::kTopic),
+                                       .resource_name = "t",
+                                       .name = "min.insync.replicas",
+                                       .value = value},
+                0);
+    change(partition, leader, std::move(isr));
     publish();
   }
 

@@ -170,11 +170,17 @@ class ReplicaNode : public sim::Process {
                           *directories_,
                           *partitions_,
                           self_,
-                          [this](const ClusterImage&, std::string_view) { return options_; },
+                          [this](const ClusterImage& image, std::string_view topic) { return options_of(image, topic); },
                           [](size_t, const Error& error) { ADD_FAILURE() << error.message; },
                           {fetchers_.get(), "PLAINTEXT"}});
     server_ = std::make_unique<ReplicaServer>(home(), *partitions_, images_);
     if (!changes_.empty()) apply_next();
+  }
+  TopicOptions options_of(const ClusterImage& image, std::string_view topic) const {
+    TopicOptions options = options_;
+    if (const std::string* own = image.config(ConfigType::kTopic, topic, "min.insync.replicas"))
+      options.min_insync_replicas = std::stoi(*own);
+    return options;
   }
   void set_up(PartitionLane& lane) {
     PartitionHost& host = *lane.host();
