@@ -28,12 +28,14 @@ Leader::Leader(BrokerId self, const BrokerView& brokers, Rules rules, Term term,
 bool Leader::change(Term term, Instant now) {
   ASSERT(term.epoch >= term_.epoch, "leader epochs rise");
   const bool elected_again = term.epoch > term_.epoch;
+  if (awaited_ && (elected_again || term.partition_epoch >= *awaited_)) awaited_.reset();
   if (!elected_again && term.partition_epoch <= term_.partition_epoch) {  // H4
-    if (term.partition_epoch < term_.partition_epoch) return false;
-    // The controller's response didn't say whether the change completed a reassignment.
-    term_.reassigning = term.reassigning;
-    term_.adding = std::move(term.adding);
-    return uses_quorum() && raise_high_watermark(now);
+    if (term.partition_epoch == term_.partition_epoch) {
+      // The controller's response didn't say whether the change completed a reassignment.
+      term_.reassigning = term.reassigning;
+      term_.adding = std::move(term.adding);
+    }
+    return raise_high_watermark(now);
   }
   // With an epoch between that this broker hasn't seen, another one may have led: followers may have cut what they had.
   if (term.epoch.value > term_.epoch.value + 1) followers_.clear();
@@ -147,7 +149,7 @@ Offset Leader::committable(Instant now) const {
 }
 
 bool Leader::raise_high_watermark(Instant now) {
-  if (high_watermark_ == log_end_ || !durable_) return false;
+  if (high_watermark_ == log_end_ || !durable_ || awaits_metadata()) return false;
   if (!has_min_isr() && !is_planted(PlantedBug::kHighWatermarkUnderMinIsr)) return false;  // H2
   const Offset end = committable(now);
   if (end <= high_watermark_) return false;
@@ -257,6 +259,8 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
   } else if (term_.slack > 0) {
     for (const BrokerId id : term_.isr)
       if (!lists(answer.isr, id)) term_.other_members.push_back(id);
+  } else if (!pending_->joins || !has_min_isr()) {  // H5
+    awaited_ = answer.partition_epoch;
   }
   pending_.reset();
   on_isr_changed();

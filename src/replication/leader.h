@@ -20,6 +20,8 @@
 //   H3  a follower joins only at or above the high watermark and the start of the leader's epoch, as the incarnation that
 //       the metadata knows, neither fenced nor shutting down (KIP-841, KIP-903)
 //   H4  metadata that is older than an answer of the controller, or as old, changes neither ISR nor slack
+//   H5  without slack, a response that shrinks the ISR, or grows one that was below the min ISR, stops the high watermark until
+//       the metadata has that change. The controller may know a higher min ISR, and then keeps other replicas eligible
 //
 // With quorum.required.acks, slack.h replaces H2 and H3 unless the leader wants no slack.
 #pragma once
@@ -116,7 +118,7 @@ class Leader {
   };
   // A follower fetched, at a place that doesn't diverge, when the log ended at `leader_end`. It is a replica.
   FetchEffect on_fetch(const Fetch& fetch, Offset leader_end, Instant now);
-  // Before records are appended: this follower has last asked for news of all its partitions at `when`, and there were none.
+  // This follower's fetch at `when` did not read the partition, because it had not changed.
   void on_rest(BrokerId replica, Instant when);
   // Now and then (half of max_lag): who hasn't kept up leaves.
   std::optional<IsrChange> shrink(Instant now);
@@ -125,6 +127,7 @@ class Leader {
   int8_t slack() const { return term_.slack; }
   const Term& term() const { return term_; }
   const IsrChange* pending() const { return pending_ ? &pending_->change : nullptr; }
+  bool awaits_metadata() const { return awaited_.has_value(); }  // H5
   bool uses_quorum() const { return rules_.quorum_required_acks > 0 || term_.slack > 0; }
   // Call after every other input, and at next_review(): the proposal of members and slack that is due.
   std::optional<IsrChange> review(Instant now);
@@ -172,6 +175,7 @@ class Leader {
   Term term_;
   std::vector<FollowerState> followers_;  // in the order of the replicas, without this broker
   std::optional<Pending> pending_;
+  std::optional<PartitionEpoch> awaited_;  // H5
   SlackProposer proposer_;
   uint64_t last_number_ = 0;
   Offset epoch_start_;

@@ -16,7 +16,7 @@ void put_ids(std::string& key, const std::vector<BrokerId>& ids) {
 void put_leader(std::string& key, const Leader& leader) {
   const LeaderTerm& term = leader.term();
   put(key, term.partition_epoch.value, term.slack, leader.high_watermark().value, leader.epoch_start().value,
-      leader.pending() != nullptr);
+      leader.pending() != nullptr, leader.awaits_metadata());
   put_ids(key, term.isr);
   put_ids(key, term.other_members);
   if (leader.pending()) key += key_of(*leader.pending());
