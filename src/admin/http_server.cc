@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "base/assert.h"
 
@@ -39,6 +40,9 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   void await_request();
   bool is_busy() const { return busy_; }
+  // The application's response stays in memory as a whole until its last byte is sent.
+  size_t unsent_bytes() const { return in_application_ ? body_.size() : 0; }
+  Instant last_write() const { return last_write_; }
   void close();  // the server forgets it
   std::list<std::shared_ptr<Connection>>::iterator place;
 
@@ -53,6 +57,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void release_body();
   void end_application_request();
   void answer(http::Response answer, bool keep, bool with_body);
+  void send(std::string head, std::string body);
   void write();
   void restart_timer(Duration timeout = kMostIdle);
 
@@ -65,6 +70,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   uint64_t to_discard_ = 0;
   bool in_application_ = false;  // counted in application_requests_
   size_t sent_ = 0;
+  Instant last_write_;
   bool keep_ = true;
   bool busy_ = false;  // a request is being answered
 };
@@ -164,6 +170,7 @@ void HttpServer::Connection::begin_application_request(http::RequestHead head) {
   receiving_ = std::move(request);
   server_.connections_.splice(server_.connections_.end(), server_.connections_, place);
   restart_timer(kBodyTimeout);
+  if (receiving_->head.expects_continue && in_.size() < size) send(std::string(http::kContinue), {});
 }
 
 std::optional<http::Response> HttpServer::Connection::check_body_size(const http::RequestHead& head) const {
@@ -210,17 +217,24 @@ void HttpServer::Connection::end_application_request() {
 }
 
 void HttpServer::Connection::answer(http::Response answer, bool keep, bool with_body) {
-  busy_ = true;
   keep_ = keep;
-  head_ = http::format_response_head(answer, keep);
-  body_ = with_body ? std::move(answer.body) : std::string();
-  sent_ = 0;
   restart_timer();
+  std::string head = http::format_response_head(answer, keep);
+  send(std::move(head), with_body ? std::move(answer.body) : std::string());
+  if (socket_ && unsent_bytes() > 0) server_.close_slow_readers(*this);
+}
+
+void HttpServer::Connection::send(std::string head, std::string body) {
+  busy_ = true;
+  head_ = std::move(head);
+  body_ = std::move(body);
+  sent_ = 0;
   write();
 }
 
 void HttpServer::Connection::write() {
   const size_t size = head_.size() + body_.size();
+  last_write_ = server_.lane_.clock().now();
   while (socket_ && sent_ < size) {
     const size_t of_head = std::min(sent_, head_.size());
     const std::array<Bytes, 2> parts{as_bytes(head_).subspan(of_head),
@@ -235,6 +249,10 @@ void HttpServer::Connection::write() {
     });
   }
   if (!socket_) return;
+  if (receiving_)  // that was kContinue
+    return server_.lane_.post([weak = weak_from_this()] {
+      if (auto self = weak.lock()) self->busy_ = false, self->read();
+    });
   std::string().swap(body_);  // an assignment would keep the capacity
   end_application_request();
   if (!keep_ && to_discard_ == 0) return close();
@@ -272,6 +290,22 @@ bool HttpServer::make_room() {
   if (idle == connections_.end()) return false;
   (*idle)->close();
   return true;
+}
+
+void HttpServer::close_slow_readers(const Connection& newest) {
+  std::vector<std::shared_ptr<Connection>> others;
+  size_t total = newest.unsent_bytes();
+  for (const auto& connection : connections_) {
+    if (connection.get() == &newest || connection->unsent_bytes() == 0) continue;
+    others.push_back(connection);
+    total += connection->unsent_bytes();
+  }
+  std::ranges::stable_sort(others, {}, &Connection::last_write);
+  for (const auto& slowest : others) {
+    if (total <= kMaxUnsentBytes) return;
+    total -= slowest->unsent_bytes();
+    slowest->close();
+  }
 }
 
 void HttpServer::close() {

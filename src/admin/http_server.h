@@ -5,6 +5,7 @@
 // 2. A body is buffered only after the application has accepted the head. Large bodies share kMaxBufferedBytes.
 // 3. A head and a body each have a deadline that further bytes do not extend.
 // 4. The application's requests occupy at most three quarters of the connections, so that probes and scrapes get the rest.
+// 5. Its unsent responses share kMaxUnsentBytes. A further one closes the connections that have read nothing for longest.
 //
 // Owner: the lane that it was made with.
 #pragma once
@@ -41,6 +42,7 @@ class HttpServer {
   static constexpr size_t kMaxBodyBytes = 4 << 20;
   static constexpr size_t kSmallBodyBytes = 64 << 10;  // does not count towards kMaxBufferedBytes
   static constexpr size_t kMaxBufferedBytes = 16 << 20;
+  static constexpr size_t kMaxUnsentBytes = 32 << 20;
 
   // `descriptors`: lowers the number of connections below kMostConnections.
   HttpServer(io::Lane& lane, HttpHandler& handler, size_t descriptors = kMostConnections);
@@ -53,6 +55,7 @@ class HttpServer {
  private:
   class Connection;
   bool make_room();  // false: every connection is busy
+  void close_slow_readers(const Connection& newest);
 
   io::Lane& lane_;
   HttpHandler& handler_;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -199,6 +200,37 @@ TEST_F(HttpServerTest, PassesBodiesToTheApplication) {
               both.contains("X-Peer: "))
       << both;
   EXPECT_FALSE(ended_);
+}
+
+TEST_F(HttpServerTest, AsksForABodyThatTheClientHoldsBack) {
+  const std::string headers = "\r\nExpect: 100-Continue\r\nContent-Length: 2\r\n\r\n";
+  EXPECT_EQ(answer("POST /app HTTP/1.1" + headers), http::kContinue);
+  EXPECT_TRUE(answer("ab").ends_with("POST ab"));
+  EXPECT_EQ(answer("POST /app HTTP/1.0" + headers), "");
+  EXPECT_TRUE(answer("cd").ends_with("POST cd"));
+  connect();
+  EXPECT_TRUE(answer("POST /app/refused HTTP/1.1" + headers).starts_with("HTTP/1.1 403"));
+}
+
+TEST_F(HttpServerTest, UnsentResponsesShareALimit) {
+  constexpr size_t kSize = HttpServer::kMaxUnsentBytes / 2;
+  connect_others(3, "GET /app/later HTTP/1.1\r\n\r\n");
+  ASSERT_EQ(application_.later.size(), 3u);
+  for (auto& respond : application_.later) {
+    machine_.post([&respond] {
+      std::exchange(respond, nullptr)({200, "text/plain", std::string(kSize, 'x')});
+    });
+    world_.run_for(1s);
+  }
+  size_t closed = 0;
+  std::vector<std::shared_ptr<std::string>> responses;
+  client_.post([&] {
+    for (const auto& socket : others_)
+      read_all(*socket, responses.emplace_back(std::make_shared<std::string>()), [&closed] { ++closed; });
+  });
+  world_.run_for(20s);
+  EXPECT_EQ(closed, 1u);
+  EXPECT_EQ(std::ranges::count_if(responses, [](const auto& text) { return text->size() > kSize; }), 2);
 }
 
 TEST_F(HttpServerTest, RefusesBeforeTheBodyAndNeverReadsItAsARequest) {

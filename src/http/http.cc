@@ -76,7 +76,8 @@ Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uin
       request.keep_alive(),
       !parser.is_done(),
       parser.chunked() ? std::nullopt : std::optional<uint64_t>(parser.content_length().value_or(0)),
-      joined_headers(request)};
+      joined_headers(request),
+      request.version() >= kVersion && lower_case(request[beast::field::expect]) == "100-continue"};
 }
 
 std::string format_response_head(const Response& response, bool keep_alive) {

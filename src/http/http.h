@@ -30,9 +30,12 @@ struct RequestHead {
   std::optional<uint64_t> body_size = 0;  // nothing: the body is chunked
   // Names are in lower case. The values of a repeated header are joined by commas.
   std::vector<Header> headers;
+  bool expects_continue = false;  // the client waits for kContinue before it sends the body
 
   std::optional<std::string_view> header(std::string_view lower_name) const;
 };
+
+inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 // The request at the front of `text`. Nothing: more text is needed. INVALID_REQUEST: malformed, or longer than `max_size`.
 Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uint32_t max_size);
