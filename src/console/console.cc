@@ -116,8 +116,10 @@ std::optional<http::Response> Console::check(const admin::HttpRequest& request) 
 
 Console::Admission Console::admit(const admin::HttpRequest& request) {
   const http::RequestHead& head = request.head;
-  if (const Status host = check_host(head, options_.guards); !host) return refuse(host.error());
-  if (head.path.starts_with("/api/"))
+  const bool is_api = head.path.starts_with("/api/");
+  if (const Status host = check_host(head, options_.guards); !host)
+    return is_api ? refuse(host.error()) : std::unexpected(page_error(host.error()));
+  if (is_api)
     if (const Status origin = check_origin(head, options_.guards); !origin) return refuse(origin.error());
 
   const Route* route = find_route(routes_, head.method, head.path);

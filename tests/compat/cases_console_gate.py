@@ -56,9 +56,11 @@ def console_guards_its_routes(context):
         assert "default-src 'none'" in response.headers["Content-Security-Policy"] and response.headers["Cache-Control"] == caching
         assert response.headers["X-Content-Type-Options"] == "nosniff" and "Access-Control" not in str(response.headers)
 
+    refused(raw("GET", SESSION, {"Host": "other.example"}), 403, "moldau.console.hosts")
+    page = raw("GET", "/", {"Host": "other.example"})
+    assert page.status == 403 and page.headers["Content-Type"].startswith("text/plain") and page.body.startswith(b"The console is not served")
     for target in ("/", SESSION):
-        refused(raw("GET", target, {"Host": "other.example"}), 403, "moldau.console.hosts")
-        refused(raw("GET", target, {"Host": None}), 403)
+        assert raw("GET", target, {"Host": None}).status == 403
         for host in ("kafka.example:1", socket.gethostname(), "localhost"):
             assert raw("GET", target, {"Host": host}).status == 200
     assert raw("GET", "/ready", {"Host": "other.example"}).status == 204

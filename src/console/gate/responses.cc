@@ -63,6 +63,13 @@ http::Response api_error(int status, const Error& error) {
   return response;
 }
 
+http::Response page_error(const Error& error) {
+  return with_protection({http_status(error.code),
+                          "text/plain; charset=utf-8",
+                          error.message + "\n",
+                          {{"Cache-Control", "no-store"}}});
+}
+
 http::Response with_protection(http::Response response) {
   response.headers.push_back(
       {"Content-Security-Policy",
