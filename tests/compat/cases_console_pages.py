@@ -303,6 +303,7 @@ def console_manages_topics_by_keyboard(context):
         expect(names).to_have_text(["clicks"])
         page.goto("/#/topics/audit")
         expect(page.get_by_role("alert")).to_contain_text("Not found")
+        expect(button(page, "Delete topic")).to_have_count(0)
 
         page.get_by_label("Theme").select_option("dark")
         page.reload()

@@ -1,7 +1,10 @@
 import type { VNode } from "preact";
+import { topicPath } from "../../api/client";
+import { usePoll } from "../../api/use_poll";
 import { type Address, href, links } from "../../lib/address";
 import { DialogButton } from "../../parts/dialog";
 import { PageHeader, Tabs } from "../../parts/layout";
+import { Failure } from "../../parts/states";
 import { Records } from "../records/records";
 import { Configs } from "./configs";
 import { DeleteTopic } from "./dialogs";
@@ -9,9 +12,20 @@ import { Partitions } from "./partitions";
 
 export function TopicPage({ topic, address }: { topic: string; address: Address }): VNode {
   const tab = ["records", "configuration"].find((name) => name === address.path[2]);
+  const parent = { label: "Topics", href: href(["topics"]) };
+  const { error, refresh } = usePoll(topicPath(topic, "?limit=1"), null);
+  if (error?.status === 404)
+    return (
+      <>
+        <PageHeader title={topic} parent={parent} />
+        <section class="card">
+          <Failure error={error} retry={refresh} />
+        </section>
+      </>
+    );
   return (
     <>
-      <PageHeader title={topic} parent={{ label: "Topics", href: href(["topics"]) }}>
+      <PageHeader title={topic} parent={parent}>
         <a class="button" href={links.reassignments({ topics: topic })}>
           Reassign
         </a>
