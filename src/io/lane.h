@@ -33,7 +33,7 @@ class Lane {
  public:
   virtual ~Lane() = default;
   virtual int index() const = 0;     // 0 … lanes - 1
-  virtual bool inside() const = 0;   // true on this lane's own thread
+  virtual bool inside() const = 0;   // true on the thread that runs this lane now
   virtual void post(Task task) = 0;  // from any lane or thread; first in, first out from each sender
   virtual Timer at(Instant when, Task task) = 0;  // only from inside; never early
   virtual const Clock& clock() const = 0;
