@@ -259,7 +259,7 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
   } else if (term_.slack > 0) {
     for (const BrokerId id : term_.isr)
       if (!lists(answer.isr, id)) term_.other_members.push_back(id);
-  } else if (!pending_->joins || !has_min_isr()) {  // H5
+  } else if (awaited_ || !pending_->joins || !has_min_isr()) {  // H5
     awaited_ = answer.partition_epoch;
   }
   pending_.reset();
