@@ -41,7 +41,9 @@ void fan_out(Lane& home, std::span<Lane* const> lanes, Work work, Task done) {
   struct Nothing {};
   gather<Nothing>(
       home, lanes,
-      [work = std::move(work)](size_t i, auto reply) { work(i, Task([reply] { reply(Nothing{}); })); },
+      [work = std::move(work)](size_t i, auto reply) {
+        work(i, Task([reply = std::move(reply)] { reply(Nothing{}); }));
+      },
       [done = std::move(done)](const std::vector<Nothing>& /*values*/) mutable { done(); });
 }
 

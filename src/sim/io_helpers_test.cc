@@ -52,7 +52,7 @@ TEST_F(IoHelpersTest, GatherReturnsTheValuesInLaneOrder) {
       [&](size_t i, auto reply) {
         EXPECT_TRUE(lanes[i]->inside());
         runtime().pool().call(
-            *lanes[i], [i] { return i; }, reply);
+            *lanes[i], [i] { return i; }, std::move(reply));
       },
       [&](const std::vector<size_t>& values) {
         EXPECT_TRUE(home().inside());

@@ -117,8 +117,8 @@ struct Stores {
 
 Result<std::shared_ptr<SSL_CTX>> make_ssl_context(const Settings& settings, const Stores& stores,
                                                   bool is_client, io::FileSystem& files) {
-  const std::shared_ptr<SSL_CTX> owner(SSL_CTX_new(is_client ? TLS_client_method() : TLS_server_method()),
-                                       SSL_CTX_free);
+  std::shared_ptr<SSL_CTX> owner(SSL_CTX_new(is_client ? TLS_client_method() : TLS_server_method()),
+                                 SSL_CTX_free);
   SSL_CTX* context = owner.get();
   if (!context) return openssl_failure("start OpenSSL");
   SSL_CTX_set_security_level(context, 1);  // Java accepts RSA keys of 1,024 bits

@@ -67,8 +67,8 @@ Result<Plan<protocol::AlterUserScramCredentialsResponse>> plan_scram_credentials
     const ControllerView& view, const protocol::AlterUserScramCredentialsRequest& request) {
   TRY(check_nodes_read_security_records(view));
   std::map<std::string_view, UserChange> users;
-  const auto add = [&](const auto& entry, UserChange change) {
-    const auto [user, first] = users.try_emplace(entry.name, std::move(change));
+  const auto add = [&](const auto& entry, const UserChange& change) {
+    const auto [user, first] = users.try_emplace(entry.name, change);
     if (first)
       user->second.valid = check_scram_change(view.image, entry);
     else if (user->second.valid)

@@ -105,7 +105,7 @@ class CoordinatorRuntimeTest : public testing::TestWithParam<uint64_t> {
   void settle() { bench_.world().run_for(2s); }
 
   template <class Begin>
-  Pending begin(const std::string& key, Begin operation) {
+  Pending begin(const std::string& key, const Begin& operation) {
     auto pending = std::make_shared<std::string>();
     caller().post([this, key, operation, pending] {
       leases_->start<std::string>(caller(), leases_->place_of(caller(), key), operation,

@@ -118,7 +118,7 @@ TEST_F(LaneBorrowing, AnIdleLaneStopsWaking) {
 TEST_F(LaneBorrowing, LanesStayExclusiveAndInOrderUnderRandomTraffic) {
   struct State {
     std::atomic<bool> running = false;
-    std::minstd_rand random;
+    std::minstd_rand random{1};  // NOLINT(bugprone-random-generator-seed): runs must repeat
     std::array<int, kLanes> sent{}, received{};
     std::array<Timer, 4> timers;  // by chain
   };

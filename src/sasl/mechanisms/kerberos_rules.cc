@@ -59,7 +59,8 @@ Result<std::string> to_rewrite(std::string_view replacement, const RE2& from) {
       rewrite += c;
       continue;
     }
-    if (++i == replacement.size() || (c == '$' && !is_decimal_digit(replacement[i])))
+    ++i;
+    if (i == replacement.size() || (c == '$' && !is_decimal_digit(replacement[i])))
       return invalid_config("the replacement has an incomplete escape or group number");
     if (c == '$' || replacement[i] == '\\') rewrite += '\\';
     rewrite += replacement[i];
