@@ -5,6 +5,7 @@
 #include "protocol/metadata/abort_transaction_record.h"
 #include "protocol/metadata/access_control_entry_record.h"
 #include "protocol/metadata/begin_transaction_record.h"
+#include "protocol/metadata/clear_elr_record.h"
 #include "protocol/metadata/config_record.h"
 #include "protocol/metadata/end_transaction_record.h"
 #include "protocol/metadata/feature_level_record.h"
@@ -65,6 +66,24 @@ TEST_F(ImageReplayTest, a_leader_change_raises_both_epochs_anything_else_only_th
   EXPECT_EQ(at().leader_epoch, LeaderEpoch(1));
   EXPECT_EQ(at().partition_epoch, PartitionEpoch(2));
   EXPECT_EQ(at().directory_of(BrokerId(3)), (Uuid{7, 3}));
+}
+
+TEST_F(ImageReplayTest, clear_elr_raises_the_partition_epoch_only_with_a_kafka_controller) {
+  ASSERT_TRUE(create("a", kTopicA, 1));
+  protocol::PartitionChangeRecord change{.partition_id = 0, .topic_id = kTopicA};
+  change.eligible_leader_replicas = {3};
+  const auto at = [&] { return *replay_.image().partition({kTopicA, PartitionId(0)}); };
+  for (const auto& [feature, raised] : {std::pair{kMoldauFeature, 0}, {kKraftFeature, 1}}) {
+    ASSERT_TRUE(
+        replay(protocol::RegisterControllerRecord{.controller_id = 9, .features = {{feature, 0, 1}}}));
+    ASSERT_TRUE(replay(change, 2));
+    const int32_t before = at().partition_epoch.value;
+    for (int times = 0; times < 2; ++times) {
+      ASSERT_TRUE(replay(protocol::ClearElrRecord{.topic_name = "a"}));
+      EXPECT_TRUE(at().elr.empty());
+      EXPECT_EQ(at().partition_epoch.value, before + raised);
+    }
+  }
 }
 
 TEST_F(ImageReplayTest, a_delta_names_what_differs_and_nothing_else) {

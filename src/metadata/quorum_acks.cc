@@ -21,4 +21,11 @@ int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic, 
   return std::max(value, 0);
 }
 
+bool is_subject_to_clear_elr(const ClusterImage& image, const PartitionRegistration& partition) {
+  if (partition.elr.empty() && partition.last_known_elr.empty()) return false;
+  if (partition.slack > 0) return false;  // its lists hold members
+  // Nothing is committed without a leader, so its lists stay true. Nodes without the feature would clear them.
+  return partition.has_leader() || image.feature_level(kQuorumAcksFeature) == 0;
+}
+
 }  // namespace moldau

@@ -15,4 +15,7 @@ int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic);
 // The same for a topic that is not in the image yet. `own` may be null.
 int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic, const std::string* own);
 
+// Whether a ClearElrRecord for its topic changes the partition. Quorum acknowledgements exempt some.
+bool is_subject_to_clear_elr(const ClusterImage& image, const PartitionRegistration& partition);
+
 }  // namespace moldau

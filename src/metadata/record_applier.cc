@@ -1,5 +1,7 @@
 #include "metadata/record_applier.h"
 
+#include "metadata/quorum_acks.h"
+
 namespace moldau {
 namespace {
 
@@ -14,6 +16,14 @@ std::string text(PartitionId partition, const Uuid& topic_id) {
 // -1, 0, 1 as a registration change has them.
 std::optional<bool> as_change(int8_t value) {
   return value == 0 ? std::nullopt : std::optional(value > 0);
+}
+
+bool has_kafka_controller(const ClusterImage& image) {
+  bool found = false;
+  image.controllers().for_each([&](BrokerId, const ControllerRegistration& controller) {
+    found |= !controller.features.contains(kMoldauFeature);
+  });
+  return found;
 }
 
 }  // namespace
@@ -168,19 +178,21 @@ Status RecordApplier::on(const protocol::ClearElrRecord& record) {
   std::vector<TopicPartition> clear;  // of one topic, or of all if it names none
   const auto note = [&](const Uuid& id, const TopicImage& topic) {
     topic.partitions.for_each([&](PartitionId p, const PartitionRegistration& r) {
-      if (r.slack > 0) return;  // its lists hold members
-      // Nothing is committed without a leader, so its lists stay true. Nodes without the feature would clear them.
-      if (!r.has_leader() && image_.feature_level(kQuorumAcksFeature) > 0) return;
-      if (!r.elr.empty() || !r.last_known_elr.empty()) clear.push_back({id, p});
+      if (is_subject_to_clear_elr(image_, r)) clear.push_back({id, p});
     });
   };
   if (record.topic_name.empty())
     image_.topics_.for_each(note);
   else if (const TopicImage* topic = image_.topic(record.topic_name))
     note(topic->id, *topic);
+  // The epoch must be the one in the writer's snapshots. Kafka raises it and Moldau does not. Beside Kafka, Moldau writes
+  // this record only where it changes nothing (min_isr_changes.h, M4).
+  const bool raises_epoch = !clear.empty() && has_kafka_controller(image_);
   for (const TopicPartition& p : clear)
-    TRY(change_partition(p.topic_id, p.partition,
-                         [](PartitionRegistration& r) { r.elr = {}, r.last_known_elr = {}; }));
+    TRY(change_partition(p.topic_id, p.partition, [raises_epoch](PartitionRegistration& r) {
+      r.elr = {}, r.last_known_elr = {};
+      if (raises_epoch) r.partition_epoch = PartitionEpoch(r.partition_epoch.value + 1);
+    }));
   return {};
 }
 

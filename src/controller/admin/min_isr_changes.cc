@@ -6,12 +6,12 @@
 #include <set>
 #include <utility>
 
+#include "controller/admin/elr_clearing.h"
 #include "controller/state/plan.h"
 #include "controller/state/topic_configs.h"
 #include "metadata/image_replay.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/clear_elr_record.h"
-#include "protocol/metadata/partition_change_record.h"
 
 namespace moldau {
 namespace {
@@ -90,29 +90,40 @@ MinIsrChanges::Elrs MinIsrChanges::review(const Change& change) const {
   return out;
 }
 
+// M4
+void MinIsrChanges::note_subject_to_clear_elr(const Change& change, std::set<TopicPartition>& cleared) const {
+  if (view_.image.metadata_version().level == kMoldauMetadataVersion) return;
+  each_affected_topic(view_.image, change.topic, [&](const TopicImage& topic) {
+    topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
+      if (is_subject_to_clear_elr(view_.image, p)) cleared.insert({topic.id, index});
+    });
+  });
+}
+
 Status MinIsrChanges::add_records(RecordBuffer& records) const {
-  std::set<TopicPartition> invalid;  // a topic's change and the default's may both find a partition
+  std::set<TopicPartition> invalid, cleared;  // a topic's change and the default's may both find a partition
+  RecordBuffer clears;
   for (const Change& change : changes_) {
     if (const Elrs elrs = review(change); elrs.must_keep_some) {
       invalid.insert(elrs.invalid.begin(), elrs.invalid.end());
     } else {
+      note_subject_to_clear_elr(change, cleared);
       for (size_t i = 0; i < change.clears; ++i)
-        records.add(protocol::ClearElrRecord{.topic_name = change.topic}, 0);
+        clears.add(protocol::ClearElrRecord{.topic_name = change.topic}, 0);
     }
   }
-  if (records.size() + invalid.size() > kMaxRecordsPerPlan)
+  // `cleared` has no limit: it stands for records that would have none either. A large plan becomes a transaction.
+  if (records.size() + clears.size() + invalid.size() > kMaxRecordsPerPlan)
     return fail(
         ErrorCode::kPolicyViolation,
         fmt::format("The eligible leader replicas of {} partitions would change, which is too many for one "
                     "request. Change fewer topics at a time, or wait until more replicas are in sync.",
                     invalid.size()));
-  for (const TopicPartition& which : invalid) {
-    protocol::PartitionChangeRecord record;
-    record.topic_id = which.topic_id;
-    record.partition_id = which.partition.value;
-    record.eligible_leader_replicas.emplace();
-    records.add(record, view_.image.metadata_version().partition_record);
-  }
+  for (const TopicPartition& which : cleared)
+    add_cleared_elr(view_.image, which, ClearedLists::kElrAndLastKnownElr, records);
+  for (size_t i = 0; i < clears.size(); ++i) records.add_framed(clears[i]);
+  for (const TopicPartition& which : invalid)
+    if (!cleared.contains(which)) add_cleared_elr(view_.image, which, ClearedLists::kElr, records);
   return {};
 }
 

@@ -8,10 +8,13 @@
 //   M1  a partition whose ISR reaches the new min ISR loses its ELR, in the batch that changes the configuration
 //   M2  any other partition of a topic with k, before or after the change, keeps its ELR
 //   M3  turning k off makes a single replica the only electable one only if the request names k and sets min.insync.replicas=1
+//   M4  at Kafka's levels of metadata.version, a ClearElrRecord changes nothing: PartitionChangeRecords before it do. Kafka and
+//       Moldau would replay it to different partition epochs, and the leader could then never change the ISR
 //
 // Owner: the planner of one request.
 #pragma once
 #include <memory>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -33,7 +36,7 @@ class MinIsrChanges {
 
   // One resource and its ConfigRecords. Error: INVALID_CONFIG (M3); the change is then not added.
   Status add(const Change& change, const RecordBuffer& configs);
-  // The number of records that add_records() writes if no ELR has to be kept.
+  // The number of ClearElrRecords that add_records() writes if no ELR has to be kept.
   size_t clears() const { return clears_; }
   // Error: POLICY_VIOLATION if `records` would exceed the limit of a plan.
   Status add_records(RecordBuffer& records) const;
@@ -46,6 +49,7 @@ class MinIsrChanges {
 
   Status check_copies(std::string_view name, const ClusterImage& after) const;
   Elrs review(const Change& change) const;
+  void note_subject_to_clear_elr(const Change& change, std::set<TopicPartition>& cleared) const;
 
   const ControllerView& view_;
   std::shared_ptr<const ClusterImage>

@@ -59,16 +59,19 @@ class RareEvents {
         ++counts["a transaction is aborted"];
       if (const auto* r = std::get_if<protocol::RemoveTopicRecord>(&decoded->record)) deletion(r->topic_id);
       if (const auto* r = std::get_if<protocol::PartitionRecord>(&decoded->record)) creation(*r);
-      if (const auto* r = std::get_if<protocol::ClearElrRecord>(&decoded->record))
-        if (const TopicImage* t = before_.topic(r->topic_name))
-          counts["eligible leaders are forgotten"] +=
-              any(*t, [](const PartitionRegistration& p) { return !p.elr.empty(); });
       if (const auto* r = std::get_if<protocol::BrokerRegistrationChangeRecord>(&decoded->record))
         if (const BrokerRegistration* b = before_.broker(BrokerId(r->broker_id))) {
           counts["a broker ends in order"] += b->in_controlled_shutdown && r->fenced == 1;
           counts["a replica's directory fails"] += !r->log_dirs.empty();
         }
     }
+    before_.topics().for_each([&](const Uuid& id, const TopicImage& topic) {
+      topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
+        const PartitionRegistration* after = p.elr.empty() ? nullptr : cluster.image().partition({id, index});
+        if (after && after->elr.empty() && after->last_known_elr.empty() && after->isr == p.isr && after->has_leader())
+          ++counts["eligible leaders are forgotten"];
+      });
+    });
     if (cluster.passes > passes_) ++counts["an operation takes several passes"];
     passes_ = cluster.passes;
     const auto last = protocol::decode_metadata_record(as_bytes(cluster.log().back().back()));
