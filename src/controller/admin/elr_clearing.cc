@@ -1,5 +1,6 @@
 #include "controller/admin/elr_clearing.h"
 
+#include "metadata/quorum_acks.h"
 #include "protocol/metadata/partition_change_record.h"
 
 namespace moldau {
@@ -18,8 +19,8 @@ void add_cleared_stale_elrs(const ClusterImage& image, RecordBuffer& records) {
   if (image.feature_level(kEligibleLeaderReplicasFeature) > 0) return;
   image.topics().for_each([&](const Uuid& id, const TopicImage& topic) {
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
-      if (p.has_leader() && p.slack == 0 && !p.elr.empty())
-        add_cleared_elr(image, {id, index}, ClearedLists::kElr, records);
+      if (p.has_leader() && is_subject_to_clear_elr(image, p))
+        add_cleared_elr(image, {id, index}, ClearedLists::kElrAndLastKnownElr, records);
     });
   });
 }

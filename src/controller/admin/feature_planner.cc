@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "controller/admin/elr_clearing.h"
 #include "controller/state/eligible_leader_configs.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/cluster_id_record.h"
@@ -269,6 +270,7 @@ Result<Plan<UpdateFeaturesResponse>> plan_update_features(const ControllerView& 
   if (request.validate_only) return plan;
   if (makes_eligible_leaders) add_eligible_leader_configs(view.image, view.options, plan.records);
   for (size_t i = 0; i < levels.size(); ++i) plan.records.add_framed(levels[i]);
+  if (makes_eligible_leaders) add_cleared_stale_elrs(view.image, plan.records);
   return plan;
 }
 
