@@ -5,6 +5,8 @@ namespace moldau {
 FetchPosition check_fetch_position(const LeaderLog& log, const OffsetAndEpoch& from) {
   using Kind = FetchPosition::Kind;
   const bool has_nothing = from == OffsetAndEpoch{};
+  // As in Kafka. The old records may have feature levels that the follower does not support.
+  if (has_nothing && log.newest_snapshot) return {Kind::kSnapshot, *log.newest_snapshot};
   if (has_nothing && log.start == Offset(0)) return {Kind::kValid, from};
   if (log.oldest_snapshot) {
     const LeaderEpoch oldest = log.oldest_snapshot->epoch;

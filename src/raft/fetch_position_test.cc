@@ -27,6 +27,10 @@ TEST(FetchPositionTest, says_how_a_follower_goes_on) {
   whole_epoch_1.end_of_epoch = at(20, 1);
   const Case cases[] = {
       {"nothing yet", whole, at(0, 0), {Kind::kValid, at(0, 0)}},
+      {"nothing yet, the log is whole and has a snapshot",
+       {Offset(0), at(40, 2), at(80, 3), at(100, 3)},
+       at(0, 0),
+       {Kind::kSnapshot, at(80, 3)}},
       {"at the end", whole, at(100, 3), {Kind::kValid, at(100, 3)}},
       {"in the epoch", whole, at(70, 3), {Kind::kValid, at(70, 3)}},
       {"beyond the end", whole, at(101, 3), {Kind::kDiverging, at(100, 3)}},
