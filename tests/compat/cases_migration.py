@@ -186,6 +186,19 @@ def kafka_at_default_levels_moves_to_moldau_and_back(context):
     check_nothing_is_lost(cluster, load)
 
 
+@case(full=True, within=240)
+def kafka_starts_right_after_quorum_acks_are_disabled(context):
+    cluster = Cluster(context, ["moldau"], controller=None).start()
+    node = cluster.brokers[1]
+    operate(cluster, "features upgrade --feature quorum.acks.version=1")
+    operate(cluster, f"topic create {TOPIC}")
+    operate(cluster, "features disable --feature quorum.acks.version")
+    wait_until(lambda: list((node.data / "__cluster_metadata-0").glob("0*[1-9]*-*.checkpoint")), 30, "a snapshot")
+    node.stop()
+    cluster.brokers[1] = replacement_for(context, node, "kafka").start()
+    cluster.in_sync(TOPIC, 1)
+
+
 def move_older_release(context, version, groups):
     """No feature has to be lowered. The Java clients are those of the newest release."""
     cluster = start_kafka(context, version)

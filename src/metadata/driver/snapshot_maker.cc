@@ -39,11 +39,17 @@ SnapshotMaker::SnapshotMaker(io::Runtime& runtime, RaftDriver& raft, MetadataFol
 
 Status SnapshotMaker::on_snapshot_end(WallMs) {
   bytes_since_ = 0;
+  levels_ = follower_.replay().image().features();
+  lowered_ = false;
   return {};
 }
 
 Status SnapshotMaker::on_commit(const CommittedBatch& batch) {
   if (!batch.records.empty()) bytes_since_ += batch.bytes;
+  const ClusterImage& image = follower_.replay().image();
+  levels_.for_each(
+      [&](const std::string& name, int16_t level) { lowered_ |= image.feature_level(name) < level; });
+  levels_ = image.features();
   return {};
 }
 
@@ -57,6 +63,11 @@ void SnapshotMaker::consider() {
   if (making_ || retry_timer_ || (bytes_since_ == 0 && !failed_) || !follower_.replay().is_whole()) return;
   if (failed_)
     return make(std::make_shared<const ClusterImage>(follower_.replay().image()), "the last attempt failed");
+  if (lowered_) {
+    timer_.cancel();
+    return make(std::make_shared<const ClusterImage>(follower_.replay().image()),
+                "a feature level was lowered");
+  }
   const Duration interval = from_ms(options_.max_interval_ms);
   const Instant now = lane_.clock().now();
   const bool enough = bytes_since_ >= options_.max_bytes_between;
@@ -77,7 +88,7 @@ void SnapshotMaker::consider() {
 void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::string& why) {
   last_ = lane_.clock().now();
   bytes_since_ = 0;
-  failed_ = false;
+  failed_ = lowered_ = false;
   OffsetAndEpoch end = image->end();
   if (is_planted(PlantedBug::kSnapshotOffByOne)) end.offset = end.offset + int64_t{-1};
   std::shared_ptr<SnapshotWriter> writer = raft_.begin_snapshot(end, image->last_timestamp());

@@ -2,8 +2,8 @@
 // subscriber: what it sees is committed and applied. Owner: the control lane; the writing runs in the pool, on the immutable image.
 //
 // When: metadata.log.max.record.bytes.between.snapshots were committed since the last one, or
-// metadata.log.max.snapshot.interval.ms have passed and anything was committed. A snapshot that
-// failed is retried after 1 s, doubled up to 5 minutes.
+// metadata.log.max.snapshot.interval.ms have passed and anything was committed, or a feature level was lowered: a
+// node that lacks the higher level must not have to replay it. A snapshot that failed is retried after 1 s, doubled up to 5 minutes.
 #pragma once
 #include <memory>
 #include <string>
@@ -40,6 +40,8 @@ class SnapshotMaker final : public RaftListener {
   MetadataFollower& follower_;
   SnapshotOptions options_;
   int64_t bytes_since_ = 0;
+  FeatureLevels levels_;  // after the last batch
+  bool lowered_ = false;  // since the last snapshot
   Instant last_;
   bool making_ = false;
   bool failed_ = false;
