@@ -166,7 +166,8 @@ bool may_still_run(const ControllerView& view, const BrokerRegistration& existin
   // A broker writes its epoch into its directories as the last step of a clean stop.
   if (request.previous_broker_epoch == existing.epoch.value) return false;
   // A failover must not make a crashed broker wait for a second session.
-  const bool same_directories = !existing.log_dirs.empty() && existing.log_dirs == request.log_dirs;
+  const bool same_directories =
+      !existing.log_dirs.empty() && std::ranges::is_permutation(existing.log_dirs, request.log_dirs);
   return !same_directories || !view.sessions.is_silent_since_failover(existing.id, now);
 }
 

@@ -165,7 +165,8 @@ bool CrashDetector::on_registration_request(const BrokerRegistration& registered
   const bool stopped_cleanly = request.previous_broker_epoch == registered.epoch.value;
   if (request.incarnation_id == registered.incarnation || stopped_cleanly) return false;
   if (from.host != broker.connection.value_or(*broker.trusted).host || registered.log_dirs.empty() ||
-      registered.log_dirs != request.log_dirs || !has_same_listeners(registered, request))
+      !std::ranges::is_permutation(registered.log_dirs, request.log_dirs) ||
+      !has_same_listeners(registered, request))
     return false;
   clear_suspicion(registered.id, broker);
   broker.reported = true;

@@ -200,12 +200,13 @@ TEST_F(CrashDetectorTest, HangingLearningProbesAreBoundedAndDelayNoCheck) {
 
 TEST_F(CrashDetectorTest, OnlyTheSuccessorOfASuspectReplacesIt) {
   add_running(1);
-  const BrokerRegistration registered = registration(1);
+  BrokerRegistration registered = registration(1);
+  registered.log_dirs.push_back(Uuid{1, 1002});
   protocol::BrokerRegistrationRequest successor;
   successor.incarnation_id = Uuid{2, 2};
   successor.previous_broker_epoch = -1;
   successor.listeners.push_back({.name = "INTERNAL", .host = "host1", .port = 9092});
-  successor.log_dirs = registered.log_dirs;
+  successor.log_dirs = {registered.log_dirs[1], registered.log_dirs[0]};  // Kafka's snapshots sort them
   const auto replaces = [&](const protocol::BrokerRegistrationRequest& request, int from = 1) {
     return detector_.on_registration_request(registered, request, {host(from), 40001}, now_);
   };
