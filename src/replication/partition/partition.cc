@@ -199,9 +199,8 @@ void Partition::propose(const std::optional<IsrChange>& change) const {
 
 void Partition::update_rules() {
   if (!leader_ || owner_.retiring()) return;
-  const bool used_quorum = leader_->uses_quorum();
   leader_->set_rules(leader_rules());
-  if (!used_quorum && !leader_->uses_quorum()) return;
+  if (!leader_->uses_quorum()) return;
   note_change();  // a proposal may need the followers' fetches
   if (leader_->on_append(leader_->log_end(), host_->lane.clock().now())) grown();
   review_members();
