@@ -191,7 +191,7 @@ Status RecordApplier::on(const protocol::ClearElrRecord& record) {
   for (const TopicPartition& p : clear)
     TRY(change_partition(p.topic_id, p.partition, [raises_epoch](PartitionRegistration& r) {
       r.elr = {}, r.last_known_elr = {};
-      if (raises_epoch) r.partition_epoch = PartitionEpoch(r.partition_epoch.value + 1);
+      if (raises_epoch) ++r.partition_epoch;
     }));
   return {};
 }

@@ -80,7 +80,7 @@ MinIsrChanges::Elrs MinIsrChanges::review(const Change& change) const {
                                  quorum_required_acks(view_.image, topic.name) == 0 &&
                                  quorum_required_acks(*after_, topic.name) == 0;
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
-      if (p.elr.empty() || p.slack > 0 || !p.has_leader()) return;  // ClearElrRecord skips these too
+      if (p.elr.empty() || !is_subject_to_clear_elr(*after_, p)) return;
       if (std::cmp_greater_equal(p.isr.size(), min_isr))
         out.invalid.push_back({topic.id, index});
       else if (!clears_as_kafka)
