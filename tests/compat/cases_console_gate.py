@@ -59,8 +59,10 @@ def console_guards_its_routes(context):
     refused(raw("GET", SESSION, {"Host": "other.example"}), 403, "moldau.console.hosts")
     page = raw("GET", "/", {"Host": "other.example"})
     assert page.status == 403 and page.headers["Content-Type"].startswith("text/plain") and page.body.startswith(b"The console is not served")
+    assert b"moldau.console.hosts" in page.body
+    refused(raw("GET", SESSION, {"Host": None}), 403)
+    assert raw("GET", "/", {"Host": None}).status == 403
     for target in ("/", SESSION):
-        assert raw("GET", target, {"Host": None}).status == 403
         for host in ("kafka.example:1", socket.gethostname(), "localhost"):
             assert raw("GET", target, {"Host": host}).status == 200
     assert raw("GET", "/ready", {"Host": "other.example"}).status == 204

@@ -217,7 +217,7 @@ TEST_F(CrashDetectorTest, OnlyTheSuccessorOfASuspectReplacesIt) {
   other.listeners[0].port = 9093;
   EXPECT_FALSE(replaces(other));
   other = successor;
-  other.log_dirs = {Uuid{1, 1001}};
+  other.log_dirs[0] = Uuid{1, 1001};
   EXPECT_FALSE(replaces(other));
   other = successor;
   other.incarnation_id = registered.incarnation;
