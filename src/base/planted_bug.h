@@ -47,6 +47,13 @@ enum class PlantedBug : int {
   kAssignsBeforeRevocation = 71,        // B71
   kRemovedMemberCommits = 72,           // B72
   kFetchMissesChange = 81,              // B81
+  kRecoveryTruncatesAtGap = 91,         // B91
+  kElectsWithoutLogEnds = 92,           // B92
+  kAcceptsBatchAfterRefusal = 93,       // B93
+  kCleansPastAbsentReplica = 94,        // B94
+  kForgetsFencedLeader = 95,            // B95
+  kDropsDirectoryReport = 96,           // B96
+  kRepeatsRefusedProposal = 97,         // B97
 };
 
 #ifdef MOLDAU_PLANTED_BUGS
