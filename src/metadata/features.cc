@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "metadata/safety_version.h"
 #include "protocol/metadata/cluster_id_record.h"
-#include "protocol/reports.h"
 
 namespace moldau {
 namespace {
@@ -58,7 +58,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithReports},
+    {kMoldauFeature, 0, kMoldauVersionWithSafety},
     {kQuorumAcksFeature, 0, 1},
     {kTransactionFeature, 0, 2},
 };
