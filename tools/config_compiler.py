@@ -189,7 +189,9 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
 | `broker.crash.detection.enable` | `true` | [Fence a crashed broker at once](../operate/recover.md#crash-detection). |
 | `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
+| `quorum.acks.opt.in` | `false` | [Only producers that request it](../operate/quorum-acks.md) get quorum acknowledgements. |
 | `quorum.required.acks` | `-1` (off) | [Acknowledge a record when this many replicas have it](../operate/quorum-acks.md). |
+| `unclean.recovery.timeout.ms` | `30000` | How long [an election](../operate/recover.md) waits for absent replicas when no replica is known to be complete. |
 
 In the column "valid", `a..b` is a range, `one(…)` is one of the values, `ione(…)` is the same in any letter case,
 `list(…)` is a list of the values, and `list+` is a list that must not be empty.

@@ -25,8 +25,8 @@ TEST(Keys, EveryTableIsSortedAndEveryDefaultIsValid) {
         EXPECT_TRUE(find(broker_keys(), synonym.key)) << synonym.key;
     }
   }
-  EXPECT_EQ(broker_keys().size(), 391u) << "379 of Apache Kafka, two of its authorizer, and ten of ours";
-  EXPECT_EQ(topic_keys().size(), 39u);
+  EXPECT_EQ(broker_keys().size(), 393u) << "379 of Apache Kafka, two of its authorizer, and twelve of ours";
+  EXPECT_EQ(topic_keys().size(), 40u);
 }
 
 TEST(Keys, DocumentationBelongsToTheTableAndNamesKeysWithoutEffect) {
