@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
 #include "controller/registration_fields.h"
 #include "controller/state/leader_and_isr.h"
 #include "metadata/registration_refusals.h"
@@ -42,7 +43,7 @@ class BrokerChanges {
   void unfence() {
     const ClusterIndex::Partitions &leaderless = view_.index.leaderless(),
                                    &carried = view_.index.carried_by(broker_.id);
-    const size_t limit = view_.options.changes_per_pass;
+    const size_t limit = changes_per_pass();
     const bool all = leaderless.size() < limit;
     const ClusterIndex::Partitions& tried = all || leaderless.size() < carried.size() ? leaderless : carried;
     const bool one_pass = tried.size() < limit;
@@ -67,9 +68,9 @@ class BrokerChanges {
   // The incarnation before has ended. Only a clean end lets it stay eligible to lead.
   void end_incarnation(bool clean) {
     const bool elr = view_.image.feature_level(kEligibleLeaderReplicasFeature) > 0;
-    if (clean || !elr || is_planted(PlantedBug::kUncleanStaysEligible)) return leave_isrs();
+    if (clean || is_planted(PlantedBug::kUncleanStaysEligible)) return leave_isrs();
     shift_members({.unclean_shutdown = broker_.id});
-    shift_eligible({.unclean_shutdown = broker_.id});
+    if (elr) shift_eligible({.unclean_shutdown = broker_.id});
   }
   // Directories that it has lost since its registration, or last said so.
   void lose_directories(const std::vector<Uuid>& offline) {
@@ -89,11 +90,13 @@ class BrokerChanges {
   }
 
  private:
+  size_t changes_per_pass() const {
+    return internal_limit("partition changes per pass", view_.options.changes_per_pass, 2);
+  }
   void shift(const BrokerShift& shift, const ClusterIndex::Partitions& partitions,
              const Concerned& concerned) {
     if (!more_)
-      more_ = !add_leader_and_isr_changes(view_, shift, partitions, concerned, view_.options.changes_per_pass,
-                                          changes_);
+      more_ = !add_leader_and_isr_changes(view_, shift, partitions, concerned, changes_per_pass(), changes_);
   }
   void shift_members(const BrokerShift& how) {
     shift(how, view_.index.carried_by(broker_.id),

@@ -9,19 +9,23 @@ namespace moldau {
 
 // In one pass of the periodic elections; there is another pass at once where more is to be done.
 inline constexpr size_t kMaxElectionsPerPass = 1000;
+size_t elections_per_pass();  // that, or fewer in the simulator
 
 // Each partition by itself: UNKNOWN_TOPIC_OR_PARTITION; ELECTION_NOT_NEEDED where the preferred replica leads
 // already, or for an unclean election anybody, which isn't told where all partitions are asked for at once;
 // PREFERRED_LEADER_NOT_AVAILABLE or ELIGIBLE_LEADERS_NOT_AVAILABLE. INVALID_REQUEST for an unknown kind of
 // election, POLICY_VIOLATION for too many.
 Result<Plan<protocol::ElectLeadersResponse>> plan_elect_leaders(const ControllerView& view,
-                                                                const protocol::ElectLeadersRequest& request);
+                                                                const protocol::ElectLeadersRequest& request,
+                                                                Instant now = {});
+
+// Whether the request asks for an unclean election that lacks the report of an active broker.
+bool is_ahead_of_reports(const ControllerView& view, const protocol::ElectLeadersRequest& request);
 
 // auto.leader.rebalance.enable: preferred replicas take over that have been in the ISR for long enough.
 OwnPlan plan_preferred_elections(const ControllerView& view, const PreferredReplicas& ready, Instant now);
 
-// Elections of those partitions in `due` that await log ends. With unclean.leader.election.enable, the longest reported
-// log wins once all members have reported, or a session timeout after the first report.
+// Elections from the replicas' reports, for those partitions in `due` that have no leader.
 OwnPlan plan_log_end_elections(const ControllerView& view, std::span<const TopicPartition> due, Instant now);
 
 // unclean.leader.election.interval.ms: partitions without leader whose topic allows an unclean one.

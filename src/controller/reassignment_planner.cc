@@ -120,7 +120,7 @@ class Reassignments {
                     "Unable to revert partition assignment for " + topic.name + ":" +
                         std::to_string(index.value) +
                         " because it would require an unclean leader election.");
-      isr.push_back(replicas.front());
+      if (replicas.size() == 1 || !target.compares_logs()) isr.push_back(replicas.front());
     }
     target.isr = ReplicaList(isr);
     target.assignment = ReplicaAssignment{ReplicaList(replicas), {}, {}};

@@ -40,6 +40,7 @@ PartitionRegistration PartitionRegistration::from_record(const protocol::Partiti
   p.leader_epoch = LeaderEpoch(record.leader_epoch);
   p.partition_epoch = PartitionEpoch(record.partition_epoch);
   p.recovery_state = static_cast<LeaderRecoveryState>(record.leader_recovery_state);
+  p.last_leader = BrokerId(record.last_leader);
   p.slack = record.slack;
   p.hand_over = record.hand_over;
   return p;
@@ -58,6 +59,7 @@ void PartitionRegistration::apply(const protocol::PartitionChangeRecord& record)
     leader = BrokerId(record.leader);
     ++leader_epoch;
   }
+  if (has_leader() || record.last_leader != kNoLeader) last_leader = BrokerId(record.last_leader);
   if (record.leader_recovery_state != kNoRecoveryChange)
     recovery_state = static_cast<LeaderRecoveryState>(record.leader_recovery_state);
   if (record.slack != kNoSlackChange) slack = record.slack;
@@ -80,6 +82,7 @@ protocol::PartitionRecord PartitionRegistration::to_record(Uuid topic_id, Partit
   record.directories = directories.to_vector();
   record.eligible_leader_replicas = if_any(elr);
   record.last_known_elr = if_any(last_known_elr);
+  record.last_leader = last_leader.value;
   record.slack = slack;
   record.hand_over = hand_over;
   return record;

@@ -33,6 +33,7 @@ struct PartitionRegistration {
       last_known_elr;  // while nobody is eligible: the last leader; with slack: members that stopped uncleanly
   DirectoryList directories;
   BrokerId leader = kNoBroker;
+  BrokerId last_leader = kNoBroker;  // only with slack and without a leader, and not always known then
   LeaderEpoch leader_epoch{0};
   PartitionEpoch partition_epoch{0};
   LeaderRecoveryState recovery_state = LeaderRecoveryState::kRecovered;

@@ -138,7 +138,7 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
           command, [&](const auto& request) { return plan_alter_configs(view, request); });
     case ApiKey::kElectLeaders:
       return plan_as<protocol::ElectLeadersRequest>(
-          command, [&](const auto& request) { return plan_elect_leaders(view, request); });
+          command, [&](const auto& request) { return plan_elect_leaders(view, request, term.now()); });
     case ApiKey::kAlterPartitionReassignments:
       return plan_as<protocol::AlterPartitionReassignmentsRequest>(
           command, [&](const auto& request) { return plan_reassignments(view, request); });

@@ -7,6 +7,7 @@
 #include "controller/driver/command_planner.h"
 #include "controller/driver/controller_term.h"
 #include "controller/driver/crash_watch.h"
+#include "controller/election_planner.h"
 #include "protocol/api_info.h"
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/remove_raft_voter.h"
@@ -15,6 +16,7 @@ namespace moldau {
 namespace {
 
 constexpr Duration kHearAgain = std::chrono::milliseconds(50);
+constexpr Duration kMaxWaitForReports = std::chrono::seconds(3);
 constexpr Duration kRetireWithin = std::chrono::seconds(1);
 
 std::unexpected<Error> not_controller() {
@@ -182,12 +184,26 @@ void Controller::execute(ports::ControllerCommand command) {
         return change_voters<protocol::AddRaftVoterRequest>(std::move(command));
       case protocol::ApiKey::kRemoveRaftVoter:
         return change_voters<protocol::RemoveRaftVoterRequest>(std::move(command));
+      case protocol::ApiKey::kElectLeaders: return elect_when_reported(std::move(command), {});
       default:
         if (term_ && crash_watch_)
           crash_watch_->on_command(command, term_->view().image, term_->view().cluster_id());
         return operate(std::move(command));
     }
   }));
+}
+
+void Controller::elect_when_reported(ports::ControllerCommand command, Duration waited) {
+  const auto& request = command.request.message.as<protocol::ElectLeadersRequest>();
+  if (!term_ || retiring_ ||
+      waited >= std::min<Duration>(kMaxWaitForReports, from_ms(request.timeout_ms / 2)) ||
+      !is_ahead_of_reports(term_->view(), request))
+    return operate(std::move(command));
+  const auto timer = held_elections_.emplace(held_elections_.end());
+  *timer = lane_.after(kHearAgain, [this, timer, waited, command = std::move(command)]() mutable {
+    elect_when_reported(std::move(command), waited + kHearAgain);
+    held_elections_.erase(timer);
+  });
 }
 
 void Controller::operate(ports::ControllerCommand command) {

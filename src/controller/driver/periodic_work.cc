@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/simulation_hooks.h"
 #include "controller/admin/token_planner.h"
 #include "controller/driver/controller_term.h"
 #include "controller/election/awaited_reports.h"
@@ -74,7 +75,7 @@ void PeriodicWork::elect_soon() {
 
 void PeriodicWork::elect_from_log_ends() {
   electing_ = false;
-  const std::vector<TopicPartition> due = term_.log_ends().take_due(kMaxElectionsPerPass);
+  const std::vector<TopicPartition> due = term_.log_ends().take_due(elections_per_pass());
   term_.apply_own(plan_log_end_elections(term_.view(), due, term_.now()), {Operation::kLogEndElection},
                   "election from the replicas' log ends");
   elect_soon();
@@ -100,7 +101,8 @@ void PeriodicWork::complete_reassignments() {
   const auto& all = term_.operations().reassigned_since();
   std::vector<TopicPartition> some;
   auto next = last_reviewed_ ? all.upper_bound(*last_reviewed_) : all.begin();
-  for (; next != all.end() && some.size() < kMaxReassignmentsPerPass; ++next) some.push_back(next->first);
+  const size_t limit = internal_limit("reassignments per pass", kMaxReassignmentsPerPass);
+  for (; next != all.end() && some.size() < limit; ++next) some.push_back(next->first);
   last_reviewed_ = next == all.end() ? std::nullopt : std::optional(some.back());
   if (!term_.apply_own(plan_reassignment_completions(term_.view(), some), {Operation::kReassignment},
                        "a configuration change or a new active controller"))

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "controller/election/log_end_election.h"
+#include "controller/election/unclean_recovery.h"
+#include "controller/state/partition_changes.h"
 
 namespace moldau {
 namespace {
@@ -14,6 +16,27 @@ constexpr size_t kMaxLookedAt = 100'000;
 constexpr size_t kMaxLogged = 3;
 
 using Member = LogEndElection::Member;
+
+std::string awaited_log_end(BrokerId id, bool unfenced) {
+  return fmt::format("the log end of broker {}{}", id.value, unfenced ? "" : ", which is fenced");
+}
+
+std::string awaited_activation(BrokerId id) {
+  return fmt::format("broker {} to be active: it has reported the longest log", id.value);
+}
+
+AwaitedReports awaited(const TopicPartition& which, const UncleanRecovery& recovery) {
+  AwaitedReports result{.which = which, .needed = std::ssize(recovery.replicas())};
+  for (const UncleanRecovery::Replica& replica : recovery.replicas()) {
+    if (replica.report)
+      ++result.reported;
+    else
+      result.waits_for.push_back(awaited_log_end(replica.id, replica.broker && !replica.broker->fenced));
+  }
+  if (const UncleanRecovery::Replica* best = recovery.best(); best && !best->electable)
+    result.waits_for.push_back(awaited_activation(best->id));
+  return result;
+}
 
 AwaitedReports awaited(const ControllerView& view, const TopicPartition& which,
                        const PartitionRegistration& partition) {
@@ -30,12 +53,10 @@ AwaitedReports awaited(const ControllerView& view, const TopicPartition& which,
     if (member.log_end)
       ++result.reported;
     else
-      result.waits_for.push_back(fmt::format("the log end of broker {}{}", member.id.value,
-                                             member.unfenced ? "" : ", which is fenced"));
+      result.waits_for.push_back(awaited_log_end(member.id, member.unfenced));
   }
   if (longest && longest->log_end && !longest->acceptable)
-    result.waits_for.push_back(
-        fmt::format("broker {} to be active: it has reported the longest log", longest->id.value));
+    result.waits_for.push_back(awaited_activation(longest->id));
   return result;
 }
 
@@ -43,12 +64,15 @@ AwaitedReports awaited(const ControllerView& view, const TopicPartition& which,
 
 std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit) {
   std::vector<AwaitedReports> all;
-  if (view.image.feature_level(kQuorumAcksFeature) == 0) return all;
   size_t looked_at = 0;
   for (const TopicPartition& which : view.index.leaderless()) {
     if (all.size() == limit || looked_at++ == kMaxLookedAt) break;
     const PartitionRegistration& partition = *view.image.partition(which);
-    if (partition.awaits_log_ends()) all.push_back(awaited(view, which, partition));
+    const UncleanRecovery recovery(view, which, partition);
+    if (recovery.is_inevitable() && compares_logs(view.image, partition))
+      all.push_back(awaited(which, recovery));
+    else if (partition.awaits_log_ends())
+      all.push_back(awaited(view, which, partition));
   }
   return all;
 }

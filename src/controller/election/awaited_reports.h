@@ -1,4 +1,4 @@
-// Why a partition with slack has no leader, for the controller's status and its log. Pure.
+// The reports that an election waits for, for the controller's status and its log. Pure.
 #pragma once
 #include <string>
 #include <vector>

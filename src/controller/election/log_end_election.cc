@@ -3,10 +3,18 @@
 #include <algorithm>
 
 #include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
 #include "controller/state/log_end_reports.h"
 #include "controller/state/partition_changes.h"
 
 namespace moldau {
+namespace {
+
+bool no_longer_than(const LogEndElection::Member* longest, const LogEndElection::Member& m) {
+  return m.log_end && m.log_end <= longest->log_end;
+}
+
+}  // namespace
 
 LogEndElection::LogEndElection(const ControllerView& view, const TopicPartition& which,
                                const PartitionRegistration& partition)
@@ -33,15 +41,20 @@ const LogEndElection::Member* LogEndElection::longest_acceptable(bool only_clean
   return longest;
 }
 
-std::optional<Elected> LogEndElection::winner() const {
-  const auto no_longer_than = [](const Member* longest, const Member& m) {
-    return m.log_end && m.log_end <= longest->log_end;
-  };
+std::optional<Elected> LogEndElection::clean_winner() const {
   const int needed = partition_.slack + (is_planted(PlantedBug::kElectsWithSlackReports) ? 0 : 1);
   if (const Member* longest = longest_acceptable(true)) {
     const auto covered = [&](const Member& m) { return m.clean && no_longer_than(longest, m); };
     if (std::ranges::count_if(members_, covered) >= needed) return Elected{longest->id, false};
   }
+  const auto last = std::ranges::find(members_, partition_.last_leader, &Member::id);
+  if (last == members_.end() || !last->clean || !last->acceptable || !last->log_end) return std::nullopt;
+  reached<"the clean last leader is elected alone">();
+  return Elected{last->id, false};
+}
+
+std::optional<Elected> LogEndElection::winner() const {
+  if (const auto clean = clean_winner()) return clean;
   if (std::ranges::count_if(members_, &Member::clean) > partition_.slack) return std::nullopt;
   const Member* longest = longest_acceptable(false);
   if (longest && std::ranges::all_of(members_, [&](const Member& m) { return no_longer_than(longest, m); }))

@@ -24,8 +24,13 @@ class LogEndElection {
   LogEndElection(const ControllerView& view, const TopicPartition& which,
                  const PartitionRegistration& partition);
 
-  // The winner that needs nobody's consent. It is clean if slack + 1 clean members have reported. It is unclean if too few
-  // members are clean for that and all members have reported.
+  // A member that has every committed record: the longest of slack + 1 clean ones, or the last leader if it is clean.
+  std::optional<Elected> clean_winner() const;
+
+  // The rest is for partitions that do not compare all replicas' logs; the others use UncleanRecovery.
+
+  // The winner that needs nobody's consent. It is unclean if at most `slack` members are clean and
+  // all members have reported.
   std::optional<Elected> winner() const;
   // That one, or else the longest reported log, even if records may be lost. If no member is unfenced, any replica.
   std::optional<Elected> forced_winner() const;

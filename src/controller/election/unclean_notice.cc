@@ -2,7 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "controller/election/log_end_election.h"
+#include "controller/election/unclean_recovery.h"
+#include "controller/state/partition_changes.h"
 
 namespace moldau {
 
@@ -19,12 +20,19 @@ std::string describe_unclean_election(const ControllerView& view, const TopicIma
   if (!is_unclean_election(before, after)) return {};
   std::string line = fmt::format("unclean election of broker {} for {}-{}: committed records may be lost",
                                  after.leader.value, topic.name, partition.value);
-  if (!before.awaits_log_ends()) return line;
-  const LogEndElection election(view, {topic.id, partition}, before);
-  for (const LogEndElection::Member& member : election.members())
-    line += member.log_end
-                ? fmt::format("; broker {} reported log end {}", member.id.value, member.log_end->value)
-                : fmt::format("; broker {} did not report", member.id.value);
+  const bool compares = !before.has_leader() && compares_logs(view.image, before);
+  if (!compares && !before.awaits_log_ends()) return line;
+  const UncleanRecovery recovery(view, {topic.id, partition}, before);
+  for (const UncleanRecovery::Replica& replica : recovery.replicas()) {
+    if (!compares && !replica.member) continue;
+    if (!replica.report) {
+      line += fmt::format("; broker {} did not report", replica.id.value);
+      continue;
+    }
+    const ReportedLog& log = replica.report->log;
+    line += fmt::format("; broker {} reported log end {}", replica.id.value, log.end.value);
+    if (!log.epochs.empty()) line += fmt::format(" in epoch {}", log.last_epoch().value);
+  }
   return line;
 }
 

@@ -32,6 +32,7 @@ struct ControllerOptions {
   bool auto_leader_rebalance = true;                   // auto.leader.rebalance.enable
   Duration leader_imbalance_interval = std::chrono::seconds(300);  // leader.imbalance.check.interval.seconds
   Duration unclean_election_interval = std::chrono::minutes(5);    // unclean.leader.election.interval.ms
+  Duration unclean_recovery_timeout = std::chrono::seconds(30);    // unclean.recovery.timeout.ms
   Duration preferred_leader_hold =
       std::chrono::seconds(60);  // in sync for so long before it is elected unasked
   // Of one pass of an operation on a broker with more partitions than that: some tens of milliseconds.

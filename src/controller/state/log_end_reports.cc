@@ -1,33 +1,52 @@
 #include "controller/state/log_end_reports.h"
 
 #include <algorithm>
+#include <span>
 
 #include "base/planted_bug.h"
 
 namespace moldau {
+namespace {
+
+constexpr size_t kMaxEpochsKept = 16;
+
+ReportedLog log_of(const protocol::BrokerHeartbeatRequest::LogEnd& report) {
+  ReportedLog log{.end = Offset(report.log_end), .committed = Offset(report.committed)};
+  for (const auto& entry : std::span(report.epochs).last(std::min(report.epochs.size(), kMaxEpochsKept)))
+    log.epochs.push_back({LeaderEpoch(entry.epoch), Offset(entry.start)});
+  return log;
+}
+
+}  // namespace
 
 void LogEndReports::add(const ClusterImage& image, const protocol::BrokerHeartbeatRequest& heartbeat,
                         Instant now) {
   if (heartbeat.want_fence) return;
   const BrokerId broker(heartbeat.broker_id);
+  if (const auto& failed = heartbeat.offline_log_dirs; !failed.empty())
+    for (auto& [which, round] : rounds_)
+      if (std::ranges::find(failed, image.partition(which)->directory_of(broker)) != failed.end())
+        std::erase_if(round.reports, [&](const Report& old) { return old.broker == broker; });
   for (const auto& report : heartbeat.log_ends) {
     const TopicPartition which{report.topic_id, PartitionId(report.partition)};
     const PartitionRegistration* p = image.partition(which);
-    if (!p || !p->awaits_log_ends() || !p->is_member(broker) || report.log_end < 0) continue;
+    if (!p || p->has_leader() || !p->replicas.contains(broker) || report.log_end < 0) continue;
     if (report.leader_epoch != p->leader_epoch.value && !is_planted(PlantedBug::kAcceptsReportBeforeFence))
       continue;
     Round& round = rounds_.try_emplace(which, Round{p->leader_epoch, now, {}}).first->second;
+    const Report* repeated = find(image, which, broker);
+    const Instant since = repeated ? repeated->since : now;
     std::erase_if(round.reports, [&](const Report& old) { return old.broker == broker; });
-    round.reports.push_back({broker, BrokerEpoch(heartbeat.broker_epoch), Offset(report.log_end)});
+    round.reports.push_back({broker, BrokerEpoch(heartbeat.broker_epoch), since, log_of(report)});
     due_.insert(which);
   }
 }
 
 void LogEndReports::note(const TopicPartition& which, const PartitionRegistration& partition) {
+  if (partition.awaits_log_ends() || (!partition.has_leader() && rounds_.contains(which))) due_.insert(which);
   if (const auto round = rounds_.find(which);
       round != rounds_.end() && round->second.leader_epoch != partition.leader_epoch)
     rounds_.erase(round);
-  if (partition.awaits_log_ends()) due_.insert(which);
 }
 
 void LogEndReports::forget_topic(const Uuid& topic_id) {
@@ -35,14 +54,19 @@ void LogEndReports::forget_topic(const Uuid& topic_id) {
                 rounds_.upper_bound({topic_id, PartitionId(INT32_MAX)}));
 }
 
+const LogEndReports::Report* LogEndReports::find(const ClusterImage& image, const TopicPartition& which,
+                                                 BrokerId replica) const {
+  const auto round = rounds_.find(which);
+  const BrokerRegistration* broker = image.broker(replica);
+  if (round == rounds_.end() || !broker) return nullptr;
+  const auto report = std::ranges::find(round->second.reports, replica, &Report::broker);
+  return report == round->second.reports.end() || report->broker_epoch != broker->epoch ? nullptr : &*report;
+}
+
 std::optional<Offset> LogEndReports::log_end(const ClusterImage& image, const TopicPartition& which,
                                              BrokerId member) const {
-  const auto round = rounds_.find(which);
-  const BrokerRegistration* broker = image.broker(member);
-  if (round == rounds_.end() || !broker) return std::nullopt;
-  const auto report = std::ranges::find(round->second.reports, member, &Report::broker);
-  if (report == round->second.reports.end() || report->broker_epoch != broker->epoch) return std::nullopt;
-  return report->log_end;
+  const Report* report = find(image, which, member);
+  return report ? std::optional(report->log.end) : std::nullopt;
 }
 
 std::optional<Instant> LogEndReports::first_report(const TopicPartition& which) const {

@@ -1,4 +1,4 @@
-// LogEndReports: the log ends that members have reported for partitions that await an election. They are not in the
+// LogEndReports: the log ends that replicas have reported for partitions without a leader. They are not in the
 // metadata log: brokers repeat them with every heartbeat, so a new controller starts without any. Pure. Owner: the
 // controller's lane.
 #pragma once
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "controller/state/reported_log.h"
 #include "metadata/cluster_image.h"
 #include "protocol/messages/broker_heartbeat.h"
 
@@ -15,6 +16,13 @@ namespace moldau {
 
 class LogEndReports {
  public:
+  struct Report {
+    BrokerId broker;
+    BrokerEpoch broker_epoch;
+    Instant since;  // when this incarnation first reported
+    ReportedLog log;
+  };
+
   // From a heartbeat of the registered incarnation. Ignores reports of other leader epochs, and those of a broker that
   // wants to stay fenced: it may still have to report a lost log.
   void add(const ClusterImage& image, const protocol::BrokerHeartbeatRequest& heartbeat, Instant now);
@@ -22,7 +30,8 @@ class LogEndReports {
   void note(const TopicPartition& which, const PartitionRegistration& partition);
   void forget_topic(const Uuid& topic_id);
 
-  // The report of the member's registered incarnation in the partition's leader epoch.
+  // The report of the replica's registered incarnation in the partition's leader epoch.
+  const Report* find(const ClusterImage& image, const TopicPartition& which, BrokerId replica) const;
   std::optional<Offset> log_end(const ClusterImage& image, const TopicPartition& which,
                                 BrokerId member) const;
   // When the first report of that leader epoch arrived.
@@ -34,11 +43,6 @@ class LogEndReports {
   std::vector<TopicPartition> take_due(size_t limit);
 
  private:
-  struct Report {
-    BrokerId broker;
-    BrokerEpoch broker_epoch;
-    Offset log_end;
-  };
   struct Round {
     LeaderEpoch leader_epoch;
     Instant began;

@@ -74,15 +74,23 @@ Wish wish_of(const PartitionTarget& target) {
   Wish wish{target.assignment.value_or(ReplicaAssignment{p.replicas, p.removing_replicas, p.adding_replicas}),
             target.isr.value_or(p.isr),
             {}};
-  complete_reassignment(target, wish);
+  // Replicas that are being removed may have the best log.
+  if (!is_isr_suspect(p) || !target.compares_logs()) complete_reassignment(target, wish);
   wish.elr = eligible_leaders(target, wish);
   return wish;
 }
 
-void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionChangeRecord& record) {
+Elected next_leader(const PartitionTarget& target, const Wish& wish) {
   const PartitionRegistration& p = target.partition;
   const Elected elected = elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr,
                                                   target.acceptable, target.elr_enabled});
+  const bool needs_logs = (elected.unclean || is_isr_suspect(p)) && target.compares_logs();
+  return needs_logs || elected.leader == kNoBroker ? target.winner.value_or(Elected{}) : elected;
+}
+
+void put_leader(const PartitionTarget& target, Wish& wish, protocol::PartitionChangeRecord& record) {
+  const PartitionRegistration& p = target.partition;
+  const Elected elected = next_leader(target, wish);
   if (elected.leader == p.leader) return;
   record.leader = elected.leader.value;
   if (wish.elr.contains(elected.leader)) {
@@ -114,7 +122,18 @@ void put_last_known_leader(const PartitionTarget& target, protocol::PartitionCha
 
 void put_isr(const PartitionTarget& target, const Wish& wish, protocol::PartitionChangeRecord& record) {
   if (record.isr || wish.isr == target.partition.isr) return;
-  if (!wish.isr.empty() || target.elr_enabled) record.isr = wish.isr.to_vector();
+  if (!wish.isr.empty() || target.elr_enabled ||
+      within(target.partition.isr, wish.assignment.replicas).empty())
+    record.isr = wish.isr.to_vector();
+}
+
+// See is_isr_suspect().
+void put_suspicion(const PartitionTarget& target, protocol::PartitionChangeRecord& record) {
+  const PartitionRegistration& p = target.partition;
+  const bool leaderless = record.leader == kNoLeaderChange ? !p.has_leader() : record.leader == kNoLeader;
+  if (leaderless && !record.isr && p.isr.size() == 1 && p.isr[0] == target.unclean_shutdown &&
+      p.recovery_state != LeaderRecoveryState::kRecovering && target.compares_logs())
+    record.leader_recovery_state = static_cast<int8_t>(LeaderRecoveryState::kRecovering);
 }
 
 // Followers and former replicas have to notice: the same leader begins a new epoch.
@@ -156,6 +175,7 @@ void put_change_without_slack(const PartitionTarget& target, const MetadataVersi
   put_leader(target, wish, record);
   if (wish.elr != target.partition.elr) record.eligible_leader_replicas = wish.elr.to_vector();
   put_isr(target, wish, record);
+  put_suspicion(target, record);
   put_epoch(target, wish, version, record);
   put_last_known_leader(target, record);
   put_assignment(target, wish.assignment, version, record);
@@ -191,6 +211,7 @@ void put_change_with_slack(const PartitionTarget& target, const MetadataVersion&
   const PartitionRegistration after =
       target.slack ? with_proposal(p, *target.isr, *target.slack) : with_slack_kept(target);
   put_members(p, after, record);
+  if (p.has_leader() && !after.has_leader() && target.compares_logs()) record.last_leader = p.leader.value;
   const Wish wish{
       target.assignment.value_or(ReplicaAssignment{p.replicas, p.removing_replicas, p.adding_replicas}),
       after.isr, after.elr};

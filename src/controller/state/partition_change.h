@@ -13,7 +13,7 @@
 // Invariants
 //   C1  no record if nothing would change
 //   C2  the record keeps P1-P3 of partition_registration.h
-//   C3  an ISR becomes empty only with eligible leader replicas on
+//   C3  an ISR becomes empty only with eligible leader replicas on, or when a cancelled reassignment removes all of it
 //   C4  ISR and eligible leader replicas have no member in common
 #pragma once
 #include <functional>
@@ -53,7 +53,15 @@ struct PartitionTarget {
   // Quorum acknowledgements; slack_change.h has the rules.
   std::optional<int8_t> slack = std::nullopt;    // the leader proposes it together with `isr`
   std::optional<Elected> winner = std::nullopt;  // of an election from log ends
+  // If so, an unclean election needs a `winner`. A function, because few changes need to know.
+  std::function<bool()> compares_logs = [] { return false; };
 };
+
+// Without eligible leader replicas the last member stays in the ISR even if it may have lost records. RECOVERING says so.
+inline bool is_isr_suspect(const PartitionRegistration& p) {
+  return !p.has_leader() && p.isr.size() == 1 && p.slack == 0 &&
+         p.recovery_state == LeaderRecoveryState::kRecovering;
+}
 
 std::optional<protocol::PartitionChangeRecord> change_partition(const PartitionTarget& target,
                                                                 const MetadataVersion& version);

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "base/planted_bug.h"
 #include "controller/state/partition_states.h"
 #include "controller/state/replica_states.h"
 #include "controller/state/slack_change.h"
 #include "controller/state/topic_configs.h"
 #include "metadata/quorum_acks.h"
+#include "metadata/safety_version.h"
 
 namespace moldau {
 namespace {
@@ -84,6 +86,17 @@ Acceptable acceptable_leaders(const ClusterImage& image, const PartitionRegistra
   };
 }
 
+bool compares_logs(const ClusterImage& image, const PartitionRegistration& partition) {
+  int registered = 0;
+  for (const int32_t id : partition.replicas.raw()) {
+    const BrokerRegistration* broker = image.broker(BrokerId(id));
+    if (!broker) continue;
+    if (!has_safety_version(broker->features)) return false;
+    ++registered;
+  }
+  return registered > 1 && !is_planted(PlantedBug::kElectsWithoutLogEnds);
+}
+
 std::string why_illegal(const ClusterImage& image, const PartitionRegistration& before,
                         const PartitionRegistration& after) {
   if (std::string why = why_impossible(after); !why.empty()) return why;
@@ -129,6 +142,7 @@ PartitionTarget PartitionChanges::target(const TopicImage& topic, PartitionId in
                          .partition = partition,
                          .acceptable = acceptable_leaders(view_.image, partition)};
   target.directory_of_new = [&image = view_.image](BrokerId id) { return default_directory(image, id); };
+  target.compares_logs = [&image = view_.image, &partition] { return compares_logs(image, partition); };
   target.elr_enabled = elr_enabled_;
   if (!elr_enabled_) return target;
   target.min_isr = static_cast<size_t>(facts(topic).min_isr);

@@ -58,6 +58,9 @@ Uuid default_directory(const ClusterImage& image, BrokerId broker);
 // Who may lead as the image says: active brokers whose replica's directory is online.
 Acceptable acceptable_leaders(const ClusterImage& image, const PartitionRegistration& partition);
 
+// Whether an unclean election of the partition compares its replicas' logs: it has several, and their brokers can report.
+bool compares_logs(const ClusterImage& image, const PartitionRegistration& partition);
+
 // Why the state machines don't have this change; empty: they have.
 std::string why_illegal(const ClusterImage& image, const PartitionRegistration& before,
                         const PartitionRegistration& after);

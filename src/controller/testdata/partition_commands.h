@@ -85,7 +85,7 @@ class PartitionCommands : public ScenarioWorld {
         request.topic_partitions->push_back(
             {.topic = names[i++], .partitions = {std::stoi(w.substr(w.rfind('-') + 1))}});
     if (has("all")) request.topic_partitions.reset();
-    auto plan = plan_elect_leaders(view(), request);
+    auto plan = plan_elect_leaders(view(), request, now_);
     if (!plan) return print_error(plan.error());
     apply_plan(*plan);
     for (const auto& topic : plan->response.replica_election_results)

@@ -70,6 +70,7 @@ class RecordText {
     if (r.leader_recovery_state == 0) s += " recovered";
     if (r.eligible_leader_replicas) s += " elr=" + ids(*r.eligible_leader_replicas);
     if (r.last_known_elr) s += " last_known=" + ids(*r.last_known_elr);
+    if (r.last_leader != kNoLeader) s += " last_leader=" + std::to_string(r.last_leader);
     if (r.slack != kNoSlackChange) s += " slack=" + std::to_string(r.slack);
     if (r.hand_over != kNoSlackChange) s += " hand_over=" + std::to_string(r.hand_over);
     if (r.directories) s += " directories" + directories(*r.directories);

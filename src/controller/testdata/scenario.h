@@ -1,10 +1,11 @@
 // For tests: a controller without a log, driven by lines of text. Commands:
 //
 //   option KEY=VALUE…                 min (partitions), replication, delete, timeout (s), or a broker's configuration key
+//   option reports=true               brokers register as able to report their logs, except with `register ID kafka`
 //   brokers 1 2@rack…                 registered and unfenced
 //   register ID [rack=R] [incarnation=N] [dirs=N,N] [cluster=C] [levels=7-33] [own] [zk] [previous=clean]
 //   heartbeat ID [fence] [shutdown] [behind] [offset=N] [epoch=N] [offline=N,N] [cordoned=N]
-//             [log_end=N] [leader_epoch=N]   (a report for each partition without leader)
+//             [log_end=N] [committed=N] [epochs=EPOCH,START,…] [leader_epoch=N]   (a report for each partition without leader)
 //   wait SECONDS [unwatched]          then sessions that ran out are fenced one by one
 //   silent ID                         its session has run out
 //   create NAME [partitions=N] [replicas=N] [assign=1,2;2,3] [KEY=VALUE…] [null=KEY] [twice] [validate] [denied]
@@ -28,6 +29,7 @@
 #include "controller/testdata/partition_commands.h"
 
 #include "controller/topic_planner.h"
+#include "metadata/safety_version.h"
 #include "protocol/metadata/config_record.h"
 #include "protocol/metadata/feature_level_record.h"
 
@@ -88,6 +90,8 @@ class Scenario : public PartitionCommands {
  private:
   int16_t first_level_;  // metadata.version
 
+  bool all_report_ = false;
+
   // ---- commands
 
   void option() {
@@ -97,6 +101,8 @@ class Scenario : public PartitionCommands {
         options_.default_partitions = std::stoi(v);
       else if (key == "replication")
         options_.default_replication_factor = static_cast<int16_t>(std::stoi(v));
+      else if (key == "reports")
+        all_report_ = v == "true";
       else if (key == "delete")
         options_.delete_topic_enable = v == "true";
       else
@@ -139,6 +145,7 @@ class Scenario : public PartitionCommands {
       request.features = {{"metadata.version", static_cast<int16_t>(numbers(*levels, '-')[0]),
                            static_cast<int16_t>(numbers(*levels, '-')[1])}};
     if (has("own")) request.features.push_back({"moldau.version", 0, 1});
+    if (all_report_ && !has("kafka")) request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithSafety});
     const auto rack = value("rack");
     request.rack = std::nullopt;
     if (rack) request.rack = *rack;
@@ -166,12 +173,15 @@ class Scenario : public PartitionCommands {
     if (const auto dirs = value("offline")) request.offline_log_dirs = directories(*dirs);
     if (const auto dirs = value("cordoned"))
       request.cordoned_log_dirs = *dirs == "none" ? std::vector<Uuid>() : directories(*dirs);
+    decltype(protocol::BrokerHeartbeatRequest::LogEnd::epochs) epochs;
+    const std::vector<int32_t> pairs = numbers(value("epochs").value_or("0,0"));
+    for (size_t i = 0; i + 1 < pairs.size(); i += 2) epochs.push_back({pairs[i], pairs[i + 1]});
     if (value("log_end"))
       for (const TopicPartition& which : derived_.index().leaderless())
         request.log_ends.push_back(
             {which.topic_id, which.partition.value,
              static_cast<int32_t>(number("leader_epoch", image().partition(which)->leader_epoch.value)),
-             number("log_end", 0)});
+             number("log_end", 0), number("committed", 0), epochs});
     auto plan = plan_heartbeat(view(), request);
     if (!plan) return print_error(plan.error());
     derived_.log_ends().add(image(), request, now_);

@@ -1,0 +1,140 @@
+#include "controller/election/unclean_recovery.h"
+
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+
+#include "base/assert.h"
+#include "base/simulation_hooks.h"
+#include "controller/state/partition_change.h"
+
+namespace moldau {
+namespace {
+
+using Replica = UncleanRecovery::Replica;
+
+// A broker that sends heartbeats and has not reported is loading its logs, which can take minutes after a crash.
+constexpr int kTimeoutsForRunningBroker = 10;
+
+bool has_reported(const Replica& replica) {
+  return replica.report != nullptr;
+}
+
+// Keeps the candidates that pass and those that continue their logs, unless none passes.
+template <class Test>
+void prefer(std::vector<const Replica*>& candidates, const Test& passes) {
+  std::vector<const Replica*> passed;
+  std::ranges::copy_if(candidates, std::back_inserter(passed), passes);
+  if (passed.empty()) return;
+  std::erase_if(candidates, [&](const Replica* candidate) {
+    return std::ranges::none_of(passed, [&](const Replica* other) {
+      return candidate->report->log.contains(other->report->log, other->report->log.end);
+    });
+  });
+}
+
+}  // namespace
+
+UncleanRecovery::UncleanRecovery(const ControllerView& view, const TopicPartition& which,
+                                 const PartitionRegistration& partition)
+    : view_(view),
+      partition_(partition),
+      first_report_(view.log_ends ? view.log_ends->first_report(which) : std::nullopt) {
+  ASSERT(!partition.has_leader(), "logs are compared only while none of them changes");
+  for (const int32_t number : partition.replicas.raw()) {
+    const BrokerId id(number);
+    Replica replica{.id = id, .broker = view.image.broker(id), .member = partition.is_member(id)};
+    if (replica.broker) {
+      replica.report = view.log_ends ? view.log_ends->find(view.image, which, id) : nullptr;
+      replica.kept_log = replica.broker->has_online_dir(partition.directory_of(id));
+      // A log that was shortened, or moved to a new disk, may still be the best.
+      replica.electable = replica.broker->is_active() && !view.sessions.is_leaving(id) &&
+                          (replica.kept_log || (replica.report && replica.report->log.end > Offset(0)));
+    }
+    if (replica.broker || replica.member) replicas_.push_back(replica);
+  }
+}
+
+bool UncleanRecovery::is_inevitable() const {
+  return is_isr_suspect(partition_) ||
+         partition_.isr.size() + partition_.elr.size() <= static_cast<size_t>(partition_.slack);
+}
+
+// The last epoch alone is not enough: a leader commits older records without writing one of its own, so a deposed leader
+// may have a later epoch and lack them. Members and high watermarks show which of two diverging logs was committed.
+const Replica* UncleanRecovery::best_of(bool only_electable) const {
+  std::vector<const Replica*> candidates;
+  std::optional<Offset> members_end;
+  for (const Replica& replica : replicas_) {
+    if (!replica.report || (only_electable && !replica.electable)) continue;
+    candidates.push_back(&replica);
+    if (replica.member) members_end = std::max(members_end.value_or(Offset(0)), replica.report->log.end);
+  }
+  if (candidates.empty()) return nullptr;
+  prefer(candidates, [&](const Replica* candidate) {
+    return std::ranges::any_of(replicas_, [&](const Replica& r) {
+      return r.member && r.report && r.report->log.end == members_end &&
+             candidate->report->log.contains(r.report->log, r.report->log.end);
+    });
+  });
+  prefer(candidates, [&](const Replica* candidate) {
+    return std::ranges::all_of(replicas_, [&](const Replica& r) {
+      return !r.report || candidate->report->log.contains(r.report->log, r.report->log.committed);
+    });
+  });
+  return *std::ranges::max_element(candidates, [](const Replica* a, const Replica* b) {
+    if (a->report->log.is_behind(b->report->log)) return true;
+    if (b->report->log.is_behind(a->report->log)) return false;
+    return std::tie(a->electable, a->kept_log, a->member) < std::tie(b->electable, b->kept_log, b->member);
+  });
+}
+
+bool UncleanRecovery::awaits_active_broker() const {
+  return std::ranges::any_of(replicas_, [](const Replica& r) { return r.electable && !r.report; });
+}
+
+bool UncleanRecovery::awaits_running_broker(Instant now) const {
+  return std::ranges::any_of(replicas_, [&](const Replica& r) {
+    return !r.report && r.broker && (r.kept_log || r.broker->fenced) &&
+           view_.sessions.is_valid(r.id, r.broker->epoch, now);
+  });
+}
+
+const Replica* UncleanRecovery::automatic_winner(Instant now) const {
+  const Replica* candidate = best();
+  if (!is_inevitable() || !candidate || !candidate->electable) return nullptr;
+  if (std::ranges::all_of(replicas_, has_reported)) return candidate;
+  // Unless they lost power, slack + 1 members have every committed record between them.
+  int with_log = 0;
+  Instant since = *first_report_;
+  for (const Replica& r : replicas_) {
+    if (r.report && r.report->log.committed > candidate->report->log.end) return nullptr;  // no proven loss
+    if (!r.member || !r.report) continue;
+    if (!r.kept_log && r.report->log.committed <= r.report->log.end) continue;  // its loss is of unknown size
+    ++with_log;
+    since = std::max(since, r.report->since);
+  }
+  if (with_log <= partition_.slack) return nullptr;
+  if (std::ranges::any_of(replicas_, [](const Replica& r) { return r.member && !r.report; })) return nullptr;
+  const Duration waited = (now - since) / (awaits_running_broker(now) ? kTimeoutsForRunningBroker : 1);
+  return waited >= view_.options.unclean_recovery_timeout ? candidate : nullptr;
+}
+
+bool UncleanRecovery::has_waited_with(Consent consent, Instant now) const {
+  if (consent == Consent::kNone || !first_report_) return false;
+  const Duration waited = now - *first_report_;
+  const bool timed_out = waited >= view_.options.session_timeout;
+  if (consent == Consent::kRequested) return timed_out || !awaits_active_broker();
+  if (std::ranges::all_of(replicas_, has_reported) && best()->electable) return true;
+  return timed_out && (!awaits_running_broker(now) || waited >= view_.options.unclean_recovery_timeout);
+}
+
+const Replica* UncleanRecovery::winner(Consent consent, Instant now) const {
+  const Replica* found = automatic_winner(now);
+  if (!found && has_waited_with(consent, now)) found = best_of(true);
+  if (found) reached<"unclean recovery">();
+  if (found && !found->member) reached<"unclean recovery elects a replica that is no member">();
+  return found;
+}
+
+}  // namespace moldau

@@ -1,0 +1,59 @@
+// The election of a partition of which no available replica is known to be complete: the best reported log leads. KIP-966
+// calls this unclean recovery; docs/internals/elections.md has the reasoning. Pure.
+//
+// Invariants
+//   best log        the winner has every record of the longest member that it was compared with, and no other compared log
+//                   continues the winner's
+//   no proven loss  without consent, no log that ends below a reported high watermark leads while a replica is absent
+#pragma once
+#include <optional>
+#include <vector>
+
+#include "controller/state/controller_view.h"
+#include "controller/state/log_end_reports.h"
+
+namespace moldau {
+
+class UncleanRecovery {
+ public:
+  enum class Consent {
+    kNone,
+    kConfigured,  // unclean.leader.election.enable
+    kRequested,   // ElectLeaders
+  };
+  struct Replica {
+    BrokerId id;
+    const BrokerRegistration* broker = nullptr;  // null: a member whose broker was unregistered
+    const LogEndReports::Report* report = nullptr;
+    bool member = false;     // its log cannot differ from the committed log; it may be shorter
+    bool kept_log = false;   // its directory is online, and it has not reported the log as lost
+    bool electable = false;  // once it has reported
+  };
+
+  // `partition` has no leader, and compares_logs().
+  UncleanRecovery(const ControllerView& view, const TopicPartition& which,
+                  const PartitionRegistration& partition);
+
+  // Too few members are clean for a clean election, whichever brokers return.
+  bool is_inevitable() const;
+  // A replica that could lead has not reported. That normally lasts for one heartbeat.
+  bool awaits_active_broker() const;
+  // Null: the election has to wait.
+  const Replica* winner(Consent consent, Instant now) const;
+  // Of all that have reported; null if none has.
+  const Replica* best() const { return best_of(false); }
+  const std::vector<Replica>& replicas() const { return replicas_; }
+
+ private:
+  const Replica* best_of(bool only_electable) const;
+  const Replica* automatic_winner(Instant now) const;
+  bool has_waited_with(Consent consent, Instant now) const;
+  bool awaits_running_broker(Instant now) const;
+
+  const ControllerView& view_;
+  const PartitionRegistration& partition_;
+  std::optional<Instant> first_report_;
+  std::vector<Replica> replicas_;
+};
+
+}  // namespace moldau

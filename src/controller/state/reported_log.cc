@@ -1,0 +1,40 @@
+#include "controller/state/reported_log.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace moldau {
+namespace {
+
+// Of the last record below `offset`.
+std::optional<LeaderEpoch> epoch_below(const ReportedLog& log, Offset offset) {
+  std::optional<LeaderEpoch> found;
+  for (const auto& [epoch, start] : log.epochs)
+    if (start < offset) found = epoch;
+  return found;
+}
+
+}  // namespace
+
+// Two logs that have the same epoch at an offset are equal up to it.
+bool ReportedLog::contains(const ReportedLog& other, Offset up_to) const {
+  up_to = std::min(up_to, other.end);
+  if (end < up_to) return false;
+  const std::optional<LeaderEpoch> wanted = epoch_below(other, up_to);
+  if (!wanted) return true;
+  // A replica that copied a compacted log sees an epoch begin late, or not at all. That lies below its high watermark.
+  if (committed >= up_to && last_epoch() >= *wanted) return true;
+  if (std::ranges::any_of(epochs, [&](const Epoch& e) { return e.epoch == *wanted && e.start >= up_to; }))
+    return true;
+  if (const std::optional<LeaderEpoch> own = epoch_below(*this, up_to)) return own == wanted;
+  return !epochs.empty() && epochs.front().epoch >= *wanted;
+}
+
+bool ReportedLog::is_behind(const ReportedLog& other) const {
+  const ReportedLog& shorter = end < other.end ? *this : other;
+  if (end != other.end && !epoch_below(shorter, shorter.end)) return end < other.end;
+  return std::pair(last_epoch(), end) < std::pair(other.last_epoch(), other.end);
+}
+
+}  // namespace moldau
