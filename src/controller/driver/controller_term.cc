@@ -15,6 +15,11 @@ constexpr std::string_view kComponent = "controller";
 // The batch header and each record's framing. A whole batch must fit the smallest metadata.log.segment.bytes.
 constexpr size_t kMaxBatchOverhead = 128 + 24 * kMaxRecordsPerPlan;
 
+// An unfencing in several passes makes a broker leader before it is unfenced, and the controller may change in between.
+bool is_relied_on(const ClusterIndex& index, const BrokerRegistration& broker) {
+  return !broker.fenced || index.leads_any(broker.id);
+}
+
 std::array<uint64_t, 4> seed_from(io::Random& random) {
   return {random.next(), random.next(), random.next(), random.next()};
 }
@@ -52,7 +57,8 @@ Status ControllerTerm::activate(const RecordBuffer& bootstrap, std::string_view 
   const Instant now = lane_.clock().now();
   replay_.image().brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     // This node's own broker was in the process before this one: nobody has to wait until its session runs out.
-    if (!broker.fenced && id != options_.node_id) sessions_.inherit(id, broker.epoch, now);
+    if (is_relied_on(derived_.index(), broker) && id != options_.node_id)
+      sessions_.inherit(id, broker.epoch, now);
   });
   watch_sessions();
   work_.start();
@@ -269,7 +275,7 @@ void ControllerTerm::watch_sessions() {
 void ControllerTerm::fence_one_stale_broker() {
   if (const auto expired = sessions_.take_expired(lane_.clock().now())) {
     const BrokerRegistration* broker = replay_.image().broker(expired->id);
-    if (broker && broker->epoch == expired->epoch && !broker->fenced) {
+    if (broker && broker->epoch == expired->epoch && is_relied_on(derived_.index(), *broker)) {
       runtime_.logger().warn(kComponent,
                              fmt::format("broker {} sent no heartbeat for {} ms and will be fenced",
                                          expired->id.value, to_ms(options_.session_timeout)));
@@ -285,7 +291,7 @@ void ControllerTerm::fence_crashed(BrokerId id, BrokerEpoch epoch, const std::st
   if (!broker || broker->epoch != epoch) return;
   sessions_.end(id);
   watch_sessions();
-  if (broker->fenced) return;
+  if (!is_relied_on(derived_.index(), *broker)) return;
   runtime_.logger().warn(kComponent,
                          fmt::format("broker {} has crashed and will be fenced: {}", id.value, evidence));
   ++crashes_;
@@ -298,7 +304,8 @@ void ControllerTerm::fence(const BrokerSessions::Expired& stale, Operation opera
                            const std::string& why) {
   const Cause cause{operation, stale.id};
   const BrokerRegistration* broker = replay_.image().broker(stale.id);
-  if (!broker || broker->epoch != stale.epoch || broker->fenced) {  // since the pass before
+  if (!broker || broker->epoch != stale.epoch ||
+      !is_relied_on(derived_.index(), *broker)) {  // since the pass before
     note_pass(cause, 0, false);
     return sessions_.end_leaving(stale.id);
   }

@@ -86,6 +86,28 @@ TEST_F(PassesTest, a_silent_broker_with_many_partitions_is_fenced_in_passes) {
   EXPECT_TRUE(w_.process().image()->is_active(BrokerId(1)));
 }
 
+TEST_F(PassesTest, ABrokerThatDiesBetweenThePassesOfItsUnfencingLosesItsLeaderships) {
+  protocol::CreateTopicsRequest alone = creation("alone", kPartitions);
+  for (auto& assignment : alone.topics[0].assignments) assignment.broker_ids = {2};
+  ASSERT_EQ(w_.call(alone)->message.topics[0].error_code, 0);
+  ASSERT_TRUE(w_.until([&] { return !w_.process().image()->is_active(BrokerId(2)); }));
+  const auto has_leader = [&] {
+    return w_.process().image()->topic("alone")->partition(PartitionId(0))->has_leader();
+  };
+  w_.node().post([&] {
+    Controller& controller = w_.process().controller();
+    controller.submit<protocol::BrokerHeartbeatRequest>({.lane = &w_.process().lane()}, {beat_, {}, {}},
+                                                        [](auto&&) {});
+    controller.retire([] {});  // refuses the second pass
+  });
+  ASSERT_TRUE(w_.until(has_leader));
+  ASSERT_TRUE(w_.process().image()->broker(BrokerId(2))->fenced);
+  w_.world().crash(w_.node(), sim::Crash::kPowerLoss);
+  w_.world().start(w_.node());
+  ASSERT_TRUE(w_.until_running());
+  EXPECT_TRUE(w_.until([&] { return !has_leader(); }));
+}
+
 TEST_F(PassesTest, a_broker_with_many_partitions_shuts_down_in_order) {
   beat_.want_shut_down = true;
   protocol::BrokerHeartbeatResponse answer;
