@@ -6,6 +6,7 @@
 #include <deque>
 #include <unordered_set>
 
+#include "sim/search/outage_check.h"
 #include "sim/search/search_state.h"
 
 namespace moldau::sim {
@@ -45,6 +46,7 @@ class Search {
       step("elect", kNoBroker, [&](SearchState& s) { s.controller = controller_.elect(s.controller); });
     }
     result_.states = std::ssize(steps_);
+    result_.decisive_elections = outages_.decisive_elections();
     return std::move(result_);
   }
 
@@ -92,7 +94,7 @@ class Search {
     // Also from a broker that hasn't applied the fence: the controller must ignore that one.
     if (controller_.partition(state.controller).awaits_log_ends())
       step("report", id, [&](SearchState& s) {
-        s.controller = controller_.report(s.controller, id, b.leader_epoch, end_of(b));
+        s.controller = controller_.report(s.controller, id, b.leader_epoch, b.log);
       });
   }
 
@@ -160,7 +162,7 @@ class Search {
     } else if (b.leader) {
       b.leader->change(term_of(p), kNow);
     } else {
-      const Leader::Rules rules{.quorum_required_acks = bounds_.k};
+      const Leader::Rules rules{.min_insync_replicas = 2, .quorum_required_acks = bounds_.k};
       b.leader.emplace(id, applied_, rules, term_of(p), Offset(0), end_of(b), kNow);
     }
     if (!b.leader || !b.leader->pending()) b.response.reset();
@@ -211,7 +213,9 @@ class Search {
     if (!seen_.insert(next.key()).second) return;
     steps_.push_back({current_, name, id});
     result_.commits_after_election += !next.committed.empty() && next.committed.back() != '0';
-    if (const std::string broken = next.violation(partition); !broken.empty() && result_.violation.empty())
+    std::string broken = next.violation(partition);
+    if (broken.empty()) broken = outages_.violation(next);
+    if (!broken.empty() && result_.violation.empty())
       result_.violation = broken + ", after" + way_to(steps_.size() - 1);
     open_.push_back(std::move(next));
   }
@@ -226,6 +230,7 @@ class Search {
   const SearchBounds bounds_;
   SearchController controller_;
   AppliedBrokers applied_{controller_};
+  OutageCheck outages_{controller_};
   std::unordered_set<std::string> seen_;
   std::vector<Step> steps_;       // how each state was first reached
   std::deque<SearchState> open_;  // the first is steps_[current_]
@@ -240,6 +245,7 @@ std::span<const SearchBounds> quorum_search_bounds() {
       {.first_slack = 0, .records = 1, .changes = 4},
       {.first_slack = 1, .records = 2, .changes = 3},
       {.first_slack = 1, .records = 1, .changes = 3, .fencings = 0, .crashes = 1},
+      {.k = 0, .records = 2, .changes = 2, .fencings = 1},
   };
   return kBounds;
 }

@@ -14,6 +14,7 @@ TEST_P(QuorumSearch, NoOrderOfStepsLosesACommittedRecord) {
   std::cout << result.states << " states\n";
   EXPECT_EQ(result.violation, "");
   EXPECT_GT(result.commits_after_election, 0);
+  EXPECT_GT(result.decisive_elections, 0);
 }
 
 INSTANTIATE_TEST_SUITE_P(Bounds, QuorumSearch, testing::Range<size_t>(0, quorum_search_bounds().size()));

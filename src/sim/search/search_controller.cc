@@ -8,6 +8,7 @@
 #include "controller/isr_planner.h"
 #include "metadata/image_replay.h"
 #include "metadata/quorum_acks.h"
+#include "metadata/safety_version.h"
 #include "protocol/metadata/config_record.h"
 #include "protocol/metadata/feature_level_record.h"
 #include "protocol/metadata/register_broker_record.h"
@@ -26,6 +27,17 @@ protocol::BrokerHeartbeatRequest heartbeat_of(const ClusterImage& image, BrokerI
   return {.broker_id = broker.value,
           .broker_epoch = image.broker(broker)->epoch.value,
           .current_metadata_offset = INT32_MAX};
+}
+
+// The high watermark is left out: after a power loss its checkpoint may be of any age.
+protocol::BrokerHeartbeatRequest report_of(const ClusterImage& image, BrokerId broker, LeaderEpoch epoch,
+                                           const std::string& log) {
+  protocol::BrokerHeartbeatRequest heartbeat = heartbeat_of(image, broker);
+  heartbeat.log_ends = {{kPartition.topic_id, 0, epoch.value, std::ssize(log)}};
+  for (size_t i = 0; i < log.size(); ++i)
+    if (i == 0 || log[i] != log[i - 1])
+      heartbeat.log_ends[0].epochs.push_back({log[i] - '0', static_cast<int64_t>(i)});
+  return heartbeat;
 }
 
 }  // namespace
@@ -47,8 +59,11 @@ SearchController::SearchController(int replicas, int k, int8_t slack) : replicas
     records.add(protocol::FeatureLevelRecord{feature, 1}, 0);
   protocol::PartitionRecord partition{.topic_id = kPartition.topic_id};
   for (int32_t id = 1; id <= replicas; ++id) {
-    records.add(
-        protocol::RegisterBrokerRecord{.broker_id = id, .fenced = false, .log_dirs = {directory_of(id)}}, 3);
+    records.add(protocol::RegisterBrokerRecord{.broker_id = id,
+                                               .features = {{kMoldauFeature, 0, kMoldauVersionWithSafety}},
+                                               .fenced = false,
+                                               .log_dirs = {directory_of(id)}},
+                3);
     partition.replicas.push_back(id);
     partition.directories.push_back(directory_of(id));
   }
@@ -56,10 +71,10 @@ SearchController::SearchController(int replicas, int k, int8_t slack) : replicas
   partition.isr = partition.replicas;
   partition.leader = 1;
   partition.slack = slack;
-  const std::string acks = std::to_string(k);
+  const std::string acks = std::to_string(k > 0 ? k : 2);
+  const std::string_view key = k > 0 ? kQuorumRequiredAcks : "min.insync.replicas";
   records.add(protocol::TopicRecord{.name = "t", .topic_id = kPartition.topic_id}, 0);
-  records.add(protocol::ConfigRecord{static_cast<int8_t>(ConfigType::kTopic), "t", kQuorumRequiredAcks, acks},
-              0);
+  records.add(protocol::ConfigRecord{static_cast<int8_t>(ConfigType::kTopic), "t", key, acks}, 0);
   records.add(partition, 2);
   intern({.image = std::make_shared<ClusterImage>()}, records);
 }
@@ -83,16 +98,19 @@ SearchController::Id SearchController::intern(State state, const RecordBuffer& r
   state.image = std::make_shared<ClusterImage>(replay.image());
   const PartitionRegistration& p = *state.image->partition(kPartition);
   state.reports.note(kPartition, p);
-  std::string metadata =
-      fmt::format("{} {} {} {} {} {}|{}|{}", p.leader.value, p.leader_epoch.value, p.partition_epoch.value,
-                  p.slack, static_cast<int>(p.recovery_state), fmt::join(p.isr.raw(), ""),
-                  fmt::join(p.elr.raw(), ""), fmt::join(p.last_known_elr.raw(), ""));
+  std::string metadata = fmt::format("{} {} {} {} {} {} {}|{}|{}", p.leader.value, p.last_leader.value,
+                                     p.leader_epoch.value, p.partition_epoch.value, p.slack,
+                                     static_cast<int>(p.recovery_state), fmt::join(p.isr.raw(), ""),
+                                     fmt::join(p.elr.raw(), ""), fmt::join(p.last_known_elr.raw(), ""));
   std::string reports;
   for (int32_t id = 1; id <= replicas_; ++id) {
     const BrokerRegistration& broker = *state.image->broker(BrokerId(id));
     metadata += fmt::format(" {}{}", broker.epoch.value, broker.fenced);
-    reports += fmt::format(
-        " {}", state.reports.log_end(*state.image, kPartition, broker.id).value_or(Offset(-1)).value);
+    const LogEndReports::Report* report = state.reports.find(*state.image, kPartition, broker.id);
+    if (!report) continue;
+    reports += fmt::format(" {}:{}", id, report->log.end.value);
+    for (const auto& [epoch, start] : report->log.epochs)
+      reports += fmt::format(",{}@{}", epoch.value, start.value);
   }
   const auto [at, is_new] = by_state_.try_emplace(metadata + reports, static_cast<Id>(states_.size()));
   if (!is_new) return at->second;
@@ -142,18 +160,38 @@ SearchController::Id SearchController::register_after_crash(Id from, BrokerId br
   return remembered(from, {'r', static_cast<char>(broker.value)}, plan).first;
 }
 
-SearchController::Id SearchController::report(Id from, BrokerId broker, LeaderEpoch epoch, Offset log_end) {
+SearchController::Id SearchController::report(Id from, BrokerId broker, LeaderEpoch epoch,
+                                              const std::string& log) {
   const auto plan = [&](const ControllerView& view, LogEndReports& reports, IsrAnswer&) {
-    protocol::BrokerHeartbeatRequest heartbeat = heartbeat_of(view.image, broker);
-    heartbeat.log_ends = {{kPartition.topic_id, 0, epoch.value, log_end.value}};
-    reports.add(view.image, heartbeat, {});
+    reports.add(view.image, report_of(view.image, broker, epoch, log), {});
     return RecordBuffer();
   };
   return remembered(from,
-                    {'l', static_cast<char>(broker.value), static_cast<char>(epoch.value),
-                     static_cast<char>(log_end.value)},
+                    std::string{'l', static_cast<char>(broker.value), static_cast<char>(epoch.value)} + log,
                     plan)
       .first;
+}
+
+SearchController::Id SearchController::without_reports(Id from) {
+  const auto plan = [](const ControllerView&, LogEndReports& reports, IsrAnswer&) {
+    reports = {};
+    return RecordBuffer();
+  };
+  return remembered(from, "w", plan).first;
+}
+
+SearchController::Id SearchController::elect_among(Id from, const std::map<BrokerId, std::string>& logs,
+                                                   bool requested) {
+  if (partition(from).has_leader()) return from;
+  const auto plan = [&](const ControllerView& view, LogEndReports& reports, IsrAnswer&) {
+    for (const auto& [broker, log] : logs)
+      reports.add(view.image, report_of(view.image, broker, partition(from).leader_epoch, log), {});
+    if (!requested) return plan_log_end_elections(view, {&kPartition, 1}, {}).records;
+    return plan_elect_leaders(view, {.election_type = 1, .topic_partitions = std::nullopt}).value().records;
+  };
+  std::string input = requested ? "R" : "A";
+  for (const auto& [broker, log] : logs) input += fmt::format("{}:{}|", broker.value, log);
+  return remembered(from, input, plan).first;
 }
 
 SearchController::Id SearchController::elect(Id from) {

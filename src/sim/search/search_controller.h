@@ -18,6 +18,7 @@ class SearchController {
   using Id = uint32_t;
 
   // State 0: brokers 1 to `replicas` are active in broker epoch 0, all are in the ISR, and broker 1 leads.
+  // With k = 0 the topic has min.insync.replicas=2 instead.
   SearchController(int replicas, int k, int8_t slack);
 
   const PartitionRegistration& partition(Id id) const;
@@ -28,8 +29,12 @@ class SearchController {
   Id fence(Id from, BrokerId broker);
   Id unfence(Id from, BrokerId broker);
   Id register_after_crash(Id from, BrokerId broker);
-  Id report(Id from, BrokerId broker, LeaderEpoch epoch, Offset log_end);
+  Id report(Id from, BrokerId broker, LeaderEpoch epoch, const std::string& log);
   Id elect(Id from);
+  // As after a controller failover.
+  Id without_reports(Id from);
+  // These brokers report their logs, and an election is tried; by ElectLeaders if `requested`.
+  Id elect_among(Id from, const std::map<BrokerId, std::string>& logs, bool requested);
   std::pair<Id, IsrAnswer> alter(Id from, IsrMember sender, const IsrChange& change);
 
  private:
