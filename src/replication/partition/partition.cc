@@ -41,6 +41,7 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
   leader_id_ = host_->self;
   epoch_ = std::max(epoch_, term.epoch);
   if (new_epoch) log().assign_epoch(term.epoch, log().log_end());
+  if (new_epoch) refusals_ = ProducerRefusals(now);
   if (!leader_) uncommitted_.restart(log().log_end());
   const Offset before = leader_ ? leader_->high_watermark() : Offset(-1);
   if (leader_) {
@@ -244,6 +245,7 @@ void Partition::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
 // ---- its log
 
 void Partition::expire_producers() {
+  refusals_.remove_expired(host_->lane.clock().now(), from_ms(options_.log.producer_id_expiration_ms));
   if (has_log())
     log().producers().remove_expired(host_->lane.clock().wall_ms(), options_.log.producer_id_expiration_ms);
 }

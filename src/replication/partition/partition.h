@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "log/owner/log_owner.h"
+#include "log/state/producer_refusals.h"
 #include "metrics/traffic.h"
 #include "ports/partitions.h"
 #include "record/produce_validator.h"
@@ -302,6 +303,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void drain_appends();
   void finish_queued(Written written);
   std::optional<Written> write(const AppendCall& call, ProduceVerdict& verdict, OpenFiles open_files);
+  bool may_overtake(const AppendCall& call) const;
+  void note_refusal(const AppendCall& call);
   void note_append(const Result<AppendResult>& appended);
   void append_failed(const Error& error);
   std::optional<ports::AppendOutcome> acknowledge(const AppendCall& call, Written written,
@@ -360,6 +363,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   AppendQueue appends_{host_->lane, host_->queued_append_bytes};
   std::map<ProducerId, AppendQueue>
       unverified_;  // batches that wait for their coordinator; no queue is empty
+  ProducerRefusals refusals_;
   AckWaits ack_waits_{host_->lane};
   DeleteWaits follower_deletions_{host_->lane, [this] { return low_watermark(); }};
   DeleteWaits checkpoint_deletions_{host_->lane, [this] { return checkpoint_.log_start; }};  // P8

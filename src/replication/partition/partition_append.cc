@@ -10,6 +10,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/simulation_hooks.h"
 #include "log/state/tail_cache.h"
 #include "replication/partition/append_bundler.h"
 #include "replication/partition/partition.h"
@@ -25,9 +26,9 @@ constexpr int64_t kMinWritesPerSegment = 16;
 constexpr int64_t kMaxTimestampSpreadMs = 1000;
 
 // Within one append, the log checks the sequence numbers only of producers that it knew before.
-bool is_new_producer(const Log& log, const ValidBatch& batch) {
-  if (batch.producer_id.value < 0) return false;
-  const ProducerEntry* known = log.producers().find(batch.producer_id);
+bool is_new_producer(const Log& log, ProducerId producer) {
+  if (producer.value < 0) return false;
+  const ProducerEntry* known = log.producers().find(producer);
   return !known || known->epoch == kNoProducerEpoch;
 }
 
@@ -40,7 +41,8 @@ void Partition::count(const metrics::ProduceTraffic& more) {
 
 std::optional<ports::AppendOutcome> Partition::append(const AppendCall& call, AppendLater& later) {
   auto outcome = append_or_queue(call, later);
-  count({.requests = 1, .failed = outcome && outcome->error != ErrorCode::kNone});
+  count({.requests = 1});
+  if (outcome && outcome->error != ErrorCode::kNone) note_refusal(call);
   return outcome;
 }
 
@@ -75,7 +77,8 @@ bool Partition::append_together(std::span<BundledAppend> appends) {
     const ValidBatch& valid = **verdict;
     if (size == 0) first_timestamp = valid.max_timestamp;
     const auto [earlier, later] = std::minmax(first_timestamp, valid.max_timestamp);
-    if (valid.rebuilt || is_new_producer(log(), valid) || ms_between(earlier, later) > kMaxTimestampSpreadMs)
+    if (valid.rebuilt || is_new_producer(log(), valid.producer_id) ||
+        ms_between(earlier, later) > kMaxTimestampSpreadMs)
       return false;
     const MutableBytes batch = MutableBytes(joined).subspan(size, valid.size);
     std::ranges::copy(append.call.batches.first(valid.size), batch.begin());
@@ -96,6 +99,7 @@ bool Partition::append_together(std::span<BundledAppend> appends) {
   for (BundledAppend& append : appends) {
     const BatchHeader batch(next);
     next += batch.size();
+    refusals_.on_appended({batch.producer_id(), batch.producer_epoch()});
     const bool has_append_time = batch.timestamp_type() == TimestampType::kLogAppendTime;
     append.outcome = acknowledge(append.call,
                                  {.outcome = {.base_offset = batch.base_offset(),
@@ -197,7 +201,7 @@ void Partition::finish_queued(Written written) {
   LaterCallback<ports::AppendOutcome> later(std::move(append->done));
   auto outcome = acknowledge(append->call, std::move(written), later);
   if (!outcome) return;
-  count({.failed = outcome->error != ErrorCode::kNone});
+  if (outcome->error != ErrorCode::kNone) note_refusal(append->call);
   later.take()(std::move(*outcome));
 }
 
@@ -213,6 +217,14 @@ std::optional<Partition::Written> Partition::write(const AppendCall& call, Produ
     for (auto& record : refusal.record_errors)
       outcome.problems.push_back({record.batch_index, std::move(record.message)});
     return Written{.outcome = std::move(outcome)};
+  }
+  if (may_overtake(call)) {
+    reached<"batch of an unknown producer held back">();
+    // Every client retries this code. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal to some whose state has only expired.
+    return Written{.outcome = failed_append(
+                       {ErrorCode::kNotEnoughReplicas,
+                        identity_.text() + " has no state for this producer, and an earlier batch may be "
+                                           "missing; retry from the oldest unacknowledged batch"})};
   }
   ValidBatch& valid = *verdict;
   MutableBytes batches = call.batches;
@@ -232,6 +244,7 @@ std::optional<Partition::Written> Partition::write(const AppendCall& call, Produ
   if (!appended) return Written{.outcome = failed_append(std::move(appended).error())};
   if (appended->needs_open) return std::nullopt;
   if (!appended->duplicate) {
+    if (const auto batch = SequencedBatch::of(batches)) refusals_.on_appended(batch->producer);
     const int64_t records = appended->last_offset - appended->first_offset + 1;
     count({.records = static_cast<uint64_t>(records), .bytes = static_cast<uint64_t>(appended->bytes)});
   }
@@ -240,6 +253,22 @@ std::optional<Partition::Written> Partition::write(const AppendCall& call, Produ
                   .log_append_time = appended->duplicate ? appended->duplicate_timestamp : valid.append_time,
                   .log_start = appended->log_start},
       .end = appended->last_offset + int64_t{1}};
+}
+
+// The log itself checks known producers, and that a transaction of version 2 starts with sequence number 0.
+bool Partition::may_overtake(const AppendCall& call) const {
+  const auto batch = SequencedBatch::of(call.batches);
+  if (!batch || !is_new_producer(log(), batch->producer.id)) return false;
+  if (call.guard != kNoVerificationGuard && call.produce_version >= kFirstProduceWithImplicitAdd)
+    return false;
+  return !refusals_.admits(*batch, host_->lane.clock().now(),
+                           from_ms(options_.log.producer_id_expiration_ms));
+}
+
+void Partition::note_refusal(const AppendCall& call) {
+  count({.failed = 1});
+  if (const auto batch = SequencedBatch::of(call.batches); batch && leader_)
+    refusals_.on_refused(*batch, host_->lane.clock().now());
 }
 
 // What follows every append to the log, as the leader or as a follower.

@@ -15,7 +15,6 @@ namespace moldau {
 namespace {
 
 constexpr int16_t kFirstProduceWithAbortable = 11;
-constexpr int16_t kFirstProduceWithImplicitAdd = 12;
 
 std::optional<BatchHeader> transactional_header(Bytes batches) {
   if (batches.size() < kBatchHeaderSize) return std::nullopt;
@@ -88,7 +87,8 @@ std::optional<ports::AppendOutcome> Partition::append_transactional(const Append
   if (first && !needs_verification({producer, batch->producer_epoch()}, add_mode_of(call)))
     return append(call, later);
   if (!appends_.has_room_for(call)) {
-    count({.requests = 1, .failed = 1});
+    count({.requests = 1});
+    note_refusal(call);
     return ports::AppendOutcome{.error = ErrorCode::kRequestTimedOut,
                                 .message = identity_.text() + ": too many records are waiting"};
   }
@@ -128,7 +128,8 @@ void Partition::release_unverified(AppendQueue& queue, ErrorCode verification) {
     outcome = append(first->call, later);
   } else {
     outcome = unverified_outcome(verification, first->call);
-    count({.requests = 1, .failed = 1});
+    count({.requests = 1});
+    note_refusal(first->call);
   }
   if (outcome)
     host_->lane.post(

@@ -48,6 +48,8 @@ class BatchValidator {
   io::Lifetime lifetime_;
 };
 
+inline constexpr int16_t kFirstProduceWithImplicitAdd = 12;  // KIP-890
+
 struct AppendCall {
   MutableBytes batches;
   int16_t acks;
