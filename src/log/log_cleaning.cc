@@ -187,7 +187,7 @@ Status LogCleaning::finish_map() {
   summary_ = {.from = first_dirty_, .to = first_dirty_, .keys = map_->size()};
   transactions_ = {};
   cleaner_.emplace(BatchCleaner::Round{map_.get(), map_end_, round_end_, &producers_, now_ms_,
-                                       options_.delete_retention_ms});
+                                       options_.delete_retention_ms, removal_limit_});
   enter(groups_.empty() ? Stage::kOver : Stage::kWrite);
   return {};
 }

@@ -63,6 +63,8 @@ class LogCleaning {
  public:
   enum class Turn { kPool, kLane, kWait, kOver };
   Turn turn() const { return turn_; }
+  // Before the first turn.
+  void limit_removal(const RemovalLimit& limit) { removal_limit_ = limit; }
   // Blocking. Moves about `bytes` bytes, at least one batch; returns how many were read and written.
   int64_t run(int64_t bytes);
   // Between turns, on the lane. The remaining turns are short; what was installed stays.
@@ -80,6 +82,7 @@ class LogCleaning {
     int64_t keys = 0;
   };
   const Summary& summary() const { return summary_; }
+  int64_t held_removals() const { return cleaner_ ? cleaner_->counts().held_removals : 0; }
   // Old files, renamed to .deleted: to be removed by its remove(), file.delete.delay.ms later, or by the next start.
   std::unique_ptr<SegmentRemoval> take_removal() { return std::move(removal_); }
 
@@ -144,6 +147,7 @@ class LogCleaning {
   std::string directory_;
   LogOptions options_;
   WallMs now_ms_ = 0;
+  RemovalLimit removal_limit_;
   Offset log_start_{0};
   Offset first_dirty_{0};
   Offset round_end_{0};

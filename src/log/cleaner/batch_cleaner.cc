@@ -55,12 +55,17 @@ bool BatchCleaner::is_last_of_producer(const BatchHeader& batch) const {
   return batch.is_control() && batch.producer_epoch() == known->second.epoch;
 }
 
+bool BatchCleaner::has_expired(const BatchHeader& batch) const {
+  const auto horizon = delete_horizon(batch);
+  return horizon && *horizon <= round_.now_ms;
+}
+
 BatchCleaner::Verdict BatchCleaner::judge(const BatchHeader& batch, CleanedTransactions& transactions) const {
   const bool discardable = transactions.on_batch(batch);
-  const auto horizon = delete_horizon(batch);
+  const bool marker_may_go = has_expired(batch) && batch.last_offset() < round_.removal.below &&
+                             *delete_horizon(batch) <= round_.removal.markers_expired_by;
   Verdict verdict;
-  verdict.drop_records =
-      batch.is_control() ? discardable && horizon && *horizon <= round_.now_ms : discardable;
+  verdict.drop_records = discardable && (!batch.is_control() || marker_may_go);
   verdict.keep_empty = is_last_of_producer(batch) || batch.next_offset() == round_.round_end;
   verdict.gone_transaction = discardable && batch.is_control();
   return verdict;
@@ -83,8 +88,7 @@ bool BatchCleaner::keeps(const BatchHeader& batch, const RecordView& record) con
   if (batch.is_control() || record.offset >= round_.map_end) return true;
   if (!is_current(record)) return false;
   if (record.value) return true;
-  const auto horizon = delete_horizon(batch);
-  return !horizon || round_.now_ms < *horizon;
+  return !has_expired(batch) || record.offset >= round_.removal.below;
 }
 
 // Reads every record; those that rebuild() copies are the same, and so can't fail there.
@@ -101,6 +105,8 @@ Result<BatchCleaner::Kept> BatchCleaner::count_kept(const BatchHeader& batch) {
       return Visit::kNext;
     }
     ++kept.records;
+    if ((batch.is_control() || !record.value) && record.offset < round_.map_end && has_expired(batch))
+      ++counts_.held_removals;
     kept.tombstone |= !record.value;
     return Visit::kNext;
   });

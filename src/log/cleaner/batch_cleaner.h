@@ -4,7 +4,7 @@
 // has come. Records without a key go, and those of aborted transactions. A tombstone, and a marker whose transaction has no
 // batches left, is given delete.retention.ms from the first cleaning that meets it: that moment, the delete horizon, is
 // written into its batch (attribute bit 6, in place of the base timestamp; KIP-534). If that time overflows, the batch
-// gets no horizon, so a lower delete.retention.ms still applies to it later.
+// gets no horizon, so a lower delete.retention.ms still applies to it later. Both also stay beyond the round's RemovalLimit.
 //
 //   batch                                                    if none of its records stay
 //   the last of a producer that the log knows (or, if it     stays without records: the producer's sequence, epoch and
@@ -25,6 +25,7 @@
 #include "base/result.h"
 #include "log/cleaner/cleaned_transactions.h"
 #include "log/cleaner/offset_map.h"
+#include "log/cleaner/removal_bound.h"
 #include "record/compressor.h"
 #include "record/record_reader.h"
 
@@ -47,12 +48,14 @@ class BatchCleaner {
     const LastOfProducers* producers = nullptr;
     WallMs now_ms = 0;
     int64_t delete_retention_ms = 0;
+    RemovalLimit removal{};
   };
   explicit BatchCleaner(const Round& round) : round_(round) { reader_.set_limits(RecordLimits::stored()); }
 
   struct Counts {
     int64_t records_read = 0;
     int64_t records_kept = 0;
+    int64_t held_removals = 0;  // expired tombstones and markers that the RemovalLimit has kept
   };
   // A whole batch of format 2 with a valid checksum. Appends to `out` what is to be written, or nothing. CORRUPT_MESSAGE if
   // its records can't be read, or don't have rising offsets within the batch: nothing was appended then.
@@ -78,6 +81,7 @@ class BatchCleaner {
     bool tombstone = false;
   };
   Verdict judge(const BatchHeader& batch, CleanedTransactions& transactions) const;
+  bool has_expired(const BatchHeader& batch) const;
   bool is_last_of_producer(const BatchHeader& batch) const;
   bool keeps(const BatchHeader& batch, const RecordView& record) const;
   std::optional<WallMs> new_delete_horizon() const;

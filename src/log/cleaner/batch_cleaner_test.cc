@@ -257,6 +257,29 @@ TEST_F(Transactions, ACommitMarkerStaysWithItsBatches) {
   horizon_begins(commit);
 }
 
+TEST_F(Transactions, AnExpiredMarkerStaysBeyondTheRemovalLimit) {
+  horizon_begins(marker(12, 5, false));
+  const std::string expired = out;
+  round.now_ms = kNow + kRetention;
+  for (const RemovalLimit limit : {RemovalLimit{Offset(12), round.now_ms}, {Offset(13), round.now_ms - 1}}) {
+    round.removal = limit;
+    ASSERT_TRUE(clean(expired));
+    EXPECT_EQ(out, expired);
+  }
+  round.removal = {Offset(13), round.now_ms};
+  EXPECT_FALSE(clean(expired));
+}
+
+TEST_F(BatchCleanerTest, TheRemovalLimitKeepsOnlyCurrentTombstones) {
+  latest("c", 99), latest("d", 99);
+  round.removal.below = Offset(11);
+  const BatchHeader* cleaned = clean(batch_of(
+      {{Offset(10), "a", {}}, {Offset(11), "b", {}}, {Offset(12), "c", {}}, {Offset(13), "d", "old"}},
+      {.delete_horizon = kNow}));
+  ASSERT_TRUE(cleaned);
+  EXPECT_EQ(records_of(*cleaned), (std::vector<Put>{{Offset(11), "b", {}}}));
+}
+
 TEST_F(Transactions, OtherControlRecordsStay) {
   auto batch = test::make_marker({.base_offset = 3, .producer_id = 5});
   batch[kBatchHeaderSize + 7] = 2;  // LEADER_CHANGE
