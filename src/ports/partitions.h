@@ -69,8 +69,9 @@ struct FetchPart {
   int32_t max_bytes = 0;
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;  // what the client believes; -1: doesn't say
   LeaderEpoch last_fetched_epoch =
-      kNoLeaderEpoch;    // of the record before `offset`; -1: doesn't say (KIP-595, KIP-320)
-  Offset log_start{-1};  // of a follower's log
+      kNoLeaderEpoch;         // of the record before `offset`; -1: doesn't say (KIP-595, KIP-320)
+  Offset log_start{-1};       // of a follower's log
+  Offset cleaned_offset{-1};  // a follower has compacted its log below it; -1: not reported
   bool operator==(const FetchPart&) const = default;
 };
 
@@ -120,7 +121,8 @@ struct FetchOutcome {
   bool more = false;  // records follow that the range has no place for: waiting wouldn't make it longer
   // A fetch at readable_end would get no records and otherwise the same, until the partition reports a change.
   bool settled = false;
-  Buffer copy = {};  // if `records` has a length but no file: the records are the first bytes of this
+  Buffer copy = {};          // if `records` has a length but no file: the records are the first bytes of this
+  Offset removal_bound{-1};  // the lowest cleaned offset of all replicas, for a follower that reports its own
 };
 using FetchDone = std::move_only_function<void(std::vector<FetchOutcome>)>;
 

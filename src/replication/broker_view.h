@@ -12,7 +12,8 @@ struct BrokerStanding {
   BrokerEpoch epoch{-1};
   bool fenced = false;
   bool shutting_down = false;
-  std::string rack = {};  // empty: none
+  std::string rack = {};            // empty: none
+  bool has_safety_version = false;  // metadata/safety_version.h
 };
 
 class BrokerView {

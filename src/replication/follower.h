@@ -43,6 +43,7 @@ struct LogPosition {
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the last record; -1: the log knows no epoch
   Offset start{0};
   bool durable = true;  // as far as flush.messages demands it
+  Offset cleaned{-1};   // the log is compacted below it; -1: not reported
   bool operator==(const LogPosition&) const = default;
 };
 

@@ -22,6 +22,7 @@ struct FetchPoint {  // what a request says of a partition
   Offset log_start;
   LeaderEpoch current_epoch;
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
+  Offset cleaned{-1};
   bool operator==(const FetchPoint&) const = default;
 };
 

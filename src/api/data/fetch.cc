@@ -87,7 +87,8 @@ void put_positions(const FetchRequest& request, TopicNames& names, FetchSession&
                         .max_bytes = p.partition_max_bytes,
                         .current_leader_epoch = epoch_given(p.current_leader_epoch),
                         .last_fetched_epoch = epoch_given(p.last_fetched_epoch),
-                        .log_start = Offset(p.log_start_offset)});
+                        .log_start = Offset(p.log_start_offset),
+                        .cleaned_offset = Offset(p.cleaned_offset)});
     }
   }
 }
@@ -199,6 +200,8 @@ bool is_news(FetchPosition& position, const ports::FetchOutcome& outcome) {
     news = true;
     position.told_log_start = outcome.log_start.value;
   }
+  news |=
+      std::exchange(position.told_removal_bound, outcome.removal_bound.value) != outcome.removal_bound.value;
   if (outcome.error != ErrorCode::kNone || outcome.diverging) {
     news = true;
     position.told_high_watermark = -1;  // the client can't use it, so it is told again afterwards
@@ -219,6 +222,7 @@ FetchResponse::PartitionData to_data(const Fetch& fetch, int32_t partition, port
   data.high_watermark = outcome.high_watermark.value;
   data.last_stable_offset = outcome.last_stable_offset.value;
   data.log_start_offset = outcome.log_start.value;
+  data.removal_bound = outcome.removal_bound.value;
   if (outcome.diverging)
     data.diverging_epoch = {outcome.diverging->first.value, outcome.diverging->second.value};
   if (outcome.preferred_replica) data.preferred_read_replica = outcome.preferred_replica->value;
@@ -359,6 +363,7 @@ void repeat_idle(const Fetch& fetch, const FetchPosition& position, FetchRespons
   data.high_watermark = position.told_high_watermark;
   data.last_stable_offset = position.told_last_stable_offset;
   data.log_start_offset = position.told_log_start;
+  data.removal_bound = position.told_removal_bound;
   if (fetch.request.isolation_level != kReadCommitted) data.aborted_transactions.reset();
   data.records.emplace();
 }

@@ -68,6 +68,7 @@ struct FetchPosition : ports::FetchCursor {  // what the client wants of one par
   int64_t told_high_watermark = -1;
   int64_t told_log_start = -1;
   int64_t told_last_stable_offset = -1;
+  int64_t told_removal_bound = -1;
 };
 
 class FetchSession {

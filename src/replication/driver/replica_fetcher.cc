@@ -125,7 +125,7 @@ void ReplicaFetcher::refresh(const TopicPartition& id, Followed& followed, Insta
   const bool held_back = ready && is_held_back(id, followed, now);
   if (ready && !held_back) {
     const LogPosition& at = follower.position();
-    session_.want(id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch()});
+    session_.want(id, {at.end, at.start, follower.epoch(), follower.last_fetched_epoch(), at.cleaned});
     if (asking_ && !session_.asked(id)) wait_no_longer();
     return;
   }
@@ -224,6 +224,7 @@ ports::Kept<FetchRequest> ReplicaFetcher::request(const ReplicaFetchSession::Req
     partition.fetch_offset = point.offset.value;
     partition.last_fetched_epoch = point.last_fetched_epoch.value;
     partition.log_start_offset = point.log_start.value;
+    partition.cleaned_offset = point.cleaned.value;
     partition.partition_max_bytes = options_.partition_bytes;
   }
   for (const TopicPartition& id : wanted.forget) {
@@ -299,7 +300,7 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
       batches[lane]->works.push_back(
           {{id, epoch, {}},
            {epoch, asked->offset, data.records ? data.records->bytes() : Bytes(), from.frame,
-            Offset(data.high_watermark), Offset(data.log_start_offset)}});
+            Offset(data.high_watermark), Offset(data.log_start_offset), Offset(data.removal_bound)}});
       return;  // its place in the session is the same until it is known where it goes on
     }
     case Follower::Step::kTruncate:

@@ -40,8 +40,12 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
   const bool new_epoch = term.epoch != epoch_ || !leader_;
   leader_id_ = host_->self;
   epoch_ = std::max(epoch_, term.epoch);
-  if (new_epoch) log().assign_epoch(term.epoch, log().log_end());
-  if (new_epoch) refusals_ = ProducerRefusals(now);
+  if (new_epoch) {
+    log().assign_epoch(term.epoch, log().log_end());
+    refusals_ = ProducerRefusals(now);
+    compaction_.begin_epoch(host_->self);
+  }
+  compaction_.set_replicas(term.replicas);
   if (!leader_) uncommitted_.restart(log().log_end());
   const Offset before = leader_ ? leader_->high_watermark() : Offset(-1);
   if (leader_) {
@@ -64,6 +68,7 @@ bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_wat
   ASSERT(host_->lane.inside() && has_log(), "P4");
   const bool new_epoch = epoch > epoch_;
   if (epoch < epoch_) return false;
+  if (new_epoch || leader != leader_id_) compaction_.begin_epoch(leader);
   if (leader_)
     stop_leading();
   else
@@ -124,7 +129,7 @@ void Partition::release_fetches() {
 LogPosition Partition::position() const {
   const auto latest = log().leader_epochs().latest();
   return {log().log_end(), latest ? latest->epoch : kNoLeaderEpoch,
-          std::min(log().log_start(), checkpoint_.log_start), !must_flush_first()};
+          std::min(log().log_start(), checkpoint_.log_start), !must_flush_first(), compaction_.report(log())};
 }
 
 void Partition::set_options(TopicOptions options) {

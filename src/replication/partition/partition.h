@@ -197,6 +197,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Buffer frame;
     Offset high_watermark;
     Offset log_start;
+    Offset removal_bound{-1};
   };
   // Once the leader may be told of it (P6). `done` is dropped by the next call, or if the log ends or breaks.
   void durable_position(LeaderEpoch epoch, FollowDone done);
@@ -221,6 +222,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
              PartitionMaintenance::CleanDone done) {
     maintenance_.clean(section, how, std::move(rate), std::move(done));
   }
+  int64_t held_removals() const { return compaction_.held(); }
   const LogOptions& log_options() const { return options_.log; }
   bool lacks_disk_space() const { return lacks_disk_space_; }  // at its last append
   void report_broken(const Error& error) const;
@@ -348,7 +350,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   Identity identity_;
   TopicOptions options_;
   LogOwner owner_;
-  PartitionMaintenance maintenance_{*this, *host_, owner_};
+  CoordinatedCompaction compaction_{*host_};
+  PartitionMaintenance maintenance_{*this, *host_, owner_, compaction_};
   CheckpointProgress checkpoint_;
   bool lacks_disk_space_ = false;
 

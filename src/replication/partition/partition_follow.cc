@@ -79,6 +79,7 @@ void Partition::append_batches(Fetched fetched, OpenFiles open_files, FollowDone
   }
   if (appended->needs_open) return append_after_open(std::move(fetched), std::move(done));
   follow_high_watermark(fetched.high_watermark);
+  compaction_.on_leader_bound(fetched.removal_bound);
   const Offset start = std::min(fetched.log_start, high_watermark_);
   if (start > log().log_start() && log().advance_log_start(start, high_watermark_)) note_change();
   if (!must_flush_first()) return done(followed());

@@ -162,6 +162,7 @@ void PartitionMaintenance::clean(const DirtySection& section, const CleaningOpti
   }
   auto work = uncleanable_ ? nullptr : log().prepare_cleaning(section, how, now_ms());
   if (!work) return done(false);
+  work->limit_removal(compaction_.begin_round(log()));
   owner_.begin_task();
   cleaning_ =
       std::make_unique<CleaningRun>(host_.lane, owner_.pool(), log(), std::move(work), std::move(rate),
@@ -188,6 +189,8 @@ bool PartitionMaintenance::complete_cleaning(LogCleaning& cleaning) {
         "log", fmt::format("{}: compacted offsets {} to {}: {} segments of {} bytes became {} of {}, {} keys",
                            partition_.identity().text(), s.from.value, s.to.value, s.segments_before,
                            s.bytes_before, s.segments_after, s.bytes_after, s.keys));
+  if (status && !cleaning.stopped())
+    compaction_.end_round(log(), partition_.identity().text(), cleaning.held_removals());
   if (status) return !cleaning.stopped();
   uncleanable_ = status.error().code != ErrorCode::kKafkaStorageError;
   host_.logger.limited(

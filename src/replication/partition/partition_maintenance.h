@@ -6,6 +6,7 @@
 #include "log/cleaner/clean_choice.h"
 #include "log/owner/log_owner.h"
 #include "replication/partition/cleaning_run.h"
+#include "replication/partition/coordinated_compaction.h"
 #include "replication/partition/partition_host.h"
 
 namespace moldau {
@@ -17,8 +18,9 @@ class PartitionMaintenance {
   using CandidateDone = std::move_only_function<void(std::optional<CleaningCandidate>)>;
   using CleanDone = std::move_only_function<void(bool)>;
 
-  PartitionMaintenance(Partition& partition, PartitionHost& host, LogOwner& owner)
-      : partition_(partition), host_(host), owner_(owner) {}
+  PartitionMaintenance(Partition& partition, PartitionHost& host, LogOwner& owner,
+                       CoordinatedCompaction& compaction)
+      : partition_(partition), host_(host), owner_(owner), compaction_(compaction) {}
 
   // Partition's header describes these three.
   void retain(io::Task done);
@@ -53,6 +55,7 @@ class PartitionMaintenance {
   Partition& partition_;
   PartitionHost& host_;
   LogOwner& owner_;
+  CoordinatedCompaction& compaction_;
   bool retaining_ = false;
   bool uncleanable_ = false;   // compaction has found damage; until the log is reopened
   io::Timer retention_timer_;  // after a shortage

@@ -53,6 +53,8 @@ Partition::Read Partition::read(const ports::FetchRequest& request, const ports:
     outcome = {.error = ErrorCode::kOffsetOutOfRange};  // must not count as a follower's progress
   if (request.replica && limits.first && !read.cold && outcome.error == ErrorCode::kNone)
     on_follower_fetch(request, part, outcome);
+  if (request.replica && part.cleaned_offset >= Offset(0) && outcome.error == ErrorCode::kNone)
+    outcome.removal_bound = compaction_.bound(log());
   outcome.settled = is_settled(request, part, outcome);
   return read;
 }
@@ -137,7 +139,10 @@ void Partition::on_follower_fetch(const ports::FetchRequest& request, const port
                                   ports::FetchOutcome& outcome) {
   auto effect = leader_->on_fetch({request.replica->id, request.replica->epoch, part.offset, part.log_start},
                                   outcome.readable_end, host_->lane.clock().now());
-  if (effect.error != ErrorCode::kNone) outcome = {.error = effect.error, .leader = known_leader()};
+  if (effect.error != ErrorCode::kNone)
+    outcome = {.error = effect.error, .leader = known_leader()};
+  else if (compaction_.on_fetch(log(), request.replica->id, part))
+    tell_followers(0);
   propose(effect.change);
   follower_deletions_.release();
   if (effect.high_watermark_rose) grown();

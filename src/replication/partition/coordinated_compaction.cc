@@ -1,0 +1,67 @@
+#include "replication/partition/coordinated_compaction.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
+
+namespace moldau {
+namespace {
+
+Offset cleaned_offset_of(const Log& log) {
+  return std::max(log.cleaned_to().value_or(Offset(0)), log.log_start());
+}
+
+}  // namespace
+
+void CoordinatedCompaction::begin_epoch(BrokerId leader) {
+  leader_ = leader;
+  bound_ = {};
+}
+
+bool CoordinatedCompaction::is_uncoordinated(BrokerId id) const {
+  const auto broker = host_.brokers->standing(id);
+  return broker && !broker->has_safety_version;
+}
+
+bool CoordinatedCompaction::on_fetch(const Log& log, BrokerId follower, const ports::FetchPart& part) {
+  if (part.cleaned_offset >= Offset(0))
+    return bound_.on_report(follower, std::min(part.cleaned_offset, part.offset));
+  // Such a follower never reports. It has at least received the tombstones and markers below its fetch offset.
+  const bool by_fetch_offset = log.options().cleanup_compact && is_uncoordinated(follower);
+  bound_.on_report(follower, by_fetch_offset ? part.offset : Offset(0));
+  return false;
+}
+
+Offset CoordinatedCompaction::bound(const Log& log) const {
+  return bound_.bound(cleaned_offset_of(log));
+}
+
+Offset CoordinatedCompaction::report(const Log& log) const {
+  if (!log.options().cleanup_compact) return Offset(-1);
+  const auto leader = host_.brokers->standing(leader_);
+  return leader && leader->has_safety_version ? cleaned_offset_of(log) : Offset(-1);
+}
+
+RemovalLimit CoordinatedCompaction::begin_round(const Log& log) {
+  if (is_planted(PlantedBug::kCleansPastAbsentReplica)) return {};
+  if (leader_ != host_.self && is_uncoordinated(leader_)) return {};  // it never sends a bound
+  return bound_.begin_round(cleaned_offset_of(log), host_.lane.clock().wall_ms());
+}
+
+void CoordinatedCompaction::end_round(const Log& log, const std::string& partition, int64_t held) {
+  held_ = held;
+  if (held == 0) return;
+  reached<"compaction keeps a tombstone or marker for another replica">();
+  const auto slowest = bound_.slowest_follower();
+  host_.logger.info(
+      "log",
+      fmt::format(
+          "{}: keeping {} expired tombstones and markers: not all replicas have compacted beyond offset {}{}",
+          partition, held, std::max(bound(log), Offset(0)).value,
+          slowest ? fmt::format("; the slowest follower is broker {}", slowest->value) : ""));
+}
+
+}  // namespace moldau
