@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "admin/authentication_metrics.h"
+#include "admin/compaction_metrics.h"
 #include "admin/quorum_metrics.h"
 #include "admin/quota_metrics.h"
 #include "admin/raft_metrics.h"
@@ -212,6 +213,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
     write_topics(out, sample);
     write_quorum_acks(out, sample);
     write_transactions(out, sample);
+    write_compaction(out, sample);
     write_quotas(out, sample.throttles);
   }
   return out.take();

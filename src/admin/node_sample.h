@@ -30,6 +30,7 @@ struct PartitionSample {  // of a replica on this node
   std::vector<std::pair<BrokerId, Offset>> followers = {};
   int64_t unstable = 0;  // offsets from the last stable offset to the high watermark
   bool has_late_transaction = false;
+  int64_t held_removals = 0;  // expired tombstones and markers that the last compaction kept
 };
 
 struct LaneSample {

@@ -282,6 +282,7 @@ void AdminSide::slice(const std::shared_ptr<Collection>& collection, size_t lane
     samples.push_back({partition.identity().id, log.log_start(), log.log_end(), partition.high_watermark(),
                        log.size(), partition.traffic(), static_cast<int64_t>(partition.waiting_acks())});
     samples.back().unstable = partition.high_watermark() - log.last_stable_offset(partition.high_watermark());
+    samples.back().held_removals = partition.held_removals();
     samples.back().has_late_transaction =
         partition.leads() && log.producers().oldest_transaction_seen_ms().value_or(late_before) < late_before;
     if (!partition.leader() || !partition.leader()->uses_quorum()) continue;

@@ -1,0 +1,11 @@
+// The metrics of compaction in this broker's partitions.
+#pragma once
+#include "admin/node_sample.h"
+#include "metrics/prometheus_text.h"
+
+namespace moldau::admin {
+
+// The sample has an image.
+void write_compaction(metrics::PrometheusText& out, const NodeSample& sample);
+
+}  // namespace moldau::admin
