@@ -9,6 +9,7 @@ ALLOWED = {
         (r"records = None: .*Kafka's \"none in time\"", SILENT),
         (r"an endless varint: .*Kafka's -1", UNSAID),
         (r"(deltas that fall|a negative delta): ", OFFSETS),
+        (r"epoch 0 sequence (7|2147483647)\b", "docs/internals/producer-order.md: an unknown producer retries a first batch above 0"),
     ],
     "Fetch": [
         (r"max_bytes = -\d+: ", "Kafka fails at a negative limit; ours gives the first batch, as for 0"),

@@ -142,6 +142,13 @@ class Scenario:
         self.note(f"{label} ({api} v{version})", answer)
         return answer
 
+    def produce(self, label, value, may_retry):
+        """Moldau may demand one retry of an unknown producer's first batch (docs/internals/producer-order.md)."""
+        answer = self.connection.call("Produce", 9, value)
+        if may_retry and answer["responses"][0]["partition_responses"][0]["error_code"] == 19:  # NOT_ENOUGH_REPLICAS
+            answer = self.connection.call("Produce", 9, value)
+        self.note(f"{label} (Produce v9)", answer)
+
     def prepare(self, api, version, value):
         """A call that only prepares: not noted, on a connection of its own."""
         answer = call(self.broker.port, api, version, value)

@@ -67,10 +67,10 @@ def D49_producers_that_nobody_knows_may_write(s):
         name = f"d49-{number}"
         s.topic(name)
 
-        def send(label, sequence, epoch=epoch):
-            s.call(f"{name}: {label}", "Produce", 9, produce(name, batch(
-                [b"a", b"b"], s.base_time, producer_id=producer, producer_epoch=epoch, base_sequence=sequence)))
-        send("the first", sequence)
+        def send(label, sequence, epoch=epoch, may_retry=False):
+            s.produce(f"{name}: {label}", produce(name, batch(
+                [b"a", b"b"], s.base_time, producer_id=producer, producer_epoch=epoch, base_sequence=sequence)), may_retry)
+        send("the first", sequence, may_retry=sequence > 0)
         send("the first again", sequence)
         send("the next", (sequence + 2) % 2 ** 31)
         send("a gap", (sequence + 9) % 2 ** 31)

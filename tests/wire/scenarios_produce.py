@@ -158,12 +158,13 @@ def idempotence(s):
     s.topic("idempotent")
     pid = new_producer_id(s.broker.port)
 
-    def send(label, sequence, count=2, epoch=0, producer=None, **more):
+    def send(label, sequence, count=2, epoch=0, producer=None, may_retry=False, **more):
         values = [f"{sequence}-{i}".encode() for i in range(count)]
-        return s.call(label, "Produce", 9, produce("idempotent", batch(
-            values, s.base_time, producer_id=pid if producer is None else producer, producer_epoch=epoch, base_sequence=sequence, **more)))
+        s.produce(label, produce("idempotent", batch(
+            values, s.base_time, producer_id=pid if producer is None else producer, producer_epoch=epoch, base_sequence=sequence, **more)),
+            may_retry)
 
-    send("does not begin at 0: an unknown producer", 10, producer=new_producer_id(s.broker.port))
+    send("does not begin at 0: an unknown producer", 10, producer=new_producer_id(s.broker.port), may_retry=True)
     for sequence in range(0, 16, 2):
         send(f"sequence {sequence}", sequence)
     for sequence in (14, 12, 10, 8, 6, 6):
@@ -202,8 +203,8 @@ def idempotence_wraps(s):
     s.topic("wraps-anew")
     for label, sequence, count in (("begins near the end", top - 1, 1), ("across the end", top, 3), ("after it", 2, 1),
                                    ("the crossing one again", top, 3), ("a gap after it", 5, 1)):
-        s.call(label, "Produce", 9, produce("wraps-anew", batch(
-            [b"v"] * count, s.base_time, producer_id=other, producer_epoch=0, base_sequence=sequence)))
+        s.produce(label, produce("wraps-anew", batch(
+            [b"v"] * count, s.base_time, producer_id=other, producer_epoch=0, base_sequence=sequence)), may_retry=sequence == top - 1)
 
 
 @scenario()
