@@ -30,6 +30,19 @@ std::vector<TopicPartition> of_topic(const Ids& ids, const Uuid& topic_id) {
   return out;
 }
 
+// A follower depends on its leader's registration, and a leader on those of its followers.
+bool depends_on_any(const PartitionRegistration& partition, BrokerId self,
+                    const std::set<BrokerId>& brokers) {
+  if (partition.leader != self) return brokers.contains(partition.leader);
+  return std::ranges::any_of(partition.replicas.raw(),
+                             [&](int32_t id) { return id != self.value && brokers.contains(BrokerId(id)); });
+}
+
+bool lists_partition(const ClusterDelta& delta, const TopicPartition& id) {
+  const auto change = delta.topics.find(id.topic_id);
+  return change != delta.topics.end() && change->second.partitions.contains(id.partition);
+}
+
 }  // namespace
 
 Assignment::Assignment(Parts parts)
@@ -274,9 +287,14 @@ void Assignment::update_changed(const std::shared_ptr<Step>& step) {
       if (hosted_.contains({topic_id, partition})) update_one(step, {topic_id, partition}, false);
     }
   }
-  if (!all && topics.empty()) return;
+  const std::set<BrokerId>& brokers = step->delta->brokers;
+  if (!all && topics.empty() && brokers.empty()) return;
   for (const auto& [id, hosted] : hosted_) {
-    if (reconfigured(id.topic_id)) update_one(step, id, true);
+    if (reconfigured(id.topic_id))
+      update_one(step, id, true);
+    else if (!brokers.empty() && !lists_partition(*step->delta, id) &&
+             depends_on_any(*step->image->partition(id), p_.self, brokers))
+      update_one(step, id, false);
   }
 }
 

@@ -4,7 +4,8 @@
 //
 //   1  partitions of deleted topics, and those that aren't this broker's any more: retire on their lane, rename the directory to -delete, remove it later
 //
-//   2  leadership and configuration of the changed ones: before 3, producers wait for it
+//   2  leadership and configuration of the changed ones, and of those whose leader or follower has a changed registration:
+//      before 3, producers wait for it
 //
 //   3  new partitions: load what was found at the start, or create; a topic may return under its old name,
 //      hence after 1

@@ -1,6 +1,7 @@
 // Assignment: what part a partition takes: leader, follower, or neither.
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "replication/driver/assignment_step.h"
 
 namespace moldau {
@@ -27,24 +28,27 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
   const TopicPartition id = partition->identity().id;
   std::optional<LogPosition> fetch_from;
   std::optional<Offset> log_end;
-  bool led = false;
+  bool led = false, new_epoch = false;
   if (lane.find(id) == partition) {  // otherwise its directory has failed meanwhile
     led = part.leader == p_.self;
     if (led)
       partition->lead(part.term, high_watermark);
-    else if (partition->follow(part.term.epoch, part.leader, high_watermark))
+    else
+      new_epoch = partition->follow(part.term.epoch, part.leader, high_watermark);
+    // Also within a leader epoch: the leader may have had no address when the epoch began.
+    if (!led && (new_epoch || !is_planted(PlantedBug::kForgetsFencedLeader)))
       fetch_from = partition->position();
     if (part.reports_log_end) log_end = partition->position().end;
   }
-  p_.lane.run([this, step, id, led, part = std::move(part), fetch_from, log_end] {
+  p_.lane.run([this, step, id, led, new_epoch, part = std::move(part), fetch_from, log_end] {
     if (log_end && hosted_.contains(id))
       log_ends_.set(id, part.term.epoch, *log_end);
     else
       log_ends_.forget(id);
     // The fetcher goes on where the leader epoch is the same.
-    if (led || !part.fetches || (fetch_from && !part.at))
+    if (led || !part.fetches || (new_epoch && !part.at))
       unfollow(id);
-    else if (fetch_from)
+    else if (fetch_from && part.at)
       step->orders.push_back({id, part, *fetch_from});
     if (!step->next) start_following(*step);  // A7
     step->finish_one();

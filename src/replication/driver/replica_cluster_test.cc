@@ -80,6 +80,19 @@ TEST(ReplicaCluster, a_leader_that_is_deposed_tells_those_who_wait_who_leads_now
   c.check_logs();
 }
 
+TEST(ReplicaCluster, followers_fetch_from_a_leader_that_is_unfenced_after_its_election) {
+  ReplicaCluster c({.seed = 1, .partitions = 1});
+  ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 20s));
+  for (const int broker : {2, 1, 0}) c.fence(broker);
+  c.unfence(1);
+  c.unfence(2);
+  c.elect(0, 0);
+  c.world().run_for(1s);
+  ASSERT_EQ(c.node(1).fetchers().fetchers(), 0u);
+  c.unfence(0);
+  EXPECT_TRUE(c.world().run_until([&] { return c.settled(); }, 5s));
+}
+
 TEST(ReplicaCluster, a_replica_that_moves_away_takes_its_log_along) {
   ReplicaCluster c({.seed = 4, .partitions = 1});
   ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 20s));

@@ -51,8 +51,12 @@ ReplicaFetchers::Fetcher& ReplicaFetchers::fetcher(const Key& key, const io::End
 
 void ReplicaFetchers::follow(BrokerId leader, const io::Endpoint& at_endpoint, FollowOrder order) {
   const Key key = key_of(leader, order.id);
-  if (const auto known = followed_.find(order.id); known != followed_.end() && known->second.key != key)
-    unfollow(order.id);
+  if (const auto known = followed_.find(order.id); known != followed_.end()) {
+    if (order.epoch == known->second.epoch)
+      fetcher(known->second.key, at_endpoint);  // the address may be new
+    if (order.epoch <= known->second.epoch) return;
+    if (known->second.key != key) unfollow(order.id);
+  }
   Fetcher& its = fetcher(key, at_endpoint);
   if (followed_.insert_or_assign(order.id, Followed{key, order.epoch}).second) ++its.followed;
   at(its, [order = std::move(order)](ReplicaFetcher& f) mutable { f.follow(std::move(order)); });

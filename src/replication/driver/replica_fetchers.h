@@ -22,7 +22,8 @@ class ReplicaFetchers {
   explicit ReplicaFetchers(Parts parts) : p_(std::move(parts)) {}
   ~ReplicaFetchers() { stop(); }
 
-  // Fetches from that broker from now on, wherever it was fetched from before.
+  // Fetches from that broker from now on, wherever it was fetched from before. An order for a leader epoch that is already
+  // followed changes only the address.
   void follow(BrokerId leader, const io::Endpoint& at, FollowOrder order);
   void unfollow(const TopicPartition& id);
   // Of this broker's present incarnation, as its fetches tell it.

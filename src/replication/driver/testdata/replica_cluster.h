@@ -81,6 +81,11 @@ class ReplicaCluster {
   // As if its heartbeats failed, or came again.
   void fence(int i) { take_out(i, true); }
   void unfence(int i) { set_fenced(i, false); }
+  // As in an early pass of an unfencing: the broker may still be fenced.
+  void elect(int partition, int i) {
+    change(partition, i + 1, std::nullopt);
+    publish();
+  }
   // Leadership moves while all are well.
   void move_leader(int partition) {
     const PartitionRegistration before = registration(partition);
