@@ -30,6 +30,7 @@ bool Leader::change(Term term, Instant now) {
   const bool elected_again = term.epoch > term_.epoch;
   if (awaited_ && (elected_again || term.partition_epoch >= *awaited_)) awaited_.reset();
   if (!elected_again && term.partition_epoch <= term_.partition_epoch) {  // H4
+    term_.offline = std::move(term.offline);
     if (term.partition_epoch == term_.partition_epoch) {
       // The controller's response didn't say whether the change completed a reassignment.
       term_.reassigning = term.reassigning;
@@ -122,7 +123,11 @@ bool Leader::counts(const FollowerState& follower, Instant now) const {
   if (is_planted(PlantedBug::kMaximalIsrForgetsLeavers) && pending_ && !pending_->joins)
     return std::ranges::find(pending_->change.isr, follower.id, &IsrMember::id) != pending_->change.isr.end();
   if (in_isr(follower.id) || (pending_ && pending_->joins == follower.id)) return true;
-  return follower.is_caught_up(log_end_, now, rules_.max_lag) && follower.is_eligible(brokers_);
+  return follower.is_caught_up(log_end_, now, rules_.max_lag) && may_join(follower);
+}
+
+bool Leader::may_join(const FollowerState& follower) const {
+  return !lists(term_.offline, follower.id) && follower.is_eligible(brokers_);
 }
 
 Offset Leader::end_of_all_that_count(Instant now) const {
@@ -183,7 +188,7 @@ Leader::FetchEffect Leader::on_fetch(const Fetch& fetch, Offset leader_end, Inst
   follower->on_fetch(fetch.offset, fetch.log_start, fetch.broker_epoch, leader_end, now);
   const bool joins = !pending_ && !in_isr(follower->id) && follower->log_end >= high_watermark_ &&
                      (follower->log_end >= epoch_start_ || is_planted(PlantedBug::kJoinBeforeEpochStart)) &&
-                     follower->is_eligible(brokers_) && joins_by_plain_proposal(now);  // H3
+                     may_join(*follower) && joins_by_plain_proposal(now);  // H3
   if (joins) {
     std::vector<BrokerId> isr = term_.isr;
     isr.push_back(follower->id);
@@ -239,6 +244,7 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
       pending_.reset();
       if (!uses_quorum()) return effect;
       proposer_.on_refused(now);
+      if (answer.error == ErrorCode::kIneligibleReplica) proposer_.on_ineligible();
       effect.high_watermark_rose = raise_high_watermark(now);
       return effect;
     // The leader's view is out of date, or (NEW_LEADER_ELECTED) is about to be: the metadata log will tell.
@@ -279,8 +285,8 @@ bool Leader::wants_no_slack(Instant now) const {
   if (!term_.reassigning) return false;
   return term_.adding.empty() || std::ranges::any_of(term_.adding, [&](BrokerId id) {
            const FollowerState* added = find(id);
-           return in_isr(id) ||
-                  (added && added->verified && added->is_caught_up(log_end_, now, rules_.max_lag));
+           return in_isr(id) || (added && added->verified && !lists(term_.offline, id) &&
+                                 added->is_caught_up(log_end_, now, rules_.max_lag));
          });
 }
 

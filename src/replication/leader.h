@@ -18,7 +18,7 @@
 //   H2  it rises to the smallest log end among the maximal ISR and those who are about to join it, and only while the
 //       committed ISR has min.insync.replicas (KIP-966), and once the log that the leader began with is durable
 //   H3  a follower joins only at or above the high watermark and the start of the leader's epoch, as the incarnation that
-//       the metadata knows, neither fenced nor shutting down (KIP-841, KIP-903)
+//       the metadata knows, neither fenced nor shutting down (KIP-841, KIP-903), and with its log directory online
 //   H4  metadata that is older than an answer of the controller, or as old, changes neither ISR nor slack
 //   H5  without slack, a response that shrinks the ISR, or grows one that was below the min ISR, stops the high watermark until
 //       the metadata has that change. The controller may know a higher min ISR, and then keeps other replicas eligible
@@ -162,6 +162,7 @@ class Leader {
   Offset end_of_all_that_count(Instant now) const;
   Offset committable(Instant now) const;
   void on_isr_changed();
+  bool may_join(const FollowerState& follower) const;
   bool counts(const FollowerState& follower, Instant now) const;
   size_t needed() const;
   void set_replicas();

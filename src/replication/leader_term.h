@@ -20,6 +20,9 @@ struct LeaderTerm {
   bool hand_over = false;
   bool reassigning = false;
   std::vector<BrokerId> adding = {};
+  // Replicas that the controller would not add to the ISR: their broker is not active, or their log directory is offline.
+  // This can change without a new partition epoch.
+  std::vector<BrokerId> offline = {};
 };
 
 inline bool lists(std::span<const BrokerId> ids, BrokerId id) {

@@ -93,5 +93,21 @@ TEST(Leader, AFollowerThatAskedForNewsUntilRecordsCameIsGivenItsTime) {
   }
 }
 
+// The controller may shrink the ISR in one image, and take the log directory offline in the next.
+TEST(Leader, AnOfflineFollowerNeitherHoldsTheHighWatermarkNorJoins) {
+  const Brokers brokers;
+  Leader::Term term{LeaderEpoch(3), PartitionEpoch(1), {b1, b2}, {b1, b2}};
+  Leader it(b1, brokers, {}, term, Offset(10), Offset(10), kNow);
+  it.on_fetch({b2, BrokerEpoch(7), Offset(10), Offset(0)}, Offset(10), kNow);
+  it.on_append(Offset(20), kNow);
+  term.partition_epoch = PartitionEpoch(2);
+  term.isr = {b1};
+  EXPECT_FALSE(it.change(term, kNow));
+  term.offline = {b2};
+  EXPECT_TRUE(it.change(term, kNow));
+  EXPECT_EQ(it.high_watermark(), Offset(20));
+  EXPECT_FALSE(it.on_fetch({b2, BrokerEpoch(7), Offset(20), Offset(0)}, Offset(20), kNow).change);
+}
+
 }  // namespace
 }  // namespace moldau

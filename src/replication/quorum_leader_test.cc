@@ -235,5 +235,26 @@ TEST_F(QuorumLeader, NoMemberIsLeftOutIfFewerThanKWouldRemain) {
   EXPECT_EQ(review(), Proposal({1, 2}, 0));
 }
 
+TEST_F(QuorumLeader, AnIneligibleReplicaDoesNotKeepOtherFollowersOut) {
+  lead(term({1, 2, 3}, {1}, 1, {2, 3}));
+  fetch_all({2, 3}, 10);
+  for (const Proposal& expected : {Proposal({1, 2, 3}, 1), {{1, 3}, 0}, {{1, 2}, 0}, {{1, 2, 3}, 1}}) {
+    ASSERT_EQ(review(), expected);
+    respond(ErrorCode::kIneligibleReplica);
+    now_ += SlackProposer::kRetryBackoff;
+  }
+}
+
+TEST_F(QuorumLeader, AnOfflineReplicaIsProposedOnceItIsOnline) {
+  LeaderTerm with = term({1, 2, 3}, {1, 2}, 0);
+  with.offline = ids({3});
+  lead(with);
+  fetch_all({2, 3}, 10);
+  EXPECT_EQ(review(), std::nullopt);
+  with.offline.clear();
+  leader_->change(with, now_);
+  EXPECT_EQ(review(), Proposal({1, 2, 3}, 1));
+}
+
 }  // namespace
 }  // namespace moldau

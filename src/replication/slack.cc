@@ -37,6 +37,7 @@ bool can_join(const Input& in, const FollowerState& follower) {
   if (is_planted(PlantedBug::kProposesUnverified) && !follower.verified && !lists(term.isr, follower.id))
     return !in.brokers.standing(follower.id).value_or(BrokerStanding{.fenced = true}).fenced;
   if (lists(term.isr, follower.id) || !follower.verified || !follower.fetched_since_isr_change) return false;
+  if (lists(term.offline, follower.id)) return false;
   if (in.wants_no_slack ? follower.log_end < in.mark : lists(term.adding, follower.id)) return false;
   return follower.is_caught_up(in.progress.log_end, in.now, in.max_lag) && follower.is_eligible(in.brokers);
 }
@@ -49,6 +50,30 @@ bool prevents_proposal(const Input& in, BrokerId id) {
   if (in.wants_no_slack && follower->log_end < in.mark && !is_planted(PlantedBug::kProposesBelowMark))
     return true;
   return !follower->is_eligible(in.brokers);
+}
+
+// Nullopt if this ISR is unsafe, or changes nothing.
+std::optional<SlackProposal> proposal_for(const Input& in, std::vector<BrokerId> isr) {
+  const LeaderTerm& term = in.progress.term;
+  const int8_t slack = slack_for(in, isr.size());
+  if (isr.size() < in.k || (isr == term.isr && slack == term.slack && term.other_members.empty()))
+    return std::nullopt;
+  if (in.progress.reached_by(isr.size() - static_cast<size_t>(slack), isr) < in.mark &&
+      !is_planted(PlantedBug::kProposesBelowMark))
+    return std::nullopt;  // Q2
+  return SlackProposal{std::move(isr), slack};
+}
+
+// Bit n of `omitted` stands for the n-th replica that is not in the committed ISR.
+std::vector<BrokerId> without_joiners(const LeaderTerm& term, std::span<const BrokerId> isr,
+                                      uint64_t omitted) {
+  std::vector<BrokerId> kept;
+  for (const BrokerId id : isr) {
+    const bool joins = !lists(term.isr, id);
+    if (!joins || omitted % 2 == 0) kept.push_back(id);
+    if (joins) omitted /= 2;
+  }
+  return kept;
 }
 
 }  // namespace
@@ -102,11 +127,10 @@ std::optional<SlackProposal> SlackProposer::propose(const Input& in) {
     if (!blocked_since_) blocked_since_ = in.now;
     if (in.now - *blocked_since_ < kPatience || isr.size() < in.k) return std::nullopt;
   }
-  const int8_t slack = slack_for(in, isr.size());
-  if (in.progress.reached_by(isr.size() - static_cast<size_t>(slack), isr) < in.mark &&
-      !is_planted(PlantedBug::kProposesBelowMark))
-    return std::nullopt;  // Q2
-  return SlackProposal{std::move(isr), slack};
+  if (refusals_ > 0 && !is_planted(PlantedBug::kRepeatsRefusedProposal)) {
+    if (auto smaller = proposal_for(in, without_joiners(in.progress.term, isr, refusals_))) return smaller;
+  }
+  return proposal_for(in, std::move(isr));
 }
 
 std::optional<Instant> SlackProposer::next_attempt(Instant now) const {

@@ -55,11 +55,17 @@ class SlackProposer {
   std::optional<Instant> next_attempt(Instant now) const;
 
   void on_refused(Instant now) { not_before_ = now + kRetryBackoff; }
-  void on_changed() { blocked_since_.reset(); }
+  // The controller does not say which replica is ineligible, so the next proposal has another subset of those that join.
+  void on_ineligible() { ++refusals_; }
+  void on_changed() {
+    blocked_since_.reset();
+    refusals_ = 0;
+  }
 
  private:
   std::optional<Instant> blocked_since_;
   Instant not_before_ = Instant::min();
+  uint64_t refusals_ = 0;
 };
 
 }  // namespace moldau

@@ -5,11 +5,29 @@
 #include "replication/driver/assignment_step.h"
 
 namespace moldau {
+namespace {
+
+std::vector<BrokerId> replicas_that_cannot_join(const ClusterImage& image,
+                                                const PartitionRegistration& partition) {
+  std::vector<BrokerId> offline;
+  if (is_planted(PlantedBug::kRepeatsRefusedProposal)) return offline;
+  for (const int32_t id : partition.replicas.raw()) {
+    const BrokerRegistration* broker = image.broker(BrokerId(id));
+    if (!broker || !broker->is_active() || !broker->has_online_dir(partition.directory_of(broker->id)))
+      offline.emplace_back(id);
+  }
+  return offline;
+}
+
+}  // namespace
 
 Assignment::Part Assignment::part_of(const ClusterImage& image, const TopicPartition& id,
                                      const PartitionRegistration& partition) {
   Part part{.term = term_of(partition), .leader = partition.leader, .topic = image.topic(id.topic_id)->name};
-  if (part.leader == p_.self) return part;
+  if (part.leader == p_.self) {
+    part.term.offline = replicas_that_cannot_join(image, partition);
+    return part;
+  }
   part.reports_log_end = partition.awaits_log_ends() && partition.is_member(p_.self);
   if (const BrokerRegistration* leader = image.broker(part.leader); leader && !leader->fenced) {
     if (const RegisteredListener* listener = leader->listener(p_.following.listener))
