@@ -296,8 +296,14 @@ bool Leader::joins_by_plain_proposal(Instant now) const {
 }
 
 SlackProposer::Input Leader::slack_input(Instant now) const {
-  return {progress(),     brokers_, needed(), wants_no_slack(now), std::max(high_watermark_, epoch_start_),
-          rules_.max_lag, now};
+  return {progress(),
+          brokers_,
+          needed(),
+          wants_no_slack(now),
+          std::max(high_watermark_, epoch_start_),
+          rules_.max_lag,
+          now,
+          high_watermark_ < log_end_};
 }
 
 std::optional<IsrChange> Leader::review(Instant now) {

@@ -256,5 +256,32 @@ TEST_F(QuorumLeader, AnOfflineReplicaIsProposedOnceItIsOnline) {
   EXPECT_EQ(review(), Proposal({1, 2, 3}, 1));
 }
 
+TEST_F(QuorumLeader, AMemberThatHasNotFetchedIsLeftOutOnlyWhenRecordsWaitForIt) {
+  lead(term({1, 2, 3}, {1, 2, 3}, 0));
+  fetch(2, 10);
+  EXPECT_EQ(review(), std::nullopt);
+  now_ += std::chrono::seconds(20);
+  EXPECT_EQ(review(), std::nullopt);
+  append(20);
+  fetch(2, 20);
+  EXPECT_EQ(review(), std::nullopt);
+  now_ += SlackProposer::kPatience;
+  EXPECT_EQ(review(), Proposal({1, 2}, 0));
+}
+
+TEST_F(QuorumLeader, ANewPartitionCommitsWithoutDroppingAFollowerThatHasNoLogYet) {
+  LeaderTerm created = term({1, 2, 3}, {1, 2, 3}, 0);
+  created.epoch = LeaderEpoch(0);
+  lead(created);
+  append(20);
+  EXPECT_EQ(review(), std::nullopt) << "only the leader has reached the mark";
+  now_ += std::chrono::seconds(20);
+  fetch(2, 20);
+  ASSERT_EQ(review(), Proposal({1, 2, 3}, 1));
+  respond();
+  EXPECT_EQ(committed(), 20);
+  EXPECT_FALSE(leader_->is_reconfiguring(now_));
+}
+
 }  // namespace
 }  // namespace moldau

@@ -21,9 +21,21 @@ Offset log_end_of(const LeaderProgressView& view, BrokerId id) {
   return follower ? follower->log_end : Offset(-1);
 }
 
-bool is_verified(const LeaderProgressView& view, BrokerId id) {
+bool has_fetched(const LeaderProgressView& view, BrokerId id) {
   const FollowerState* follower = find_follower(view, id);
   return id == view.self || (follower && follower->verified);
+}
+
+// In the first leader epoch no log can diverge, because no other leader has written.
+bool is_verified(const LeaderProgressView& view, BrokerId id) {
+  return view.term.epoch == LeaderEpoch(0) || has_fetched(view, id);
+}
+
+// Nothing needs the slack yet, so followers may take their time to create their logs or to find the new leader.
+bool awaits_first_fetches(const Input& in) {
+  const LeaderTerm& term = in.progress.term;
+  return term.slack == 0 && !in.has_uncommitted &&
+         !std::ranges::all_of(term.isr, [&](BrokerId id) { return has_fetched(in.progress, id); });
 }
 
 int8_t slack_for(const Input& in, size_t isr_size) {
@@ -46,10 +58,10 @@ bool prevents_proposal(const Input& in, BrokerId id) {
   if (id == in.progress.self) return false;
   const FollowerState* follower = find_follower(in.progress, id);
   if (!follower) return true;
-  if (!follower->verified) return !is_planted(PlantedBug::kProposesUnverified);
+  if (!is_verified(in.progress, id)) return !is_planted(PlantedBug::kProposesUnverified);
   if (in.wants_no_slack && follower->log_end < in.mark && !is_planted(PlantedBug::kProposesBelowMark))
     return true;
-  return !follower->is_eligible(in.brokers);
+  return follower->verified ? !follower->is_eligible(in.brokers) : lists(in.progress.term.offline, id);
 }
 
 // Nullopt if this ISR is unsafe, or changes nothing.
@@ -123,6 +135,7 @@ std::optional<SlackProposal> SlackProposer::propose(const Input& in) {
   std::vector<BrokerId> isr = in.progress.term.isr;
   for (const FollowerState& follower : in.progress.followers)
     if (can_join(in, follower)) isr.push_back(follower.id);
+  if (isr.size() == in.progress.term.isr.size() && awaits_first_fetches(in)) return std::nullopt;
   if (std::erase_if(isr, [&](BrokerId id) { return prevents_proposal(in, id); }) > 0) {
     if (!blocked_since_) blocked_since_ = in.now;
     if (in.now - *blocked_since_ < kPatience || isr.size() < in.k) return std::nullopt;

@@ -45,11 +45,13 @@ class SlackProposer {
     Offset mark;  // the larger of the high watermark and the start of the leader epoch
     Duration max_lag{};
     Instant now;
+    bool has_uncommitted = false;  // the high watermark is below the log end
   };
 
   // Whether the members or the slack should change, even if that isn't safe yet.
   static bool wants_change(const Input& input);
   // The proposal that is wanted and safe now. A member that prevents it for kPatience is left out, if k remain.
+  // An idle partition without slack waits for each member's first fetch instead.
   std::optional<SlackProposal> propose(const Input& input);
   // When propose() may give another result without new input.
   std::optional<Instant> next_attempt(Instant now) const;
