@@ -167,9 +167,11 @@ void Assignment::create(const std::shared_ptr<Step>& step, Creation creation) {
         const LogName name(hosted.topic, id.partition);
         if (log && !p_.directories.failed(root)) {
           const Offset start = (*log)->log_start();
+          // No change of the metadata names a log that is created late, so nothing else would report its directory.
+          const bool late = !step->next || offline_.contains(id);
           ++step->pending;  // the name is released before the step ends
           host(step, id, std::move(hosted), std::move(*log), start);
-          if (!step->next && p_.on_directory_changed) p_.on_directory_changed(*image_, id);
+          if (late && p_.on_directory_changed) p_.on_directory_changed(*image_, id);
           release(name);
           return step->finish_one();
         }

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
+
 namespace moldau {
 namespace {
 constexpr std::string_view kComponent = "broker";
@@ -16,10 +19,21 @@ DirectoryReports::DirectoryReports(io::Runtime& runtime, ports::ControllerPort& 
       self_(self),
       epoch_(std::move(epoch)) {}
 
-// At the end of this turn of the lane: what comes together goes in one request.
 void DirectoryReports::report(const TopicPartition& id, const Uuid& directory) {
   waiting_[id] = lost_.contains(id) ? kLostDirectory : directory;
-  if (!in_flight_ && !timer_) timer_ = lane_.after(Duration(0), [this] { send(); });
+  due_.insert(id);
+  send_soon();
+}
+
+void DirectoryReports::forget(const TopicPartition& id) {
+  if (lost_.contains(id)) return;
+  waiting_.erase(id);
+  due_.erase(id);
+}
+
+// At the end of this turn of the lane: what comes together goes in one request.
+void DirectoryReports::send_soon() {
+  if (in_flight_.empty() && !timer_) timer_ = lane_.after(Duration(0), [this] { send(); });
 }
 
 void DirectoryReports::report_lost(std::map<TopicPartition, Uuid> replicas, io::Task known) {
@@ -31,15 +45,17 @@ void DirectoryReports::report_lost(std::map<TopicPartition, Uuid> replicas, io::
 
 void DirectoryReports::send() {
   timer_ = {};
-  if (in_flight_ || waiting_.empty()) return;
+  if (!in_flight_.empty()) return;
+  if (due_.empty()) return repeat_later();
   ports::Kept<protocol::AssignReplicasToDirsRequest> request;
   request.message.broker_id = self_.value;
   request.message.broker_epoch = epoch_().value;
   std::map<Uuid, std::map<Uuid, std::vector<PartitionId>>> by_directory;
-  size_t count = 0;
-  for (const auto& [id, directory] : waiting_) {
-    if (count++ == kMostInRequest) break;
-    by_directory[directory][id.topic_id].push_back(id.partition);
+  const size_t limit = internal_limit("directory reports in a request", kMostInRequest);
+  while (!due_.empty() && in_flight_.size() < limit) {
+    const TopicPartition id = due_.extract(due_.begin()).value();
+    by_directory[waiting_.at(id)][id.topic_id].push_back(id.partition);
+    in_flight_.push_back(id);
   }
   for (const auto& [directory, topics] : by_directory) {
     auto& out = request.message.directories.emplace_back();
@@ -50,7 +66,6 @@ void DirectoryReports::send() {
       for (const PartitionId partition : partitions) topic.partitions.push_back({partition.value});
     }
   }
-  in_flight_ = true;
   ports::RequestContext caller{.lane = &lane_,
                                .version = protocol::AssignReplicasToDirsRequest::kVersions.last};
   controller_.submit<protocol::AssignReplicasToDirsRequest>(
@@ -60,39 +75,52 @@ void DirectoryReports::send() {
       }));
 }
 
-// A partition that the controller doesn't know is gone; what else it refuses is said again.
+void DirectoryReports::repeat_later() {
+  if (repeat_timer_) return;
+  repeat_timer_ = lane_.after(repeat_, [this] {
+    repeat_timer_.cancel();
+    repeat_ = waiting_.empty() ? kFirstRepeat : std::min(repeat_ * 2, kLongestRetry);
+    if (waiting_.empty()) return;
+    for (const auto& [id, directory] : waiting_) due_.insert(id);
+    send_soon();
+  });
+}
+
+// False if the controller has refused the report. It then waits for the next repetition, and holds up no other.
+bool DirectoryReports::on_result(const TopicPartition& id, const Uuid& directory, ErrorCode error) {
+  const auto report = waiting_.find(id);
+  if (report == waiting_.end() || report->second != directory) return true;  // replaced meanwhile
+  const bool gone = error == ErrorCode::kUnknownTopicId || error == ErrorCode::kUnknownTopicOrPartition ||
+                    error == ErrorCode::kNotLeaderOrFollower;
+  if (error != ErrorCode::kNone && !gone) return false;
+  if (const auto lost = lost_.extract(id)) {
+    report->second = lost.mapped();
+    due_.insert(id);
+  } else if (is_planted(PlantedBug::kDropsDirectoryReport) || (gone && !due_.contains(id))) {
+    forget(id);
+  }
+  return true;
+}
+
 void DirectoryReports::answered(const Result<ports::Kept<protocol::AssignReplicasToDirsResponse>>& answer) {
-  in_flight_ = false;
-  bool failed = !answer || answer->message.error_code != 0;
-  if (!failed) {
-    for (const auto& directory : answer->message.directories) {
-      for (const auto& topic : directory.topics) {
-        for (const auto& partition : topic.partitions) {
-          const auto error = static_cast<ErrorCode>(partition.error_code);
-          const bool over = error == ErrorCode::kNone || error == ErrorCode::kUnknownTopicId ||
-                            error == ErrorCode::kUnknownTopicOrPartition ||
-                            error == ErrorCode::kNotLeaderOrFollower;
-          const auto said = waiting_.find({topic.topic_id, PartitionId(partition.partition_index)});
-          if (said == waiting_.end() || said->second != directory.id) continue;  // said anew meanwhile
-          if (!over)
-            failed = true;
-          else if (const auto lost = lost_.extract(said->first))
-            said->second = lost.mapped();
-          else
-            waiting_.erase(said);
-        }
-      }
-    }
+  const std::vector<TopicPartition> sent = std::exchange(in_flight_, {});
+  const bool failed = !answer || answer->message.error_code != 0;
+  size_t refused = failed ? sent.size() : 0;
+  if (failed) {
+    for (const TopicPartition& id : sent)
+      if (waiting_.contains(id)) due_.insert(id);
+  } else {
+    for (const auto& directory : answer->message.directories)
+      for (const auto& topic : directory.topics)
+        for (const auto& partition : topic.partitions)
+          refused += !on_result({topic.topic_id, PartitionId(partition.partition_index)}, directory.id,
+                                static_cast<ErrorCode>(partition.error_code));
   }
   if (lost_.empty() && lost_known_) std::exchange(lost_known_, nullptr)();
-  if (failed)
-    runtime_.logger().warn(kComponent, "AssignReplicasToDirs failed for " + std::to_string(waiting_.size()) +
+  if (refused > 0)
+    runtime_.logger().warn(kComponent, "AssignReplicasToDirs failed for " + std::to_string(refused) +
                                            " replicas and will be retried" +
                                            (answer ? "" : ": " + answer.error().message));
-  if (waiting_.empty()) {
-    retry_ = kFirstRetry;
-    return;
-  }
   timer_ = lane_.after(failed ? retry_ : Duration(0), [this] { send(); });
   retry_ = failed ? std::min(retry_ * 2, kLongestRetry) : kFirstRetry;
 }

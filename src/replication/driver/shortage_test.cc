@@ -51,6 +51,18 @@ TEST(FullDisk, retention_frees_it_after_a_crash) {
   EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
 }
 
+TEST(FullDisk, the_directory_of_a_log_that_is_created_later_is_reported) {
+  BrokerBench b(1);
+  b.apply();
+  b.disk().set_capacity(b.disk().used_bytes());
+  b.add_topic("t");
+  b.apply();
+  ASSERT_EQ(b.process().assignment().offline(), 1u);
+  b.disk().set_capacity(1 << 30);
+  b.wait([&] { return b.process().assignment().hosted() == 1; });
+  EXPECT_EQ(b.process().reported, std::vector{b.id("t")});
+}
+
 TEST(FullDisk, delete_records_frees_it) {
   for (const int32_t segment_bytes : {1 << 20, 9000}) {
     BrokerBench b(3);

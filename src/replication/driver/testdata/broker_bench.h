@@ -34,6 +34,8 @@ class BrokerNode : public sim::Process {
   Assignment& assignment() { return *assignment_; }
   Partitions& partitions() { return *partitions_; }
 
+  std::vector<TopicPartition> reported;  // their directories, outside a change of the metadata
+
  private:
   void start(const TopicOptions& options, std::vector<std::string>& failures) {
     std::vector<std::unique_ptr<LogDirectory>> roots;
@@ -65,7 +67,9 @@ class BrokerNode : public sim::Process {
     assignment_ = std::make_unique<Assignment>(
         Assignment::Parts{lane(), runtime_.logger(), runtime_.random(), *directories_, *partitions_, kSelf,
                           [&options](const ClusterImage&, std::string_view) { return options; },
-                          [&failures](size_t, const Error& error) { failures.push_back(error.message); }});
+                          [&failures](size_t, const Error& error) { failures.push_back(error.message); },
+                          {},
+                          [this](const ClusterImage&, const TopicPartition& id) { reported.push_back(id); }});
   }
 
   io::Runtime& runtime_;

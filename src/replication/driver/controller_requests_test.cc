@@ -1,0 +1,110 @@
+// What a broker sends to the controller, with responses that come late, fail, or change nothing.
+#include <deque>
+
+#include "replication/driver/directory_reports.h"
+#include "replication/driver/testdata/broker_bench.h"
+
+namespace moldau {
+namespace {
+
+using namespace std::chrono_literals;
+
+// A controller that responds only when the test says so.
+class HeldController : public testing::Test, public ports::ControllerPort {
+ public:
+  void execute(ports::ControllerCommand command) override { held_.push_back(std::move(command)); }
+
+ protected:
+  void on_broker(io::Task task) {
+    bench_.node().post(std::move(task));
+    bench_.world().run_for(200ms);
+  }
+  template <class Request>
+  const Request& oldest() {
+    return held_.at(0).request.message.as<Request>();
+  }
+  template <class Response>
+  void complete(Response response) {
+    on_broker([&] {
+      held_.at(0).complete(ports::to_any(ports::Kept<Response>{std::move(response), {}, {}}));
+      held_.pop_front();
+    });
+  }
+
+  test::BrokerBench bench_{1, 1};
+  std::deque<ports::ControllerCommand> held_;
+};
+
+class DirectoryReporting : public HeldController {
+ protected:
+  void TearDown() override {
+    on_broker([this] { reports_.reset(); });
+  }
+  // Returns the directory of the request's last report.
+  Uuid respond(ErrorCode error) {
+    protocol::AssignReplicasToDirsResponse response;
+    for (const auto& directory : oldest<protocol::AssignReplicasToDirsRequest>().directories) {
+      response.directories.emplace_back().id = directory.id;
+      auto& topic = response.directories.back().topics.emplace_back();
+      topic.topic_id = id_.topic_id;
+      for (const auto& [index] : directory.topics.at(0).partitions)
+        topic.partitions.push_back({index, static_cast<int16_t>(error)});
+    }
+    const Uuid last = response.directories.back().id;
+    complete(std::move(response));
+    return last;
+  }
+  void report() {
+    on_broker([this] { reports_->report(id_, disk_); });
+  }
+  bool sends_again() {
+    return bench_.world().run_until([this] { return !held_.empty(); }, 11s);
+  }
+
+  const TopicPartition id_{{7, 7}, PartitionId(5000)};
+  const Uuid disk_{8, 800};
+  std::unique_ptr<DirectoryReports> reports_ = std::make_unique<DirectoryReports>(
+      bench_.node().runtime(), *this, test::kSelf, [] { return BrokerEpoch(1); });
+};
+
+TEST_F(DirectoryReporting, AReportMadeDuringARequestIsSentAfterIt) {
+  report();
+  report();
+  respond(ErrorCode::kNone);
+  EXPECT_EQ(held_.size(), 1u);
+}
+
+TEST_F(DirectoryReporting, AReportIsRepeatedUntilTheMetadataHasIt) {
+  report();
+  for (int i = 0; i < 6; ++i) {
+    EXPECT_EQ(respond(ErrorCode::kNone), disk_);
+    EXPECT_TRUE(held_.empty());
+    ASSERT_TRUE(sends_again());
+  }
+  on_broker([this] { reports_->forget(id_); });
+  respond(ErrorCode::kNone);
+  EXPECT_FALSE(sends_again());
+}
+
+TEST_F(DirectoryReporting, AReportOfADeletedTopicEnds) {
+  report();
+  respond(ErrorCode::kUnknownTopicId);
+  EXPECT_FALSE(sends_again());
+}
+
+TEST_F(DirectoryReporting, RefusedReportsDoNotHoldUpALoss) {
+  bool known = false;
+  on_broker([&] {
+    for (size_t i = 0; i < DirectoryReports::kMostInRequest; ++i)
+      reports_->report({id_.topic_id, PartitionId(static_cast<int32_t>(i))}, disk_);
+    reports_->report_lost({{id_, disk_}}, [&] { known = true; });
+  });
+  respond(ErrorCode::kUnknownServerError);
+  EXPECT_FALSE(known);
+  EXPECT_EQ(respond(ErrorCode::kNone), kLostDirectory);
+  EXPECT_TRUE(known);
+  EXPECT_EQ(respond(ErrorCode::kNone), disk_);
+}
+
+}  // namespace
+}  // namespace moldau
