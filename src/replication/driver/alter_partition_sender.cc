@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/assert.h"
+
 namespace moldau {
 namespace {
 
@@ -24,6 +26,7 @@ void AlterPartitionSender::stop() {
 
 void AlterPartitionSender::send() {
   if (stopped_ || waiting_.empty()) return;
+  ASSERT(in_flight_.empty(), "one AlterPartition request at a time");
   in_flight_ = std::exchange(waiting_, {});
   ports::RequestContext caller{.lane = &p_.lane, .version = protocol::AlterPartitionRequest::kVersions.last};
   p_.controller.submit<protocol::AlterPartitionRequest>(
@@ -51,6 +54,12 @@ protocol::AlterPartitionRequest AlterPartitionSender::request() const {
 
 void AlterPartitionSender::on_reply(const Reply& reply) {
   Changes sent = std::exchange(in_flight_, {});
+  // First, so that a partition on this lane that proposes again within deliver() starts no second request.
+  again_ = p_.lane.after(kAgainAfter, [this] {
+    again_.cancel();
+    send();
+  });
+  bool repeats = false;  // a leader will submit the same proposal again
   const ErrorCode error = reply ? static_cast<ErrorCode>(reply->message.error_code) : reply.error().code;
   if (error == ErrorCode::kNone) {
     for (const auto& topic : reply->message.topics) {
@@ -62,26 +71,31 @@ void AlterPartitionSender::on_reply(const Reply& reply) {
                          PartitionEpoch(partition.partition_epoch),
                          {}};
         for (int32_t id : partition.isr) answer.isr.emplace_back(id);
-        deliver(asked.key(), asked.mapped().number, std::move(answer));
+        repeats |=
+            answer.error == ErrorCode::kNotController || answer.error == ErrorCode::kUnknownServerError;
+        deliver(asked.key(), asked.mapped(), std::move(answer));
       }
     }
   } else {
     p_.logger.warn("replication",
                    "AlterPartition failed and will be retried: " + std::string(error_name(error)));
   }
+  const bool backs_off = repeats || !sent.empty();
   waiting_.merge(sent);  // what has no answer, unless there is something newer
-  if (error == ErrorCode::kNone && sent.empty()) return send();
-  again_ = p_.lane.after(kAgainAfter, [this] {
-    again_.cancel();
-    send();
-  });
+  if (backs_off) return;
+  again_.cancel();
+  send();
 }
 
-void AlterPartitionSender::deliver(const TopicPartition& id, uint64_t number, IsrAnswer answer) {
+void AlterPartitionSender::deliver(const TopicPartition& id, const IsrChange& change, IsrAnswer answer) {
   PartitionLane& lane = p_.partitions.lane(p_.partitions.lane_of(id));
-  lane.lane().run([&lane, id, number, answer = std::move(answer)] {
-    if (const auto partition = lane.find(id)) partition->on_isr_answer(number, answer);
-  });
+  lane.lane().run(
+      [&lane, id, number = change.number, epoch = change.leader_epoch, answer = std::move(answer)] {
+        // Numbers start again when a broker regains a leadership, so the number alone could match a later proposal.
+        const auto partition = lane.find(id);
+        if (partition && partition->leader() && partition->leader()->epoch() == epoch)
+          partition->on_isr_answer(number, answer);
+      });
 }
 
 }  // namespace moldau

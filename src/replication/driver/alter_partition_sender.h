@@ -35,7 +35,7 @@ class AlterPartitionSender {
   void send();
   protocol::AlterPartitionRequest request() const;
   void on_reply(const Reply& reply);
-  void deliver(const TopicPartition& id, uint64_t number, IsrAnswer answer);
+  void deliver(const TopicPartition& id, const IsrChange& change, IsrAnswer answer);
 
   Parts p_;
   Changes waiting_;

@@ -1,6 +1,7 @@
 // What a broker sends to the controller, with responses that come late, fail, or change nothing.
 #include <deque>
 
+#include "replication/driver/alter_partition_sender.h"
 #include "replication/driver/directory_reports.h"
 #include "replication/driver/testdata/broker_bench.h"
 
@@ -104,6 +105,72 @@ TEST_F(DirectoryReporting, RefusedReportsDoNotHoldUpALoss) {
   EXPECT_EQ(respond(ErrorCode::kNone), kLostDirectory);
   EXPECT_TRUE(known);
   EXPECT_EQ(respond(ErrorCode::kNone), disk_);
+}
+
+// The broker leads a and b. Their follower never fetches.
+class IsrProposing : public HeldController {
+ protected:
+  void SetUp() override {
+    for (const char* topic : {"a", "b"}) {
+      bench_.add_topic(topic, 1, test::kSelf, BrokerId(2));
+      bench_.apply();
+    }
+    Partitions& partitions = bench_.process().partitions();
+    sender_ = std::make_unique<AlterPartitionSender>(
+        AlterPartitionSender::Parts{bench_.process().lane(), bench_.node().runtime().logger(), partitions,
+                                    *this, test::kSelf, [] { return BrokerEpoch(1); }});
+    partitions.lane(0).host()->propose = [this](const TopicPartition& id, IsrChange change) {
+      sender_->submit(id, std::move(change));
+    };
+  }
+  void TearDown() override {
+    on_broker([this] { sender_.reset(); });
+  }
+  void shrink(const std::string& topic) {
+    bench_.world().run_for(31s);
+    on_broker([&] { bench_.partition(topic)->shrink_isr(); });
+  }
+  void refuse(ErrorCode error) {
+    protocol::AlterPartitionResponse response;
+    for (const auto& topic : oldest<protocol::AlterPartitionRequest>().topics) {
+      response.topics.emplace_back().topic_id = topic.topic_id;
+      response.topics.back().partitions.emplace_back().error_code = static_cast<int16_t>(error);
+    }
+    complete(std::move(response));
+  }
+  bool is_pending(const std::string& topic) {
+    return bench_.partition(topic)->leader()->pending() != nullptr;
+  }
+
+  std::unique_ptr<AlterPartitionSender> sender_;
+};
+
+TEST_F(IsrProposing, ProposalsThatAResponseTriggersAllGetTheirResponse) {
+  shrink("a");
+  shrink("b");
+  for (int i = 0; i < 2; ++i) {
+    refuse(ErrorCode::kNotController);
+    ASSERT_EQ(held_.size(), 1u);
+  }
+  refuse(ErrorCode::kIneligibleReplica);
+  EXPECT_FALSE(is_pending("a"));
+  EXPECT_FALSE(is_pending("b"));
+}
+
+TEST_F(IsrProposing, ARefusalFromAnEarlierLeadershipDoesNotEndAProposal) {
+  shrink("a");
+  on_broker([this] {
+    const auto partition = bench_.partition("a");
+    LeaderTerm term = partition->leader()->term();
+    term.epoch = LeaderEpoch(2);
+    partition->follow(LeaderEpoch(1), BrokerId(2), Offset(0));
+    partition->lead(std::move(term), Offset(0));
+  });
+  shrink("a");
+  refuse(ErrorCode::kIneligibleReplica);
+  EXPECT_TRUE(is_pending("a"));
+  refuse(ErrorCode::kIneligibleReplica);
+  EXPECT_FALSE(is_pending("a"));
 }
 
 }  // namespace
