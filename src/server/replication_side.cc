@@ -72,6 +72,8 @@ void ReplicationSide::start() {
 
 void ReplicationSide::apply(const ClusterImage& image, const ClusterDelta& delta) {
   for (const auto& [id, change] : delta.topics) {
+    // After a snapshot, a topic that was created again with the same configuration is not in delta.configs.
+    if (change.kind == TopicChange::Kind::kCreated) throttle(image, id, change.name);
     if (change.kind != TopicChange::Kind::kDeleted) continue;
     leader_quota_->set_throttled(id, {});
     follower_quota_->set_throttled(id, {});
