@@ -32,6 +32,7 @@ struct SurveyedPartition {
   std::vector<int32_t> adding, removing;  // of a running reassignment
   int64_t min_insync_replicas = 1;
   int64_t quorum_required_acks = -1;  // -1: off
+  std::vector<int32_t> offline = {};  // replicas; on a broker that is up, the cause is the log directory
 
   // The ISR size below which acks=all fails.
   int64_t min_isr() const {

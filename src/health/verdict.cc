@@ -59,6 +59,19 @@ const PartitionFault* stop_fault(const ClusterState& state, const SurveyedPartit
   return needs_log_ends && left <= std::ssize(p.isr) - p.min_isr() ? kWouldBeOffline : nullptr;
 }
 
+void add_offline_replicas(Verdict& verdict, const ClusterState& state) {
+  std::map<int32_t, size_t> by_broker;
+  for (const SurveyedPartition& p : state.partitions)
+    for (const int32_t id : p.offline)
+      if (state.is_up(id)) ++by_broker[id];
+  for (const auto& [id, count] : by_broker)
+    verdict.reasons.push_back(
+        {"offline_log_dir",
+         fmt::format(
+             "broker {} has {} replica{} in an offline log directory: its disk is full, failed or replaced",
+             id, count, count == 1 ? "" : "s")});
+}
+
 }  // namespace
 
 Verdict judge_health(const ClusterState& state) {
@@ -88,6 +101,7 @@ Verdict judge_health(const ClusterState& state) {
         break;
     }
   }
+  add_offline_replicas(verdict, state);
   add_partitions(verdict, state, kHealthFaults, health_fault);
   return verdict;
 }

@@ -70,6 +70,15 @@ TEST(Health, EachPartitionCountsUnderItsWorstFault) {
   EXPECT_EQ(health_of(partition({1}, {1}, 2, 3)), Kinds{});  // the replication factor caps the min ISR
 }
 
+TEST(Health, AnOfflineReplicaOfARunningBrokerNamesTheLogDirectory) {
+  ClusterState state = cluster_with({partition({1, 2, 4, -1}, {1, 2})});
+  state.partitions[0].offline = {4, -1};
+  EXPECT_EQ(kinds(judge_health(state)), (Kinds{"offline_log_dir", "under_replicated"}));
+  EXPECT_TRUE(judge_health(state).reasons[0].message.starts_with("broker 4 has 1 replica in"));
+  state.brokers[4].condition = BrokerCondition::kFenced;
+  EXPECT_EQ(kinds(judge_health(state)), (Kinds{"fenced_broker", "under_replicated"}));
+}
+
 TEST(Health, PlaceholdersAndAddedReplicasAreNoFault) {
   EXPECT_EQ(health_of(partition({1, 2, -1}, {1, 2})), Kinds{});
   EXPECT_EQ(health_of(partition({1, -1, -2}, {1})), Kinds{"under_min_isr"});

@@ -116,9 +116,11 @@ class StateReader {
     TRY_ASSIGN(const auto reply, send(request));
     if (reply->error_code != 0) return std::unexpected(answer_error("metadata", reply->error_code));
     for (const auto& topic : reply->topics)
-      for (const auto& p : topic.partitions)
+      for (const auto& p : topic.partitions) {
         state_.partitions.push_back({std::string(topic.name.value_or("")), p.partition_index, p.leader_id,
                                      p.replica_nodes, p.isr_nodes});
+        state_.partitions.back().offline = p.offline_replicas;
+      }
     std::ranges::sort(state_.partitions, {},
                       [](const health::SurveyedPartition& p) { return std::tie(p.topic, p.index); });
     return {};
