@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "controller/state/quorum_opt_in.h"
 #include "controller/state/topic_configs.h"
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"
@@ -120,6 +121,7 @@ class Creation {
     TRY_ASSIGN(const TopicConfigs configs, check_configs(topic));
     TRY_ASSIGN(const std::vector<PartitionRegistration> partitions,
                assign_new_topic(view_, topic, configs, random_));
+    TRY(validate_quorum_opt_in(view_, {ConfigType::kTopic, topic.name}, configs));
     TRY(validate_quorum_acks(configs, view_.image, partitions.front().replicas.size()));
     if (plan_.records.size() + 1 + configs.size() + partitions.size() > kMaxRecordsPerPlan)
       return too_many_records();

@@ -9,6 +9,7 @@
 namespace moldau {
 
 // Every acknowledgement waits for the high watermark. A producer may ask for more copies than that takes.
+// The leader's present rules decide, so a change of the configuration also applies to requests that already wait.
 struct AckPolicy {
   static constexpr int16_t kWholeIsr = -1;
 
@@ -22,10 +23,11 @@ struct AckPolicy {
     if (leader.high_watermark() < end) return std::nullopt;
     // The ISR may have shrunk since the append.
     if (!leader.has_min_maximal_isr()) return ErrorCode::kNotEnoughReplicasAfterAppend;
-    if (copies == 0) return ErrorCode::kNone;
+    if (copies == 0 && !leader.is_opt_in()) return ErrorCode::kNone;
     if (!fits_isr(leader)) return ErrorCode::kNotEnoughReplicasAfterAppend;
-    const size_t needed = copies == kWholeIsr ? leader.isr().size() : static_cast<size_t>(copies);
-    if (leader.in_sync_copies(end) < needed) return std::nullopt;
+    const bool enough =
+        copies > 0 ? leader.in_sync_copies(end) >= static_cast<size_t>(copies) : leader.is_on_whole_isr(end);
+    if (!enough) return std::nullopt;
     return ErrorCode::kNone;
   }
 

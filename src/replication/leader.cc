@@ -103,6 +103,14 @@ size_t Leader::in_sync_copies(Offset end) const {
   return static_cast<size_t>(log_end_ >= end) + static_cast<size_t>(std::ranges::count_if(followers_, has));
 }
 
+bool Leader::is_on_whole_isr(Offset end) const {
+  if (in_sync_copies(end) < term_.isr.size()) return false;
+  return !pending_ || std::ranges::all_of(pending_->change.isr, [&](const IsrMember& member) {
+    const FollowerState* follower = find(member.id);
+    return !follower || follower->log_end >= end;
+  });
+}
+
 // ---- watermarks
 
 bool Leader::on_append(Offset log_end, Instant now) {

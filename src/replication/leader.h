@@ -67,6 +67,7 @@ class Leader {
     Duration max_lag = std::chrono::seconds(30);  // replica.lag.time.max.ms
     int32_t quorum_required_acks = 0;             // 0: off
     bool shutting_down = false;                   // this broker is about to hand its partitions over
+    bool quorum_acks_opt_in = false;
   };
 
   // This broker begins to lead, its log ending at `log_end`; `high_watermark` is what it knew as a follower or from its
@@ -95,6 +96,8 @@ class Leader {
   std::span<const FollowerState> followers() const { return followers_; }
   // How many members of the ISR have every record below `end`.
   size_t in_sync_copies(Offset end) const;
+  // Whether the whole maximal ISR has them.
+  bool is_on_whole_isr(Offset end) const;
   // Where the log starts on all replicas that are alive.
   Offset low_watermark(Offset own_start) const;
 
@@ -129,6 +132,8 @@ class Leader {
   const IsrChange* pending() const { return pending_ ? &pending_->change : nullptr; }
   bool awaits_metadata() const { return awaited_.has_value(); }  // H5
   bool uses_quorum() const { return rules_.quorum_required_acks > 0 || term_.slack > 0; }
+  // quorum.acks.opt.in: only producers that request a number of copies are acknowledged before the whole ISR has the batch.
+  bool is_opt_in() const { return rules_.quorum_acks_opt_in && uses_quorum(); }
   // Call after every other input, and at next_review(): the proposal of members and slack that is due.
   std::optional<IsrChange> review(Instant now);
   std::optional<Instant> next_review(Instant now) const;

@@ -175,6 +175,22 @@ TEST_F(QuorumLeader, S53_a_producer_that_asks_for_more_copies_waits_for_them) {
   EXPECT_FALSE(AckPolicy{4}.admits(*leader_));
 }
 
+TEST_F(QuorumLeader, WithOptInOnlyAProducerThatRequestsCopiesIsAcknowledgedEarly) {
+  // In the second case, broker 3 is in a proposal that the controller may have accepted.
+  for (const LeaderTerm& with : {term({1, 2, 3}, {1, 2, 3}, 1), term({1, 2, 3}, {1, 2}, 0)}) {
+    lead(with, {.quorum_required_acks = 2, .quorum_acks_opt_in = true});
+    fetch_all({2, 3}, 10);
+    EXPECT_EQ(review().has_value(), with.slack == 0);
+    append(20);
+    fetch(2, 20);
+    EXPECT_EQ(committed(), 20);
+    EXPECT_EQ(AckPolicy{2}.decide(*leader_, Offset(20)), ErrorCode::kNone);
+    EXPECT_EQ(AckPolicy{}.decide(*leader_, Offset(20)), std::nullopt);
+    fetch(3, 20);
+    EXPECT_EQ(AckPolicy{}.decide(*leader_, Offset(20)), ErrorCode::kNone);
+  }
+}
+
 // ---- proposals
 
 TEST_F(QuorumLeader, ProposesOnlyWhenEnoughOfTheNewIsrHaveReachedTheMark) {

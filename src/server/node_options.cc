@@ -81,12 +81,13 @@ Status check_selector(std::string_view name, const std::string& value) {
 }
 
 Status check_value(NodeOptions& options, const std::string& name, const std::string& value) {
-  if (name == "quorum.required.acks" && value != "-1")
-    return invalid_config(
-        "quorum.required.acks can't be set for one node, because all nodes must agree on it. Set it on a "
-        "topic, or as the cluster's dynamic default: kafka-configs --alter --entity-type brokers "
-        "--entity-default "
-        "--add-config quorum.required.acks=2");
+  if ((name == "quorum.required.acks" && value != "-1") ||
+      (name == "quorum.acks.opt.in" && config::parse_boolean(value).value_or(false)))
+    return invalid_config(fmt::format(
+        "{0} can't be set for one node, because all nodes must agree on it. Set it on a topic, or as the "
+        "cluster's dynamic default: kafka-configs --alter --entity-type brokers --entity-default "
+        "--add-config {0}={1}",
+        name, value));
   if (const config::Key* key = config::find(config::broker_keys(), name)) {
     TRY(config::validate(*key, value));
     TRY(check_effect(options, *key, value));

@@ -5,6 +5,7 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "metadata/quorum_acks.h"
+#include "metadata/quorum_opt_in.h"
 #include "ports/configs.h"
 
 namespace moldau::server {
@@ -94,6 +95,7 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));
   out.quorum_required_acks = quorum_required_acks(image, topic);
+  out.quorum_acks_opt_in = quorum_acks_opt_in(image, topic);
   return out;
 }
 

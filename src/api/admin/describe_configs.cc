@@ -14,6 +14,7 @@
 #include "config/resolution.h"
 #include "config/value.h"
 #include "metadata/quorum_acks.h"
+#include "metadata/quorum_opt_in.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/describe_configs.h"
 
@@ -166,7 +167,8 @@ class Description {
     const ConfigValues* own = image_.configs(type, name);
     for (const Key& key : keys) {
       const std::string* value = own ? own->find(key.name) : nullptr;
-      if (!value && key.name == kQuorumRequiredAcks && is_internal_topic(name))
+      if (!value && (key.name == kQuorumRequiredAcks || key.name == kQuorumAcksOptIn) &&
+          is_internal_topic(name))
         continue;  // the default skips them
       if (wants(key.name)) resource_key(key, value, source);
     }

@@ -8,6 +8,7 @@
 #include "config/value.h"
 #include "controller/admin/config_validation.h"
 #include "controller/admin/min_isr_changes.h"
+#include "controller/state/quorum_opt_in.h"
 #include "controller/state/topic_configs.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/config_record.h"
@@ -115,6 +116,7 @@ class Resource {
     TRY(check_sizes());
     TRY(validate_configs(view_, which_, after_));
     TRY(check_quorum_acks());
+    if (changes(kQuorumAcksOptIn)) TRY(validate_quorum_opt_in(view_, which_, after_));
     const auto changes_min_isr = [this](const Change& c) {
       return c.first == kMinIsr || (c.first == kQuorumRequiredAcks && lowers_min_isr(c.second));
     };

@@ -121,7 +121,7 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
   switch (command.key()) {
     case ApiKey::kCreateTopics:
       return plan_as<protocol::CreateTopicsRequest>(command, [&](const auto& request) {
-        return plan_create_topics(view, request, topics(), term.random());
+        return plan_create_topics(view_with_voters(term, raft), request, topics(), term.random());
       });
     case ApiKey::kDeleteTopics:
       return plan_as<protocol::DeleteTopicsRequest>(
@@ -131,11 +131,13 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
         return plan_create_partitions(view, request, topics(), term.random());
       });
     case ApiKey::kIncrementalAlterConfigs:
-      return plan_as<protocol::IncrementalAlterConfigsRequest>(
-          command, [&](const auto& request) { return plan_incremental_alter_configs(view, request); });
+      return plan_as<protocol::IncrementalAlterConfigsRequest>(command, [&](const auto& request) {
+        return plan_incremental_alter_configs(view_with_voters(term, raft), request);
+      });
     case ApiKey::kAlterConfigs:
-      return plan_as<protocol::AlterConfigsRequest>(
-          command, [&](const auto& request) { return plan_alter_configs(view, request); });
+      return plan_as<protocol::AlterConfigsRequest>(command, [&](const auto& request) {
+        return plan_alter_configs(view_with_voters(term, raft), request);
+      });
     case ApiKey::kElectLeaders:
       return plan_as<protocol::ElectLeadersRequest>(
           command, [&](const auto& request) { return plan_elect_leaders(view, request, term.now()); });

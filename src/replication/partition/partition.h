@@ -47,6 +47,7 @@ struct TopicOptions {
   ProduceRules rules;  // but for the request and the moment
   int32_t min_insync_replicas = 1;
   int32_t quorum_required_acks = 0;  // 0: off
+  bool quorum_acks_opt_in = false;
 };
 
 // Who gets an outcome that isn't there yet. Asked only then, so that the common case costs nothing.
@@ -291,8 +292,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void on_flushed(const Status& status);
   void propose(const std::optional<IsrChange>& change) const;
   Leader::Rules leader_rules() const {
-    return {options_.min_insync_replicas, host_->max_lag, options_.quorum_required_acks,
-            host_->shutting_down};
+    return {options_.min_insync_replicas, host_->max_lag, options_.quorum_required_acks, host_->shutting_down,
+            options_.quorum_acks_opt_in};
   }
   void review_members();
 

@@ -1,0 +1,13 @@
+// Where and when quorum.acks.opt.in may be set (docs/operate/quorum-acks.md).
+#pragma once
+#include "controller/state/controller_view.h"
+#include "controller/state/topic_configs.h"
+#include "metadata/quorum_opt_in.h"
+
+namespace moldau {
+
+// INVALID_CONFIG if `configs` set the key for one broker, on an internal topic, or while a registered node does not know it.
+Status validate_quorum_opt_in(const ControllerView& view, ConfigResourceView resource,
+                              const TopicConfigs& configs);
+
+}  // namespace moldau
