@@ -5,6 +5,7 @@
 
 #include "controller/broker_planner.h"
 #include "controller/state/leader_and_isr.h"
+#include "metadata/features.h"
 
 namespace moldau {
 namespace {
@@ -22,6 +23,12 @@ bool would_lead_with_a_new_log(const ClusterImage& image, const PartitionRegistr
   return !p.has_leader() && !kept_its_log(id.value) && std::ranges::any_of(p.replicas.raw(), kept_its_log);
 }
 
+// Apache Kafka repeats a report only after an error. Moldau repeats it after the election, and an error would delay its start.
+ErrorCode deferral_for(const BrokerRegistration& broker) {
+  const bool is_kafka = broker.features.contains(kKraftFeature) && !broker.features.contains(kMoldauFeature);
+  return is_kafka ? ErrorCode::kLeaderNotAvailable : ErrorCode::kNone;
+}
+
 ErrorCode assign(PartitionChanges& changes, const ClusterImage& image, const TopicImage& topic,
                  PartitionId index, const PartitionTarget::Directory& directory) {
   const PartitionRegistration* partition = changes.find(topic, index);
@@ -30,7 +37,7 @@ ErrorCode assign(PartitionChanges& changes, const ClusterImage& image, const Top
   // With slack it isn't enough that such a replica can't lead: its log end must not count either.
   const bool member_lost_log = partition->slack > 0 && directory.id == kLostDirectory;
   if (!member_lost_log && would_lead_with_a_new_log(image, *partition, directory.broker))
-    return ErrorCode::kNone;
+    return deferral_for(*image.broker(directory.broker));
   PartitionTarget target = changes.target(topic, index, *partition);
   target.directory = directory;
   if (directory.id == kLostDirectory)

@@ -4,6 +4,7 @@
 #include "controller/state/quorum_opt_in.h"
 #include "controller/testdata/controller_requests.h"
 #include "metadata/safety_version.h"
+#include "protocol/metadata/topic_record.h"
 
 namespace moldau {
 namespace {
@@ -45,6 +46,25 @@ TEST_F(OtherReleases, QuorumOptInNeedsEveryRegisteredNode) {
   write(controller, 0);
   EXPECT_TRUE(is_accepted());
   EXPECT_FALSE(quorum_acks_opt_in(cluster_.image(), "__consumer_offsets"));
+}
+
+TEST_F(OtherReleases, KafkaGetsAnErrorForADeferredDirectoryReport) {
+  const Uuid topic{7, 7}, old_disk{8, 1}, new_disk{9, 1};
+  for (const int32_t id : {1, 2}) register_broker(id, 0);
+  write(protocol::TopicRecord{.name = "t", .topic_id = topic}, 0);
+  protocol::PartitionRecord partition{.partition_id = 0, .topic_id = topic, .replicas = {1, 2}, .isr = {2}};
+  partition.directories = {old_disk, Uuid{9, 2}};
+  write(partition, 1);
+  protocol::AssignReplicasToDirsRequest request{.broker_id = 1, .broker_epoch = 1};
+  request.directories.push_back({.id = new_disk, .topics = {{.topic_id = topic, .partitions = {{0}}}}});
+  const auto result = [&] {
+    const auto plan = plan_assign_replicas_to_dirs(cluster_.view(), request).value();
+    EXPECT_EQ(plan.records.size(), 0u);
+    return static_cast<ErrorCode>(plan.response.directories.at(0).topics.at(0).partitions.at(0).error_code);
+  };
+  EXPECT_EQ(result(), ErrorCode::kLeaderNotAvailable);
+  register_broker(1, kMoldauVersionWithSafety);
+  EXPECT_EQ(result(), ErrorCode::kNone);
 }
 
 }  // namespace
