@@ -6,11 +6,14 @@
 #include <array>
 #include <cerrno>
 #include <climits>
+#include <system_error>
+#include <thread>
 
 #include "io/posix/address.h"
 #include "io/posix/host_name.h"
 #include "io/posix/posix_transport.h"
 #include "io/posix/system_error.h"
+#include "io/process/cpu.h"
 
 namespace moldau::io {
 
@@ -39,32 +42,51 @@ std::vector<std::string> PosixTransport::addresses_of(const std::string& host) {
 }
 
 void PosixTransport::resolve(Lane& lane, const Endpoint& endpoint, Resolved resolved) {
-  struct Lookup {
-    Resolved resolved;
-    std::optional<Addresses> result;
+  const auto lookup = [this, &lane](const std::string& host, NameResolver::Resolved done) {
+    start_lookup(lane, host, std::move(done));
   };
-  const auto lookup = std::make_shared<Lookup>();
-  lookup->resolved = std::move(resolved);
-  const auto done = [lookup] {
-    if (lookup->result) lookup->resolved(*lookup->result);
-  };
-  std::unique_lock lock(mutex_);
-  if (finished_) return;
-  PosixPool& pool = resolvers_.try_emplace(lane.index(), "names", 1).first->second;
+  std::unique_lock lock(lookups_->mutex);
+  if (lookups_->finished) return;
+  NameResolver& resolver = resolvers_.try_emplace(lane.index(), lane, lookup).first->second;
   lock.unlock();
-  const auto work = [this, endpoint, &result = lookup->result] {
-    if (!finished_) result = look_up(endpoint);
-  };
-  if (pool.try_run(lane, work, done)) return;
-  lookup->result = system_error(EAGAIN, "cannot resolve " + endpoint.host);
-  lane.post(done);
+  resolver.resolve(endpoint.host, [port = endpoint.port, resolved = std::move(resolved)](
+                                      const NameResolver::Addresses& found) mutable {
+    if (!found) return resolved(std::unexpected(found.error()));
+    std::vector<Tcp::endpoint> addresses;
+    for (const std::string& address : *found) addresses.push_back(numeric({address, port}).value());
+    resolved(addresses);
+  });
+}
+
+// getaddrinfo cannot be cancelled. In a pool, enough dead names would occupy every thread.
+void PosixTransport::start_lookup(Lane& lane, const std::string& host, NameResolver::Resolved done) {
+  const auto report =
+      [&lane, lookups = lookups_,
+       callback = std::make_shared<NameResolver::Resolved>(std::move(done))](NameResolver::Addresses found) {
+        const std::lock_guard lock(lookups->mutex);
+        if (!lookups->finished) lane.post([callback, found = std::move(found)] { (*callback)(found); });
+      };
+  try {
+    std::thread([host, report, lookups = lookups_] {
+      std::unique_lock lock(lookups->mutex);
+      if (lookups->finished) return;  // the process may be destroying its static objects
+      name_thread("names");
+      use_every_cpu();
+      lock.unlock();
+      const Addresses found = look_up({host, 0});
+      if (!found) return report(std::unexpected(found.error()));
+      std::vector<std::string> addresses;
+      for (const Tcp::endpoint& address : *found) addresses.push_back(address.address().to_string());
+      report(std::move(addresses));
+    }).detach();
+  } catch (const std::system_error&) {
+    report(system_error(EAGAIN, "cannot resolve " + host));
+  }
 }
 
 void PosixTransport::finish() {
-  std::unique_lock lock(mutex_);
-  finished_ = true;
-  lock.unlock();
-  for (auto& [lane, pool] : resolvers_) pool.finish();
+  const std::lock_guard lock(lookups_->mutex);
+  lookups_->finished = true;
 }
 
 }  // namespace moldau::io

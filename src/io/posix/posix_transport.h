@@ -1,13 +1,13 @@
-// PosixTransport: TCP. Names are looked up by a thread that a lane gets when it first needs one, never
-// on a lane (except by listen, which a node does when it starts).
+// PosixTransport: TCP. Each name lookup has a thread of its own, and never runs on a lane (except for listen, which a node
+// calls when it starts).
 #pragma once
-#include <atomic>
 #include <map>
+#include <memory>
 #include <mutex>
 
 #include "io/logger.h"
+#include "io/name_resolver.h"
 #include "io/posix/address.h"
-#include "io/posix/posix_pool.h"
 #include "io/transport.h"
 
 namespace moldau::io {
@@ -25,15 +25,21 @@ class PosixTransport final : public Transport {
   using Resolved = std::move_only_function<void(const Addresses&)>;
   // Called on `lane`, where `resolved` runs later.
   void resolve(Lane& lane, const Endpoint& endpoint, Resolved resolved);
-  // Waits for the lookups that are running. Others, also later ones, are dropped.
+  // Drops the results of running and later lookups. It does not wait for them.
   void finish();
 
  private:
+  // Shared with the lookup threads, which may outlive the transport and the lanes.
+  struct Lookups {
+    std::mutex mutex;  // also guards the map `resolvers_`
+    bool finished = false;
+  };
+  void start_lookup(Lane& lane, const std::string& host, NameResolver::Resolved done);
+
   Logger& logger_;
   const int backlog_;
-  std::atomic<bool> finished_{false};
-  std::mutex mutex_;                    // guards the map until `finished_` is set
-  std::map<int, PosixPool> resolvers_;  // by the lane's index
+  const std::shared_ptr<Lookups> lookups_ = std::make_shared<Lookups>();
+  std::map<int, NameResolver> resolvers_;  // by the lane's index
 };
 
 }  // namespace moldau::io
