@@ -14,7 +14,9 @@ using quota::Charge;
 using quota::QuotaType;
 
 quota::ClientName quota_name_of(const Call& call) {
-  return {call.client().principal.name, call.client_id()};
+  const io::Endpoint& address = call.client().address;
+  return {call.client().principal.name, call.client_id(),
+          std::hash<std::string>()(address.host) + address.port};
 }
 
 // A malformed request is not exempt. The handler refuses it.

@@ -305,7 +305,7 @@ TEST_P(ConnectionTest, N7_AMutedConnectionSendsResponsesButHandlesNothing) {
 TEST_P(ConnectionTest, AConnectionAboveARateIsDelayedOrClosed) {
   quota::SharedConnectionRates rates({.count = 2, .size = std::chrono::seconds(5)});
   rates.set(quota::ListenerRates{.node = 0.2});
-  rates.set(quota::AddressRates{.by_default = 0.3});
+  rates.set(quota::AddressRate{.rate = 0.3});
   options.rates = &rates;
   handler.at_once = true;
   start();
@@ -316,7 +316,7 @@ TEST_P(ConnectionTest, AConnectionAboveARateIsDelayedOrClosed) {
   refused.send(framed("x1"));
   world.run_for(std::chrono::milliseconds(500));
   EXPECT_FALSE(refused.closed());
-  rates.set(quota::AddressRates{});
+  rates.set(quota::AddressRate{});
   TestClient& delayed = client();
   delayed.send(framed("x2"));
   world.run_for(std::chrono::seconds(3));

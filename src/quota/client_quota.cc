@@ -13,10 +13,11 @@ std::string label_of(const QuotaEntity& entity, std::string_view type) {
 
 }  // namespace
 
-Rules ClientQuota::set_rules(Rules rules) {
-  std::erase_if(throttled_, [&](const auto& counted) { return !rules.has(counted.first); });
-  if (rules.empty()) bytes_ = {}, time_ = {}, mutations_ = {};
-  return std::exchange(rules_, std::move(rules));
+void ClientQuota::set_rule(const QuotaEntity& entity, std::optional<double> limit) {
+  if (limit) return rules_.add(entity, *limit);
+  rules_.remove(entity);
+  throttled_.erase(entity);
+  if (rules_.empty()) bytes_ = {}, time_ = {}, mutations_ = {};
 }
 
 std::optional<Duration> ClientQuota::charge(ClientName client, double amount, Charge charge, Instant now) {
@@ -26,17 +27,18 @@ std::optional<Duration> ClientQuota::charge(ClientName client, double amount, Ch
   const std::string_view user = rule->per_user ? client.user : "";
   name_ = std::to_string(user.size());
   name_.append(":").append(user).append(rule->per_client_id ? client.client_id : "");
-  const Duration throttle = type_ == QuotaType::kRequest    ? charge_time(rule->limit, amount)
-                            : type_ == QuotaType::kMutation ? charge_mutations(rule->limit, amount, charge)
-                                                            : charge_bytes(rule->limit, amount, charge);
+  const Duration throttle = type_ == QuotaType::kRequest ? charge_time(rule->limit, amount)
+                            : type_ == QuotaType::kMutation
+                                ? charge_mutations(rule->limit, amount, charge)
+                                : charge_bytes(rule->limit, amount, charge, client.connection);
   if (throttle > Duration::zero() && charge != Charge::kSilently) throttled_[rule->entity].add(throttle);
   return throttle;
 }
 
-Duration ClientQuota::charge_bytes(double limit, double amount, Charge charge) {
+Duration ClientQuota::charge_bytes(double limit, double amount, Charge charge, uint64_t connection) {
   auto& bucket = bytes_.use(name_, now_);
   const Duration throttle = charge == Charge::kIfAllowed
-                                ? bucket.meter.try_record(windows_, limit, amount, now_)
+                                ? bucket.meter.try_record(windows_, limit, amount, connection, now_)
                                 : bucket.meter.record(windows_, limit, amount, now_);
   bucket.idle_at = bucket.meter.idle_at(windows_, now_);
   return throttle;

@@ -35,8 +35,9 @@ class ClientQuota {
  public:
   ClientQuota(QuotaType type, Windows windows) : type_(type), windows_(windows) {}
 
-  // Buckets keep their usage. Returns the former rules.
-  Rules set_rules(Rules rules);
+  // Buckets keep their usage. An empty limit removes the rule.
+  void set_rule(const QuotaEntity& entity, std::optional<double> limit);
+  bool has_rules() const { return !rules_.empty(); }
   // Returns the throttle time, or nullopt if the client has no quota.
   std::optional<Duration> charge(ClientName client, double amount, Charge charge, Instant now);
   // What an idle client may use at once; nullopt if it has no quota.
@@ -45,7 +46,7 @@ class ClientQuota {
   void sample(metrics::ThrottleSample& into) const;
 
  private:
-  Duration charge_bytes(double limit, double amount, Charge charge);
+  Duration charge_bytes(double limit, double amount, Charge charge, uint64_t connection);
   Duration charge_time(double limit, double amount);
   Duration charge_mutations(double limit, double amount, Charge charge);
 

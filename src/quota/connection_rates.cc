@@ -16,14 +16,19 @@ std::optional<double> rate_for(const RatesByName& rates, const std::string& name
 
 }  // namespace
 
-void ConnectionRates::set(AddressRates rates) {
-  address_rates_ = std::move(rates);
-  if (!address_rates_.by_default && address_rates_.by_address.empty()) addresses_ = {};
+void ConnectionRates::set(const AddressRate& change) {
+  auto& rates = address_rates_[change.address];
+  const std::pair entity(change.is_host_name, change.entity_name);
+  if (change.rate)
+    rates[entity] = *change.rate;
+  else
+    rates.erase(entity);
+  if (rates.empty()) address_rates_.erase(change.address);
+  if (address_rates_.empty()) addresses_ = {};
 }
 
 bool ConnectionRates::empty() const {
-  return !listener_rates_.node && listener_rates_.by_listener.empty() && !address_rates_.by_default &&
-         address_rates_.by_address.empty();
+  return !listener_rates_.node && listener_rates_.by_listener.empty() && address_rates_.empty();
 }
 
 Admission ConnectionRates::admit(const std::string& listener, const std::string& address, Instant now) {
@@ -38,9 +43,12 @@ Admission ConnectionRates::admit(const std::string& listener, const std::string&
 
 Admission ConnectionRates::decide(const std::string& listener, const std::string& address) {
   Buckets<Rate>::Bucket* of_address = nullptr;
-  if (const auto rate = rate_for(address_rates_.by_address, address, address_rates_.by_default)) {
+  auto rates = address_rates_.find(address);
+  if (rates == address_rates_.end()) rates = address_rates_.find(std::nullopt);
+  if (rates != address_rates_.end()) {
     of_address = &addresses_.use(address, now_);
-    const Duration throttle = of_address->meter.throttle_time(windows_, *rate, 1, now_);
+    const Duration throttle =
+        of_address->meter.throttle_time(windows_, rates->second.begin()->second, 1, now_);
     if (throttle > Duration::zero()) return {std::min(throttle, windows_.size), kConnectionRateKey};  // R3
   }
   const bool is_protected = listener == listener_rates_.protected_listener;

@@ -31,9 +31,12 @@ struct ListenerRates {
   std::string protected_listener;  // the inter-broker listener, if the broker has others too
 };
 
-struct AddressRates {  // connection_creation_rate
-  std::optional<double> by_default;
-  RatesByName by_address;  // as Socket::peer() spells it
+// A change of connection_creation_rate. Several entities can mean one address: host names, and spellings of the address.
+struct AddressRate {
+  std::optional<std::string> address;  // as Socket::peer() spells it; empty: the default
+  std::optional<double> rate;          // empty: removed
+  std::string entity_name;
+  bool is_host_name = false;  // a quota for the address itself takes precedence
 };
 
 struct Admission {
@@ -49,7 +52,7 @@ class ConnectionRates {
   explicit ConnectionRates(Windows windows) : windows_(windows) {}
 
   void set(ListenerRates rates) { listener_rates_ = std::move(rates); }
-  void set(AddressRates rates);
+  void set(const AddressRate& change);
   bool empty() const;
 
   Admission admit(const std::string& listener, const std::string& address, Instant now);
@@ -61,7 +64,9 @@ class ConnectionRates {
 
   Windows windows_;
   ListenerRates listener_rates_;
-  AddressRates address_rates_;
+  // By address, then by is_host_name and entity_name. The first rate of an address applies.
+  std::map<std::optional<std::string>, std::map<std::pair<bool, std::string>, double>, std::less<>>
+      address_rates_;
   Instant now_;  // the latest time so far
   TokenBucket node_;
   std::map<std::string, TokenBucket> listeners_;

@@ -86,17 +86,23 @@ Duration PacedRate::record(const Windows& windows, double limit, double amount, 
   return throttle;
 }
 
-Duration PacedRate::try_record(const Windows& windows, double limit, double amount, Instant now) {
+Duration PacedRate::try_record(const Windows& windows, double limit, double amount, uint64_t connection,
+                               Instant now) {
   advance(windows, limit, now);
   // A paced client may go into debt. Otherwise small amounts would use up the quota before a large one ever fits.
   const bool may_owe = pacing_ && seconds_of(now - pacing_->start) >= windows.burst_seconds();
-  Duration throttle = throttle_time(windows, limit, may_owe ? 0 : amount, now);
+  Duration throttle =
+      throttle_time(windows, limit, may_owe ? pacing_->refused.bytes_ahead(connection, now) : amount, now);
   // The client has to return while it is still paced, or an amount far above the burst would never pass.
-  if (!may_owe) throttle = std::min(throttle, std::max(from_seconds(windows.burst_seconds()), windows.size));
-  if (throttle > Duration::zero())
+  throttle = std::min(throttle, std::max(from_seconds(windows.burst_seconds()), windows.size));
+  if (may_owe) throttle = std::max(throttle, throttle_time(windows, limit, 0, now));  // the debt
+  if (throttle > Duration::zero()) {
     pace(windows, limit, throttle, now);
-  else
+    pacing_->refused.wait(connection, amount, pacing_->end);
+  } else {
     add(windows, amount, now);
+    if (pacing_) pacing_->refused.remove(connection);
+  }
   return throttle;
 }
 

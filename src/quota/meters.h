@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "quota/fetch_queue.h"
 
 namespace moldau::quota {
 
@@ -54,8 +55,8 @@ class PacedRate {
  public:
   // Records `amount`, and returns the throttle time.
   Duration record(const Windows& windows, double limit, double amount, Instant now);
-  // Records `amount` only if the throttle time is zero.
-  Duration try_record(const Windows& windows, double limit, double amount, Instant now);
+  // Records `amount` only if the throttle time is zero. Refused connections take turns.
+  Duration try_record(const Windows& windows, double limit, double amount, uint64_t connection, Instant now);
   // Without further calls, the meter is like a new one from then on.
   Instant idle_at(const Windows& windows, Instant now) const;
 
@@ -64,6 +65,7 @@ class PacedRate {
     double limit = 0;
     Instant start, end;
     double used = 0;  // since `start`
+    FetchQueue refused = {};
   };
   void advance(const Windows& windows, double limit, Instant now);
   Duration throttle_time(const Windows& windows, double limit, double extra, Instant now);

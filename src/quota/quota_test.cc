@@ -7,6 +7,7 @@
 
 #include "quota/client_quota.h"
 #include "quota/connection_rates.h"
+#include "quota/quota_changes.h"
 
 namespace moldau::quota {
 namespace {
@@ -25,7 +26,7 @@ Rules rules_of(const QuotaEntity& entity, double limit) {
 
 ClientQuota quota_of(QuotaType type, double limit, const QuotaEntity& entity = {{"user", "alice"}}) {
   ClientQuota quota(type, {});
-  quota.set_rules(rules_of(entity, limit));
+  quota.set_rule(entity, limit);
   return quota;
 }
 
@@ -56,6 +57,35 @@ TEST(Rules, TheMostSpecificOfEightLevelsApplies) {
     ASSERT_NE(rules.find(kAlice), nullptr);
     EXPECT_EQ(rules.find(kAlice)->entity, all[static_cast<size_t>(std::countr_zero(set))]) << set;
   }
+}
+
+TEST(Rules, RemovingALevelUncoversTheNext) {
+  Rules rules;
+  for (const QuotaEntity& entity : levels()) rules.add(entity, 1);
+  for (const QuotaEntity& entity : levels()) {
+    ASSERT_NE(rules.find(kAlice), nullptr);
+    EXPECT_EQ(rules.find(kAlice)->entity, entity);
+    rules.remove(entity);
+  }
+  EXPECT_TRUE(rules.empty());
+}
+
+TEST(QuotaChanges, OnlyChangedValuesOfTheKeyAreVisited) {
+  QuotaValues values;
+  values.set("key", 1);
+  StoredQuotas before;
+  for (int i = 0; i < 100; ++i) before.set({{"user", std::to_string(i)}}, values);
+  StoredQuotas after = before;
+  after.erase(QuotaEntity{{"user", "3"}});
+  values.set("other", 1);
+  after.set({{"user", "4"}}, values);
+  values.set("key", 2);
+  after.set({{"user", "5"}}, values);
+  std::string seen;
+  for_each_change(before, after, "key", [&](const QuotaEntity& entity, std::optional<double> limit) {
+    seen += fmt::format("{}={} ", *entity.at("user"), limit.value_or(-1));
+  });
+  EXPECT_EQ(seen, "3=-1 5=2 ");
 }
 
 TEST(Rules, AnEmptyClientIdMatchesOnlyUserQuotas) {
@@ -126,6 +156,24 @@ TEST(ClientQuota, ASaturatedByteQuotaHoldsWithinTenPercentOverThirtySeconds) {
   }
 }
 
+TEST(ClientQuota, ConsumersOfASharedQuotaTakeTurns) {
+  for (const size_t connections : {6U, 40U}) {
+    ClientQuota quota = quota_of(QuotaType::kFetch, 1000);
+    std::vector<Duration> next(connections);
+    std::vector<int> passed(connections);
+    for (auto at = next.begin(); *at < 300s; at = std::ranges::min_element(next)) {
+      const auto i = static_cast<size_t>(at - next.begin());
+      const Duration throttle = *quota.charge({"alice", "app", i}, 1000, Charge::kIfAllowed, kStart + *at);
+      if (throttle == 0s && *at >= 60s) ++passed[i];
+      *at += throttle +
+             from_ms(static_cast<int64_t>(i) + 1);         // each has a longer round trip than the one before
+      if (i == 0 && throttle > 0s && *at > 20s) *at = 1h;  // it disconnects while it waits
+    }
+    for (size_t i = 1; i < connections; ++i)
+      EXPECT_NEAR(passed[i], 240.0 / static_cast<double>(connections - 1), 1.5) << i << " of " << connections;
+  }
+}
+
 TEST(ClientQuota, AFetchLargerThanTheBurstPassesInTheEnd) {
   EXPECT_GE(saturate(QuotaType::kFetch, 15'000, 1).size(), 4U);
   EXPECT_EQ(saturate(QuotaType::kFetch, 100'000, 1), std::vector<Duration>{10s});
@@ -134,10 +182,10 @@ TEST(ClientQuota, AFetchLargerThanTheBurstPassesInTheEnd) {
 TEST(ClientQuota, AChangeAppliesToTheUsageSoFar) {
   ClientQuota quota = quota_of(QuotaType::kProduce, 1000);
   EXPECT_EQ(quota.charge(kAlice, 40'000, Charge::kAlways, kStart), 30s);
-  quota.set_rules(rules_of({{"user", "alice"}}, 2000));
+  quota.set_rule({{"user", "alice"}}, 2000);
   EXPECT_EQ(quota.charge(kAlice, 0, Charge::kAlways, kStart), 10s);
   EXPECT_EQ(sample_of(quota).clients.at(0).requests.total_ms, 40'000);
-  quota.set_rules({});
+  quota.set_rule({{"user", "alice"}}, std::nullopt);
   EXPECT_EQ(quota.charge(kAlice, 1, Charge::kAlways, kStart), std::nullopt);
   EXPECT_EQ(sample_of(quota).buckets, 0);
   EXPECT_TRUE(sample_of(quota).clients.empty());
@@ -201,7 +249,10 @@ TEST(ConnectionRates, TheProtectedListenerHasOnlyItsOwnRate) {
 TEST(ConnectionRates, AnAddressAboveItsRateIsRefusedAndNotCounted) {
   ConnectionRates rates({});
   rates.set(ListenerRates{.node = 4});
-  rates.set(AddressRates{.by_default = 1, .by_address = {{"10.0.0.2", 2}}});
+  rates.set(AddressRate{kDefault, 1, ""});
+  rates.set(AddressRate{"10.0.0.2", 2, "10.0.0.2"});
+  for (const char* address : {"10.0.0.1", "10.0.0.2"}) rates.set(AddressRate{address, 100, "0.test", true});
+  rates.set(AddressRate{"10.0.0.1", std::nullopt, "0.test", true});
   for (int i = 0; i < 10; ++i) EXPECT_EQ(rates.admit("A", "10.0.0.1", kStart).refusal, "");
   for (int i = 0; i < 100; ++i) EXPECT_EQ(rates.admit("A", "10.0.0.1", kStart).refusal, kConnectionRateKey);
   for (int i = 0; i < 20; ++i) EXPECT_EQ(rates.admit("A", "10.0.0.2", kStart).delay, 0s);

@@ -12,6 +12,15 @@ T& Rules::Choice<T>::insert(const QuotaEntity& entity, std::string_view type) {
 }
 
 template <class T>
+void Rules::Choice<T>::erase(const QuotaEntity& entity, std::string_view type) {
+  const auto part = entity.find(type);
+  if (part != entity.end() && part->second)
+    named.erase(*part->second);
+  else
+    (part == entity.end() ? absent : by_default).reset();
+}
+
+template <class T>
 const T* Rules::Choice<T>::exactly(const QuotaEntity& entity, std::string_view type) const {
   const auto part = entity.find(type);
   if (part != entity.end() && part->second) {
@@ -41,6 +50,13 @@ void Rules::add(const QuotaEntity& entity, double limit) {
                                                                         client_ids > 0};
 }
 
+void Rules::remove(const QuotaEntity& entity) {
+  if (!has(entity)) return;
+  Choice<Rule>& by_client_id = by_user_.insert(entity, kQuotaUser);
+  by_client_id.erase(entity, kQuotaClientId);
+  if (by_client_id.empty()) by_user_.erase(entity, kQuotaUser);
+}
+
 const Rules::Rule* Rules::find(ClientName client) const {
   return by_user_.first(client.user, [&](const Choice<Rule>& by_client_id) {
     return by_client_id.first(client.client_id, [](const Rule& rule) { return &rule; });
@@ -49,7 +65,8 @@ const Rules::Rule* Rules::find(ClientName client) const {
 
 bool Rules::has(const QuotaEntity& entity) const {
   const Choice<Rule>* by_client_id = by_user_.exactly(entity, kQuotaUser);
-  return by_client_id != nullptr && by_client_id->exactly(entity, kQuotaClientId) != nullptr;
+  const Rule* rule = by_client_id ? by_client_id->exactly(entity, kQuotaClientId) : nullptr;
+  return rule != nullptr && rule->entity == entity;
 }
 
 }  // namespace moldau::quota

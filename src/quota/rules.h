@@ -20,6 +20,7 @@ namespace moldau::quota {
 
 struct ClientName {
   std::string_view user, client_id;
+  uint64_t connection = 0;  // tells apart the consumers that share a bucket
 };
 
 class Rules {
@@ -32,6 +33,7 @@ class Rules {
 
   // Ignores an entity of another type, and a limit that is not positive.
   void add(const QuotaEntity& entity, double limit);
+  void remove(const QuotaEntity& entity);
   const Rule* find(ClientName client) const;  // null: the client has no quota
   bool has(const QuotaEntity& entity) const;
   bool empty() const { return by_user_.empty(); }
@@ -45,6 +47,7 @@ class Rules {
 
     bool empty() const { return named.empty() && !by_default && !absent; }
     T& insert(const QuotaEntity& entity, std::string_view type);
+    void erase(const QuotaEntity& entity, std::string_view type);
     const T* exactly(const QuotaEntity& entity, std::string_view type) const;
     // The first result of `find` that is not null, from the most specific choice on.
     template <class Find>

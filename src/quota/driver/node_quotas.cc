@@ -1,5 +1,7 @@
 #include "quota/driver/node_quotas.h"
 
+#include "quota/quota_changes.h"
+
 namespace moldau::quota {
 
 Admission SharedConnectionRates::admit(const std::string& listener, const std::string& address, Instant now) {
@@ -29,14 +31,15 @@ NodeQuotas::NodeQuotas(Windows windows, Windows controller_windows)
 void NodeQuotas::set(const PersistentMap<QuotaEntity, QuotaValues>& quotas) {
   unsigned types = 0;
   for (size_t type = 0; type < by_type_.size(); ++type) {
-    Rules rules;  // built and destroyed outside the lock
-    quotas.for_each([&](const QuotaEntity& entity, const QuotaValues& values) {
-      if (const double* limit = values.find(kQuotaKeys.at(type))) rules.add(entity, *limit);
-    });
-    if (!rules.empty()) types |= 1U << type;
-    const std::lock_guard hold(by_type_.at(type).mutex);
-    rules = by_type_.at(type).quota.set_rules(std::move(rules));
+    Guarded& guarded = by_type_.at(type);
+    const std::lock_guard hold(guarded.mutex);
+    for_each_change(applied_, quotas, kQuotaKeys.at(type),
+                    [&](const QuotaEntity& entity, std::optional<double> limit) {
+                      guarded.quota.set_rule(entity, limit);
+                    });
+    if (guarded.quota.has_rules()) types |= 1U << type;
   }
+  applied_ = quotas;
   types_.store(types, std::memory_order_relaxed);
 }
 

@@ -41,7 +41,7 @@ class NodeQuotas {
  public:
   NodeQuotas(Windows windows, Windows controller_windows);
 
-  // Replaces the quotas of users and client ids.
+  // Replaces the quotas of users and client ids. Only one lane may call it.
   void set(const PersistentMap<QuotaEntity, QuotaValues>& quotas);
   bool any() const { return types_.load(std::memory_order_relaxed) != 0; }
 
@@ -69,6 +69,7 @@ class NodeQuotas {
       0;  // a bit for each type that has rules. Every request reads it.
   alignas(64) std::array<Guarded, kQuotaKeys.size()> by_type_;
   SharedConnectionRates broker_connections_, controller_connections_;
+  PersistentMap<QuotaEntity, QuotaValues> applied_;  // by the last set()
 };
 
 }  // namespace moldau::quota

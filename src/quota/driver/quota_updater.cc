@@ -11,6 +11,7 @@
 #include "config/value.h"
 #include "io/ip_address.h"
 #include "quota/driver/node_quotas.h"
+#include "quota/quota_changes.h"
 
 namespace moldau::quota {
 namespace {
@@ -81,58 +82,58 @@ void QuotaUpdater::set_client_quotas(const PersistentMap<QuotaEntity, QuotaValue
   ASSERT(runtime_.control_lane().inside());
   if (!running_.watch().alive()) return;
   quotas_->set(quotas);
-  address_rates_.clear();
-  quotas.for_each([&](const QuotaEntity& entity, const QuotaValues& values) {
-    const auto ip = entity.find(kQuotaIp);
-    const double* rate = values.find(kConnectionRateKey);
-    if (ip != entity.end() && rate && *rate > 0) address_rates_[ip->second] = *rate;
-  });
-  std::erase_if(resolved_, [&](const auto& host) { return !address_rates_.contains(host.first); });
-  apply_address_rates();
-  if (!quotas_->any() && address_rates_.empty())
+  for_each_change(applied_, quotas, kConnectionRateKey,
+                  [this](const QuotaEntity& entity, std::optional<double> rate) {
+                    if (const auto ip = entity.find(kQuotaIp); ip != entity.end())
+                      set_address_rate(ip->second, rate);
+                  });
+  applied_ = quotas;
+  resolve_next();
+  if (quotas.empty())
     expiry_.cancel();
   else if (!expiry_)
     expire_later();
 }
 
-// A host name is resolved once, when its quota appears. A quota for the address itself takes precedence.
-void QuotaUpdater::apply_address_rates() {
-  AddressRates rates;
-  std::vector<std::string> unresolved;
-  for (const auto& [name, rate] : address_rates_) {
-    if (!name) {
-      rates.by_default = rate;
-    } else if (const auto bytes = io::address_bytes(*name)) {
-      rates.by_address[io::address_text(as_bytes(*bytes)).value_or(*name)] = rate;
-    } else if (const auto host = resolved_.find(*name); host != resolved_.end()) {
-      for (const std::string& address : host->second) rates.by_address.emplace(address, rate);
-    } else {
-      unresolved.push_back(*name);
-    }
+// A host name is resolved once, when its quota appears.
+void QuotaUpdater::set_address_rate(const std::optional<std::string>& name, std::optional<double> rate) {
+  const auto apply = [&](const std::optional<std::string>& address, bool is_host_name) {
+    for (const bool of_controllers : {false, true})
+      connection_rates(of_controllers).set(AddressRate{address, rate, name.value_or(""), is_host_name});
+  };
+  if (!name) {
+    apply(std::nullopt, false);
+  } else if (const auto bytes = io::address_bytes(*name)) {
+    apply(io::address_text(as_bytes(*bytes)).value_or(*name), false);
+  } else if (const auto host = resolved_.find(*name); host != resolved_.end()) {
+    for (const std::string& address : host->second) apply(address, true);
+    if (!rate) resolved_.erase(host);
+  } else if (rate) {
+    unresolved_[*name] = *rate;
+  } else {
+    unresolved_.erase(*name);
   }
-  for (const bool of_controllers : {false, true}) connection_rates(of_controllers).set(rates);
-  if (!unresolved.empty() && !resolving_) resolve(std::move(unresolved));
 }
 
-void QuotaUpdater::resolve(std::vector<std::string> hosts) {
-  resolving_ = true;
+// One name at a time, so that dead names occupy only one thread of the pool.
+void QuotaUpdater::resolve_next() {
+  if (unresolved_.empty() || std::exchange(resolving_, true)) return;
+  std::string host = unresolved_.begin()->first;
   runtime_.pool().call(
       runtime_.control_lane(),
-      [&transport = runtime_.transport(), hosts = std::move(hosts)] {
-        Addresses found;
-        for (const std::string& host : hosts) found[host] = transport.addresses_of(host);
-        return found;
-      },
-      running_.guard([this](Addresses found) {
+      [&transport = runtime_.transport(), host] { return transport.addresses_of(host); },
+      running_.guard([this, host](std::vector<std::string> addresses) {
         resolving_ = false;
-        for (const auto& [host, addresses] : found) {
-          if (!addresses.empty()) continue;
+        if (addresses.empty()) {
           runtime_.logger().limited(
               io::Level::kWarn, "net",
               fmt::format("ignoring the {} of {}: the name cannot be resolved", kConnectionRateKey, host));
         }
-        resolved_.merge(found);
-        apply_address_rates();
+        if (const auto waiting = unresolved_.extract(host)) {
+          resolved_[host] = std::move(addresses);
+          set_address_rate(host, waiting.mapped());
+        }
+        resolve_next();
       }));
 }
 

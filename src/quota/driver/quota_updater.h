@@ -32,18 +32,17 @@ class QuotaUpdater {
   metrics::ThrottleSample sample() const;
 
  private:
-  using Addresses = std::map<std::string, std::vector<std::string>>;  // by host name
-
-  void apply_address_rates();
-  void resolve(std::vector<std::string> hosts);
+  void set_address_rate(const std::optional<std::string>& name, std::optional<double> rate);
+  void resolve_next();
   void expire_later();
 
   io::Runtime& runtime_;
   const std::vector<std::string> listeners_;  // their names
   std::unique_ptr<NodeQuotas> quotas_;
-  std::map<std::optional<std::string>, double>
-      address_rates_;  // by the entity's name, which may be a host name
-  Addresses resolved_;
+  PersistentMap<QuotaEntity, QuotaValues> applied_;
+  // The host names that have a connection rate.
+  std::map<std::string, double> unresolved_;
+  std::map<std::string, std::vector<std::string>> resolved_;
   bool resolving_ = false;
   io::Timer expiry_;  // while there are quotas
   io::Lifetime running_;
