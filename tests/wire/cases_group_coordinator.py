@@ -52,9 +52,10 @@ def offsets(node, group):
     return {t["name"]: t["partitions"][0]["committed_offset"] for t in wait_until(fetched, 60, f"the offsets of {group}")["topics"]}
 
 
-@case()
+@case(full=True)
 def groups_stay_on_their_partitions_when_the_offsets_topic_grows(context):
-    brokers = Cluster(context, [context.options.broker] * 2, properties={"offsets.topic.num.partitions": "3"}).start().brokers
+    """Only Kafka's controller, or that of an older release, lets it grow."""
+    brokers = Cluster(context, [context.options.broker] * 2, "kafka", {"offsets.topic.num.partitions": "3"}).start().brokers
     create_on(brokers[1], OFFSETS, [1], [2], [1])
     create_on(brokers[1], "t", [1])
     before = {group: coordinator(brokers[1], group) for group in GROUPS}

@@ -4,6 +4,7 @@
 
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"
+#include "metadata/topic_names.h"
 
 namespace moldau {
 namespace {
@@ -39,6 +40,11 @@ Status create(const ControllerView& view, const CreatePartitionsRequest::CreateP
   if (!topic)
     return fail(ErrorCode::kUnknownTopicOrPartition, "This server does not host this topic-partition.");
   TRY_ASSIGN(const int32_t count, count_of_new(*topic, wish));
+  if (is_internal_topic(topic->name))
+    return fail(ErrorCode::kInvalidPartitions,
+                "Cannot add partitions to " + topic->name +
+                    ": its keys would map to other partitions, and coordinators would lose their state. To "
+                    "spread its load, reassign its partitions.");
   // Before anything is placed: a count is a small number in a request, and a lot of work here.
   if (records.size() + static_cast<size_t>(count) > kMaxRecordsPerPlan) return too_many_records();
   if (const PartitionRegistration* first = topic->partition(PartitionId(0)))
