@@ -42,11 +42,18 @@ int32_t ClassicGroup::rebalance_timeout_ms() const {
 }
 
 ErrorCode ClassicGroup::validate(std::string_view member_id,
-                                 const std::optional<std::string_view>& instance_id) const {
+                                 const std::optional<std::string_view>& instance_id,
+                                 std::optional<int32_t> generation) const {
   if (instance_id) {
     const std::string* now = static_member(*instance_id);
     if (!now) return ErrorCode::kUnknownMemberId;
-    if (*now != member_id) return ErrorCode::kFencedInstanceId;
+    if (*now != member_id) {
+      // An id that was issued during a rebalance is stored only with the assignment. So the sender may be the successor of the
+      // loaded member. It must join again, and FENCED_INSTANCE_ID would stop it for good.
+      const std::optional<int32_t> loaded = members_.at(*now).loaded_generation;
+      const bool may_be_newer = loaded && (!generation || *generation > *loaded);
+      return may_be_newer ? ErrorCode::kUnknownMemberId : ErrorCode::kFencedInstanceId;
+    }
   }
   return members_.contains(member_id) ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
 }
@@ -117,7 +124,9 @@ void ClassicGroup::set_protocols(ClassicMember& member, std::vector<ClassicProto
 void ClassicGroup::await_join(ClassicMember& member, std::optional<CallId> call) {
   if (member.awaiting_join) --awaiting_joins_;
   member.awaiting_join = call;
-  if (call) ++awaiting_joins_;
+  if (!call) return;
+  ++awaiting_joins_;
+  member.loaded_generation.reset();
 }
 
 std::optional<CallId> ClassicGroup::take_join(ClassicMember& member) {
@@ -231,6 +240,7 @@ ClassicGroup ClassicGroup::from_record(std::string_view group_id, const protocol
     member.rebalance_timeout_ms = m.rebalance_timeout == -1 ? m.session_timeout : m.rebalance_timeout;
     member.protocols = {{std::string(value.protocol.value_or("")), std::string(as_text(m.subscription))}};
     member.assignment = as_text(m.assignment);
+    member.loaded_generation = value.generation;
     group.add(std::move(member), value.protocol_type);
   }
   group.protocol_type_ =

@@ -55,6 +55,8 @@ struct ClassicMember {
   std::optional<CallId> awaiting_join;  // whom the answer to its JoinGroup, or SyncGroup, goes to
   std::optional<CallId> awaiting_sync;
   bool is_new = false;  // has never got an answer: its session isn't kept alive by waiting
+  // Of the record that it was loaded from, until it sends a heartbeat or joins.
+  std::optional<int32_t> loaded_generation;
 
   const ClassicProtocol* protocol(std::string_view name) const;
 };
@@ -89,7 +91,9 @@ class ClassicGroup {
   int32_t rebalance_timeout_ms() const;  // the longest of the members'
 
   // None, UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID if somebody else goes under the instance id by now.
-  ErrorCode validate(std::string_view member_id, const std::optional<std::string_view>& instance_id) const;
+  // `generation` is empty for a request that has none.
+  ErrorCode validate(std::string_view member_id, const std::optional<std::string_view>& instance_id,
+                     std::optional<int32_t> generation = std::nullopt) const;
   // Whether a member with these protocols could be in the group.
   bool supports(std::string_view type,
                 const std::vector<protocol::JoinGroupRequest::JoinGroupRequestProtocol>& protocols) const;

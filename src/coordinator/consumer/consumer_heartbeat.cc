@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/simulation_hooks.h"
 #include "coordinator/consumer/membership.h"
 #include "coordinator/consumer/rebalance.h"
 
@@ -44,6 +45,13 @@ Status check_member_epoch(const CurrentAssignment& current, const HeartbeatReque
       fmt::format("The member has epoch {}, but the group coordinator knows it at epoch {}. The member must "
                   "abandon all its partitions and rejoin.",
                   request.member_epoch, current.epoch));
+}
+
+// The member has missed a response, or was fenced. It joins again as a dynamic member would.
+bool holds_instance(const ConsumerGroup& group, std::string_view member_id, InstanceId instance_id) {
+  if (!instance_id) return false;
+  const auto member = find_member(group, member_id, instance_id);
+  return member && !(*member)->metadata->classic && (*member)->current->epoch != kStaticLeaveEpoch;
 }
 
 Status check_instance_is_released(const ConsumerGroup& group, InstanceId instance_id) {
@@ -124,7 +132,9 @@ Result<HeartbeatResponse> plan_heartbeat(ConsumerGroups& groups, GroupDraft& dra
   ClusterView& cluster = groups.cluster();
   const ConsumerGroup& group = draft.group();
   TRY(check_capacity(group, cluster.options(), member_id, request.instance_id));
-  if (request.member_epoch == kJoinEpoch) {
+  if (request.member_epoch == kJoinEpoch && holds_instance(group, member_id, request.instance_id)) {
+    reached<"static member repeats its join">();
+  } else if (request.member_epoch == kJoinEpoch) {
     TRY(check_instance_is_released(group, request.instance_id));
     replace_static_member(draft, groups.timers(), member_id, request.instance_id);
   } else {
