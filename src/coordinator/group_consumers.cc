@@ -24,7 +24,7 @@ std::unexpected<Error> no_consumer_group(bool is_classic) {
 }
 
 void add_records(std::vector<GroupRecord>& records, Effects& out) {
-  out.replay = true;
+  out.replay = out.any_size = true;
   std::ranges::move(records, std::back_inserter(out.records));
 }
 

@@ -222,6 +222,7 @@ void GroupShard::replace_static_member(ClassicGroup& group, const JoinRequest& r
   std::map<std::string, std::string, std::less<>> assignment;
   for (const auto& [id, m] : group.members()) assignment.emplace(id, m.assignment);
   out.records.push_back(group_record(group.id(), group.to_record(assignment)));
+  out.any_size = true;
   out.storing = NewStaticMember{
       group.id(), std::string(*request.group_instance_id),     old_id,       std::move(new_id),
       call,       client.version >= kFirstThatSkipsAssignment, leader_before};

@@ -25,7 +25,8 @@ Effects GroupShard::sync(const protocol::SyncGroupRequest& request, CallId call,
     return sync_consumers(*consumers, request, call, now);
   ClassicGroup* group = find(request.group_id);
   if (!group || group->is(GroupState::kEmpty)) return refuse(ErrorCode::kUnknownMemberId);
-  if (const ErrorCode error = group->validate(request.member_id, request.group_instance_id);
+  if (const ErrorCode error =
+          group->validate(request.member_id, request.group_instance_id, request.generation_id);
       error != ErrorCode::kNone)
     return refuse(error);
   if (request.generation_id != group->generation()) return refuse(ErrorCode::kIllegalGeneration);
@@ -49,6 +50,7 @@ Effects GroupShard::sync(const protocol::SyncGroupRequest& request, CallId call,
     if (group->member(a.member_id))
       stored.by_member.insert_or_assign(std::string(a.member_id), std::string(as_text(a.assignment)));
   out.records.push_back(group_record(group->id(), group->to_record(stored.by_member)));
+  out.any_size = true;
   out.storing = std::move(stored);
   return out;
 }
@@ -92,11 +94,14 @@ ErrorCode GroupShard::heartbeat(const protocol::HeartbeatRequest& request, Momen
     return consumer::classic_heartbeat(consumers_, *consumers, request, now.now);
   ClassicGroup* group = find(request.group_id);
   if (!group) return ErrorCode::kUnknownMemberId;
-  if (const ErrorCode error = group->validate(request.member_id, request.group_instance_id);
+  if (const ErrorCode error =
+          group->validate(request.member_id, request.group_instance_id, request.generation_id);
       error != ErrorCode::kNone)
     return error;
   if (request.generation_id != group->generation()) return ErrorCode::kIllegalGeneration;
-  expect_heartbeat(*group, request.member_id, group->member(request.member_id)->session_timeout_ms, now);
+  ClassicMember& member = *group->member(request.member_id);
+  member.loaded_generation.reset();
+  expect_heartbeat(*group, member.id, member.session_timeout_ms, now);
   return group->is(GroupState::kPreparingRebalance) ? ErrorCode::kRebalanceInProgress : ErrorCode::kNone;
 }
 

@@ -24,8 +24,9 @@ struct CoordinatorRecord {
 
 struct ShardWrite {
   std::vector<CoordinatorRecord> records;
-  bool atomic = true;   // one batch; otherwise as many as max.message.bytes requires
-  bool replay = false;  // the shard replays each batch once it is appended
+  bool atomic = true;     // one batch; otherwise as many as max.message.bytes requires
+  bool replay = false;    // the shard replays each batch once it is appended
+  bool any_size = false;  // only segment.bytes limits the batch: for records that no client can split
 };
 
 // The code that a client gets when the records of its request could not be appended or committed.

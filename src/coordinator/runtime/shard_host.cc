@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
 #include "coordinator/runtime/commit_queue.h"
 #include "coordinator/runtime/shard_load.h"
 #include "record/batch_builder.h"
@@ -86,7 +87,8 @@ void ShardHost::on_image(const ImageChange& change) {
     return operate([&](Shard& shard, ShardOperation& operation) { shard.on_image(operation, change); });
   if (!load_) return;
   constexpr size_t kMaxWaitingChanges = 1000;
-  if (changes_.size() < kMaxWaitingChanges) return changes_.push_back(change);
+  if (changes_.size() < internal_limit("images waiting for a shard", kMaxWaitingChanges, 2))
+    return changes_.push_back(change);
   // A load can hang on a stalled disk. Merging compares whole images, so it is done seldom.
   changes_.resize(1);
   changes_.push_back({change.image, std::make_shared<const ClusterDelta>(
@@ -109,14 +111,14 @@ ErrorCode ShardHost::append(const ShardWrite& write) {
   const auto max_bytes = static_cast<size_t>(partition_->options().rules.max_message_bytes);
   for (std::span rest(write.records); !rest.empty();) {
     const size_t count = write.atomic ? rest.size() : records_that_fit(rest, max_bytes);
-    if (const ErrorCode error = append_batch(rest.first(count), write.replay); error != ErrorCode::kNone)
+    if (const ErrorCode error = append_batch(rest.first(count), write); error != ErrorCode::kNone)
       return error;
     rest = rest.subspan(count);
   }
   return ErrorCode::kNone;
 }
 
-ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, bool replay) {
+ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, const ShardWrite& write) {
   const Transaction transaction = transaction_.value_or(Transaction{});
   BatchBuilder builder({.codec = options_.codec,
                         .producer_id = transaction.producer.id,
@@ -127,8 +129,10 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, bo
   for (const CoordinatorRecord& record : records)
     builder.add(timestamp, as_bytes(record.key), value_bytes(record));
   std::string batch = builder.build();
-  const auto end =
-      partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, transaction.guard);
+  const bool fits = write.any_size || std::ssize(batch) <= partition_->options().rules.max_message_bytes;
+  Result<Offset> end = fail(ErrorCode::kMessageTooLarge);
+  if (fits)
+    end = partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, transaction.guard);
   if (!end) {
     const ErrorCode error = end.error().code;
     if (error != ErrorCode::kNotLeaderOrFollower && error != ErrorCode::kInvalidProducerEpoch &&
@@ -141,7 +145,7 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, bo
     return end.error().code;
   }
   appended_end_ = *end;
-  if (!replay) return ErrorCode::kNone;
+  if (!write.replay) return ErrorCode::kNone;
   Offset offset = *end - std::ssize(records);
   for (const CoordinatorRecord& record : records) {
     const Status replayed =
@@ -212,7 +216,8 @@ void ShardHost::after_operation() {
 void ShardHost::on_deadline() {
   timer_set_for_.reset();
   operate([this](Shard& shard, ShardOperation& operation) {
-    for (int i = 0; i < kDeadlinesPerTask; ++i) {
+    const int max_deadlines = internal_limit("shard deadlines per task", kDeadlinesPerTask);
+    for (int i = 0; i < max_deadlines; ++i) {
       const auto next = shard.next_deadline();
       if (!next || *next > lane_.clock().now()) break;
       shard.on_deadline(operation);

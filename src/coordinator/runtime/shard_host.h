@@ -83,7 +83,7 @@ class ShardHost final : private ShardOperation {
   ShardScheduler scheduler() override;
 
   void on_loaded(Result<std::unique_ptr<Shard>> loaded);
-  ErrorCode append_batch(std::span<const CoordinatorRecord> records, bool replay);
+  ErrorCode append_batch(std::span<const CoordinatorRecord> records, const ShardWrite& write);
   void after_operation();
   void on_deadline();
 

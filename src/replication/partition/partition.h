@@ -134,7 +134,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
 
   // A batch that this node itself has made: a coordinator's records or a marker. It is written as it is but for offset and
   // epoch, and has no sequence. Returns its end: it is committed once high_watermark() has reached that. Errors:
-  // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, MESSAGE_TOO_LARGE, and the log's.
+  // NOT_LEADER_OR_FOLLOWER, NOT_ENOUGH_REPLICAS, and the log's.
   Result<Offset> append_own(MutableBytes batch, VerificationGuard guard = kNoVerificationGuard,
                             int16_t transaction_version = 0);
 

@@ -297,8 +297,6 @@ Result<Offset> Partition::append_own(MutableBytes batch, VerificationGuard guard
   if (!leader_ || !owner_.available()) return fail(ErrorCode::kNotLeaderOrFollower);
   if (!leader_->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
   if (checkpoint_.holds_appends()) return std::unexpected(appends_held());
-  if (batch.size() > static_cast<size_t>(options_.rules.max_message_bytes))
-    return fail(ErrorCode::kMessageTooLarge);
   // Retention, or a fetch from before this broker became the leader, has started it.
   if (log().pending_open()) return fail(ErrorCode::kNotEnoughReplicas, "a segment is being opened");
   const auto appended = log().append_as_leader(batch, {.origin = AppendOrigin::kCoordinator,
