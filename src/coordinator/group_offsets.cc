@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/java_text.h"
+#include "base/simulation_hooks.h"
 #include "coordinator/group_shard.h"
 
 namespace moldau {
@@ -50,7 +51,7 @@ Result<consumer::CommitPermit> GroupShard::permit_commit(const consumer::Committ
   }
   if (committer.epoch < 0 && group->is(GroupState::kEmpty)) return {};
   if (committer.epoch >= 0 || !committer.member_id.empty() || committer.instance_id) {
-    if (const ErrorCode error = group->validate(committer.member_id, committer.instance_id);
+    if (const ErrorCode error = group->validate(committer.member_id, committer.instance_id, committer.epoch);
         error != ErrorCode::kNone)
       return fail(error);
     if (committer.epoch != group->generation()) return fail(ErrorCode::kIllegalGeneration);
@@ -224,24 +225,25 @@ Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
 // ---- expiry
 
 // True: nothing is left of the group's offsets.
-bool GroupShard::expire_group_offsets(AnyGroup group, WallMs now, std::vector<GroupRecord>& records) const {
+bool GroupShard::expire_group_offsets(AnyGroup group, WallMs now, std::vector<GroupRecord>& records) {
   const OffsetStore::Topics* committed = offsets_.of_group(group.id());
   if (!committed) return !offsets_.has_pending(group.id());
   const ClassicGroup* classic = group.classic;
-  const bool since_commit =
+  const bool knows_topics =
       !classic || !classic->protocol_type() ||
       (classic->is(GroupState::kStable) && classic->uses_consumer_protocol() && classic->subscribed_topics());
-  if (!since_commit && !group.is_empty()) return false;
+  if (!knows_topics && !group.is_empty()) return false;
+  const WallMs last_change = classic ? unchanged_since(*classic) : unchanged_since(*group.consumer, now);
   bool all = true;
   for (const auto& [topic, partitions] : *committed) {
     if (group.is_subscribed_to(topic)) {
       all = false;
       continue;
     }
+    const WallMs unused_since =
+        group.is_empty() ? last_change : retention_.unsubscribed_since(group.id(), topic, last_change);
     for (const auto& [partition, offset] : partitions.all()) {
-      // The retention begins when the last member has left, or with the commit where there are none to leave.
-      const WallMs since =
-          since_commit ? offset.committed_ms : classic->state_since().value_or(offset.committed_ms);
+      const WallMs since = std::max(unused_since, offset.committed_ms);
       const bool expired = offset.expires_ms != -1 ? now >= offset.expires_ms
                                                    : ms_between(since, now) >= options_.offsets_retention_ms;
       if (expired && !offsets_.is_pending(group.id(), topic, partition))
@@ -258,13 +260,18 @@ bool GroupShard::expire_some_offsets(Moment now, Effects& out) {
   out.atomic = false;
   out.replay = true;
   AnyGroup group = first_group(expired_up_to_);
-  for (int looked_at = 0; group && looked_at < kGroupsPerExpiry; group = next_group(group), ++looked_at) {
+  const int max_groups = internal_limit("groups per offset expiry", kGroupsPerExpiry);
+  for (int looked_at = 0; group && looked_at < max_groups; group = next_group(group), ++looked_at) {
     const size_t before = out.records.size();
     const bool removed = expire_group_offsets(group, now.wall_ms, out.records) && group.is_empty();
     if (const size_t expired = out.records.size() - before; expired > 0 || removed)
       out.events.push_back(offsets_expired(group.id(), expired, removed));
     if (removed) add_group_tombstones(group, out.records);
+    if (removed || !group.consumer) continue;
+    if (auto record = empty_since_record(*group.consumer, now.wall_ms))
+      out.records.push_back(std::move(*record));
   }
+  if (!group) retention_.end_check();
   expired_up_to_ = group ? group.id() : std::string();
   return !group;
 }

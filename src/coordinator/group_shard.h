@@ -31,6 +31,7 @@
 #include "coordinator/consumer/consumer_heartbeat.h"
 #include "coordinator/effects.h"
 #include "coordinator/group_options.h"
+#include "coordinator/offset_retention.h"
 #include "coordinator/offset_store.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/heartbeat.h"
@@ -202,7 +203,7 @@ class GroupShard {
   // For a group of either kind. It also extends the session of a classic group's member.
   Result<consumer::CommitPermit> permit_commit(const consumer::Committer& committer, Moment now);
   bool expire_some_offsets(Moment now, Effects& out);
-  bool expire_group_offsets(AnyGroup group, WallMs now, std::vector<GroupRecord>& records) const;
+  bool expire_group_offsets(AnyGroup group, WallMs now, std::vector<GroupRecord>& records);
 
   void expect(Timer timer, const ClassicGroup& group, int32_t within_ms, Moment now);
   void expect_heartbeat(const ClassicGroup& group, std::string_view member_id, int32_t within_ms, Moment now);
@@ -213,6 +214,7 @@ class GroupShard {
   std::map<std::string, ClassicGroup, std::less<>> groups_;
   consumer::ConsumerGroups consumers_;
   OffsetStore offsets_;
+  OffsetRetention retention_;
   // The group of the last replayed offset. It exists until a record of another type is replayed (GS1).
   std::optional<std::string> ensured_group_;
   DeadlineQueue<Deadline> deadlines_;

@@ -126,11 +126,44 @@ TEST(ConsumerGroups, TakeOverTheRecordsOfKafka40) {
   EXPECT_EQ(record_types(bench, 6), (std::vector{3, -4, 6, 8}));
 }
 
-TEST(ConsumerGroups, ExpireOnlyOffsetsOfUnsubscribedTopicsAndThenTheEmptyGroup) {
+GroupOptions short_retention() {
   GroupOptions options;
   options.offsets_retention_ms = 10'000;
   options.offsets_check_interval = std::chrono::seconds(5);
-  Bench bench(options);
+  return options;
+}
+
+TEST(ConsumerGroups, AcceptAStaticMembersRepeatedJoin) {
+  Bench bench;
+  bench.topic("a", 2);
+  HeartbeatRequest request = Bench::joining("m", {"a"});
+  request.instance_id = "i";
+  const HeartbeatResponse first = bench.heartbeat(request);
+  bench.reload();
+  const HeartbeatResponse second = bench.heartbeat(request);
+  ASSERT_EQ(second.member_epoch, first.member_epoch);
+  EXPECT_EQ(assigned(second), assigned(first));
+  request.member_id = "n";
+  EXPECT_EQ(bench.heartbeat(request).error_code, static_cast<int16_t>(ErrorCode::kUnreleasedInstanceId));
+}
+
+TEST(ConsumerGroups, StartTheRetentionWhenATopicLosesItsLastSubscriber) {
+  Bench bench(short_retention());
+  bench.topic("a", 1);
+  bench.heartbeat(Bench::joining("m", {"a"}));
+  commit_offset(bench, "m", 2, "a");
+  bench.wait_ms(20'000);
+  bench.heartbeat(Bench::joining("n", {"b"}));
+  bench.heartbeat(Bench::owning("m", kLeaveEpoch, {}));
+  bench.wait_ms(10'000);
+  EXPECT_EQ(bench.shard().offsets().size(), 1u);
+  bench.heartbeat(Bench::joining("o", {"b"}));  // another rebalance does not postpone the expiry
+  bench.wait_ms(5000);
+  EXPECT_EQ(bench.shard().offsets().size(), 0u);
+}
+
+TEST(ConsumerGroups, ExpireOnlyOffsetsOfUnsubscribedTopicsAndThenTheEmptyGroup) {
+  Bench bench(short_retention());
   bench.topic("a", 1);
   bench.topic("b", 1);
   bench.heartbeat(Bench::joining("m", {"a"}));
@@ -142,6 +175,12 @@ TEST(ConsumerGroups, ExpireOnlyOffsetsOfUnsubscribedTopicsAndThenTheEmptyGroup) 
   ASSERT_EQ(samples.groups[0].topics.size(), 1u);
   EXPECT_EQ(samples.groups[0].topics[0].name, "a");
   bench.heartbeat(Bench::owning("m", kLeaveEpoch, {}));
+  for (int check = 0; check < 2;
+       ++check) {  // the first one starts the retention, and loads do not restart it
+    bench.wait_ms(5000);
+    bench.reload();
+    EXPECT_EQ(bench.shard().offsets().size(), 1u);
+  }
   const size_t before = bench.log.size();
   bench.wait_ms(5000);
   EXPECT_EQ(record_types(bench, before), (std::vector{-1, -6, -4, -3}));

@@ -146,7 +146,8 @@ void update_target(GroupDraft& draft, const ClusterView& cluster, WallMs now) {
   const ConsumerGroup group = draft.group();
   // The age is negative if the previous coordinator's clock was ahead.
   const int64_t age_ms = ms_between(group.assigned_at(), now);
-  if (group.assigned_at() != 0 && age_ms >= 0 && age_ms < cluster.assignment_interval_ms(group.id())) return;
+  const bool has_assignment = group.assigned_at() != 0 && !group.targets().empty();
+  if (has_assignment && age_ms >= 0 && age_ms < cluster.assignment_interval_ms(group.id())) return;
   const assignor::Group input = assignor_input(group, cluster.image());
   std::vector<Assignment> targets = cluster.assignor_of(group).assign(input);
   for (size_t i = 0; i < targets.size(); ++i) {
