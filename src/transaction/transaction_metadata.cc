@@ -33,6 +33,7 @@ Result<TransactionMetadata> metadata_of(const TransactionLogValue& value) {
   out.producer = {ProducerId(value.producer_id), ProducerEpoch(value.producer_epoch)};
   out.previous_id = ProducerId(value.previous_producer_id);
   out.next_id = ProducerId(value.next_producer_id);
+  out.last_epoch = ProducerEpoch(value.last_producer_epoch);
   out.timeout_ms = value.transaction_timeout_ms;
   out.state = static_cast<TransactionState>(value.transaction_status);
   out.client_version = value.client_transaction_version;
@@ -69,7 +70,7 @@ void TransactionMetadata::add(const std::vector<NamedPartition>& more) {
 }
 
 CoordinatorRecord transaction_record(std::string_view transactional_id, const TransactionMetadata& metadata,
-                                     int16_t feature_level) {
+                                     int16_t feature_level, bool with_last_epoch) {
   TransactionLogValue value;
   value.producer_id = metadata.producer.id.value;
   value.producer_epoch = metadata.producer.epoch.value;
@@ -84,11 +85,16 @@ CoordinatorRecord transaction_record(std::string_view transactional_id, const Tr
   }
   if (metadata.state == TransactionState::kEmpty) value.transaction_partitions.reset();
   // A client may use version 2 after the level was lowered. The id that it was given must survive a load.
-  const bool flexible = feature_level >= 1 || metadata.next_id != kNoProducerId;
+  bool flexible = feature_level >= 1 || metadata.next_id != kNoProducerId;
   if (flexible) {
     value.previous_producer_id = metadata.previous_id.value;
     value.next_producer_id = metadata.next_id.value;
     value.client_transaction_version = metadata.client_version;
+  }
+  if (with_last_epoch && metadata.last_epoch != kNoProducerEpoch) {
+    flexible = true;
+    value.previous_producer_id = metadata.previous_id.value;
+    value.last_producer_epoch = metadata.last_epoch.value;
   }
   CoordinatorRecord record = transaction_tombstone(transactional_id);
   record.value = framed_text(value, flexible ? 1 : 0);

@@ -32,7 +32,7 @@ struct TransactionMetadata {
   ProducerId previous_id =
       kNoProducerId;                   // before the last change; recognises a retry after the id has changed
   ProducerId next_id = kNoProducerId;  // replaces an id without epochs left when the transaction completes
-  ProducerEpoch last_epoch = kNoProducerEpoch;  // recognises a retry of an epoch bump; not in the record
+  ProducerEpoch last_epoch = kNoProducerEpoch;  // recognises a retry of an epoch bump
   int32_t timeout_ms = 0;
   TransactionState state = TransactionState::kEmpty;
   int16_t client_version = 0;              // the transaction version that the transaction uses
@@ -49,8 +49,9 @@ struct TransactionMetadata {
 };
 
 // `feature_level` is the cluster's transaction.version, which decides the version of the value.
+// `with_last_epoch` allows Moldau's tagged field for it, which needs version 1.
 CoordinatorRecord transaction_record(std::string_view transactional_id, const TransactionMetadata& metadata,
-                                     int16_t feature_level);
+                                     int16_t feature_level, bool with_last_epoch = false);
 CoordinatorRecord transaction_tombstone(std::string_view transactional_id);
 
 struct TransactionRecord {

@@ -77,23 +77,29 @@ bool has_timed_out(const TransactionMetadata& metadata, WallMs now_ms) {
          ms_between(metadata.started_ms, now_ms) > metadata.timeout_ms;
 }
 
+// An open transaction shows that the current epoch has reached its producer.
+bool retries_epoch_bump(const TransactionMetadata& current, ProducerIdAndEpoch sender) {
+  return current.state != TransactionState::kOngoing && sender.epoch == current.last_epoch &&
+         (sender.id == current.producer.id || sender.id == current.previous_id);
+}
+
 // InitProducerId for an id without a transaction.
 TransactionPlan renew_producer(const TransactionMetadata& current, const InitProducer& request,
                                const TransactionPlanInput& input) {
   const bool is_new = current.producer.id == kNoProducerId;
   const ProducerEpoch epoch = current.producer.epoch;
-  const bool is_retry = !is_new && request.expected && request.expected->epoch != epoch;
-  if (is_retry && request.expected->epoch != current.last_epoch)
-    return only_result(ErrorCode::kProducerFenced);
+  const bool is_retry = !is_new && request.expected && *request.expected != current.producer;
   TransactionMetadata next = successor(current, TransactionState::kEmpty, input.now_ms);
   next.timeout_ms = request.timeout_ms;
   next.started_ms = -1;
-  if (!is_retry) next.last_epoch = request.expected ? epoch : kNoProducerEpoch;
+  if (!is_retry) next.last_epoch = request.expected ? request.expected->epoch : kNoProducerEpoch;
   if (is_new || (is_retry ? epoch.value == kMaxEpoch : is_exhausted(epoch))) {
     if (!input.fresh_id) return {.needs_producer_id = true};
     next.producer = {*input.fresh_id, ProducerEpoch(0)};
-    if (is_new) next.previous_id = *input.fresh_id;
-  } else if (!is_retry) {
+    if (is_new) next.previous_id = request.expected ? request.expected->id : *input.fresh_id;
+  } else if (is_retry) {
+    next.previous_id = current.previous_id;  // this response may be lost too
+  } else {
     next.producer.epoch = bumped(epoch);
   }
   const ProducerIdAndEpoch producer = next.producer;
@@ -177,14 +183,14 @@ TransactionPlan TransactionShard::plan_init(const InitProducer& request,
   const TransactionMetadata* current = find(request.transactional_id);
   if (!current) return renew_producer({}, request, input);
   if (current->is_ending()) return only_result(ErrorCode::kConcurrentTransactions);
-  if (const auto& expected = request.expected; expected && expected->id != current->producer.id) {
-    const bool retry_after_rotation = expected->id == current->previous_id && is_exhausted(expected->epoch);
-    if (!retry_after_rotation) return only_result(ErrorCode::kProducerFenced);
-  }
+  const auto& expected = request.expected;
+  if (expected && *expected != current->producer && !retries_epoch_bump(*current, *expected))
+    return only_result(ErrorCode::kProducerFenced);
+  if (current->state != TransactionState::kOngoing) return renew_producer(*current, request, input);
   // The client retries, and gets its epoch once the abort is complete.
-  if (current->state == TransactionState::kOngoing)
-    return fence(*current, TransactionPlan::Abort::kFenced, input);
-  return renew_producer(*current, request, input);
+  TransactionPlan plan = fence(*current, TransactionPlan::Abort::kFenced, input);
+  if (plan.next && expected) plan.next->last_epoch = expected->epoch;
+  return plan;
 }
 
 TransactionPlan TransactionShard::plan_add(const AddPartitions& request,

@@ -27,7 +27,7 @@ class TransactionShardTest : public ::testing::Test {
     return planned.result;
   }
   void store(const TransactionMetadata& metadata) {
-    log_.push_back(transaction_record("t", metadata, level_));
+    log_.push_back(transaction_record("t", metadata, level_, true));
     shard_.apply("t", metadata);
   }
   void reload() {
@@ -79,6 +79,40 @@ TEST_F(TransactionShardTest, ARetriedEpochBumpGetsTheSameEpoch) {
   EXPECT_EQ(init(producer(100, 0)).producer, producer(100, 1));
   init();
   EXPECT_EQ(init(producer(100, 1)).error, kProducerFenced);
+}
+
+TEST_F(TransactionShardTest, AnEpochBumpCanBeRepeatedAcrossLoads) {
+  const auto expect_repeatable = [&](ProducerIdAndEpoch sender, ProducerIdAndEpoch result) {
+    for (int i = 0; i < 3; ++i) {
+      EXPECT_EQ(init(sender).producer, result) << "level " << level_ << ", attempt " << i;
+      reload();
+    }
+    init();
+    reload();
+    EXPECT_EQ(init(sender).error, kProducerFenced);
+    EXPECT_EQ(init(result).error, kProducerFenced);
+  };
+  for (level_ = 0; level_ <= 2; ++level_) {
+    shard_ = {};  // the id has expired
+    expect_repeatable(producer(7, 0), producer(next_id_, 0));
+    start_at(4);
+    expect_repeatable(producer(7, 4), producer(7, 5));
+    start_at(32766);
+    expect_repeatable(producer(7, 32766), producer(next_id_, 0));
+    start_at(4);
+    add(producer(7, 4));
+    EXPECT_EQ(init(producer(7, 4)).error, kConcurrentTransactions);
+    reload();
+    complete();
+    expect_repeatable(producer(7, 4), producer(7, 5));
+  }
+}
+
+TEST_F(TransactionShardTest, ADelayedEpochBumpDoesNotAbortTheNextTransaction) {
+  const auto first = init().producer;
+  add(init(first).producer);
+  EXPECT_EQ(init(first).error, kProducerFenced);
+  EXPECT_EQ(state().state, kOngoing);
 }
 
 TEST_F(TransactionShardTest, AnOlderClientKeepsItsEpoch) {

@@ -6,6 +6,8 @@
 
 #include "base/planted_bug.h"
 #include "base/quote.h"
+#include "base/simulation_hooks.h"
+#include "metadata/safety_version.h"
 
 namespace moldau {
 namespace {
@@ -49,7 +51,8 @@ void HostedTransactions::submit_all(ShardOperation& operation, std::vector<Reque
 ErrorCode HostedTransactions::store(ShardOperation& operation, const std::string& id,
                                     TransactionMetadata next) {
   ShardWrite write;
-  write.records.push_back(transaction_record(id, next, feature_level_));
+  write.records.push_back(transaction_record(id, next, feature_level_, stores_last_epoch_));
+  write.any_size = next.is_ending();  // a transaction that was stored must be able to end
   const ErrorCode error = operation.append(write);
   if (error == ErrorCode::kNone) shard_.apply(id, std::move(next));
   return error;
@@ -139,6 +142,10 @@ void HostedTransactions::on_loaded(ShardOperation& operation, const ImageChange&
 
 void HostedTransactions::on_image(ShardOperation& /*operation*/, const ImageChange& change) {
   feature_level_ = change.image->feature_level(kTransactionFeature);
+  stores_last_epoch_ = true;
+  change.image->brokers().for_each([this](BrokerId /*id*/, const BrokerRegistration& broker) {
+    if (!has_safety_version(broker.features)) stores_last_epoch_ = false;
+  });
 }
 
 void HostedTransactions::on_deadline(ShardOperation& operation) {
@@ -170,7 +177,9 @@ void HostedTransactions::abort_timed_out(ShardOperation& operation) {
 
 void HostedTransactions::expire_ids(ShardOperation& operation) {
   const Moment now = operation.now();
-  auto expired = shard_.expired(expire_from_, kIdsPerExpiration, now.wall_ms, p_.intervals.id_expiration_ms);
+  auto expired =
+      shard_.expired(expire_from_, internal_limit("transactional ids per expiry", kIdsPerExpiration),
+                     now.wall_ms, p_.intervals.id_expiration_ms);
   const size_t before = shard_.ids().size();
   (void)operation.append({.records = std::move(expired.tombstones), .atomic = false, .replay = true});
   expired_ += before - shard_.ids().size();

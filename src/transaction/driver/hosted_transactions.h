@@ -82,6 +82,7 @@ class HostedTransactions final : public Shard {
   TransactionShard shard_;
   ShardScheduler schedule_;
   int16_t feature_level_ = 0;
+  bool stores_last_epoch_ = false;  // all brokers have moldau.version 4
   std::map<std::string, Ending> ending_;
   std::map<uint64_t, Request> waiting_for_id_;
   uint64_t last_wait_ = 0;
