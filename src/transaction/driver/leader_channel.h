@@ -1,9 +1,11 @@
 // LeaderChannel: delivers items to the brokers that lead their partitions. Items that arrive during one task, or while a broker is
-// busy, share a request. A subclass says where an item goes, builds the requests and handles the results.
+// busy, share a request if they wait for the same replicas (ConnectionSlots).
+// A subclass says where an item goes, builds the requests and handles the results.
 //
 // Invariants
 //   LC1  Each submitted item gets one on_result(), never inside submit(). close() drops the rest.
 //   LC2  No item waits for a broker that the image shows as fenced.
+//   QuorumApart  An item that waits for a quorum shares no connection with one that waits for a whole ISR.
 //
 // Owner: one lane, which has its own connections.
 #pragma once
@@ -20,9 +22,12 @@
 #include "io/lifetime.h"
 #include "io/logger.h"
 #include "metadata/cluster_image.h"
+#include "metadata/quorum_acks.h"
+#include "metadata/quorum_opt_in.h"
 #include "metrics/transaction_counts.h"
 #include "ports/peer.h"
 #include "ports/transactions.h"
+#include "transaction/connection_slots.h"
 
 namespace moldau {
 
@@ -35,6 +40,12 @@ struct ChannelParts {
   BrokerId self;
   std::string listener;  // inter.broker.listener.name
   Duration request_timeout;
+  size_t max_connections;  // to one broker; as many again for quorum topics
+};
+
+struct ItemDestination {
+  BrokerId leader;
+  AckCondition condition;
 };
 
 template <class Item>
@@ -49,16 +60,18 @@ class LeaderChannel {
   void on_image(std::shared_ptr<const ClusterImage> image) {
     image_ = std::move(image);
     for (auto at = links_.begin(); at != links_.end();) {
-      if (at->first == p_.self || endpoint_of(at->first) == at->second.peer->at()) {
+      if (!at->second.endpoint || endpoint_of(at->first.first) == at->second.endpoint) {
         ++at;
         continue;
       }
       Link link = std::move(at->second);
       at = links_.erase(at);
-      link.peer.reset();
-      for (auto& [number, items] : link.in_flight)
-        for (Item& item : items) on_result(std::move(item), ErrorCode::kNetworkException);
-      for (Item& item : link.queue) on_result(std::move(item), ErrorCode::kNetworkException);
+      for (auto& [slot, connection] : link.connections) {
+        connection.peer.reset();
+        for (auto& [number, items] : connection.in_flight)
+          for (Item& item : items) on_result(std::move(item), ErrorCode::kNetworkException);
+        for (Item& item : connection.queue) on_result(std::move(item), ErrorCode::kNetworkException);
+      }
     }
   }
 
@@ -71,8 +84,8 @@ class LeaderChannel {
   }
 
  protected:
-  // The item's broker. With an error, the item is not sent and on_result() gets that code, which may be NONE.
-  virtual std::expected<BrokerId, ErrorCode> leader_of(const Item& item) const = 0;
+  // With an error, the item is not sent and on_result() gets that code, which may be NONE.
+  virtual std::expected<ItemDestination, ErrorCode> destination_of(const Item& item) const = 0;
   // Removes the items of one request from a queue that is not empty.
   virtual std::vector<Item> take(std::deque<Item>& queue) const = 0;
   // `peer` is null for this broker. `items` is valid until `done`, which gets a code for each and does not run inside send().
@@ -81,6 +94,16 @@ class LeaderChannel {
 
   const ChannelParts& parts() const { return p_; }
   const ClusterImage& image() const { return *image_; }
+
+  ItemDestination destination(const TopicImage& topic, const PartitionRegistration& partition) const {
+    AckCondition condition;
+    for (const int32_t id : partition.isr.raw()) condition.isr.emplace_back(id);
+    std::ranges::sort(condition.isr);
+    const int32_t quorum = quorum_required_acks(*image_, topic.name);
+    if (quorum > 0 && quorum < std::ssize(condition.isr) && !quorum_acks_opt_in(*image_, topic.name))
+      condition.quorum = quorum;
+    return {partition.leader, std::move(condition)};
+  }
 
   void submit(Item item) {
     ASSERT(p_.lane.inside(), "a channel belongs to its lane");
@@ -105,11 +128,17 @@ class LeaderChannel {
   // Kafka handles one request of a connection at a time, so more would only make the requests smaller.
   static constexpr size_t kMaxInFlight = 4;
 
-  struct Link {
+  struct Connection {
     std::unique_ptr<ports::Peer> peer;  // null for this broker
     std::deque<Item> queue;
     std::map<uint64_t, std::vector<Item>> in_flight;
   };
+  struct Link {
+    std::optional<io::Endpoint> endpoint;  // empty for this broker
+    ConnectionSlots slots;
+    std::map<size_t, Connection> connections;  // by slot
+  };
+  using LinkKey = std::pair<BrokerId, bool>;  // true: for quorum topics
 
   std::optional<io::Endpoint> endpoint_of(BrokerId id) const {
     const BrokerRegistration* broker = image_->broker(id);
@@ -117,44 +146,52 @@ class LeaderChannel {
     return at ? std::optional(io::Endpoint{at->host, at->port}) : std::nullopt;
   }
 
-  Link* link_to(BrokerId broker) {
-    if (const auto at = links_.find(broker); at != links_.end()) return &at->second;
-    if (broker == p_.self) return &links_[broker];
-    const auto endpoint = endpoint_of(broker);
-    if (!endpoint) return nullptr;
-    Link& link = links_[broker];
-    link.peer = p_.peers.open(p_.lane, *endpoint, {.client_id = client_id_});
-    return &link;
+  Connection* connection_to(const ItemDestination& to) {
+    const LinkKey key{to.leader, to.condition.quorum > 0};
+    auto at = links_.find(key);
+    if (at == links_.end()) {
+      auto endpoint = to.leader == p_.self ? std::nullopt : endpoint_of(to.leader);
+      if (!endpoint && to.leader != p_.self) return nullptr;
+      at = links_.emplace(key, Link{std::move(endpoint), ConnectionSlots(p_.max_connections), {}}).first;
+    }
+    Link& link = at->second;
+    Connection& connection = link.connections[link.slots.acquire(to.condition)];
+    if (link.endpoint && !connection.peer)
+      connection.peer = p_.peers.open(p_.lane, *link.endpoint, {.client_id = client_id_});
+    return &connection;
   }
 
   void route() {
     for (Item& item : std::exchange(incoming_, {})) {
-      const auto leader = leader_of(item);
-      if (Link* link = leader ? link_to(*leader) : nullptr)
-        link->queue.push_back(std::move(item));
+      const auto to = destination_of(item);
+      if (Connection* connection = to ? connection_to(*to) : nullptr)
+        connection->queue.push_back(std::move(item));
       else
-        on_result(std::move(item), leader ? ErrorCode::kLeaderNotAvailable : leader.error());
+        on_result(std::move(item), to ? ErrorCode::kLeaderNotAvailable : to.error());
     }
-    for (auto& [broker, link] : links_) send_queued(broker, link);
+    for (auto& [key, link] : links_)
+      for (auto& [slot, connection] : link.connections) send_queued(key, slot, connection);
   }
 
-  void send_queued(BrokerId broker, Link& link) {
-    while (!link.queue.empty() && (!link.peer || link.in_flight.size() < kMaxInFlight)) {
+  void send_queued(LinkKey key, size_t slot, Connection& connection) {
+    while (!connection.queue.empty() && (!connection.peer || connection.in_flight.size() < kMaxInFlight)) {
       const uint64_t number = ++last_request_;
-      const std::vector<Item>& items = link.in_flight[number] = take(link.queue);
-      send(link.peer.get(), items,
-           lifetime_.guard([this, broker, number](const std::vector<ErrorCode>& errors) {
-             on_response(broker, number, errors);
+      const std::vector<Item>& items = connection.in_flight[number] = take(connection.queue);
+      send(connection.peer.get(), items,
+           lifetime_.guard([this, key, slot, number](const std::vector<ErrorCode>& errors) {
+             on_response(key, slot, number, errors);
            }));
     }
   }
 
-  // A link that is removed destroys its peer, which then does not respond.
-  void on_response(BrokerId broker, uint64_t number, const std::vector<ErrorCode>& errors) {
-    Link& link = links_.at(broker);
-    std::vector<Item> items = std::move(link.in_flight.extract(number).mapped());
+  // A link that is removed destroys its peers, which then do not respond.
+  void on_response(LinkKey key, size_t slot, uint64_t number, const std::vector<ErrorCode>& errors) {
+    Link& link = links_.at(key);
+    Connection& connection = link.connections.at(slot);
+    std::vector<Item> items = std::move(connection.in_flight.extract(number).mapped());
+    link.slots.release(slot, items.size());
     for (size_t i = 0; i < items.size(); ++i) on_result(std::move(items[i]), errors.at(i));
-    send_queued(broker, link);
+    send_queued(key, slot, connection);
   }
 
   void set_retry_timer() {
@@ -170,7 +207,7 @@ class LeaderChannel {
   const std::string client_id_;
   std::shared_ptr<const ClusterImage> image_ = std::make_shared<const ClusterImage>();
   std::vector<Item> incoming_;
-  std::map<BrokerId, Link> links_;
+  std::map<LinkKey, Link> links_;
   uint64_t last_request_ = 0;
   std::multimap<Instant, Item> retries_;
   io::Timer retry_timer_;

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
 #include "protocol/messages/write_txn_markers.h"
 
 namespace moldau {
@@ -75,12 +76,12 @@ void MarkerSender::deliver(const TransactionMarker& marker, const std::vector<Na
 }
 
 // The image is at least as new as the one that the partition was added with. So a partition that it lacks was deleted.
-std::expected<BrokerId, ErrorCode> MarkerSender::leader_of(const PendingMarker& item) const {
+std::expected<ItemDestination, ErrorCode> MarkerSender::destination_of(const PendingMarker& item) const {
   const TopicImage* topic = image().topic(item.partition.topic);
   const PartitionRegistration* partition =
       topic ? topic->partition(PartitionId(item.partition.index)) : nullptr;
   if (!partition || !item.transaction->sender.alive()) return std::unexpected(ErrorCode::kNone);
-  return partition->leader;
+  return destination(*topic, *partition);
 }
 
 // The response identifies a marker by its producer id. Two transactions of one producer, which a shard and its successor may have
@@ -88,7 +89,8 @@ std::expected<BrokerId, ErrorCode> MarkerSender::leader_of(const PendingMarker& 
 std::vector<PendingMarker> MarkerSender::take(std::deque<PendingMarker>& queue) const {
   std::vector<PendingMarker> items;
   std::map<ProducerId, const PendingMarker::Transaction*> taken;
-  while (!queue.empty() && items.size() < kMaxMarkersPerRequest) {
+  const size_t max_items = internal_limit("markers per request", kMaxMarkersPerRequest);
+  while (!queue.empty() && items.size() < max_items) {
     const PendingMarker::Transaction* next = queue.front().transaction.get();
     if (taken.try_emplace(next->marker.producer.id, next).first->second != next) break;
     items.push_back(std::move(queue.front()));
@@ -121,6 +123,7 @@ void MarkerSender::on_result(PendingMarker item, ErrorCode error) {
     if (--transaction.missing == 0) transaction.done();
     return;
   }
+  reached<"transaction marker retried">();
   ++parts().counts.marker_retries;
   const Duration backoff = from_ms(kFirstMarkerBackoffMs << std::min(item.failures, kMaxBackoffDoublings));
   item.failures = std::min(item.failures + 1, kFailuresBeforeWarning);

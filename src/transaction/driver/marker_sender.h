@@ -27,7 +27,7 @@ class MarkerSender final : public LeaderChannel<PendingMarker> {
                io::Lifetime::Watch sender, io::Task done);
 
  private:
-  std::expected<BrokerId, ErrorCode> leader_of(const PendingMarker& item) const override;
+  std::expected<ItemDestination, ErrorCode> destination_of(const PendingMarker& item) const override;
   std::vector<PendingMarker> take(std::deque<PendingMarker>& queue) const override;
   void send(ports::Peer* peer, const std::vector<PendingMarker>& items, ports::ErrorsDone done) override;
   void on_result(PendingMarker item, ErrorCode error) override;

@@ -4,11 +4,14 @@
 
 #include <utility>
 
+#include "base/simulation_hooks.h"
 #include "metadata/topic_names.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {
 namespace {
+
+constexpr size_t kMaxChannelConnections = 8;
 
 // A broker of a Moldau release without transactions: it would neither write markers nor coordinate. The controller admits none
 // while transaction.version is above 0. Kafka's brokers have transactions whatever they register.
@@ -74,7 +77,8 @@ TransactionCoordinator::TransactionCoordinator(Parts parts)
                                state.counts,
                                p_.self,
                                p_.options.listener,
-                               p_.options.request_timeout};
+                               p_.options.request_timeout,
+                               internal_limit("marker connections per broker", kMaxChannelConnections)};
     state.markers = std::make_unique<MarkerSender>(channel);
     state.verifier = std::make_unique<TransactionVerifier>(channel, p_.options.add_backoff);
     p_.partitions.lane(lanes_.size() - 1).host()->verify_transaction =

@@ -4,6 +4,7 @@
 
 #include <tuple>
 
+#include "base/simulation_hooks.h"
 #include "io/fan_out.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/add_partitions_to_txn.h"
@@ -88,19 +89,22 @@ void TransactionVerifier::verify(TransactionalWriter writer, NamedPartition part
           std::move(done)});
 }
 
-std::expected<BrokerId, ErrorCode> TransactionVerifier::leader_of(const PendingVerification& item) const {
+std::expected<ItemDestination, ErrorCode> TransactionVerifier::destination_of(
+    const PendingVerification& item) const {
   const TopicImage* topic = image().topic(kTransactionStateTopic);
-  if (!topic || topic->partitions.empty()) return kNoBroker;
+  if (!topic || topic->partitions.empty()) return std::unexpected(ErrorCode::kLeaderNotAvailable);
   const PartitionRegistration* partition =
       topic->partition(parts().local.partition_for(parts().lane, *topic, item.writer.transactional_id));
-  return partition ? partition->leader : kNoBroker;
+  if (!partition) return std::unexpected(ErrorCode::kLeaderNotAvailable);
+  return destination(*topic, *partition);
 }
 
 // A request can name a transactional id only once.
 std::vector<PendingVerification> TransactionVerifier::take(std::deque<PendingVerification>& queue) const {
   std::vector<PendingVerification> items;
   std::map<std::string, size_t> first_of_id;
-  while (!queue.empty() && items.size() < kMaxVerificationsPerRequest) {
+  const size_t max_items = internal_limit("verifications per request", kMaxVerificationsPerRequest);
+  while (!queue.empty() && items.size() < max_items) {
     const TransactionalWriter& next = queue.front().writer;
     const auto [at, is_first] = first_of_id.try_emplace(next.transactional_id, items.size());
     if (!is_first && items[at->second].writer != next) break;

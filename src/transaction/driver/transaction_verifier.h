@@ -27,7 +27,7 @@ class TransactionVerifier final : public LeaderChannel<PendingVerification> {
               std::move_only_function<void(ErrorCode)> done);
 
  private:
-  std::expected<BrokerId, ErrorCode> leader_of(const PendingVerification& item) const override;
+  std::expected<ItemDestination, ErrorCode> destination_of(const PendingVerification& item) const override;
   std::vector<PendingVerification> take(std::deque<PendingVerification>& queue) const override;
   void send(ports::Peer* peer, const std::vector<PendingVerification>& items,
             ports::ErrorsDone done) override;
