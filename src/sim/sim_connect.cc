@@ -25,6 +25,22 @@ IoResult<io::Endpoint> SimNetwork::listen(const io::Endpoint& at, Listening list
   return io::Endpoint{at.host, port};
 }
 
+// A host's only address is its name.
+void SimNetwork::look_up(SimLane& lane, const std::string& name, LookedUp done) {
+  NameFault fault;
+  if (const int found = host(name); found < 0)
+    fault.error = IoError::Kind::kNotFound;
+  else if (const NameFault& set = hosts_[static_cast<size_t>(found)].name_fault; scheduler_.now() < set.until)
+    fault = set;
+  io::Task finish = [name, fault, done = std::move(done)]() mutable {
+    if (fault.error)
+      return done(std::unexpected(IoError{*fault.error, name + ": Name or service not known"}));
+    done(std::vector{name});
+  };
+  scheduler_.after(fault.delay, lane.runtime().incarnation(),
+                   [&lane, finish = std::move(finish)]() mutable { lane.post(std::move(finish)); });
+}
+
 void SimNetwork::connect(SimLane& lane, const io::Endpoint& to, io::Transport::Connected connected) {
   lane.runtime().note(lane.index(), "connect", to.text());
   syn(std::make_shared<Attempt>(

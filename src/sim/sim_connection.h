@@ -31,6 +31,7 @@ struct SimPipe {
   bool ended = false;  // a fin arrived
   int64_t window = 0;
   int64_t used = 0;         // of the window
+  Instant held_until{};     // what is written arrives no earlier
   int64_t held_credit = 0;  // waits for the way back to be open
 
   int64_t room() const { return window - used; }

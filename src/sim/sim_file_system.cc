@@ -216,6 +216,7 @@ void SimFileSystem::each_node(const std::function<void(SimInode&)>& visit) const
 }
 
 void SimFileSystem::power_loss(Loss loss) {
+  ++power_losses_;
   end_session();
   lose_names(loss);
   each_node([](SimInode& node) { node.set_linked(false); });

@@ -82,6 +82,7 @@ class SimFileSystem final : public io::FileSystem {
   int64_t calls() const;
   using Observer = std::function<void(DiskCall, const std::string& path)>;
   void observe(Observer observer) { observers_.push_back(std::move(observer)); }
+  int64_t power_losses() const { return power_losses_; }
   int64_t used_bytes() const { return *used_bytes_; }
   // A file's bytes as processes see them, for checks. Not counted; null: there is no such file.
   const PagedBytes* content(const std::string& path) const;
@@ -136,6 +137,7 @@ class SimFileSystem final : public io::FileSystem {
   std::function<WallMs()> clock_;
   std::array<int64_t, kDiskCallNames.size()> calls_{};
   std::vector<Observer> observers_;
+  int64_t power_losses_ = 0;
   bool frozen_ = false;
 };
 

@@ -91,6 +91,10 @@ void SimNetwork::send(const std::shared_ptr<SimConnection>& connection, int side
   for (const auto& [until, chosen] : stalls_)
     if (until > due && chosen(connection->sides[side].host, connection->sides[1 - side].local, bytes))
       due = until;
+  for (const auto& [until, by, chosen] : response_delays_)
+    if (until > due && chosen(connection->sides[side].host, connection->sides[1 - side].local, bytes))
+      connection->pipes[1 - side].held_until = scheduler_.now() + by;
+  due = std::max(due, pipe.held_until);
   if (!pipe.in_flight.empty()) due = std::max(due, pipe.in_flight.back().due);
   pipe.used += static_cast<int64_t>(bytes.size());
   pipe.in_flight.push_back({kind, due, std::move(bytes)});

@@ -10,6 +10,7 @@
 #pragma once
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct NetworkOptions {
   int64_t most_window = 256 << 10;
   int hiccup_percent = 3;     // a call that would block without need, a wake-up for nothing
   int fragment_percent = 25;  // a read or write of only a part
+  bool name_lookups = false;  // connections wait for io::NameResolver, so name faults apply
 };
 
 class SimNetwork {
@@ -51,6 +53,16 @@ class SimNetwork {
   // connections of the same link go on.
   using Chosen = std::function<bool(int from, const io::Endpoint& to, std::string_view written)>;
   void stall(Instant until, Chosen chosen) { stalls_.emplace_back(until, std::move(chosen)); }
+  // Until `until`, the response to a `chosen` request arrives no earlier than `by` after the request was written.
+  void delay_responses(Instant until, Duration by, Chosen chosen) {
+    response_delays_.push_back({until, by, std::move(chosen)});
+  }
+  struct NameFault {
+    Instant until{};  // applies to lookups that begin earlier
+    Duration delay{};
+    std::optional<io::IoError::Kind> error = std::nullopt;
+  };
+  void set_name_fault(int host, NameFault fault) { hosts_[static_cast<size_t>(host)].name_fault = fault; }
   // Resets every connection between the two, losing a suffix of what is under way. Returns how many.
   int drop_connections(int a, int b);
   int connections(int a, int b) const;
@@ -64,6 +76,8 @@ class SimNetwork {
   };
   io::IoResult<io::Endpoint> listen(const io::Endpoint& at, Listening listening);
   void stop_listening(int host, uint16_t port) { hosts_[static_cast<size_t>(host)].ports.erase(port); }
+  using LookedUp = std::move_only_function<void(const io::IoResult<std::vector<std::string>>&)>;
+  void look_up(SimLane& lane, const std::string& name, LookedUp done);
   void connect(SimLane& lane, const io::Endpoint& to, io::Transport::Connected connected);
   void send(const std::shared_ptr<SimConnection>& connection, int side, SimSegment::Kind kind,
             std::string bytes = {});
@@ -84,6 +98,12 @@ class SimNetwork {
     bool powered = true;
     std::map<uint16_t, Listening> ports;
     uint16_t next_port = 32768;
+    NameFault name_fault = {};
+  };
+  struct ResponseDelay {
+    Instant until;
+    Duration by;
+    Chosen chosen;
   };
   struct Link {
     bool cut = false;
@@ -122,6 +142,7 @@ class SimNetwork {
   std::map<std::pair<int, int>, Link> links_;
   std::map<uint64_t, Connection> connections_;  // by id: that is the order in which they are visited
   std::vector<std::pair<Instant, Chosen>> stalls_;
+  std::vector<ResponseDelay> response_delays_;
   uint64_t next_id_ = 1;
 };
 

@@ -167,6 +167,7 @@ void SimRuntime::on_disk_call(const std::string& path) {
 }
 
 void SimRuntime::drop_tasks() {
+  transport_->drop_lookups();
   parts_.scheduler.purge(incarnation_);
   for (const auto& lane : lanes_) lane->take_mailbox();
   stall_watch_.reset();

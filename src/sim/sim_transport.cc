@@ -51,9 +51,19 @@ io::IoResult<std::unique_ptr<io::Listener>> SimTransport::listen(const io::Endpo
 
 void SimTransport::connect(io::Lane& lane, const io::Endpoint& to, Connected connected) {
   if (!runtime_.alive()) return;
-  runtime_.network().connect(static_cast<SimLane&>(lane),
-                             is_loopback(to.host) ? io::Endpoint{runtime_.name(), to.port} : to,
-                             std::move(connected));
+  SimNetwork& network = runtime_.network();
+  auto& from = static_cast<SimLane&>(lane);
+  if (is_loopback(to.host)) return network.connect(from, {runtime_.name(), to.port}, std::move(connected));
+  if (!network.options().name_lookups) return network.connect(from, to, std::move(connected));
+  const auto look_up = [&network, &from](const std::string& host, io::NameResolver::Resolved done) {
+    network.look_up(from, host, std::move(done));
+  };
+  io::NameResolver& resolver = resolvers_.try_emplace(from.index(), lane, look_up).first->second;
+  resolver.resolve(to.host, [&network, &from, to, connected = std::move(connected)](
+                                const io::NameResolver::Addresses& found) mutable {
+    if (!found) return connected(std::unexpected(found.error()));
+    network.connect(from, to, std::move(connected));
+  });
 }
 
 std::vector<std::string> SimTransport::addresses_of(const std::string& host) {

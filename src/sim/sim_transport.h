@@ -1,5 +1,6 @@
 // SimTransport: one incarnation's door to the simulated network.
 #pragma once
+#include "io/name_resolver.h"
 #include "io/transport.h"
 
 namespace moldau::sim {
@@ -15,9 +16,11 @@ class SimTransport final : public io::Transport {
                                                      Accepted accepted) override;
   void connect(io::Lane& lane, const io::Endpoint& to, Connected connected) override;
   std::vector<std::string> addresses_of(const std::string& host) override;
+  void drop_lookups() { resolvers_.clear(); }
 
  private:
   SimRuntime& runtime_;
+  std::map<int, io::NameResolver> resolvers_;  // by lane
 };
 
 }  // namespace moldau::sim
