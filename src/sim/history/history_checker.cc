@@ -125,6 +125,7 @@ void Checker::end(Operation& operation, const HistoryEvent& begun, const History
       batch.attempts = event.attempts;
       return partition(batch.partition).acked(batch, event.offset);
     }
+    case Kind::kDelivered: batches_.all[operation.batch].outcome = SentBatch::Outcome::kDelivered; return;
     case Kind::kRefused: batches_.all[operation.batch].outcome = SentBatch::Outcome::kRefused; return;
     case Kind::kPolled:
       partition(begun.partition).polled(operation.asked, event, now_);

@@ -3,6 +3,7 @@
 //   inconsistent-offset   one offset with two values, acknowledged or seen
 //   duplicate             one value at two offsets, though it was sent exactly once
 //   lost-write            an acknowledged value isn't at its offset, though something else is, or the log ends before it
+//                         or a value that was reported as delivered was never read
 //   unseen                an acknowledged value was never read by a reader that came to the end
 //   phantom               a value that was never sent, certainly wasn't written, or was read before it was sent
 //   torn-batch            a batch's records aren't together

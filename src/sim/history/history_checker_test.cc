@@ -6,15 +6,15 @@
 #include <algorithm>
 #include <fstream>
 
-#include "sim/history/testdata/history_text.h"
+#include "sim/history/history_text.h"
 
 namespace moldau::sim {
 namespace {
 
-std::vector<test::NamedHistory> read(const std::string& name) {
+std::vector<NamedHistory> read(const std::string& name) {
   std::ifstream file(MOLDAU_TESTDATA "/" + name);
   EXPECT_TRUE(file.good()) << name;
-  return test::parse_histories(file);
+  return parse_histories(file);
 }
 
 std::string text_of(const std::vector<HistoryFault>& faults) {

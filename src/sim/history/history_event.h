@@ -2,7 +2,7 @@
 // clients saw; nothing in it comes from inside of a broker. Every record's value is a number that is used once.
 //
 // An operation begins with one event and ends with another, or never:
-//   send ──► acked | refused (certainly not written) | unknown
+//   send ──► acked | delivered (without an offset) | refused (certainly not written) | unknown
 //   poll ──► polled | unknown          list ──► listed | unknown
 //   commit ──► committed | unknown     ask_commit ──► told_commit | unknown
 //   end_transaction ──► transaction_ended | unknown
@@ -23,6 +23,7 @@ struct HistoryEvent {
   enum class Kind : uint8_t {
     kSend,       // client, operation, partition, records' values, acks, exactly_once, transaction
     kAcked,      // operation, offset of the first record, attempts
+    kDelivered,  // operation: the client reports success, because a later batch was acknowledged
     kRefused,    // operation: certainly nothing was written
     kUnknown,    // operation: maybe done, maybe to be done, maybe never
     kPoll,       // client, operation, partition, offset, epoch that the leader has confirmed, committed_only

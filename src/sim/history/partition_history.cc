@@ -134,6 +134,9 @@ void PartitionHistory::finish() {
         if (was_seen(value))
           faults_.add("phantom", fmt::format("{}: value {} was refused and is there", where(), value));
     }
+    if (batch.outcome == SentBatch::Outcome::kDelivered && is_complete() && !was_seen(batch.values.front()))
+      faults_.add("lost-write", fmt::format("{}: value {} was reported as delivered and never read", where(),
+                                            batch.values.front()));
     if (batch.is_promised()) check_promise(batch);
     if (batch.once()) check_batch_is_whole(batch);
   }

@@ -19,7 +19,7 @@ class HistoryFaults {
 };
 
 struct SentBatch {
-  enum class Outcome : uint8_t { kOpen, kAcked, kRefused, kUnknown };
+  enum class Outcome : uint8_t { kOpen, kAcked, kDelivered, kRefused, kUnknown };
   int32_t client = 0;
   int32_t partition = 0;
   int32_t transaction = 0;

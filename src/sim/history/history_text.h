@@ -1,8 +1,9 @@
-// For tests: histories as text, one event a line. Values are letters (a is 1), clients are names.
+// Histories as text, one event a line. Values are letters (a is 1) or numbers (=27), clients are names.
 //
 //   P send#1 a,b [/1] [acks=1] [plain] [txn=1]      C poll#2 @0 [/1] [epoch=1] [rc] [txn=2]
 //   P ok#1 @0 [tries=2]                             C got#2 [0a,1b:3,…] [end=2]      a colon: the record's epoch
 //   P refused#1      P unknown#1                    C list#3 [epoch=1]    C listed#3 @4    C seek @7
+//   P delivered#1
 //   M commit#4 @5    M committed#4                  M ask#5    M told#5 @5    M own g=3
 //   T finish#6 txn=1 [abort]    T finished#6        - healed    - end @4 [/1]    P forbidden TEXT
 #pragma once
@@ -12,7 +13,7 @@
 
 #include "sim/history/history_event.h"
 
-namespace moldau::sim::test {
+namespace moldau::sim {
 
 class HistoryText {
  public:
@@ -29,6 +30,7 @@ class HistoryText {
     static const std::map<std::string, HistoryEvent::Kind> kVerbs = {
         {"send", HistoryEvent::Kind::kSend},
         {"ok", HistoryEvent::Kind::kAcked},
+        {"delivered", HistoryEvent::Kind::kDelivered},
         {"refused", HistoryEvent::Kind::kRefused},
         {"unknown", HistoryEvent::Kind::kUnknown},
         {"poll", HistoryEvent::Kind::kPoll},
@@ -90,7 +92,7 @@ class HistoryText {
       SeenRecord record;
       size_t letter = 0;
       if (event.kind == HistoryEvent::Kind::kPolled) record.offset = std::stoi(one, &letter);
-      record.value = one.at(letter) - 'a' + 1;
+      record.value = one.at(letter) == '=' ? std::stoll(one.substr(letter + 1)) : one[letter] - 'a' + 1;
       if (const size_t colon = one.find(':'); colon != one.npos)
         record.epoch = std::stoi(one.substr(colon + 1));
       event.records.push_back(record);
@@ -118,9 +120,10 @@ inline std::vector<NamedHistory> parse_histories(std::istream& in) {
       text = {};
       continue;
     }
+    if (all.empty()) throw std::invalid_argument("no history has begun: " + line);
     all.back().events.push_back(text.parse(line));
   }
   return all;
 }
 
-}  // namespace moldau::sim::test
+}  // namespace moldau::sim
