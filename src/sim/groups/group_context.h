@@ -40,6 +40,7 @@ struct GroupContext {
   GroupLedger ledger = {};
   KnownTopics topics = {};
   Destination coordinator = {Destination::Kind::kGroup, std::string(kGroupId)};
+  int64_t accepted_commits = 0;
   bool calm = false;  // members no longer leave, crash, stall or change their subscriptions
 
   GroupTopicSet draw_subscription();

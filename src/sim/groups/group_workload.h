@@ -24,6 +24,7 @@ class GroupWorkload {
   GroupWorkload(ClientMachine clients, InvariantReport& report, Options options);
 
   void start();
+  int64_t accepted_commits() const { return group_.accepted_commits; }
   // After all faults have healed. Waits until the group is stable, and reports the ledger's faults.
   void finish(const RunUntil& run_until);
 

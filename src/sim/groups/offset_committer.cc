@@ -87,6 +87,7 @@ void OffsetCommitter::send_commit(Request request, int16_t version, bool transac
 
 void OffsetCommitter::on_commit_errors(const std::set<ErrorCode>& errors, bool transactional) {
   if (errors == std::set{ErrorCode::kNone}) {
+    ++group_.accepted_commits;
     group_.ledger.on_commit_accepted(number_);
     group_.machine.rare.met("group: a commit was accepted");
     return transactional ? end_transaction() : fetch_offsets();

@@ -1,5 +1,7 @@
 #include "sim/transactions/routing_client.h"
 
+#include <algorithm>
+
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/metadata.h"
 
@@ -29,6 +31,7 @@ void RoutingClient::connect(const io::Endpoint& at, Duration timeout, const std:
   attempt_ = std::make_shared<char>();
   timer_ = world_.lane.after(timeout, [this, host = at.host, failed] {
     attempt_.reset();
+    silent_host_ = host;
     if (auto entry = connections_.extract(host)) entry.mapped()->close();
     failed();
   });
@@ -42,17 +45,22 @@ void RoutingClient::connect(const io::Endpoint& at, Duration timeout, const std:
                             return;
                           }
                           if (connection) return connected(*(connections_[host] = connection));
+                          silent_host_ = host;
                           end_attempt();
                           failed();
                         });
 }
 
 const io::Endpoint& RoutingClient::any_broker() const {
-  return world_.brokers[world_.prng.below(world_.brokers.size())];
+  size_t index = world_.prng.below(world_.brokers.size());
+  if (world_.brokers[index].host == silent_host_) index = (index + 1) % world_.brokers.size();
+  return world_.brokers[index];
 }
 
 void RoutingClient::locate(const Destination& to, const Located& located) {
   if (to.kind == Destination::Kind::kAnyBroker) return located(&any_broker());
+  if (to.kind == Destination::Kind::kBroker)
+    return located(&*std::ranges::find(world_.brokers, to.name, &io::Endpoint::host));
   if (const auto at = known_.find(to); at != known_.end()) {
     const io::Endpoint endpoint = at->second;
     return located(&endpoint);

@@ -24,9 +24,9 @@ struct ClientMachine {
 };
 
 struct Destination {
-  enum class Kind : uint8_t { kAnyBroker, kGroup, kTransaction, kPartition };
+  enum class Kind : uint8_t { kAnyBroker, kBroker, kGroup, kTransaction, kPartition };
   Kind kind = Kind::kAnyBroker;
-  std::string name = {};  // of the group, the transactional id or the topic
+  std::string name = {};  // of the broker, the group, the transactional id or the topic
   int32_t partition = 0;
   auto operator<=>(const Destination&) const = default;
 };
@@ -85,6 +85,8 @@ class RoutingClient {
   std::map<Destination, io::Endpoint> known_;
   std::map<std::string, std::shared_ptr<KafkaConnection>> connections_;  // by host
   std::shared_ptr<char> attempt_;  // callbacks of other attempts do nothing
+  std::string
+      silent_host_;  // the last one that timed out or refused; lookups avoid it, as those of stock clients do
   io::Timer timer_;
 };
 

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include "protocol/messages/create_topics.h"
 #include "protocol/messages/offset_fetch.h"
-#include "record/batch_walk.h"
+#include "sim/transactions/topic_requests.h"
 
 namespace moldau::sim {
 
@@ -19,35 +18,18 @@ TransactionWorkload::TransactionWorkload(ClientMachine clients, Options options)
 }
 
 void TransactionWorkload::create_topic() {
-  protocol::CreateTopicsRequest request;
-  request.timeout_ms = 1000;
-  auto& topic = request.topics.emplace_back();
-  topic.name = kTransactionTopic;
-  topic.num_partitions = kTransactionPartitions;
-  topic.replication_factor = options_.replicas;
-  for (const auto& [key, value] : options_.topic_configs) topic.configs.push_back({key, value});
-  admin_.send({}, request, 7, [this](const protocol::CreateTopicsResponse* response) {
-    const auto error =
-        response ? static_cast<ErrorCode>(response->topics.at(0).error_code) : ErrorCode::kRequestTimedOut;
-    if (error != ErrorCode::kNone && error != ErrorCode::kTopicAlreadyExists)
-      return admin_.back_off([this] { create_topic(); });
-    for (TransactionalProducer& producer : producers_) producer.start();
-    for (Reader& reader : readers_) poll(reader);
-    watch_offsets();
-  });
+  ensure_topic(admin_, {kTransactionTopic, kTransactionPartitions, options_.replicas, options_.topic_configs},
+               [this] {
+                 for (TransactionalProducer& producer : producers_) producer.start();
+                 for (Reader& reader : readers_) poll(reader);
+                 watch_offsets();
+               });
 }
 
 void TransactionWorkload::poll(Reader& reader) {
-  protocol::FetchRequest request;
-  request.max_wait_ms = 300;
-  request.min_bytes = 1;
-  request.isolation_level = 1;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = kTransactionTopic;
-  auto& partition = topic.partitions.emplace_back();
-  partition.partition = reader.partition;
-  partition.fetch_offset = reader.position;
-  partition.partition_max_bytes = static_cast<int32_t>(clients_.prng.between(100, 2000));
+  const protocol::FetchRequest request =
+      read_committed_request(kTransactionTopic, reader.partition, reader.position,
+                             static_cast<int32_t>(clients_.prng.between(100, 2000)));
   reader.client.send({Destination::Kind::kPartition, std::string(kTransactionTopic), reader.partition},
                      request, 12, [this, &reader](const protocol::FetchResponse* response) {
                        if (!response || response->responses.empty() ||
@@ -58,28 +40,12 @@ void TransactionWorkload::poll(Reader& reader) {
                      });
 }
 
-// As in Kafka's consumer, a producer's batches are skipped from the first offset of an aborted transaction up to its marker.
 void TransactionWorkload::read(Reader& reader, const protocol::FetchResponse::PartitionData& fetched) {
-  std::multimap<int64_t, int64_t> aborts;  // first offset and producer id
-  if (fetched.aborted_transactions)
-    for (const auto& aborted : *fetched.aborted_transactions)
-      aborts.emplace(aborted.first_offset, aborted.producer_id);
-  std::set<int64_t> aborting;
-  BatchWalk walk(fetched.records ? fetched.records->bytes() : Bytes());
-  for (NextBatch next = walk.next(); next.whole(); next = walk.next()) {
-    const BatchHeader batch = next.header();
-    while (!aborts.empty() && aborts.begin()->first <= batch.last_offset().value)
-      aborting.insert(aborts.extract(aborts.begin()).mapped());
-    reader.position = batch.next_offset().value;
-    if (batch.is_control()) aborting.erase(batch.producer_id().value);
-    if (batch.is_control() || aborting.contains(batch.producer_id().value)) continue;
-    records_.for_each(batch, [&](const RecordView& record) {
-      const TransactionNumber transaction{load_be<int32_t>(record.value->data()),
-                                          load_be<int32_t>(record.value->data() + 4)};
-      if (transaction.number > 0) ledger_.on_read(reader.partition, transaction);
-      return Visit::kNext;
-    });
-  }
+  read_committed(fetched, records_, reader.position, [&](const RecordView& record) {
+    const TransactionNumber transaction{load_be<int32_t>(record.value->data()),
+                                        load_be<int32_t>(record.value->data() + 4)};
+    if (transaction.number > 0) ledger_.on_read(reader.partition, transaction);
+  });
   reader.polls_at_end = reader.position == fetched.high_watermark ? reader.polls_at_end + 1 : 0;
 }
 

@@ -26,6 +26,7 @@ class TransactionWorkload {
   TransactionWorkload(ClientMachine clients, Options options);
 
   void start() { create_topic(); }
+  const std::list<TransactionalProducer>& producers() const { return producers_; }
   // After all faults have healed. Stops the producers and waits until no transaction is open, then checks the outcome.
   void finish(const RunUntil& run_until, InvariantReport& report);
 

@@ -172,6 +172,7 @@ void TransactionalProducer::end() {
                  if (top_level_error(response) != 0) return on_end_failed(top_level_error(response));
                  world_.rare.met(commits_ ? "a transaction was committed" : "a transaction was aborted");
                  if (commits_) ledger_.on_commit_acknowledged({options_.index, number_});
+                 if (commits_) ++committed_;
                  stopping_ = stopping_ || (commits_ && asked_to_stop_);
                  const ProducerIdAndEpoch ended = producer_;
                  const int32_t next_sequence = ++sequence_;

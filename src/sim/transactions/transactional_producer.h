@@ -26,6 +26,7 @@ class TransactionalProducer {
   void start() { init(); }
   // It first has to commit one more transaction.
   void stop() { asked_to_stop_ = true; }
+  int64_t committed() const { return committed_; }
   bool stopped() const { return stopped_; }
 
  private:
@@ -58,6 +59,7 @@ class TransactionalProducer {
   int32_t partition_ = 0;  // that gets the next batch
   std::string batch_;
   bool commits_ = false;
+  int64_t committed_ = 0;  // transactions
   int end_attempts_ = 0;
   bool asked_to_stop_ = false;
   bool stopping_ = false;

@@ -1,0 +1,54 @@
+// CompactionWorkload: a compacted topic with tombstones and transactions, whose configuration changes. At the end it reads each
+// replica with read_committed, and reports what KeyLedger finds.
+// Owner: one lane of a client node; stop() and check_replica() run between two events of the world.
+#pragma once
+#include <list>
+
+#include "sim/compaction/keyed_producer.h"
+#include "sim/compaction/keyed_topic.h"
+#include "sim/invariants/invariant_report.h"
+#include "sim/transactions/topic_requests.h"
+
+namespace moldau::sim {
+
+class CompactionWorkload {
+ public:
+  // Runs the world until the condition holds. False if it does not within a minute.
+  using RunUntil = std::function<bool(const std::function<bool()>&)>;
+
+  CompactionWorkload(ClientMachine clients, InvariantReport& report, KeyedTopicOptions topic,
+                     bool transactions);
+
+  void start();
+  void stop_changing() { topic_.stop_changing(); }
+  const std::list<KeyedProducer>& producers() const { return producers_; }
+  // After all faults have healed.
+  void stop(const RunUntil& run_until);
+  // After stop(). Reads the broker's replica from `log_start` to `log_end`.
+  void check_replica(const RunUntil& run_until, const std::string& broker, int64_t log_start,
+                     int64_t log_end);
+
+ private:
+  struct Scan {
+    std::string broker;
+    int64_t log_start = 0;
+    int64_t log_end = 0;
+    int64_t position = 0;
+    KeyLedger::Table table = {};
+  };
+
+  void fetch();
+  void on_fetched(const protocol::FetchResponse::PartitionData& fetched);
+  void violate(const KeyLedger::Fault& fault);
+
+  const ClientMachine clients_;
+  InvariantReport& report_;
+  KeyLedger ledger_;
+  KeyedTopic topic_;
+  std::list<KeyedProducer> producers_;
+  RoutingClient reader_;
+  RecordReader records_;
+  Scan scan_;
+};
+
+}  // namespace moldau::sim
