@@ -43,7 +43,26 @@ void ClusterInvariants::follow_image() {
     return true;
   });
   for (auto& [id, ledger] : partitions_)
-    if (const PartitionRegistration* registration = image.partition(id)) ledger.registered(*registration);
+    if (const PartitionRegistration* registration = image.partition(id)) {
+      ledger.check_election(*registration, elections_.could_report, elections_.may_lose);
+      ledger.registered(*registration);
+    }
+}
+
+bool ClusterInvariants::can_spare(int id) const {
+  return std::ranges::all_of(partitions_,
+                             [&](const auto& each) { return each.second.has_copy_besides(BrokerId(id)); });
+}
+
+bool ClusterInvariants::has_lost_records(std::string_view topic, int32_t partition) const {
+  const auto at = partitions_.find({image()->topic(topic)->id, PartitionId(partition)});
+  return at != partitions_.end() && at->second.has_lost_records();
+}
+
+void ClusterInvariants::lost_disk(int id) {
+  lost_power(id);
+  quorum_.lost_disk(id);
+  for (auto& [partition, ledger] : partitions_) ledger.lost_disk(BrokerId(id));
 }
 
 bool ClusterInvariants::all_recovered() const {

@@ -17,13 +17,29 @@ namespace moldau::sim {
 
 class ClusterInvariants {
  public:
-  ClusterInvariants(InvariantReport& report, RareEvents& rare)
-      : report_(report), rare_(rare), images_(report, rare), quorum_(report, rare, std::chrono::seconds(1)) {}
+  struct Elections {
+    std::function<bool(BrokerId)> could_report;  // its log ends, to the controller
+    bool may_lose = false;                       // the run may destroy every copy of a record
+  };
+
+  ClusterInvariants(InvariantReport& report, RareEvents& rare, Elections elections)
+      : elections_(std::move(elections)),
+        report_(report),
+        rare_(rare),
+        images_(report, rare),
+        quorum_(report, rare, std::chrono::seconds(1)) {}
 
   // After an event of the node, whose id is `id`.
   void look(int id, SimNode& node, const server::NodeInside& inside, Instant now);
   // It lost power with unsynced records: until it is registered again its replicas may lack what they acknowledged.
   void lost_power(int id);
+  void lost_disk(int id);  // of a node that is no controller
+  void lost_log(int id, const TopicPartition& partition) {
+    partitions_.at(partition).lost_disk(BrokerId(id));
+  }
+  // All committed records would survive the loss of this broker's disk.
+  bool can_spare(int id) const;
+  bool has_lost_records(std::string_view topic, int32_t partition) const;
 
   // Nobody who has lost power may lack anything any more: it is back in all its ISRs.
   bool all_recovered() const;
@@ -37,6 +53,7 @@ class ClusterInvariants {
  private:
   void follow_image();
 
+  const Elections elections_;
   InvariantReport& report_;
   RareEvents& rare_;
   ImageLedger images_;

@@ -27,10 +27,20 @@ bool PartitionLedger::is_unchanged(const ReplicaSight& sight, Partition& partiti
 void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& seen,
                            const SimFileSystem& disk) {
   Partition& partition = *seen;
-  if (!partition.has_log()) return;  // it is being cut
+  if (!partition.has_log()) {  // it is being cut
+    if (const auto at = replicas_.find(broker); at != replicas_.end()) at->second.detached = true;
+    return;
+  }
   ReplicaSight& sight = replicas_[broker];
-  if (is_unchanged(sight, partition)) return;
   Log& log = partition.log();
+  if (log.cleaning())
+    cleaned_below_ = std::max(cleaned_below_, std::min(log.active_base().value, committed_end()));
+  const ShadowBatch* kept = sight.partition == &partition ? nullptr : must_recover(sight, disk);
+  sight.detached = log.truncation_unfinished();
+  sight.fenced = log.fenced();
+  if (is_unchanged(sight, partition)) return;
+  sight.outdated = false;
+  sight.power_losses = disk.power_losses();
   const ReplicaSight before = {.partition = sight.partition,
                                .leads = sight.leads,
                                .epoch = sight.epoch,
@@ -46,12 +56,15 @@ void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   sight.high_watermark = partition.high_watermark().value;
   sight.stable = log.last_stable_offset(partition.high_watermark()).value;
   sight.recovery_point = log.recovery_point().value;
-  sight.fenced = log.fenced();
   sight.epoch_entries = static_cast<int64_t>(log.leader_epochs().entries().size());
   sight.log_start = log.log_start().value;
   const bool log_changed = before.partition != &partition || sight.log_end != log.log_end().value;
   sight.log_end = log.log_end().value;
-  const auto change = sight.shadow.follow(log, disk);
+  const auto change = sight.shadow.follow(log, disk, cleaned_below_);
+  if (kept && !has(sight, *kept))
+    violate("recovery", broker,
+            fmt::format("its disk had the committed offset {}, and after a restart its log ends at {}",
+                        kept->last, sight.log_end));
   if (change.damaged && !log.fenced())
     violate("I8", broker, fmt::format("its files don't hold the records up to {}", sight.log_end));
   if (change.truncated) rare_.met("a log was cut");
@@ -67,13 +80,14 @@ void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
 void PartitionLedger::check_follower_shows_committed(BrokerId broker, const ReplicaSight& sight) {
   const ShadowBatch* last = sight.shadow.find(sight.high_watermark - 1);
   if (!last || sight.may_have_lost) return;
+  if (last->epoch < lossy_epoch_ && last->last >= lost_from_) return;
   const auto at =
       std::ranges::lower_bound(committed_, last->last, {}, [](const Committed& c) { return c.batch.last; });
   if (at == committed_.end())
     violate("I6", broker,
             fmt::format("its high watermark {} is beyond what any leader has committed, {}",
                         sight.high_watermark, committed_end()));
-  else if (!at->batch.same_records(*last))
+  else if (!same_records(at->batch, *last))
     violate("I6", broker,
             fmt::format("offset {} of epoch {} is below its high watermark, and isn't what is committed",
                         last->last, last->epoch));
@@ -86,7 +100,11 @@ void PartitionLedger::take_batches(BrokerId broker, ReplicaSight& sight,
   for (size_t i = change.first_new; i < batches.size(); ++i) {
     const ShadowBatch& batch = batches[i];
     std::optional<std::pair<int64_t, int32_t>> before;
-    if (i > 0) before = {batches[i - 1].base, batches[i - 1].epoch};
+    if (i > 0 && batch.base <= cleaned_below_ && batches[i - 1].last + 1 < batch.base) {
+      if (change.first_new > 0) rare_.met("a replica copied a compacted log");
+    } else if (i > 0) {
+      before = {batches[i - 1].base, batches[i - 1].epoch};
+    }
     const auto [at, is_new] = known_.try_emplace({batch.base, batch.epoch}, Known{batch, before});
     if (i > 0 && batches[i - 1].epoch > batch.epoch)
       violate("I2", broker,
@@ -94,7 +112,7 @@ void PartitionLedger::take_batches(BrokerId broker, ReplicaSight& sight,
                           batch.base));
     if (is_new) continue;
     Known& known = at->second;
-    if (!known.batch.same_records(batch))
+    if (!same_records(known.batch, batch))
       violate(
           "I2", broker,
           fmt::format("offset {} of epoch {} isn't what another replica has there", batch.base, batch.epoch));
@@ -139,7 +157,7 @@ void PartitionLedger::check_offsets(BrokerId broker, const ReplicaSight& before,
         "I8", broker,
         fmt::format("the log starts at {}, beyond the high watermark {}", now.log_start, now.high_watermark));
   const bool rose = now.leads && now.high_watermark > std::max(before.high_watermark, committed_end());
-  if (rose && !partition.leader()->has_min_isr())
+  if (rose && (same_term || !has_lost_records()) && !partition.leader()->has_min_isr())
     violate("I6", broker,
             fmt::format("the high watermark rose to {} with {} in-sync replicas", now.high_watermark,
                         partition.leader()->isr().size()));
@@ -147,15 +165,19 @@ void PartitionLedger::check_offsets(BrokerId broker, const ReplicaSight& before,
 
 // I8: the epochs' beginnings are those of the records; a leader's own may have none yet.
 void PartitionLedger::check_epochs(BrokerId broker, const ReplicaShadow& shadow, Log& log) {
+  const Offset from(std::max(shadow.start(), cleaned_below_));
+  if (from.value >= shadow.end()) return;
   std::vector<EpochEntry> expected;
   for (const ReplicaShadow::Epoch& e : shadow.epochs())
-    expected.push_back({LeaderEpoch(e.epoch), Offset(std::max(e.first, shadow.start()))});
+    expected.push_back({LeaderEpoch(e.epoch), Offset(e.first)});
   std::vector<EpochEntry> actual;
   for (const EpochEntry& entry : log.leader_epochs().entries())
     if (entry.start.value < shadow.end()) actual.push_back(entry);
-  // What ends at or below the log's start may still be known.
-  while (actual.size() > 1 && actual[1].start.value <= shadow.start()) actual.erase(actual.begin());
-  if (!actual.empty() && actual[0].start.value < shadow.start()) actual[0].start = Offset(shadow.start());
+  // Epochs whose records were deleted or compacted may still be known.
+  for (std::vector<EpochEntry>* entries : {&expected, &actual}) {
+    while (entries->size() > 1 && (*entries)[1].start <= from) entries->erase(entries->begin());
+    if (!entries->empty()) entries->front().start = std::max(entries->front().start, from);
+  }
   if (actual == expected) return;
   const auto text = [](const std::vector<EpochEntry>& entries) {
     std::string out;
@@ -184,7 +206,8 @@ void PartitionLedger::check_producers(BrokerId broker, const ReplicaShadow& shad
   }
   for (const auto& [id, last] : expected) {
     const ProducerEntry* entry = log.producers().find(ProducerId(id));
-    if (!entry) continue;  // expired
+    if (!entry) continue;                                                           // expired
+    if (last.offset < cleaned_below_ && entry->epoch.value > last.epoch) continue;  // its marker is gone
     const ProducerBatch* batch = entry->last_batch();
     if (entry->epoch.value != last.epoch || !batch || batch->last_sequence != last.sequence ||
         batch->last_offset.value != last.offset)
@@ -211,10 +234,15 @@ void PartitionLedger::check_leader(BrokerId broker, const ReplicaSight& before, 
     check_producers(broker, now.shadow, const_cast<Partition&>(partition).log());
   }
   check_maximal_isr(broker, partition);
-  if (now.high_watermark > committed_end()) commit(broker, now, partition);
+  if (now.high_watermark > (now.epoch < lossy_epoch_ ? committed_end_of(now) : committed_end()))
+    commit(broker, now, partition);
 }
 
 void PartitionLedger::commit(BrokerId broker, const ReplicaSight& leader, const Partition&) {
+  if (leader.epoch < lossy_epoch_) {  // it does not know yet that an unclean election has replaced it
+    lost_from_ = std::min(lost_from_, committed_end_of(leader));
+    return;
+  }
   const auto& batches = leader.shadow.batches();
   auto at = std::ranges::lower_bound(batches, committed_end(), {}, &ShadowBatch::last);
   for (; at != batches.end() && at->last < leader.high_watermark; ++at)
@@ -234,7 +262,18 @@ const PartitionLedger::Committed* PartitionLedger::must_have(int32_t epoch) cons
 bool PartitionLedger::has(const ReplicaSight& sight, const ShadowBatch& batch) const {
   if (batch.last < sight.shadow.start()) return true;  // deleted, or retention took it
   const ShadowBatch* own = sight.shadow.find(batch.last);
-  return own && own->same_records(batch);
+  return own ? same_records(*own, batch) : batch.last < std::min(cleaned_below_, sight.shadow.end());
+}
+
+bool PartitionLedger::same_records(const ShadowBatch& a, const ShadowBatch& b) const {
+  return a.base == b.base && a.last == b.last && a.epoch == b.epoch &&
+         (a.crc == b.crc || a.last < cleaned_below_);
+}
+
+bool PartitionLedger::is_committed(const ShadowBatch& batch) const {
+  const auto at =
+      std::ranges::lower_bound(committed_, batch.last, {}, [](const Committed& c) { return c.batch.last; });
+  return at != committed_.end() && same_records(at->batch, batch);
 }
 
 void PartitionLedger::check_completeness(BrokerId broker, const ReplicaSight& leader) {
@@ -279,9 +318,7 @@ void PartitionLedger::check_members(const ShadowBatch& last_committed) {
                           last_committed.last, registration_->slack));
     if (at == replicas_.end() || at->second.shadow.batches().empty()) continue;
     const ShadowBatch& own = at->second.shadow.batches().back();
-    const auto committed =
-        std::ranges::lower_bound(committed_, own.last, {}, [](const Committed& c) { return c.batch.last; });
-    if (committed == committed_.end() || !committed->batch.same_records(own))
+    if (!is_committed(own))
       violate("Q1", id,
               fmt::format("it is a member, and its offset {} of epoch {} differs from the committed log",
                           own.last, own.epoch));
@@ -323,16 +360,22 @@ void PartitionLedger::registered(const PartitionRegistration& registration) {
       rare_.met("a member stopped uncleanly");
     if (registration.slack > 0 && registration.is_reassigning() && !registration_->is_reassigning())
       rare_.met("a reassignment began with slack");
+    if (registration_->elr.contains(registration.leader)) rare_.met("an election from the ELR");
     if (!registration.elr.empty()) rare_.met("an eligible leader replica");
     if (registration.is_reassigning() && !registration_->is_reassigning()) rare_.met("a reassignment began");
     if (!registration.is_reassigning() && registration_->is_reassigning()) rare_.met("a reassignment ended");
+  }
+  for (auto& [broker, sight] : replicas_) {
+    if (!registration.replicas.contains(broker)) sight.may_be_deleted = true;
+    if (registration.isr.contains(broker) && !sight.outdated) sight.may_be_deleted = false;
   }
   registration_ = registration;
   check_candidates();
 }
 
 void PartitionLedger::lost_power(BrokerId broker) {
-  if (const auto at = replicas_.find(broker); at != replicas_.end()) at->second.may_have_lost = true;
+  if (const auto at = replicas_.find(broker); at != replicas_.end())
+    at->second.may_have_lost = at->second.outdated = true;
 }
 
 void PartitionLedger::registered_again(BrokerId broker) {
@@ -345,6 +388,8 @@ bool PartitionLedger::same_logs(const std::vector<BrokerId>& brokers) const {
     const auto at = replicas_.find(id);
     if (at == replicas_.end()) return false;
     const ReplicaSight& sight = at->second;
+    for (const ShadowBatch& batch : sight.shadow.batches())
+      if (batch.last < cleaned_below_ && !is_committed(batch)) return false;
     if (!first) {
       first = &sight;
       continue;
@@ -353,8 +398,7 @@ bool PartitionLedger::same_logs(const std::vector<BrokerId>& brokers) const {
     const int64_t from = std::max(sight.shadow.start(), first->shadow.start());
     for (const ShadowBatch& batch : sight.shadow.batches()) {
       if (batch.last < from) continue;
-      const ShadowBatch* other = first->shadow.find(batch.last);
-      if (!other || !other->same_records(batch)) return false;
+      if (!has(*first, batch)) return false;
     }
   }
   return true;

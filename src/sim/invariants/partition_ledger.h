@@ -1,5 +1,6 @@
 // PartitionLedger: all that the replicas of one partition have ever shown, together: I1 to I8 and I11 of docs/internals/simulation.md.
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,8 +30,12 @@ struct ReplicaSight {
   int64_t log_end = -1;
   PartitionEpoch partition_epoch{-1};
   size_t maximal = 0;
-  bool fenced = false;         // the log is closed for good, after a call that failed
-  bool may_have_lost = false;  // it lost power with what it had not synced
+  bool fenced = false;          // the log is closed for good, after a call that failed
+  bool may_have_lost = false;   // it lost power with what it had not synced
+  bool outdated = false;        // it lost power or its disk, and has not opened the log since
+  bool detached = false;        // its log is being truncated
+  bool may_be_deleted = false;  // it lost its disk or its assignment, and has not joined the ISR since
+  int64_t power_losses = 0;     // of its disk so far
 };
 
 class PartitionLedger {
@@ -43,10 +48,18 @@ class PartitionLedger {
   // The newest that the metadata log says.
   void registered(const PartitionRegistration& registration);
   void lost_power(BrokerId broker);
+  void lost_disk(BrokerId broker);
+  // Before registered(). If this is an unclean election, checks the invariant "best log". With `may_lose`, the records that the
+  // new leader lacks then stop being committed.
+  void check_election(const PartitionRegistration& next, const std::function<bool(BrokerId)>& could_report,
+                      bool may_lose);
   // The metadata knows the broker's next incarnation: from here on its replica is as good as the ISR says.
   void registered_again(BrokerId broker);
   void removed(BrokerId broker) { replicas_.erase(broker); }
 
+  // Another replica, which stays assigned, certainly has all committed records.
+  bool has_copy_besides(BrokerId broker) const;
+  bool has_lost_records() const { return lost_from_ != kNoLoss; }
   const std::string& name() const { return name_; }
   int64_t committed_end() const { return committed_.empty() ? 0 : committed_.back().batch.last + 1; }
   const std::map<BrokerId, ReplicaSight>& replicas() const { return replicas_; }
@@ -55,6 +68,8 @@ class PartitionLedger {
   bool same_logs(const std::vector<BrokerId>& brokers) const;
 
  private:
+  static constexpr int64_t kNoLoss = INT64_MAX;
+
   struct Known {  // a batch that some replica has had
     ShadowBatch batch;
     std::optional<std::pair<int64_t, int32_t>> before;  // base and epoch of the one in front of it
@@ -75,6 +90,13 @@ class PartitionLedger {
   void commit(BrokerId broker, const ReplicaSight& leader, const Partition& partition);
   // The last that a leader of this epoch must have; null: nothing.
   const Committed* must_have(int32_t epoch) const;
+  bool same_records(const ShadowBatch& a, const ShadowBatch& b) const;
+  bool is_committed(const ShadowBatch& batch) const;
+  // The last committed batch below `end` that the replica has; null: none.
+  const ShadowBatch* last_committed_of(const ReplicaSight& sight, int64_t end) const;
+  int64_t committed_end_of(const ReplicaSight& sight) const;
+  // The last batch that the replica must still have when it opens its log again; null: none.
+  const ShadowBatch* must_recover(const ReplicaSight& sight, const SimFileSystem& disk) const;
   bool has(const ReplicaSight& sight, const ShadowBatch& batch) const;
   void check_completeness(BrokerId broker, const ReplicaSight& leader);
   void check_candidates();
@@ -91,6 +113,9 @@ class PartitionLedger {
   std::map<std::pair<int64_t, int32_t>, Known> known_;
   std::deque<Committed> committed_;
   std::optional<PartitionRegistration> registration_;
+  int64_t cleaned_below_ = 0;    // compaction may have removed or rewritten batches below this offset
+  int32_t lossy_epoch_ = -1;     // of the last election that was allowed to lose records
+  int64_t lost_from_ = kNoLoss;  // the lowest offset that such an election has lost
 };
 
 }  // namespace moldau::sim

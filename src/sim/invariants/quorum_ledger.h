@@ -17,6 +17,7 @@ class QuorumLedger {
   QuorumLedger(InvariantReport& report, RareEvents& rare, Duration fetch_timeout)
       : report_(report), rare_(rare), outdated_leader_may_last_(3 * fetch_timeout) {}
   // After an event of that node.
+  void lost_disk(int node) { nodes_.erase(node); }
   void look(int node, uint64_t incarnation, const RaftDriver& raft, Instant now);
   // Some node has replayed the metadata log up to there: it is committed.
   void committed(Offset end) { committed_ = std::max(committed_, end); }

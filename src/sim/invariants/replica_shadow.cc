@@ -27,7 +27,8 @@ void ReplicaShadow::pop_front() {
     epochs_.front().first = batches_.front().base;
 }
 
-ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem& disk) {
+ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem& disk,
+                                            int64_t cleaned_below) {
   Change change;
   // A restarted log begins where its last checkpoint says: earlier than before, maybe.
   if (log.log_start().value < start_) batches_.clear(), epochs_.clear();
@@ -39,13 +40,17 @@ ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem&
   const int64_t had = batches_.empty() ? -1 : batches_.back().last + 1;
   end_ = log_end;
   if (had == log_end || log_end == start_) return change;
-  for (const Log::SegmentInfo& segment : log.segments()) {
-    const bool is_last_known = !batches_.empty() && batches_.back().segment == segment.base.value;
-    if (!batches_.empty() && segment.base.value < batches_.back().segment) continue;
+  const std::vector<Log::SegmentInfo> segments = log.segments();
+  for (size_t i = 0; i < segments.size(); ++i) {
+    if (i + 1 < segments.size() && segments[i + 1].base.value <= had) continue;
+    const Log::SegmentInfo& segment = segments[i];
+    const bool is_last_known = !batches_.empty() && batches_.back().segment == segment.base.value &&
+                               batches_.back().revision == segment.revision;
     int64_t position = is_last_known ? batches_.back().position_after : 0;
     if (position >= segment.size) continue;
-    const PagedBytes* bytes =
-        disk.content(log.directory() + "/" + offset_file_name(segment.base, kLogSuffix));
+    const std::string path = log.directory() + "/" + offset_file_name(segment.base, kLogSuffix);
+    const PagedBytes* bytes = segment.swapping ? disk.content(path + std::string(kSwapSuffix)) : nullptr;
+    if (!bytes) bytes = disk.content(path);
     if (!bytes || bytes->size() < segment.size) {
       change.damaged = true;
       return change;
@@ -59,17 +64,17 @@ ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem&
       const BatchHeader batch(header.data());
       position += static_cast<int64_t>(batch.size());
       const int64_t last = batch.last_offset().value;
-      if (last < start_) continue;
+      if (last < std::max(start_, had)) continue;
       push({batch.base_offset().value, last, batch.leader_epoch().value, batch.crc(),
             batch.producer_id().value, batch.producer_epoch().value,
             batch.base_sequence() < 0
                 ? -1
-                : static_cast<int32_t>((int64_t{batch.base_sequence()} + batch.record_count() - 1) &
+                : static_cast<int32_t>((int64_t{batch.base_sequence()} + batch.last_offset_delta()) &
                                        0x7fffffff),
-            batch.is_control(), segment.base.value, position});
+            batch.is_control(), segment.base.value, position, segment.revision});
     }
   }
-  change.damaged = batches_.empty() || batches_.back().last + 1 != log_end;
+  change.damaged = log_end > cleaned_below && (batches_.empty() || batches_.back().last + 1 != log_end);
   return change;
 }
 

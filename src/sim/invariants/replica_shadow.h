@@ -19,10 +19,7 @@ struct ShadowBatch {
   bool control = false;
   int64_t segment = 0;         // base offset of the segment
   int64_t position_after = 0;  // in its file
-
-  bool same_records(const ShadowBatch& other) const {
-    return base == other.base && last == other.last && epoch == other.epoch && crc == other.crc;
-  }
+  uint64_t revision = 0;       // of the segment; compaction changes it, and the positions
 };
 
 class ReplicaShadow {
@@ -32,8 +29,9 @@ class ReplicaShadow {
     size_t first_new = 0;  // index into batches(); == size(): none
     bool damaged = false;  // the files don't hold what the log says
   };
-  // Brings it in line with the log, which isn't away.
-  Change follow(const Log& log, const SimFileSystem& disk);
+  // Brings it in line with the log, which isn't away. Batches that compaction removes stay here until the log is opened again.
+  // Offsets below `cleaned_below` may be missing.
+  Change follow(const Log& log, const SimFileSystem& disk, int64_t cleaned_below);
 
   const std::deque<ShadowBatch>& batches() const { return batches_; }
   struct Epoch {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "record/batch_walk.h"
+#include "sim/compaction/keyed_producer.h"
 
 namespace moldau::sim {
 namespace {
@@ -103,8 +104,10 @@ void CheckedFetcher::add_partition() {
   const auto has_it = [](const std::vector<Assigned>& list, const PartitionName& wanted) {
     return std::ranges::find(list, wanted, &Assigned::name) != list.end();
   };
-  // Compaction leaves gaps in the internal topics.
-  if (name.topic.starts_with("__") || has_it(assigned_, name) || has_it(dropped_, name)) return;
+  // Compaction leaves gaps in these topics.
+  if (name.topic.starts_with("__") || name.topic == kKeyedTopic || has_it(assigned_, name) ||
+      has_it(dropped_, name))
+    return;
   const ReplicaState::Role role = replica(name).role;
   const bool served =
       role == ReplicaState::Role::kLeader || (role == ReplicaState::Role::kFollower && fetch_.from_followers);

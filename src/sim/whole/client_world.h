@@ -12,6 +12,12 @@
 
 namespace moldau::sim {
 
+struct PartitionTarget {
+  std::string topic;
+  int32_t partition = 0;
+  int32_t number = 0;  // in the history
+};
+
 struct ClientWorld {
   io::Runtime& runtime;
   io::Lane& lane;
@@ -21,6 +27,8 @@ struct ClientWorld {
   RareEvents& rare;
   // Whether the node there, and the way to it and back, have been well for so long: then it must have answered.
   std::function<bool(const io::Endpoint& at, Duration how_long)> was_well;
+  // Whether an unclean election has lost records of the partition, which no available replica had.
+  std::function<bool(const PartitionTarget&)> has_lost_records;
 
   ClientHistory history = {};
   int64_t next_value = 1;
@@ -35,12 +43,6 @@ struct ClientWorld {
   void end(int32_t operation, HistoryEvent::Kind how) {
     history.push_back({.kind = how, .operation = operation});
   }
-};
-
-struct PartitionTarget {
-  std::string topic;
-  int32_t partition = 0;
-  int32_t number = 0;  // in the history
 };
 
 }  // namespace moldau::sim

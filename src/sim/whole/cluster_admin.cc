@@ -19,14 +19,15 @@ namespace moldau::sim {
 
 void ClusterAdmin::begin_to_disturb(std::function<int64_t(int32_t)> readable_from) {
   readable_from_ = std::move(readable_from);
-  disturbing_ = plan_.administration;
+  disturbing_ = plan_.administration || plan_.unclean_elections;
 }
 
 void ClusterAdmin::next() {
   if (plan_.quorum_acks && !has_quorum_feature_) return enable_quorum_feature();
   if (plan_.byte_rate_quota > 0 && !has_quotas_) return set_quotas();
   if (!has_topics()) return create(topic(next_topic_), plan_.partitions);
-  if (one_more_) return create("scratch" + std::to_string(scratch_), 1);
+  if (one_more_ > 0) return create("scratch" + std::to_string(scratch_), one_more_);
+  if (needs_election_ && needs_election_()) return elect(true);
   if (disturbing_ && world_.prng.chance(40)) return disturb();
   idle();
 }
@@ -83,7 +84,7 @@ void ClusterAdmin::create(const std::string& name, int partitions) {
     if (!has_topics())
       ++next_topic_;
     else
-      ++scratch_, one_more_ = false;
+      ++scratch_, one_more_ = 0;
     next();
   });
 }
@@ -94,8 +95,8 @@ void ClusterAdmin::disturb() {
     case 0: return create("scratch" + std::to_string(scratch_), 1 + static_cast<int>(world_.prng.below(2)));
     case 1: return remove_scratch();
     case 2: return reassign();
-    case 3: return elect();
-    case 4: return delete_records();
+    case 3: return elect(plan_.unclean_elections);
+    case 4: return plan_.peril == DiskPeril::kAnyLoss ? elect(plan_.unclean_elections) : delete_records();
     default: return change_quorum();
   }
 }
@@ -151,9 +152,11 @@ void ClusterAdmin::reassign() {
   call(request, 1, [this](const Reply<protocol::AlterPartitionReassignmentsResponse>&) { idle(); });
 }
 
-void ClusterAdmin::elect() {
+void ClusterAdmin::elect(bool unclean) {
+  busy_ = true;
   protocol::ElectLeadersRequest request;
   request.timeout_ms = kRequestTimeoutMs;
+  if (unclean) request.election_type = 1;
   request.topic_partitions.reset();  // all
   call(request, 2, [this](const Reply<protocol::ElectLeadersResponse>&) { idle(); });
 }

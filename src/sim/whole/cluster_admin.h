@@ -16,9 +16,11 @@ class ClusterAdmin final : public ClusterClient {
 
   // `readable_from`: up to which offset of a partition nobody wants to read any more.
   void begin_to_disturb(std::function<int64_t(int32_t partition)> readable_from);
+  // While `needed` holds, it requests unclean elections, as an operator would.
+  void elect_uncleanly_if(std::function<bool()> needed) { needs_election_ = std::move(needed); }
   void calm_down() { disturbing_ = false; }
-  void create_one_more() {
-    one_more_ = true;
+  void create_one_more(int partitions = 1) {
+    one_more_ = partitions;
     if (connection_ && !busy_) next();
   }
 
@@ -31,7 +33,7 @@ class ClusterAdmin final : public ClusterClient {
   void disturb();
   void remove_scratch();
   void reassign();
-  void elect();
+  void elect(bool unclean);
   void enable_quorum_feature();
   void set_quotas();
   void change_quorum();
@@ -39,12 +41,13 @@ class ClusterAdmin final : public ClusterClient {
 
   const ClusterPlan& plan_;
   std::function<int64_t(int32_t)> readable_from_;
+  std::function<bool()> needs_election_;
   int next_topic_ = 0;
   int scratch_ = 0;
   int scratch_removed_ = 0;
   int64_t created_ = 0;
   bool disturbing_ = false;
-  bool one_more_ = false;
+  int one_more_ = 0;  // partitions of the topic to create
   bool busy_ = false;
   bool has_quorum_feature_ = false;
   bool has_quotas_ = false;

@@ -130,7 +130,8 @@ void ClusterConsumer::begin_anew() {
     if (reply.message.topics.empty()) return lose();
     const auto& answer = reply.message.topics[0].partitions[0];
     // Beyond the end instead: a leader that doesn't know yet how far it is committed.
-    if (answer.error_code != 0 || answer.offset <= position_) return lose();
+    if (answer.error_code != 0 || (answer.offset <= position_ && !world_.has_lost_records(options_.target)))
+      return lose();
     position_ = answer.offset;
     world_.history.push_back({.kind = HistoryEvent::Kind::kSeek,
                               .client = options_.client,

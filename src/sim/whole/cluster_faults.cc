@@ -13,8 +13,6 @@ using namespace std::chrono_literals;
 
 using ms = std::chrono::milliseconds;
 
-constexpr uint64_t kLots = 23;  // of strike(); a frequent kind has several
-
 }  // namespace
 
 bool is_controller_request(protocol::ApiKey key, const io::Endpoint& to, std::string_view written) {
@@ -22,11 +20,48 @@ bool is_controller_request(protocol::ApiKey key, const io::Endpoint& to, std::st
   return to.port == 9093 && written.size() >= 6 && written[4] == 0 && written[5] == static_cast<char>(key);
 }
 
+// What takes the same few faults again and again hardly ever comes of an even mixture.
+void ClusterFaults::choose_faults() {
+  const ClusterPlan& plan = c_.plan();
+  const std::pair<Fault, size_t> weights[] = {
+      {&ClusterFaults::kill, 6},
+      {&ClusterFaults::lose_power, plan.peril == DiskPeril::kNone ? 0 : 6},
+      {&ClusterFaults::kill_all_brokers, plan.loses_disks() ? 12
+                                         : is_lossy()       ? 0
+                                                            : 3},
+      {&ClusterFaults::wipe_disk, plan.loses_disks() ? 6 : 0},
+      {&ClusterFaults::crash_at_disk_call, 2},
+      {&ClusterFaults::pause, 2},
+      {&ClusterFaults::stop_cleanly, 2},
+      {&ClusterFaults::fail_sync, 1},
+      {&ClusterFaults::fail_writes, 1},
+      {&ClusterFaults::fill_disk, plan.disk_full ? 6 : 0},
+      {&ClusterFaults::stall_disk, plan.disk_stalls ? 3 : 0},
+      {&ClusterFaults::use_up_descriptors, 1},
+      {&ClusterFaults::cut, 6},
+      {&ClusterFaults::isolate, 2},
+      {&ClusterFaults::clog, 2},
+      {&ClusterFaults::swizzle, 2},
+      {&ClusterFaults::drop_connections, 2},
+      {&ClusterFaults::break_name, plan.name_faults ? 4 : 0},
+      {&ClusterFaults::delay_responses, 1},
+      {&ClusterFaults::slow_down, 2},
+      {&ClusterFaults::outlive_isr_change, 2},
+      {&ClusterFaults::hang_works, 3},
+      {&ClusterFaults::jump_clock, plan.clock_faults ? 2 : 0},
+  };
+  const auto percent = static_cast<uint64_t>(dice_.between(30, 100));
+  while (faults_.empty())
+    for (const auto& [fault, weight] : weights)
+      if (dice_.chance(percent)) faults_.insert(faults_.end(), weight, fault);
+  if (dice_.chance(40))
+    for (uint64_t n = 2 + dice_.below(2); n > 0; --n)
+      favourites_.push_back(faults_[dice_.below(faults_.size())]);
+}
+
 void ClusterFaults::start() {
   on_ = true;
-  // What takes the same few faults again and again hardly ever comes of an even mixture.
-  if (dice_.chance(50))
-    for (uint64_t n = 2 + dice_.below(2); n > 0; --n) favourites_.push_back(dice_.below(kLots));
+  choose_faults();
   next();
 }
 
@@ -34,14 +69,14 @@ void ClusterFaults::next() {
   c_.world().after(c_.plan().between_faults / 2 +
                        ms(dice_.below(static_cast<uint64_t>(c_.plan().between_faults / 1ms) + 1)),
                    [this] {
-                     if (!on_) return;
+                     if (!on_ || has_struck_last_) return;
                      strike();
                      next();
                    });
 }
 
 void ClusterFaults::stop() {
-  on_ = false;
+  on_ = withholds_reports_ = false;
   c_.world().network().heal_all();
   for (Node& node : c_.nodes()) {
     for (int other = 0; other <= static_cast<int>(c_.nodes().size()); ++other)
@@ -50,6 +85,7 @@ void ClusterFaults::stop() {
         c_.world().network().set_latency(other, node.machine->host(), 200us);
       }
     node.machine->speed() = {};
+    c_.world().network().set_name_fault(node.machine->host(), {});
     c_.world().crash_at_disk_call(*node.machine, 0, Crash::kProcessKill);  // none any more
     node.machine->disk().set_capacity(int64_t{1} << 40);
     node.ill = false;
@@ -66,32 +102,8 @@ void ClusterFaults::strike() {
   // One that lost power counts as in sync until the controller knows better: until then nobody else may fall out.
   if (c_.plan().peril == DiskPeril::kOneAtATime && !c_.invariants().all_recovered())
     return drop_connections(node);
-  const bool favoured = !favourites_.empty() && dice_.chance(80);
-  switch (favoured ? favourites_[dice_.below(favourites_.size())] : dice_.below(kLots)) {
-    case 0:
-    case 1:
-    case 2: return kill(node);
-    case 3:
-    case 4:
-    case 5: return lose_power(node);
-    case 6: return crash_at_disk_call(node);
-    case 7: return c_.plan().disk_stalls && dice_.chance(50) ? stall_disk(node) : pause(node);
-    case 8: return stop_cleanly(node);
-    case 9: return dice_.chance(50) ? fail_sync(node) : fail_writes(node);
-    case 10: return dice_.chance(70) ? fill_disk(node) : use_up_descriptors(node);
-    case 11:
-    case 12:
-    case 13: return cut(node);
-    case 14: return isolate(node);
-    case 15: return clog(node);
-    case 16: return swizzle();
-    case 17: return drop_connections(node);
-    case 18: return slow_down(node);
-    case 19: return outlive_isr_change(node);
-    case 20: return c_.plan().disk_stalls ? stall_disk(node) : hang_works(node);
-    case 21: return hang_works(node);
-    default: return jump_clock(node);
-  }
+  const std::vector<Fault>& faults = !favourites_.empty() && dice_.chance(80) ? favourites_ : faults_;
+  (this->*faults[dice_.below(faults.size())])(node);
 }
 
 // ---- processes
@@ -120,10 +132,12 @@ bool ClusterFaults::may_die() {
   return c_.plan().peril != DiskPeril::kOneLossy || c_.invariants().all_recovered();
 }
 
-bool ClusterFaults::may_lose_power() {
+bool ClusterFaults::may_lose_power(const Node& node) {
   switch (c_.plan().peril) {
     case DiskPeril::kNone: return false;
+    case DiskPeril::kAnyLoss:
     case DiskPeril::kFlushed: return true;
+    case DiskPeril::kOneCopyLeft: return c_.invariants().can_spare(node.id);
     // Were the others fenced too, one after the other, it would be the last in its ISRs.
     case DiskPeril::kOneAtATime: return c_.is_settled() && c_.all_are_well();
     case DiskPeril::kOneLossy: return c_.invariants().all_recovered();
@@ -132,7 +146,7 @@ bool ClusterFaults::may_lose_power() {
 }
 
 void ClusterFaults::lose_power(Node& node) {
-  if (!node.running() || !may_lose_power()) return;
+  if (!node.running() || !may_lose_power(node)) return;
   c_.rare().met("fault: power loss");
   if (!node.process().is_running()) c_.rare().met("fault: crash while starting");
   c_.crash(node, Crash::kPowerLoss);
@@ -149,9 +163,12 @@ void ClusterFaults::crash_at_disk_call(Node& node) {
 }
 
 void ClusterFaults::pause(Node& node) {
+  pause_for(node, ms(dice_.below(4000)));
+}
+
+void ClusterFaults::pause_for(Node& node, Duration how_long) {
   if (!node.running()) return;
   c_.rare().met("fault: pause");
-  const Duration how_long = ms(dice_.below(4000));
   c_.ill(node, how_long + 50ms);
   c_.stands_still(node, how_long);
   c_.world().pause(*node.machine, how_long);
@@ -222,7 +239,7 @@ void ClusterFaults::fill_disk(Node& node) {
   const Duration how_long = ms(200 + dice_.below(2500));
   c_.ill(node, how_long + 2s);
   SimFileSystem& disk = node.machine->disk();
-  disk.set_capacity(disk.used_bytes() + static_cast<int64_t>(dice_.below(20'000)));
+  disk.set_capacity(disk.used_bytes() + static_cast<int64_t>(dice_.chance(70) ? 0 : dice_.below(20'000)));
   c_.world().after(how_long, [&node] { node.machine->disk().set_capacity(int64_t{1} << 40); });
 }
 
@@ -298,7 +315,7 @@ void ClusterFaults::clog(Node& node) {
 }
 
 // Links clog one by one and are freed in another order.
-void ClusterFaults::swizzle() {
+void ClusterFaults::swizzle(Node& /*node*/) {
   c_.rare().met("fault: swizzle-clog");
   for (Node& node : c_.nodes()) {
     if (dice_.chance(40)) continue;
@@ -318,13 +335,45 @@ void ClusterFaults::drop_connections(Node& node) {
   c_.world().network().drop_connections(node.machine->host(), other_host(node));
 }
 
+// Lookups of the node's name are slow, time out or find nothing. Only new connections notice that.
+void ClusterFaults::break_name(Node& node) {
+  const Duration how_long = ms(500 + dice_.below(4000));
+  SimNetwork::NameFault fault{c_.world().now() + how_long, ms(dice_.below(5000))};
+  if (dice_.chance(50))
+    fault.error = dice_.chance(50) ? io::IoError::Kind::kFailed : io::IoError::Kind::kNotFound;
+  c_.rare().met(fault.error ? "fault: a dead name" : "fault: a slow name");
+  c_.ill(node, how_long + fault.delay);
+  c_.world().network().set_name_fault(node.machine->host(), fault);
+  for (Node& other : c_.nodes())
+    if (&other != &node && dice_.chance(70))
+      c_.world().network().drop_connections(node.machine->host(), other.machine->host());
+}
+
+void ClusterFaults::delay_responses(Node& node) {
+  using enum protocol::ApiKey;
+  constexpr std::array kKeys{kAlterPartition, kBrokerHeartbeat, kBrokerRegistration, kFetch};
+  const Duration how_long = ms(1000 + dice_.below(4000));
+  c_.ill(node, how_long + 2s);
+  delay_responses_to(node, kKeys.at(dice_.below(kKeys.size())), how_long);
+}
+
+// The node may see a request's effect in the metadata, and later changes too, before it gets the response.
+void ClusterFaults::delay_responses_to(Node& node, protocol::ApiKey key, Duration how_long) {
+  c_.rare().met("fault: slow responses of the controller");
+  c_.world().network().delay_responses(
+      c_.world().now() + how_long, ms(100 + dice_.below(1300)),
+      [host = node.machine->host(), key](int from, const io::Endpoint& to, std::string_view written) {
+        return from == host && is_controller_request(key, to, written);
+      });
+}
+
 // KIP-903: while a leader's wish to take a broker into its ISR is on its way, that broker comes back as another one, which may
 // have less, and doesn't get to fetch.
 void ClusterFaults::outlive_isr_change(Node& node) {
   if (!node.is_broker || !node.running() || !may_die()) return;
   constexpr Duration kUnderWay = 7s, kSecondEnd = 3300ms;  // a session lasts 2 s
   const Instant until = c_.world().now() + kUnderWay;
-  const Crash how = may_lose_power() ? Crash::kPowerLoss : Crash::kProcessKill;
+  const Crash how = may_lose_power(node) ? Crash::kPowerLoss : Crash::kProcessKill;
   for (Node& each : c_.nodes()) c_.ill(each, kUnderWay + 1s);
   c_.world().network().stall(until, [](int, const io::Endpoint& to, std::string_view written) {
     return is_controller_request(protocol::ApiKey::kAlterPartition, to, written);
@@ -334,7 +383,7 @@ void ClusterFaults::outlive_isr_change(Node& node) {
   c_.world().after(kSecondEnd, [this, &node, how, until] {
     if (!on_ || !node.running() || (!c_.invariants().is_recovering(node.id) && !may_die())) return;
     c_.rare().met("fault: a change of an ISR outlives its broker");
-    c_.crash(node, how);
+    c_.crash(node, c_.plan().loses_disks() && !may_lose_power(node) ? Crash::kProcessKill : how);
     c_.world().network().stall(
         until + 100ms, [host = node.machine->host()](int from, const io::Endpoint& to, std::string_view) {
           return from == host && to.port == 9092;
@@ -386,6 +435,8 @@ void ClusterFaults::break_for_good(const std::set<int>& core) {
     return;
   }
   for (Node* node : others) node->ill = true;
+  if (may_lose_disk(*others.back()) && c_.is_settled() && dice_.chance(c_.plan().quorum_acks ? 70 : 20))
+    return withhold_directory_report(*others.back());
   Node& node = *others[dice_.below(others.size())];
   const int host = node.machine->host();
   const int client = c_.client().host();
@@ -406,6 +457,7 @@ void ClusterFaults::break_for_good(const std::set<int>& core) {
   switch (kind) {
     case 0:
       lasting_ = "dead";
+      if (dice_.chance(50)) network.set_name_fault(host, {Instant::max(), 10s, io::IoError::Kind::kFailed});
       if (node.running()) c_.crash(node, Crash::kProcessKill);
       break;
     case 1:
@@ -424,6 +476,7 @@ void ClusterFaults::break_for_good(const std::set<int>& core) {
       network.cut(host, client);
       break;
     default: {
+      separates_live_nodes_ = true;
       const bool deaf = dice_.chance(50);
       lasting_ = deaf ? "doesn't hear one" : "isn't heard by one";
       const int other = cores[dice_.below(cores.size())];

@@ -18,9 +18,13 @@ class ClusterFaults {
   // fault that lasts.
   void break_for_good(const std::set<int>& core);
   const std::string& lasting() const { return lasting_; }
+  // That fault only cuts one link, so the nodes at both its ends may stay unfenced.
+  bool separates_live_nodes() const { return separates_live_nodes_; }
 
  private:
   using Node = ClusterWorld::Node;
+  using Fault = void (ClusterFaults::*)(Node&);
+  void choose_faults();
   void next();
   void strike();
   Node& any();
@@ -28,6 +32,7 @@ class ClusterFaults {
   void lose_power(Node& node);
   void crash_at_disk_call(Node& node);
   void pause(Node& node);
+  void pause_for(Node& node, Duration how_long);
   void stop_cleanly(Node& node);
   void fail_sync(Node& node);
   void fail_writes(Node& node);
@@ -37,22 +42,35 @@ class ClusterFaults {
   void cut(Node& node);
   void isolate(Node& node);
   void clog(Node& node);
-  void swizzle();
+  void swizzle(Node& node);
   void drop_connections(Node& node);
   void outlive_isr_change(Node& node);
   void slow_down(Node& node);
   void hang_works(Node& node);
   void jump_clock(Node& node);
+  void kill_all_brokers(Node& node);
+  void end_outage();
+  void wipe_disk(Node& node);
+  void replace_disk(Node& node);
+  void withhold_directory_report(Node& node);
+  void break_name(Node& node);
+  void delay_responses(Node& node);
+  void delay_responses_to(Node& node, protocol::ApiKey key, Duration how_long);
   void start_later(Node& node);
   void heal_later(int from, int to);
   int other_host(Node& node);
   bool is_lossy() const;
   bool may_die();
-  bool may_lose_power();
+  bool may_lose_power(const Node& node);
+  bool may_lose_disk(const Node& node);
 
   ClusterWorld& c_;
   Prng& dice_;
-  std::vector<uint64_t> favourites_;  // lots that this run draws most of the time
+  std::vector<Fault> faults_;      // of this run; a frequent kind is listed several times
+  std::vector<Fault> favourites_;  // those that this run draws most of the time
+  bool separates_live_nodes_ = false;
+  bool has_struck_last_ = false;  // a later fault could repair what the last one has broken
+  bool withholds_reports_ = false;
   bool on_ = false;
   std::string lasting_;
 };

@@ -9,13 +9,15 @@
 
 namespace moldau::sim {
 
-// What may happen to disks, such that nothing acknowledged may be lost.
+// What may happen to disks, such that nothing acknowledged may be lost, except with kAnyLoss.
 enum class DiskPeril : uint8_t {
   kNone,        // processes are killed, the page cache stays
   kFlushed,     // all is flushed before it is acknowledged: power is lost anywhere, syncs fail
   kOneAtATime,  // nothing is flushed: power is lost by one broker at a time, while all others are in sync
   kOneLossy,  // nothing is flushed, but the eligible leader replicas are known (KIP-966): as long as no other broker
               // recovers from a power loss, or was killed, one may lose it at any time
+  kOneCopyLeft,  // with the ELR: any broker loses power or its disk, if another one has each committed record
+  kAnyLoss,      // likewise, also the last copy; only an unclean election may then lose records
 };
 
 struct ClusterPlan {
@@ -43,14 +45,22 @@ struct ClusterPlan {
   bool groups = false;  // another group, whose members use both protocols (sim/groups)
   int byte_rate_quota =
       0;  // of all producers together on each broker, and half as much again for consumers; 0: no quotas
+  bool compaction = false;          // a compacted topic (sim/compaction)
+  bool keyed_transactions = false;  // in that topic
+  bool new_producers = false;       // idempotent producers start again with a new id after a few batches
+  int large_record_bytes = 0;       // of their first record
+  bool unclean_elections = false;   // the administrator requests them
+  uint64_t tiny_limit_percent = 0;  // of the internal limits (base/simulation_hooks.h)
   bool administration = false;
   bool clock_faults = false;
+  bool name_faults = false;
   bool disk_full = false;
   bool disk_stalls = false;  // of the data disk; the metadata log then has a disk of its own
   Isolation isolation = kIsolated;
   Duration faulty{};
   Duration between_faults{};
 
+  bool loses_disks() const { return peril == DiskPeril::kOneCopyLeft || peril == DiskPeril::kAnyLoss; }
   int first_broker() const { return combined ? 1 : 4; }
 };
 

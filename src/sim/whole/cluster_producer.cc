@@ -12,12 +12,14 @@
 namespace moldau::sim {
 
 void ClusterProducer::on_ready() {
+  ready_ = true;
   if (is_idempotent() && id_ == kNoProducerId) return get_producer_id();
   pump();
 }
 
 void ClusterProducer::on_lost() {
-  for (Batch& batch : window_) batch.sent = false;
+  ready_ = false;
+  for (Batch& batch : window_) batch.sent = batch.failed = false;
   if (is_idempotent()) return;
   for (const Batch& batch : window_) give_up(batch);
   window_.clear();
@@ -29,6 +31,8 @@ void ClusterProducer::give_up(const Batch& batch) {
 }
 
 void ClusterProducer::get_producer_id() {
+  id_ = kNoProducerId;
+  next_sequence_ = batches_of_id_ = 0;
   protocol::InitProducerIdRequest request;
   request.transactional_id.reset();
   request.transaction_timeout_ms = 60000;
@@ -41,11 +45,13 @@ void ClusterProducer::get_producer_id() {
 }
 
 void ClusterProducer::pump() {
-  // Before the first acknowledgement the log doesn't know the producer, and would take any sequence number as its first.
-  const size_t limit = is_idempotent() && acknowledged_ > 0 ? static_cast<size_t>(options_.in_flight) : 1;
-  while (!stopping_ && !waiting_ && window_.size() < limit) {
+  if (!ready_ || (is_idempotent() && id_ == kNoProducerId) || (!window_.empty() && window_.front().failed))
+    return;
+  if (has_used_up_id() && window_.empty()) return get_producer_id();
+  const size_t limit = is_idempotent() ? static_cast<size_t>(options_.in_flight) : 1;
+  while (!stopping_ && !waiting_ && !has_used_up_id() && window_.size() < limit) {
     make_batch();
-    waiting_ = world_.prng.chance(70);
+    waiting_ = world_.prng.chance(batches_of_id_ == 1 ? 30 : 70);
   }
   if (waiting_) {
     pause_ = world_.lane.after(moment(options_.pause_ms), [weak = weak_from_this()] {
@@ -79,11 +85,14 @@ void ClusterProducer::make_batch() {
   for (int32_t i = 0; i < records; ++i) {
     const int64_t value = world_.next_value++;
     std::string bytes(8 + world_.prng.below(100), 'x');
+    if (is_idempotent() && batches_of_id_ == 0 && i == 0)
+      bytes.append(static_cast<size_t>(options_.large_record_bytes), 'x');
     store_be(reinterpret_cast<uint8_t*>(bytes.data()), value);
     builder.add(world_.lane.clock().wall_ms(), std::nullopt, as_bytes(bytes));
     sent.records.push_back({.value = value});
   }
   next_sequence_ += records;
+  ++batches_of_id_;
   Batch batch;
   batch.operation = world_.begin(std::move(sent));
   batch.bytes = builder.build();
@@ -104,23 +113,36 @@ void ClusterProducer::send(Batch& batch) {
   });
 }
 
+void ClusterProducer::on_acknowledged(int32_t operation, int64_t offset) {
+  for (; window_.front().operation != operation; window_.pop_front()) {
+    world_.rare.met("a batch was acknowledged by a later one");
+    world_.end(window_.front().operation, HistoryEvent::Kind::kDelivered);
+  }
+  ++acknowledged_;
+  world_.history.push_back({.kind = HistoryEvent::Kind::kAcked,
+                            .operation = operation,
+                            .offset = offset,
+                            .attempts = window_.front().attempts});
+  window_.pop_front();
+  pump();
+}
+
 void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceResponse& response) {
   const auto batch = std::ranges::find(window_, operation, &Batch::operation);
   if (batch == window_.end() || response.responses.empty()) return lose();
   if (response.throttle_time_ms > 0) world_.rare.met("produce: throttled");
   const auto& partition = response.responses[0].partition_responses[0];
   const auto error = static_cast<ErrorCode>(partition.error_code);
-  if (error == ErrorCode::kNone) {
-    ++acknowledged_;
-    world_.history.push_back({.kind = HistoryEvent::Kind::kAcked,
-                              .operation = operation,
-                              .offset = partition.base_offset,
-                              .attempts = batch->attempts});
-    window_.erase(batch);
-    return pump();
-  }
+  if (error == ErrorCode::kNone) return on_acknowledged(operation, partition.base_offset);
   world_.rare.met("produce: " + std::string(error_name(error)));
-  if (!is_retriable(error)) {
+  const bool out_of_order = error == ErrorCode::kOutOfOrderSequenceNumber;
+  const bool follows_failure = out_of_order && batch != window_.begin();
+  if (out_of_order && !follows_failure && world_.has_lost_records(options_.target)) {
+    for (const Batch& each : std::exchange(window_, {})) give_up(each);
+    id_ = kNoProducerId;
+    return lose();
+  }
+  if (!is_retriable(error) && !follows_failure) {
     // At once: the liveness phase would only miss this producer, and the history not be looked at.
     world_.report.violate("history: forbidden", "producer " + std::to_string(options_.client) + " is told " +
                                                     std::string(error_name(error)));
@@ -129,6 +151,8 @@ void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceRespon
     window_.clear();
     return;
   }
+  batch->failed = true;
+  if (std::next(batch) != window_.end() && std::next(batch)->sent) return;  // first the other responses
   if (!is_idempotent() && error == ErrorCode::kNotEnoughReplicas) {
     world_.end(operation, HistoryEvent::Kind::kRefused);
     window_.erase(batch);

@@ -1,5 +1,6 @@
 // ClusterProducer: sends batches to one partition, wherever its leader is. Three kinds:
 //   idempotent   a few batches in flight; what isn't acknowledged is sent again, in order and with its sequence numbers
+//                As librdkafka does, it takes a batch's success for the success of all earlier ones.
 //   plain        acks=all, one batch at a time, each sent once: what got no answer may be there or not
 //   leader only  the same with acks=1: it may be lost with the leader
 // Owner: one lane of a client node.
@@ -18,8 +19,10 @@ struct ClusterProducerOptions {
   int32_t client = 0;
   PartitionTarget target;
   ProducerKind kind = ProducerKind::kIdempotent;
-  int in_flight = 5;   // at most 5
-  int pause_ms = 100;  // at most, before the next batch
+  int in_flight = 5;           // at most 5
+  int pause_ms = 100;          // at most, before the next batch
+  int batches_per_id = 0;      // an idempotent one then starts again as a new producer; 0: never
+  int large_record_bytes = 0;  // added to the first record of each id
 };
 
 class ClusterProducer final : public ClusterClient {
@@ -41,6 +44,7 @@ class ClusterProducer final : public ClusterClient {
     std::string bytes;
     int32_t attempts = 0;
     bool sent = false;
+    bool failed = false;  // on this connection
   };
   const PartitionTarget* leader_of() const override { return &options_.target; }
   void on_ready() override;
@@ -51,6 +55,10 @@ class ClusterProducer final : public ClusterClient {
   void make_batch();
   void send(Batch& batch);
   void on_answer(int32_t operation, const protocol::ProduceResponse& response);
+  void on_acknowledged(int32_t operation, int64_t offset);
+  bool has_used_up_id() const {
+    return is_idempotent() && options_.batches_per_id > 0 && batches_of_id_ >= options_.batches_per_id;
+  }
   void give_up(const Batch& batch);  // an operation whose outcome nobody will know
 
   ClusterProducerOptions options_;
@@ -58,7 +66,9 @@ class ClusterProducer final : public ClusterClient {
   ProducerId id_ = kNoProducerId;
   ProducerEpoch epoch_ = kNoProducerEpoch;
   int32_t next_sequence_ = 0;
+  int batches_of_id_ = 0;
   int64_t acknowledged_ = 0;
+  bool ready_ = false;    // connected to the leader
   bool waiting_ = false;  // before the next batch
   bool stopping_ = false;
   io::Timer pause_;

@@ -7,6 +7,7 @@
 
 #include "protocol/messages/create_topics.h"
 #include "sim/cluster/group_member.h"
+#include "sim/compaction/compaction_workload.h"
 #include "sim/groups/group_workload.h"
 #include "sim/history/history_checker.h"
 #include "sim/transactions/transaction_workload.h"
@@ -23,14 +24,25 @@ namespace {
 using namespace std::chrono_literals;
 
 std::string text_of(const ClusterPlan& plan) {
-  const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy"};
-  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}{}{}",
+  const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy", "one-copy-left", "any-loss"};
+  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}{}{}{}{}",
                      plan.first_broker() + plan.brokers - 1, perils[static_cast<size_t>(plan.peril)],
                      plan.topics, plan.partitions, plan.min_isr, plan.eligible_leaders ? ", ELR" : "",
                      plan.administration ? ", administration" : "", plan.clock_faults ? ", clocks" : "",
                      plan.transactions ? ", transactions" : "", plan.groups ? ", groups" : "",
+                     plan.compaction ? ", compaction" : "",
+                     plan.tiny_limit_percent > 0 ? ", tiny limits" : "",
                      plan.byte_rate_quota > 0 ? ", quotas" : "",
                      plan.quorum_acks ? fmt::format(", quorum acks {} of {}", plan.k, plan.replicas) : "");
+}
+
+void remove_partition(ClientHistory& history, int32_t partition) {
+  std::map<int32_t, int32_t> partitions;  // by operation; only its first event names the partition
+  for (const HistoryEvent& event : history) partitions.try_emplace(event.operation, event.partition);
+  std::erase_if(history, [&](const HistoryEvent& event) {
+    return event.kind != HistoryEvent::Kind::kForbidden &&
+           (event.operation == 0 ? event.partition : partitions.at(event.operation)) == partition;
+  });
 }
 
 class ClusterRun {
@@ -44,9 +56,12 @@ class ClusterRun {
                  .brokers = cluster_.brokers(),
                  .report = cluster_.report(),
                  .rare = cluster_.rare(),
-                 .was_well = [this](const io::Endpoint& at, Duration how_long) {
-                   return cluster_.was_well(at, how_long);
-                 }} {
+                 .was_well = [this](const io::Endpoint& at,
+                                    Duration how_long) { return cluster_.was_well(at, how_long); },
+                 .has_lost_records =
+                     [this](const PartitionTarget& target) {
+                       return cluster_.invariants().has_lost_records(target.topic, target.partition);
+                     }} {
     if (options.print_trace)
       cluster_.world().trace().set_sink([](const std::string& line) { std::puts(line.c_str()); });
   }
@@ -58,12 +73,18 @@ class ClusterRun {
     for (const auto& member : members_) member->end();
     transactions_.reset();
     groups_.reset();
+    compaction_.reset();
     cluster_.world().crash(cluster_.client(), Crash::kProcessKill);
   }
 
   ClusterRunResult run(const ClusterScript& script);
 
  private:
+  struct Goal {  // of one client in the liveness phase
+    std::string client;
+    std::function<bool()> reached;
+  };
+
   const ClusterPlan& plan() const { return cluster_.plan(); }
   void violate(std::string_view invariant, std::string text) {
     cluster_.report().violate(invariant, std::move(text));
@@ -76,6 +97,10 @@ class ClusterRun {
   void finish_transactions();
   void start_groups();
   void finish_groups();
+  void start_compaction();
+  void finish_compaction();
+  void restart_brokers();
+  std::vector<Goal> liveness_goals();
   void stall_disks();
   void be_unsafe();
   std::set<int> choose_core();
@@ -97,6 +122,7 @@ class ClusterRun {
   std::vector<std::shared_ptr<GroupMember>> members_;
   std::optional<TransactionWorkload> transactions_;
   std::optional<GroupWorkload> groups_;
+  std::optional<CompactionWorkload> compaction_;
 };
 
 bool ClusterRun::begin() {
@@ -132,6 +158,10 @@ void ClusterRun::add_producers(const PartitionTarget& target, int32_t& client) {
     if (kind >= 7) options.kind = kind == 9 ? ProducerKind::kLeaderOnly : ProducerKind::kPlain;
     options.in_flight = 1 + static_cast<int>(prng.below(5));
     options.pause_ms = 20 + static_cast<int>(prng.below(200));
+    if (plan().new_producers) {
+      options.batches_per_id = static_cast<int>(prng.between(2, 8));
+      options.large_record_bytes = plan().large_record_bytes;
+    }
     producers_.push_back(std::make_shared<ClusterProducer>(clients_, options));
   }
 }
@@ -161,6 +191,7 @@ void ClusterRun::start_clients() {
     for (auto& member : members_) member->start();
     for (auto& producer : producers_) producer->start();
     for (auto& consumer : consumers_) consumer->start();
+    if (plan().tiny_limit_percent == 100) admin_->create_one_more(5);  // so that the limits split some work
     admin_->begin_to_disturb([this](int32_t partition) {
       int64_t least = INT64_MAX;
       for (const auto& consumer : consumers_)
@@ -205,6 +236,44 @@ void ClusterRun::start_groups() {
 
 void ClusterRun::finish_groups() {
   groups_->finish([this](const std::function<bool()>& condition) { return cluster_.until(condition, 60s); });
+}
+
+void ClusterRun::start_compaction() {
+  // A reassignment could remove the one copy that is left.
+  KeyedTopicOptions topic{.configs = plan().topic_configs, .reassigns = !plan().loses_disks()};
+  for (int i = 0; i < plan().brokers; ++i) topic.brokers.push_back(plan().first_broker() + i);
+  if (plan().quorum_acks) topic.k = plan().k;
+  compaction_.emplace(
+      ClientMachine{clients_.runtime, clients_.lane, clients_.prng, clients_.rare, clients_.brokers},
+      cluster_.report(), std::move(topic), plan().keyed_transactions);
+  cluster_.client().post([this] { compaction_->start(); });
+  cluster_.world().run_for(1s);
+}
+
+void ClusterRun::finish_compaction() {
+  const auto run_until = [this](const std::function<bool()>& condition) {
+    return cluster_.until(condition, 60s);
+  };
+  compaction_->stop(run_until);
+  if (!cluster_.report().clean()) return;
+  const ClusterInvariants& invariants = cluster_.invariants();
+  const PartitionLedger& ledger =
+      invariants.partitions().at({invariants.image()->topic(kKeyedTopic)->id, PartitionId(0)});
+  for (const int32_t broker : ledger.registration()->replicas.to_vector()) {
+    const auto& replicas = ledger.replicas();
+    const int64_t end = ledger.committed_end();
+    if (run_until(
+            [&] { return replicas.at(BrokerId(broker)).log_end >= end; }))  // otherwise read_all() reports it
+      compaction_->check_replica(run_until, cluster_.by_id(broker)->machine->name(),
+                                 replicas.at(BrokerId(broker)).log_start, end);
+  }
+}
+
+// Recovery must cope with the files that the faults and the catching up have left.
+void ClusterRun::restart_brokers() {
+  for (auto& node : cluster_.nodes())
+    if (node.is_broker) cluster_.crash(node, Crash::kProcessKill);
+  settle();
 }
 
 void ClusterRun::stall_disks() {
@@ -282,9 +351,37 @@ void ClusterRun::check_epochs_rest(const std::set<int>& core) {
                                     faults_.lasting(), before.value, after.value));
 }
 
+std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
+  std::vector<Goal> goals;
+  const auto add = [&](std::string client, int64_t more, auto count) {
+    goals.push_back({std::move(client), [count, goal = count() + more] { return count() >= goal; }});
+  };
+  for (const auto& producer : producers_)
+    add(fmt::format("producer {}", producer->options().client), 3,
+        [&producer] { return producer->acknowledged(); });
+  for (const auto& consumer : consumers_)
+    add(fmt::format("consumer {}", consumer->options().client), 3,
+        [&consumer] { return consumer->answers(); });
+  add("the administrator", 1, [this] { return admin_->topics_created(); });
+  if (!members_.empty()) add("the classic group", 4, [this] { return group_.commits(); });
+  if (groups_) add("the group", 4, [this] { return groups_->accepted_commits(); });
+  // A transaction needs a connection between its coordinator and each of its leaders.
+  const bool can_commit = !faults_.separates_live_nodes();
+  if (transactions_ && can_commit)
+    for (const auto& producer : transactions_->producers())
+      add("a transactional producer", 2, [&producer] { return producer.committed(); });
+  if (compaction_)
+    for (const auto& producer : compaction_->producers())
+      if (can_commit || !producer.is_transactional())
+        add("a keyed producer", 2, [&producer] { return producer.committed(); });
+  return goals;
+}
+
 void ClusterRun::live() {
   faults_.stop();
   admin_->calm_down();
+  if (plan().loses_disks()) admin_->elect_uncleanly_if([this] { return cluster_.awaits_operator(); });
+  if (compaction_) compaction_->stop_changing();
   cluster_.world().run_for(6100ms);  // until pauses, planned crashes and what else was on its way are over
   cluster_.bury();
   const std::set<int> core = choose_core();
@@ -293,25 +390,14 @@ void ClusterRun::live() {
   cluster_.world().run_for(100ms);
   faults_.break_for_good(core);
   clients_.history.push_back({.kind = HistoryEvent::Kind::kHealed});
-  std::vector<int64_t> sent, read;
-  for (const auto& producer : producers_) sent.push_back(producer->acknowledged());
-  for (const auto& consumer : consumers_) read.push_back(consumer->answers());
-  const int64_t done = admin_->topics_created();
-  const int64_t commits = group_.commits();
+  const std::vector<Goal> goals = liveness_goals();
   const Instant from = cluster_.world().now();
-  const auto late = [&](size_t i) {
-    return !producers_[i]->idle() || producers_[i]->acknowledged() < sent[i] + 3;
-  };
   cluster_.client().post([this] { admin_->create_one_more(); });
   const bool all = cluster_.until(
       [&] {
         cluster_.bury();
         keep_alive(core);
-        for (size_t i = 0; i < producers_.size(); ++i)
-          if (producers_[i]->acknowledged() < sent[i] + 3) return false;
-        for (size_t i = 0; i < consumers_.size(); ++i)
-          if (consumers_[i]->answers() < read[i] + 3) return false;
-        return admin_->topics_created() > done && (members_.empty() || group_.commits() > commits + 3);
+        return std::ranges::all_of(goals, [](const Goal& goal) { return goal.reached(); });
       },
       40s);
   if (all) {
@@ -322,13 +408,8 @@ void ClusterRun::live() {
   }
   if (!cluster_.report().clean()) return;
   std::string who;
-  for (size_t i = 0; i < producers_.size(); ++i)
-    if (late(i)) who += fmt::format(" producer {}", producers_[i]->options().client);
-  for (size_t i = 0; i < consumers_.size(); ++i)
-    if (consumers_[i]->answers() < read[i] + 3)
-      who += fmt::format(" consumer {}", consumers_[i]->options().client);
-  if (!members_.empty() && group_.commits() <= commits + 3) who += " the group";
-  if (admin_->topics_created() <= done) who += " the administrator";
+  for (const Goal& goal : goals)
+    if (!goal.reached()) who += " " + goal.client;
   violate("liveness", fmt::format("with a healthy core and one node that {} nothing goes on for{}",
                                   faults_.lasting(), who));
 }
@@ -406,6 +487,10 @@ void ClusterRun::check_history_of_clients() {
   cluster_.rare().met("group commits", group_.commits());
   if (healed != history.end())
     history.erase(healed);  // I17 and the liveness phase look at that, with their bounds
+  // The invariant "best log" has checked these losses, and the partition's ledger all else.
+  for (const auto& consumer : consumers_)
+    if (const PartitionTarget& target = consumer->options().target; clients_.has_lost_records(target))
+      remove_partition(history, target.number);
   for (const HistoryFault& fault : check_history(history)) violate("history: " + fault.reason, fault.text);
 }
 
@@ -414,6 +499,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     start_clients();
     if (plan().transactions) start_transactions();
     if (plan().groups) start_groups();
+    if (plan().compaction) start_compaction();
     if (script) {
       script(cluster_, producers_);
     } else {
@@ -423,6 +509,8 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
       if (cluster_.report().clean()) live();
     }
     if (cluster_.report().clean()) settle();
+    if (cluster_.report().clean() && compaction_) restart_brokers();
+    if (cluster_.report().clean() && compaction_) finish_compaction();
     if (cluster_.report().clean() && transactions_) finish_transactions();
     if (cluster_.report().clean() && groups_) finish_groups();
     if (cluster_.report().clean()) read_all();

@@ -9,99 +9,14 @@
 #include <thread>
 
 #include "base/testdata/environment.h"
+#include "sim/invariants/coverage.h"
 #include "sim/seed_jobs.h"
 
 namespace moldau::sim {
 namespace {
 
-constexpr uint64_t kSeeds = 2'000;
+constexpr uint64_t kSeeds = kSeedsOfLongRun;
 constexpr uint64_t kQuickSeeds = 400;
-
-// What these seeds must reach.
-constexpr const char* kMustBeMet[] = {
-    "a batch was sent again",
-    "a controller resigned",
-    "a controller stood for election",
-    "a hand-over ended",
-    "a member lacks a committed record",
-    "a member stopped uncleanly",
-    "a reassignment began with slack",
-    "an election from log ends",
-    "an election with slack above 1",
-    "an unclean election from log ends",
-    "quorum.required.acks was set",
-    "a last replica in sync",
-    "a log was cut",
-    "a node gave up",
-    "a node stopped cleanly",
-    "a partition without a leader",
-    "a partition's leader changed",
-    "a prospective controller went back",
-    "a reassignment began",
-    "a reassignment ended",
-    "a topic was deleted",
-    "a transaction was aborted",
-    "a transaction was committed",
-    "a vacancy was filled",
-    "fault: works of the pool hang",
-    "an ISR grew",
-    "an ISR shrank",
-    "an eligible leader replica",
-    "group: a member left",
-    "group: a member revoked partitions",
-    "group: a regular expression matched",
-    "group: a static member left",
-    "group: a transaction was committed",
-    "group: a zombie sent a commit",
-    "group: an offset was fetched",
-    "group: converted to a classic group",
-    "group: converted to a consumer group",
-    "group commit: STALE_MEMBER_EPOCH",
-    "group commit: UNKNOWN_MEMBER_ID",
-    "group heartbeat: UNKNOWN_MEMBER_ID",
-    "group heartbeat: UNRELEASED_INSTANCE_ID",
-    "records were deleted",
-    "the active controller changed",
-    "fault: a change of an ISR outlives its broker",
-    "fault: a clogged link",
-    "fault: a data disk stalls",
-    "a stalled lane was reported",
-    "fault: a disk is full",
-    "fault: a node is isolated",
-    "fault: a one-way cut",
-    "fault: a slow node",
-    "fault: a sync fails",
-    "fault: a write fails",
-    "fault: clean stop",
-    "fault: crash at a disk call",
-    "fault: crash while starting",
-    "fault: dropped connections",
-    "fault: pause",
-    "fault: power loss",
-    "fault: process kill",
-    "fault: swizzle-clog",
-    "fault: the wall clock jumps",
-    "lasting: dead",
-    "lasting: doesn't hear one",
-    "lasting: hears nobody",
-    "lasting: is heard by nobody",
-    "lasting: isn't heard by one",
-    "lasting: isolated",
-    "produce: NOT_ENOUGH_REPLICAS",
-    "produce: NOT_LEADER_OR_FOLLOWER",
-    "produce: throttled",
-    "fetch: FENCED_LEADER_EPOCH",
-    "fetch: throttled",
-    "checked fetch: a long wait",
-    "checked fetch: a partition was left over",
-    "checked fetch: full",
-    "checked fetch: incremental",
-    "checked fetch: throttled",
-    "checked fetch: FENCED_LEADER_EPOCH",
-    "checked fetch: NOT_LEADER_OR_FOLLOWER",
-    "checked fetch: OFFSET_OUT_OF_RANGE",
-    "checked fetch: UNKNOWN_TOPIC_OR_PARTITION",
-};
 
 TEST(ClusterRunTest, equal_seeds_give_equal_traces) {
   const uint64_t seeds = std::min<uint64_t>(50, test::number_in("MOLDAU_SEEDS", 50));
@@ -138,7 +53,7 @@ TEST(SlowClusterRunTest, nothing_is_lost_or_wrong_a_healthy_core_gets_on_and_eve
   for (const auto& [name, times] : all.counters)
     std::printf("%-44s %lld\n", name.c_str(), static_cast<long long>(times));
   if (all.seeds < kSeeds) return;
-  for (const char* name : kMustBeMet) EXPECT_GT(all.counters[name], 0) << name << ": no seed has met it";
+  EXPECT_EQ(never_reached(all.counters), std::vector<std::string>());
 }
 
 }  // namespace

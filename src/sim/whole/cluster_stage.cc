@@ -125,6 +125,11 @@ void ClusterStage::lose_unsynced(int broker) {
   cluster_.invariants().lost_power(broker);
 }
 
+void ClusterStage::remove_log(int broker) {
+  expect("the log is removed", node(broker).machine->disk().remove_all("/data/t0-0").has_value());
+  cluster_.invariants().lost_log(broker, id_);
+}
+
 void ClusterStage::stop_cleanly(int broker) {
   ClusterWorld::Node& stopping = node(broker);
   if (!cluster_.report().clean()) return;

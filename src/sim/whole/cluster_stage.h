@@ -55,6 +55,7 @@ class ClusterStage {
   // ---- faults; the end of the run heals them all
   void kill(int node);
   void lose_unsynced(int broker);  // a power loss that keeps only what was synced
+  void remove_log(int broker);     // while it is down
   void stop_cleanly(int broker);
   void start(int node);
   void kill_active_controller();

@@ -65,6 +65,7 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
 
 WorldOptions world_options_of(uint64_t seed, const ClusterPlan& plan) {
   WorldOptions options{.seed = seed};
+  options.network.name_lookups = plan.name_faults;
   if (!plan.fragmented_writes) options.network.fragment_percent = 0;
   return options;
 }
@@ -72,7 +73,12 @@ WorldOptions world_options_of(uint64_t seed, const ClusterPlan& plan) {
 }  // namespace
 
 ClusterWorld::ClusterWorld(uint64_t seed, const ClusterPlan& plan, bool print_log)
-    : plan_(plan), world_(world_options_of(seed, plan)) {
+    : plan_(plan),
+      hooks_(seed, plan.tiny_limit_percent, rare_),
+      invariants_(
+          report_, rare_,
+          {[this](BrokerId broker) { return could_report(broker); }, plan.peril == DiskPeril::kAnyLoss}),
+      world_(world_options_of(seed, plan)) {
   if (print_log) {
     world_.on_log([this](SimNode& node, io::Level, std::string_view component, std::string_view line) {
       std::fputs(fmt::format("{:.6f} {} {}: {}\n",
@@ -167,8 +173,26 @@ void ClusterWorld::crash(Node& node, Crash how) {
   world_.crash(*node.machine, how);
 }
 
+void ClusterWorld::wipe(Node& node) {
+  ASSERT(!node.is_controller, "a voter must not forget its votes");
+  crash(node, Crash::kPowerLoss);
+  invariants_.lost_disk(node.id);
+  SimFileSystem& disk = node.machine->disk();
+  disk.clear_faults();
+  for (const char* directory : {"/data", "/metadata"})
+    if (disk.exists(directory).value()) disk.remove_all(directory).value();
+  disk.sync_dir("/").value();
+}
+
+// It serves, the controller counts it as alive, and no fault delays it.
+bool ClusterWorld::could_report(BrokerId broker) {
+  const BrokerRegistration* registered = invariants_.image()->broker(broker);
+  return registered && !registered->fenced &&
+         was_well({by_id(broker.value)->machine->name(), 9092}, Duration(0));
+}
+
 void ClusterWorld::start(Node& node) {
-  if (node.running()) return;
+  if (node.running() || world_.now() < node.down_until) return;
   node.machine->disk().clear_faults();
   node.machine->disk().set_capacity(int64_t{1} << 40);
   node.may_give_up = false;
@@ -194,6 +218,21 @@ bool ClusterWorld::was_well(const io::Endpoint& at, Duration how_long) {
   Node* node = by_host(at.host);
   if (!node || node->ill || !node->running() || !node->process().is_running()) return false;
   return node->ill_until + how_long <= world_.now();
+}
+
+bool ClusterWorld::awaits_operator() {
+  const ClusterImage& image = *invariants_.image();
+  for (const Node& node : nodes_)
+    if (node.is_broker &&
+        (!node.running() || !node.process().is_running() || image.broker(BrokerId(node.id))->fenced))
+      return false;
+  return std::ranges::any_of(invariants_.partitions(), [&](const auto& entry) {
+    const PartitionRegistration* p = image.partition(entry.first);
+    const auto lost_disk = [&](int32_t id) {
+      return id >= 0 && !image.broker(BrokerId(id))->has_online_dir(p->directory_of(BrokerId(id)));
+    };
+    return p && !p->has_leader() && std::ranges::count_if(p->replicas.raw(), lost_disk) >= plan_.min_isr;
+  });
 }
 
 bool ClusterWorld::is_settled() {

@@ -7,6 +7,7 @@
 
 #include "sim/cluster/node_process.h"
 #include "sim/invariants/cluster_invariants.h"
+#include "sim/invariants/seed_hooks.h"
 #include "sim/sim_world.h"
 #include "sim/whole/cluster_plan.h"
 
@@ -21,6 +22,7 @@ class ClusterWorld {
     bool is_controller = false;
     bool must_lose_power = false;  // a write failed: the page cache can't be believed
     bool may_give_up = false;      // its disk has failed, or is full
+    Instant down_until{};          // start() does nothing before
     Instant ill_until{};           // never well before
     bool ill = false;              // until well() is told
     Instant stands_still_until{};  // some of its lanes may: it is paused, or its disk stalls
@@ -42,6 +44,7 @@ class ClusterWorld {
   std::vector<io::Endpoint> brokers() const;
 
   void crash(Node& node, Crash how);
+  void wipe(Node& node);   // it loses power, and gets an empty disk
   void start(Node& node);  // what isn't running, on a disk that works
   // Ends processes that gave up; a node that gave up without reason breaks the run.
   void bury();
@@ -59,18 +62,22 @@ class ClusterWorld {
   }
   // All nodes run, every partition's replicas are all in sync, and lead as the metadata says.
   bool is_settled();
+  // All brokers are back, and a partition has lost so many disks that its election needs consent.
+  bool awaits_operator();
   bool until(const std::function<bool()>& holds, Duration limit) {
     return world_.run_until([&] { return !report_.clean() || holds(); }, limit) && report_.clean();
   }
 
  private:
+  bool could_report(BrokerId broker);
   void add(int id, bool controller, bool broker, const std::string& voters);
   void format(SimNode& machine, const config::Properties& properties) const;
 
   ClusterPlan plan_;
   InvariantReport report_;
   RareEvents rare_;
-  ClusterInvariants invariants_{report_, rare_};
+  SeedHooks hooks_;
+  ClusterInvariants invariants_;
   SimWorld world_;
   std::vector<Node> nodes_;
   std::map<const SimNode*, int> ids_;

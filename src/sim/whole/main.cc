@@ -1,10 +1,12 @@
 // moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario] [LOG=1] [TRACE=1] [BUG=n]:
 // simulates a range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
+// moldau_sim_run HISTORY=file: checks the histories in that file (sim/history/history_text.h).
 #include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 #include <optional>
 #include <random>
 #include <string>
@@ -14,6 +16,9 @@
 #include "base/planted_bug.h"
 #include "base/time.h"
 #include "sim/cluster/single_node_run.h"
+#include "sim/history/history_checker.h"
+#include "sim/history/history_text.h"
+#include "sim/invariants/coverage.h"
 #include "sim/search/quorum_search.h"
 #include "sim/seed_jobs.h"
 #include "sim/whole/cluster_run.h"
@@ -30,6 +35,7 @@ struct Command {
   std::optional<moldau::Duration> time_limit;
   int jobs = 1;
   std::string world = "cluster";
+  std::string history;
   bool print_log = false;
   bool print_trace = false;
   int bug = 0;
@@ -74,6 +80,8 @@ Command parse(int argc, char** argv) {
     else if (key == "WORLD" && (value == "cluster" || value == "start" || value == "node" ||
                                 value == "search" || value == "scenario"))
       command.world = value;
+    else if (key == "HISTORY" && !value.empty())
+      command.history = value;
     else if (key == "LOG")
       command.print_log = number != 0;
     else if (key == "TRACE")
@@ -161,6 +169,24 @@ SeedReport run_all(const Command& command) {
   return all;
 }
 
+int check_history_file(const std::string& path) try {
+  std::ifstream file(path);
+  size_t events = 0, faults = 0;
+  for (const NamedHistory& history : parse_histories(file)) {
+    events += history.events.size();
+    for (const HistoryFault& fault : check_history(history.events)) {
+      std::printf("%s: %s: %s\n", history.name.c_str(), fault.reason.c_str(), fault.text.c_str());
+      ++faults;
+    }
+  }
+  if (events == 0) throw std::invalid_argument("the file is missing or has no events");
+  std::printf("%zu events, %zu violations\n", events, faults);
+  return faults > 0 ? 1 : 0;
+} catch (const std::exception& error) {
+  std::fprintf(stderr, "cannot check %s: %s\n", path.c_str(), error.what());
+  return 2;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -169,8 +195,9 @@ int main(int argc, char** argv) {
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
                         "[WORLD=cluster|start|node|search|scenario] "
-                        "[LOG=1] [TRACE=1]\n"),
+                        "[LOG=1] [TRACE=1] | HISTORY=file\n"),
            2;
+  if (!command.history.empty()) return check_history_file(command.history);
 #ifdef MOLDAU_PLANTED_BUGS
   moldau::planted_bug = static_cast<moldau::PlantedBug>(command.bug);
 #else
@@ -187,9 +214,14 @@ int main(int argc, char** argv) {
     by_name += (by_name.empty() ? " (" : ", ") + name + ": " + std::to_string(count);
   if (!by_name.empty()) by_name += ")";
   const unsigned long long first = command.from, seeds = command.time_limit ? all.seeds : command.seeds;
+  std::vector<std::string> missed;
+  if (command.world == "cluster" && command.bug == 0 && seeds >= kSeedsOfLongRun)
+    missed = never_reached(all.counters);
+  for (const std::string& name : missed) std::printf("never reached: %s\n", name.c_str());
+  if (!missed.empty()) by_name += ", " + std::to_string(missed.size()) + " rare paths never reached";
   if (command.time_limit)
     std::printf("seeds %llu to %llu; again: FROM=%llu SEEDS=%llu\n", first, first + seeds - 1, first, seeds);
   std::printf("%llu seeds, %llu failed%s, %.1f s\n", seeds, static_cast<unsigned long long>(all.failed),
               by_name.c_str(), seconds);
-  return all.failed > 0 ? 1 : 0;
+  return all.failed > 0 || !missed.empty() ? 1 : 0;
 }

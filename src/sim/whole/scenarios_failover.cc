@@ -113,7 +113,7 @@ void log_removed_after_clean_stop(ClusterStage& s) {
   s.kill(r.leader);
   s.expect_no_leader_for(100ms);
   s.expect("the stopped holder is a clean member", s.partition().is_clean_member(BrokerId(r.holder)));
-  s.expect("its log is removed", s.node(r.holder).machine->disk().remove_all("/data/t0-0").has_value());
+  s.remove_log(r.holder);
   s.start(r.holder);
   expect_wait_for_old_leader(s, r);
 }
