@@ -5,7 +5,7 @@
 
 Each round: a one-way or mutual cut, a node stopped by SIGSTOP or killed, two of these at once, a wiped replica, a full disk, or
 a restart of each node in turn; the others go on, and all are in sync again before the next. The faults follow from the seed, their
-moments don't.
+moments don't. Slower clients record their history, which the simulator's history checker then checks.
 """
 import pathlib
 import random
@@ -16,7 +16,22 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE)]
-from islands import ALONE, one_round, under_load, why_not  # noqa: E402
+import rdkafka  # noqa: E402
+from islands import ALONE, NODES, one_round, under_load, why_not  # noqa: E402
+from soak_history import RecordedClients  # noqa: E402
+
+RECORDED_TOPICS = {"ordinary": {}, "quorum": {"quorum.required.acks": "2"}}
+
+
+def create_recorded_topics(islands):
+    """Returns their partitions."""
+    update = {"feature": "quorum.acks.version", "max_version_level": 1, "upgrade_type": 1}
+    response = islands.call(1, "UpdateFeatures", 2, {"feature_updates": [update]})
+    assert response["error_code"] == 0, response
+    for name, config in RECORDED_TOPICS.items():
+        rdkafka.create(islands, name, NODES, config, replicas=NODES)
+        islands.in_sync(name)
+    return [(name, partition) for name in RECORDED_TOPICS for partition in range(NODES)]
 
 
 def main(arguments):
@@ -31,10 +46,14 @@ def main(arguments):
 
     def disturb(islands, topic, load):
         nonlocal rounds
-        while time.monotonic() < ends:
-            rounds += 1
-            print(f"round {rounds}: {len(load.acknowledged)} acknowledged", flush=True)
-            one_round(islands, topic, load, choose, alone=ALONE)
+        with RecordedClients(islands, create_recorded_topics(islands)) as clients:
+            while time.monotonic() < ends:
+                rounds += 1
+                print(f"round {rounds}: {len(load.acknowledged)} acknowledged", flush=True)
+                one_round(islands, topic, load, choose, alone=ALONE)
+                for name in RECORDED_TOPICS:
+                    islands.in_sync(name)
+            print("history checker:", clients.check(pathlib.Path(folder) / "history.txt"), flush=True)
     try:
         told = under_load(folder, "soak", disturb, small_disks=True)
     except Exception as e:
