@@ -21,6 +21,7 @@ ControllerOptions controller_options(io::Runtime& runtime, const NodeOptions& op
   out.auto_leader_rebalance = options.boolean("auto.leader.rebalance.enable");
   out.leader_imbalance_interval =
       from_seconds(static_cast<double>(options.integer("leader.imbalance.check.interval.seconds")));
+  out.unclean_recovery_timeout = from_ms(options.integer("unclean.recovery.timeout.ms"));
   out.unclean_election_interval = from_ms(options.integer("unclean.leader.election.interval.ms"));
   out.tokens = {
       .secret_key = options.text("delegation.token.secret.key"),

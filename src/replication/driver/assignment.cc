@@ -240,6 +240,7 @@ void Assignment::remove_moved(const std::shared_ptr<Step>& step) {
 void Assignment::remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id) {
   const Hosted hosted = hosted_.extract(id).mapped();
   log_ends_.forget(id);
+  log_ends_.forget_shortfall(id);
   unfollow(id);
   moves_.on_removed(id);
   ++step->pending;

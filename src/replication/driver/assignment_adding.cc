@@ -110,6 +110,7 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
           const auto at = known.find(key);
           const Offset high_watermark = at == known.end() ? (*log)->log_start() : at->second;
           losses_.check(id, hosted, (*log)->log_end());
+          if (high_watermark > (*log)->log_end()) log_ends_.note_shortfall(id, high_watermark);
           found_.current.erase(key);
           return host(step, id, std::move(hosted), std::move(*log), high_watermark);
         }

@@ -24,11 +24,12 @@ std::vector<BrokerId> replicas_that_cannot_join(const ClusterImage& image,
 Assignment::Part Assignment::part_of(const ClusterImage& image, const TopicPartition& id,
                                      const PartitionRegistration& partition) {
   Part part{.term = term_of(partition), .leader = partition.leader, .topic = image.topic(id.topic_id)->name};
+  if (partition.has_leader() && partition.isr.contains(p_.self)) log_ends_.forget_shortfall(id);
   if (part.leader == p_.self) {
     part.term.offline = replicas_that_cannot_join(image, partition);
     return part;
   }
-  part.reports_log_end = partition.awaits_log_ends() && partition.is_member(p_.self);
+  part.reports_log_end = !partition.has_leader() && partition.replicas.size() > 1;
   if (const BrokerRegistration* leader = image.broker(part.leader); leader && !leader->fenced) {
     if (const RegisteredListener* listener = leader->listener(p_.following.listener))
       part.at = io::Endpoint{listener->host, listener->port};
@@ -45,7 +46,7 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
                            const std::shared_ptr<Partition>& partition, Part part, Offset high_watermark) {
   const TopicPartition id = partition->identity().id;
   std::optional<LogPosition> fetch_from;
-  std::optional<Offset> log_end;
+  std::optional<LogEndReporter::Report> log_end;
   bool led = false, new_epoch = false;
   if (lane.find(id) == partition) {  // otherwise its directory has failed meanwhile
     led = part.leader == p_.self;
@@ -56,11 +57,13 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
     // Also within a leader epoch: the leader may have had no address when the epoch began.
     if (!led && (new_epoch || !is_planted(PlantedBug::kForgetsFencedLeader)))
       fetch_from = partition->position();
-    if (part.reports_log_end) log_end = partition->position().end;
+    if (part.reports_log_end)
+      log_end = LogEndReporter::describe(part.term.epoch, partition->position().end,
+                                         partition->high_watermark(), partition->log().leader_epochs());
   }
   p_.lane.run([this, step, id, led, new_epoch, part = std::move(part), fetch_from, log_end] {
     if (log_end && hosted_.contains(id))
-      log_ends_.set(id, part.term.epoch, *log_end);
+      log_ends_.set(id, *log_end);
     else
       log_ends_.forget(id);
     // The fetcher goes on where the leader epoch is the same.

@@ -1,11 +1,30 @@
 #include "replication/partition/log_end_reporter.h"
 
+#include <algorithm>
+
+#include "base/simulation_hooks.h"
+
 namespace moldau {
 
-void LogEndReporter::set(const TopicPartition& id, LeaderEpoch epoch, Offset log_end) {
+LogEndReporter::Report LogEndReporter::describe(LeaderEpoch epoch, Offset log_end, Offset high_watermark,
+                                                const LeaderEpochs& epochs) {
+  Report report{.leader_epoch = epoch.value, .log_end = log_end.value, .committed = high_watermark.value};
+  std::span<const EpochEntry> entries = epochs.entries();
+  // A leader begins its epoch before it has a record of it.
+  while (entries.size() > 1 && entries.back().start >= log_end) entries = entries.first(entries.size() - 1);
+  for (const EpochEntry& entry : entries.last(std::min(entries.size(), kMaxEpochs)))
+    report.epochs.push_back({entry.epoch.value, entry.start.value});
+  return report;
+}
+
+void LogEndReporter::set(const TopicPartition& id, Report report) {
+  report.topic_id = id.topic_id;
+  report.partition = id.partition.value;
+  if (const auto shortfall = shortfalls_.find(id); shortfall != shortfalls_.end())
+    report.committed = std::max(report.committed, shortfall->second.value);
   const auto [at, is_new] = reports_.try_emplace(id);
-  if (is_new || at->second.leader_epoch != epoch.value) unsent_.insert(id);
-  at->second = {id.topic_id, id.partition.value, epoch.value, log_end.value};
+  if (is_new || at->second.leader_epoch != report.leader_epoch) unsent_.insert(id);
+  at->second = std::move(report);
 }
 
 void LogEndReporter::forget(const TopicPartition& id) {
@@ -14,10 +33,10 @@ void LogEndReporter::forget(const TopicPartition& id) {
 }
 
 std::vector<LogEndReporter::Report> LogEndReporter::take() {
+  const size_t limit = internal_limit("log ends per heartbeat", kMaxPerHeartbeat, 4);
   std::set<TopicPartition> chosen;
-  while (!unsent_.empty() && chosen.size() < kMaxPerHeartbeat)
-    chosen.insert(unsent_.extract(unsent_.begin()));
-  for (size_t i = 0; i < reports_.size() && chosen.size() < kMaxPerHeartbeat; ++i) {
+  while (!unsent_.empty() && chosen.size() < limit) chosen.insert(unsent_.extract(unsent_.begin()));
+  for (size_t i = 0; i < reports_.size() && chosen.size() < limit; ++i) {
     const auto next = reports_.upper_bound(last_repeated_);
     last_repeated_ = (next == reports_.end() ? reports_.begin() : next)->first;
     chosen.insert(last_repeated_);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "log/state/leader_epochs.h"
 #include "protocol/messages/broker_heartbeat.h"
 
 namespace moldau {
@@ -14,10 +15,19 @@ class LogEndReporter {
  public:
   using Report = protocol::BrokerHeartbeatRequest::LogEnd;
   static constexpr size_t kMaxPerHeartbeat = 10'000;
+  static constexpr size_t kMaxEpochs = 8;
 
-  // The replica has stopped fetching and leading in this leader epoch, so its log end is final.
-  void set(const TopicPartition& id, LeaderEpoch epoch, Offset log_end);
+  // On the partition's lane. The replica has stopped fetching and leading in this leader epoch, so its log end is final.
+  static Report describe(LeaderEpoch epoch, Offset log_end, Offset high_watermark,
+                         const LeaderEpochs& epochs);
+
+  void set(const TopicPartition& id, Report report);
   void forget(const TopicPartition& id);
+
+  // The log was opened below its checkpointed high watermark. Reports name that offset until forget_shortfall().
+  void note_shortfall(const TopicPartition& id, Offset committed) { shortfalls_[id] = committed; }
+  // The replica is in sync again, or gone.
+  void forget_shortfall(const TopicPartition& id) { shortfalls_.erase(id); }
 
   // Some report has never been sent: the next heartbeat should go at once.
   bool has_unsent() const { return !unsent_.empty(); }
@@ -26,6 +36,7 @@ class LogEndReporter {
 
  private:
   std::map<TopicPartition, Report> reports_;
+  std::map<TopicPartition, Offset> shortfalls_;
   std::set<TopicPartition> unsent_;
   TopicPartition last_repeated_{};
 };
