@@ -81,6 +81,7 @@ struct LogOpen {
       recovery_point;  // from recovery-point-offset-checkpoint; nullopt if unknown: everything is scanned
   std::optional<Offset> cleaned_to;  // from cleaner-offset-checkpoint; nullopt: it was never compacted
   bool clean_shutdown = false;       // the directory had a clean-shutdown marker: nothing is scanned
+  bool never_compacted = false;  // on any replica, as the metadata log: a gap in the offsets proves damage
   WallMs now_ms = 0;
   uint64_t jitter_seed = 0;  // where segment.jitter.ms is drawn from
   // Called between blocks of work from the thread that opens; returning false stops the opening with an error.
@@ -327,6 +328,7 @@ class Log {
   // append
   Result<AppendResult> append(Appending& a, const AppendOptions& how);
   bool must_roll(const Appending& a, WallMs now_ms) const;
+  Offset next_segment_base(const Appending& a) const;
   bool defer_open(const Appending& a, bool rolls);
   void defer_roll();
   Status begin_segment(Offset base, WallMs now_ms);

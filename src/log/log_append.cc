@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 #include "log/log.h"
 #include "log/segment.h"
 #include "log/state/batch_frame.h"
@@ -119,7 +120,7 @@ Result<AppendResult> Log::append(Appending& a, const AppendOptions& how) {
   if (pending_open_ || (how.open_files == OpenFiles::kInPool && defer_open(a, rolls)))
     return AppendResult{.log_start = log_start_, .needs_open = true};
   if (rolls) {
-    TRY(begin_segment(a.first, how.now_ms));
+    TRY(begin_segment(next_segment_base(a), how.now_ms));
     a.rolled = true;
   }
   if (a.last - active().base > std::numeric_limits<int32_t>::max())
@@ -148,6 +149,12 @@ bool Log::must_roll(const Appending& a, WallMs now_ms) const {
   // The time index keeps one entry free for the segment's end. At least one entry each, so that no segment rolls at once.
   return segment.growing->offsets.count() >= std::max<int64_t>(1, room(OffsetEntry::kSize)) ||
          segment.growing->times.count() >= std::max<int64_t>(1, room(TimeEntry::kSize) - 1);
+}
+
+// A gap that a follower copies lies inside the new segment. Between two segments it would look like a lost tail.
+Offset Log::next_segment_base(const Appending& a) const {
+  const bool fits = a.last - log_end_ <= std::numeric_limits<int32_t>::max();
+  return fits && !is_planted(PlantedBug::kRecoveryTruncatesAtGap) ? log_end_ : a.first;
 }
 
 Status Log::write(const Appending& a) {
@@ -287,8 +294,8 @@ void Log::defer_roll() {
 
 // True if the append has to wait for a file.
 bool Log::defer_open(const Appending& a, bool rolls) {
-  // After a gap in the offsets the new segment starts beyond the log end. It must not exist without its first batch.
-  if (rolls && a.first != log_end_) return false;
+  // A segment that starts beyond the log end must not exist without its first batch.
+  if (rolls && next_segment_base(a) != log_end_) return false;
   if (rolls) return defer_roll(), true;
   Segment& segment = active();
   if (segment.swapping) return false;  // the names of its files are changing

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/planted_bug.h"
 #include "log/state/checkpoint_files.h"
 
 namespace moldau {
@@ -43,8 +44,10 @@ io::IoStatus LogLoader::load_files() {
   TRY(remove_orphans());
   TRY(read_epochs());
   log_->cleaned_to_ = how_.cleaned_to;
-  // A log that was compacted once may have gaps up to there, whatever its policy is now.
-  if (!log_->options_.cleanup_compact && how_.recovery_point)
+  // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
+  if (how_.never_compacted) contiguous_from_ = how_.recovery_point.value_or(Offset(0));
+  if (is_planted(PlantedBug::kRecoveryTruncatesAtGap) && !log_->options_.cleanup_compact &&
+      how_.recovery_point)
     contiguous_from_ = std::max(*how_.recovery_point, how_.cleaned_to.value_or(Offset(0)));
   if (log_->segments_.empty()) TRY(start_empty(how_.log_start));
   TRY(how_.clean_shutdown ? load_clean() : recover());

@@ -40,7 +40,8 @@ class LogLoader {
   io::IoResult<ScanEnd> recover_segment(size_t index, Offset next, LeaderEpoch epoch);
   void take_snapshot(size_t index);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
-  bool hole_before(size_t index, Offset next) const;
+  io::IoResult<bool> hole_after(size_t index, Offset next);
+  io::IoStatus remove_damage(size_t index, const ScanEnd& end);
   io::IoResult<int64_t> tail_position(size_t index, bool& indexes_fit);
   io::IoStatus rebuild_indexes(size_t index);
   io::IoStatus check_txn_index(size_t index);

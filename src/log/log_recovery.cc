@@ -170,13 +170,37 @@ io::IoStatus LogLoader::make_active_grow() {
 
 // ---- an unclean stop
 
-// Whether records are missing between `next` and the segment, rather than compacted away. What the cleaner's checkpoint
-// names was; and a segment's snapshot is written only after everything before it was synced (Kafka writes it when the segment
-// begins).
-bool LogLoader::hole_before(size_t index, Offset next) const {
+// Whether records are missing between `next`, where the segment's batches end, and the following segment. A roll leaves no
+// gap there, and compaction changes only flushed segments. A snapshot shows that everything before it was flushed.
+io::IoResult<bool> LogLoader::hole_after(size_t index, Offset next) {
+  if (index + 1 == log_->segments_.size()) return false;
+  const Offset base = log_->segments_[index + 1]->base;
+  if (base <= next || how_.clean_shutdown || base <= how_.cleaned_to.value_or(Offset(0))) return false;
+  if (next >= contiguous_from_ || log_->snapshots_.empty() || log_->snapshots_.back() < base) return true;
+  // Kafka writes the snapshot before the flush. Then only the index may show that the segment was longer.
   const Segment& segment = *log_->segments_[index];
-  if (segment.base <= next || (how_.cleaned_to && segment.base <= *how_.cleaned_to)) return false;
-  return next >= contiguous_from_ || !names_.contains(offset_file_name(segment.base, kSnapshotSuffix));
+  if (!has(segment, kTimeIndexSuffix)) return false;
+  TRY_ASSIGN(const std::string entries, files_.read_whole(segment.path(how_.directory, kTimeIndexSuffix)));
+  if (entries.empty() || entries.size() % TimeEntry::kSize != 0) return false;
+  const TimeEntry last = TimeEntry::load(as_bytes(entries).last(TimeEntry::kSize).data());
+  return last.timestamp > 0 && last.relative_offset >= next - segment.base &&
+         last.relative_offset < base - segment.base;
+}
+
+// Ends the log in this segment if the scan has found an invalid batch, or if a hole follows.
+io::IoStatus LogLoader::remove_damage(size_t index, const ScanEnd& end) {
+  const Offset base = log_->segments_[index]->base, next = std::max(end.next, base);
+  if (!end.problem.empty()) {
+    warn("truncating at offset " + std::to_string(next.value) + ", byte " + std::to_string(end.valid_bytes) +
+         " of segment " + std::to_string(base.value) + ": " + end.problem);
+    return cut_after(index, end.valid_bytes);
+  }
+  TRY_ASSIGN(const bool hole, hole_after(index, next));
+  if (!hole) return {};
+  warn("offsets " + std::to_string(next.value) + " to " +
+       std::to_string(log_->segments_[index + 1]->base.value - 1) +
+       " are missing: removing the later segments");
+  return log_->drop_segments_from(index + 1);
 }
 
 io::IoStatus LogLoader::recover() {
@@ -199,21 +223,9 @@ io::IoStatus LogLoader::recover() {
   Offset next(-1);
   LeaderEpoch epoch = kNoLeaderEpoch;  // the file may speak of records that were cut since
   for (size_t i = first; i < log.segments_.size(); ++i) {
-    if (i > first && hole_before(i, next)) {
-      warn("offsets " + std::to_string(next.value) + " to " +
-           std::to_string(log.segments_[i]->base.value - 1) + " are missing: deleting the later segments");
-      TRY(log.drop_segments_from(i));
-      break;
-    }
     // The process that died may not have come to writing it; retention and the next recovery count on it.
-    if (i > first && next == log.segments_[i]->base) take_snapshot(i);
+    if (i > first) take_snapshot(i);
     TRY_ASSIGN(const ScanEnd end, recover_segment(i, next, epoch));
-    if (!end.problem.empty()) {
-      warn("truncating at offset " + std::to_string(std::max(end.next, log.segments_[i]->base).value) +
-           ", byte " + std::to_string(end.valid_bytes) + " of segment " +
-           std::to_string(log.segments_[i]->base.value) + ": " + end.problem);
-      TRY(cut_after(i, end.valid_bytes));
-    }
     next = std::max(end.next, log.segments_[i]->base), epoch = end.epoch;
     log.log_end_ = next;
     ++progress_.segments_done;
@@ -222,7 +234,7 @@ io::IoStatus LogLoader::recover() {
   return make_active_grow();
 }
 
-// Its file stands for everything before it being durable (see hole_before), so the next flush writes it.
+// Its file stands for everything before it being durable (see hole_after), so the next flush writes it.
 void LogLoader::take_snapshot(size_t index) {
   auto& snapshots = log_->snapshots_;
   const Offset at = log_->segments_[index]->base;
@@ -238,6 +250,7 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   ScanRules rules{
       .base = segment.base, .contiguous_from = contiguous_from_, .epoch_before = epoch, .next = next};
   if (how_.recovery_point) rules.epochs_from = *how_.recovery_point;
+  if (index + 1 < log_->segments_.size()) rules.next_segment = log_->segments_[index + 1]->base;
   rules.progress = [&](int64_t bytes) { return report(bytes); };
   IndexBuild indexes;
   std::vector<AbortedTransaction> aborted;
@@ -250,6 +263,7 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
                log_->replay(batch, how_.now_ms, &aborted);
              }));
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
+  TRY(remove_damage(index, end));  // first, because the old index may be the evidence
   auto written = write_indexes(segment, indexes);
   if (!written && (written.error().kind != io::IoError::Kind::kNoSpace || how_.clean_shutdown))
     return std::unexpected(std::move(written).error());

@@ -195,6 +195,57 @@ TEST_F(Recovery, ACompactedLogHasGaps) {
   check();
 }
 
+TEST_F(Recovery, CopiedGapsSurviveAKillWithoutCompaction) {
+  for (int i = 1; i <= 40; ++i) ASSERT_TRUE(follow(make_batch({.base_offset = 5 * i, .leader_epoch = 1})));
+  ASSERT_GT(log->segment_count(), 2);
+  const auto batches = stored_batches(*disk, *log);
+  disk->process_kill();
+  ASSERT_TRUE(open(Offset(0)));
+  EXPECT_EQ(stored_batches(*disk, *log), batches) << lines.text();
+  check();
+}
+
+// As Kafka and earlier releases roll at a gap.
+TEST_F(Recovery, AGapBetweenFlushedSegmentsIsKept) {
+  ASSERT_TRUE(append({}));
+  ASSERT_TRUE(close());
+  write(offset_file_name(Offset(9), kLogSuffix), as_text(make_batch({.base_offset = 9, .leader_epoch = 1})));
+  write(offset_file_name(Offset(10), kSnapshotSuffix), format_producer_snapshot(ProducerState()));
+  ASSERT_TRUE(open(Offset(0)));
+  EXPECT_EQ(log->log_end(), Offset(10));
+}
+
+TEST_F(Recovery, AnIndexProvesALostTailDespiteASnapshot) {
+  fill();
+  const StoredBatch first = stored_batches(*disk, *log).front();
+  ASSERT_TRUE(close());
+  write(offset_file_name(Offset(0), kLogSuffix), as_text(first.bytes));
+  ASSERT_TRUE(open(Offset(0)));
+  EXPECT_EQ(log->log_end(), first.last + 1);
+}
+
+TEST_F(Recovery, ATornHeaderDoesNotCondemnTheBatchBefore) {
+  ASSERT_TRUE(follow(make_batch({.base_offset = 0, .leader_epoch = 1})));
+  ASSERT_TRUE(follow(make_batch({.base_offset = 7, .leader_epoch = 2})));
+  const int64_t position = log->size();
+  for (const auto& [field, bytes] : {std::pair(0, 8), std::pair(12, 4)}) {  // base offset, leader epoch
+    ASSERT_TRUE(follow(make_batch({.base_offset = 8, .leader_epoch = 2})));
+    disk->zero(active_file(kLogSuffix), position + field, bytes);
+    ASSERT_TRUE(open(Offset(0)));
+    EXPECT_EQ(log->log_end(), Offset(8));
+  }
+}
+
+TEST_F(Recovery, TheNextSegmentContradictsARaisedOffset) {
+  ASSERT_TRUE(append({}));
+  const int64_t position = log->size();
+  ASSERT_TRUE(append({}));
+  disk->flip_bit(active_file(kLogSuffix), position + 6);
+  ASSERT_TRUE(log->roll(now));
+  ASSERT_TRUE(open(Offset(0)));
+  EXPECT_EQ(log->log_end(), Offset(1));
+}
+
 TEST_F(Recovery, LogStartAheadOfTheRecords) {
   fill(10);
   const auto batches = stored_batches(*disk, *log);
@@ -394,7 +445,7 @@ INSTANTIATE_TEST_SUITE_P(Files, Sidecar,
 
 // ---- the last three batches cut, flipped and zeroed at every byte (D3)
 
-class TornTail : public ::testing::TestWithParam<bool> {};  // whether the tail lies behind a recovery point
+class TornTail : public ::testing::TestWithParam<bool> {};  // true: behind a recovery point, never compacted
 
 TEST_P(TornTail, LeavesTheLongestValidPrefix) {
   Fixture good;
@@ -423,6 +474,7 @@ TEST_P(TornTail, LeavesTheLongestValidPrefix) {
   const auto examine = [&](int64_t at, bool may_survive, const std::function<void(SimFileSystem&)>& harm) {
     Fixture harmed(good.disk->clone(static_cast<uint64_t>(++cases)));
     harmed.options = good.options;
+    harmed.how.never_compacted = GetParam();
     harm(*harmed.disk);
     const auto opened = harmed.open(recovery_point);
     ASSERT_TRUE(opened) << opened.error().message;
@@ -446,7 +498,7 @@ TEST_P(TornTail, LeavesTheLongestValidPrefix) {
             [&](SimFileSystem& d) { ASSERT_TRUE((*d.open(file, io::OpenMode::kReadWrite))->truncate(at)); });
     for (int bit = 0; bit < 8; ++bit) {
       // Outside the checksum: base offset (0-7) and leader epoch (12-15). A higher epoch of the last batch has no neighbour
-      // that contradicts; a higher offset is a gap, which only a recovery point makes suspicious.
+      // that contradicts; a higher offset is a gap, which is damage only in a log that is never compacted.
       const bool outside = in_batch < 8 || (in_batch >= 12 && in_batch < 16);
       const uint8_t byte = batches[static_cast<size_t>(at / batch_size)].bytes[static_cast<size_t>(in_batch)];
       const bool rises = !(byte & (1 << bit)) && !((in_batch == 0 || in_batch == 12) && bit == 7);

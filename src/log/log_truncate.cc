@@ -249,6 +249,7 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
   segments_.push_back(std::move(fresh));
   log_end_ = start;
   log_start_ = log_start.value_or(start);
+  if (cleaned_to_) cleaned_to_ = std::min(*cleaned_to_, start);
   synced_end_ = recovery_point_ = start;
   epochs_.clear();
   ++epochs_version_;

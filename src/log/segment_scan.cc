@@ -78,12 +78,16 @@ io::IoResult<bool> sum_matches(Window& window, const BatchFrame& frame, int64_t 
 struct Neighbours {
   Offset next{-1};  // after the batch before; -1: there was none
   LeaderEpoch epoch = kNoLeaderEpoch;
-  bool jumped_offset = false;  // the batch before did, relative to the one before it
-  bool jumped_epoch = false;
+  Offset next_without_jump{-1};  // `next`, had the batch before not skipped offsets; -1: it skipped none
+  LeaderEpoch earlier_epoch = kNoLeaderEpoch;  // of the batch before that one
 };
 
 bool skips_offsets(const BatchFrame& frame, const Neighbours& n) {
   return n.next.value >= 0 && !frame.wrapper && frame.base_offset != n.next;
+}
+
+Offset end_without_jump(const BatchFrame& frame, const Neighbours& n) {
+  return skips_offsets(frame, n) ? n.next + (frame.next_offset() - frame.base_offset) : Offset(-1);
 }
 
 struct Verdict {
@@ -96,16 +100,18 @@ Verdict judge(const BatchFrame& frame, const ScanRules& rules, const Neighbours&
   const std::string offsets =
       "offsets " + std::to_string(frame.base_offset.value) + " to " + std::to_string(frame.last_offset.value);
   if (frame.base_offset < lowest)
-    return {offsets + " are not above " + std::to_string(lowest.value - 1), n.jumped_offset};
+    return {offsets + " are not above " + std::to_string(lowest.value - 1),
+            frame.base_offset == n.next_without_jump};
   if (frame.last_offset - rules.base > std::numeric_limits<int32_t>::max())
     return {offsets + " are too far from the segment's base offset", false};
-  if (skips_offsets(frame, n) && n.next >= rules.contiguous_from)
+  if (skips_offsets(frame, n) &&
+      (n.next >= rules.contiguous_from || end_without_jump(frame, n) == rules.next_segment))
     return {offsets + " don't follow " + std::to_string(n.next.value - 1), false};
   const bool both = frame.leader_epoch.value >= 0 && n.epoch.value >= 0;
   if (both && frame.leader_epoch < n.epoch && frame.base_offset >= rules.epochs_from)
     return {"leader epoch " + std::to_string(frame.leader_epoch.value) + " comes after " +
                 std::to_string(n.epoch.value),
-            n.jumped_epoch};
+            n.earlier_epoch.value >= 0 && frame.leader_epoch >= n.earlier_epoch};
   return {};
 }
 
@@ -115,7 +121,7 @@ io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t t
                                    const std::function<void(const ScannedBatch&)>& visit) {
   Window window(file, to, rules.check_sums ? kScanWindow : kHeaderWindow);
   ScanEnd end{.valid_bytes = from, .problem = {}, .next = rules.next, .epoch = rules.epoch_before};
-  Neighbours neighbours{rules.next, rules.epoch_before, false, false};
+  Neighbours neighbours{rules.next, rules.epoch_before};
   std::optional<ScannedBatch> held;  // visited only once the next one doesn't contradict it
   int64_t reported = from;
   const auto release = [&] {
@@ -162,8 +168,8 @@ io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t t
       return end;
     }
     release();
-    neighbours.jumped_offset = skips_offsets(*frame, neighbours);
-    neighbours.jumped_epoch = neighbours.epoch.value >= 0 && frame->leader_epoch > neighbours.epoch;
+    neighbours.next_without_jump = end_without_jump(*frame, neighbours);
+    neighbours.earlier_epoch = neighbours.epoch;
     neighbours.next = frame->next_offset();
     if (frame->leader_epoch.value >= 0) neighbours.epoch = frame->leader_epoch;
     position += frame->size;

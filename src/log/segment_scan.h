@@ -3,8 +3,9 @@
 // A batch is valid if it is whole, its checksum is right, its offsets lie above those before it and fit the segment, and
 // its leader epoch isn't lower than the one before it. Offset and epoch of a batch lie outside its checksum (the leader
 // stamps them), so two more rules look at the neighbours:
-//   R1  from `contiguous_from` on, offsets have no gaps: true of what was appended to a log that isn't compacted
-//   R2  a batch that jumps ahead in offset or epoch and is contradicted by the next one is itself the wrong one
+//   R1  from `contiguous_from` on, offsets have no gaps: true only of a log that no replica has ever compacted
+//   R2  a batch that jumps ahead in offset or epoch is itself the wrong one if the next batch, or the next segment,
+//       contradicts it and would fit without the jump
 // A wrapper of formats 0 or 1 does not show its first offset, so it never counts as a gap or a jump.
 #pragma once
 #include <functional>
@@ -31,6 +32,7 @@ struct ScanRules {
   Offset epochs_from{std::numeric_limits<int64_t>::max()};  // from here on epochs never fall
   LeaderEpoch epoch_before = kNoLeaderEpoch;                // of the batch before the segment
   Offset next{-1};                                          // expected first offset under R1; -1: any
+  Offset next_segment{-1};                                  // its base offset; -1: none, or unknown
   bool check_sums = true;                                   // false: headers only
   std::function<bool(int64_t bytes)> progress;              // false: stop, the scan fails
 };

@@ -229,6 +229,7 @@ struct Fixture {
       auto read = read_now(*log, {.offset = offset, .max_bytes = 1, .min_one_message = true, .upper_bound = log->log_end()});
       ASSERT_TRUE(read) << offset.value << ": " << read.error().message;
       EXPECT_EQ(bytes_of(read->range), batches[i].bytes) << "offset " << offset.value;
+      offset = std::max(offset, batches[i].base - 100);  // a flipped bit can make a gap of 2^30 offsets
     }
   }
 };

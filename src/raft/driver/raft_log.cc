@@ -28,6 +28,7 @@ Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& o
   how.options.segment_ms = options.segment_ms;
   how.options.retention_ms = -1;  // snapshots decide what is deleted
   how.options.retention_bytes = -1;
+  how.never_compacted = true;
   how.now_ms = runtime.clock().wall_ms();
   // The records of the newest snapshot were committed and therefore synced: recovery starts after them.
   if (!snapshots.empty()) how.recovery_point = snapshots.back().id.offset;
