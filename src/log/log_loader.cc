@@ -73,6 +73,7 @@ io::IoStatus LogLoader::tidy() {
   std::vector<std::string> doomed, swaps, undone;
   std::optional<Offset> lowest_cleaned;
   for (const std::string& name : names_) {
+    removed_.delete_if_expired(name);
     if (name.ends_with(kDeletedSuffix) && !name.ends_with(kRaftSnapshotDeleted)) doomed.push_back(name);
     const auto offset = offset_of_file_name(name);
     if (name.ends_with(kCleanedSuffix)) {
@@ -102,27 +103,32 @@ io::IoStatus LogLoader::remove_names(const std::vector<std::string>& names) {
   return {};
 }
 
-// All new segments were written when the first got its .swap name; what they replace may still be there.
-io::IoStatus LogLoader::complete_swap(const std::vector<std::string>& swaps) {
-  std::optional<Offset> first, end;
-  for (const std::string& name : swaps) {
-    if (!name.ends_with(std::string(kLogSuffix) + std::string(kSwapSuffix))) continue;
-    const Offset base = *offset_of_file_name(name);
-    TRY_ASSIGN(const auto file, files_.open(path(name), io::OpenMode::kRead));
-    TRY_ASSIGN(const int64_t size, file->size());
-    TRY_ASSIGN(const ScanEnd scanned,
-               scan_segment(*file, 0, size, {.base = base, .check_sums = false}, [](const ScannedBatch&) {}));
-    if (!first || base < *first) first = base;
-    if (!end || std::max(scanned.next, base) > *end) end = std::max(scanned.next, base);
-    warn("completing an interrupted compaction: " + name);
-  }
+// Removes the files of the segments that begin among the valid batches of a .log.swap.
+io::IoStatus LogLoader::remove_replaced(const std::string& swap) {
+  const Offset base = *offset_of_file_name(swap);
+  TRY_ASSIGN(const auto file, files_.open(path(swap), io::OpenMode::kRead));
+  TRY_ASSIGN(const int64_t size, file->size());
+  TRY_ASSIGN(const ScanEnd scanned, scan_segment(*file, 0, size, {.base = base}, [](const ScannedBatch&) {}));
+  const bool damaged = !scanned.problem.empty();
+  warn("completing an interrupted compaction: " + swap +
+       (damaged ? ", which is damaged: " + scanned.problem : ""));
+  std::vector<std::string> replaced;
   for (const std::string& name : names_) {
     const auto offset = offset_of_file_name(name);
     // A snapshot stays true whatever happens to the records.
-    if (!first || !offset || name.ends_with(kSwapSuffix) || name.ends_with(kSnapshotSuffix)) continue;
-    if (*offset < *first || *offset >= *end) continue;
-    if (const auto removed = files_.remove(path(name)); !removed && !not_found(removed)) return removed;
+    if (!offset || name.ends_with(kSwapSuffix) || name.ends_with(kSnapshotSuffix)) continue;
+    if (*offset < base || (*offset > base && *offset >= scanned.next)) continue;
+    if (damaged && name == offset_file_name(*offset, kLogSuffix)) TRY(removed_.keep_segment(*offset));
+    replaced.push_back(name);
   }
+  for (const std::string& name : replaced) names_.erase(name);
+  return remove_names(replaced);
+}
+
+// All new segments were written when the first got its .swap name; what they replace may still be there.
+io::IoStatus LogLoader::complete_swap(const std::vector<std::string>& swaps) {
+  for (const std::string& name : swaps)
+    if (name.ends_with(std::string(kLogSuffix) + std::string(kSwapSuffix))) TRY(remove_replaced(name));
   TRY(files_.sync_dir(how_.directory));  // an old segment must not come back beside its replacement
   // A .log first: while it is .swap, indexes without that suffix count as the old ones.
   for (const bool logs : {true, false}) {
@@ -256,7 +262,7 @@ io::IoStatus LogLoader::finish() {
     // Records that were deleted on request are gone for good, and so are their offsets, whatever else was lost.
     warn("log start " + std::to_string(log_start.value) + " is beyond the last record, " +
          std::to_string(log.log_end_.value - 1) + ": the log restarts empty at that offset");
-    TRY(log.drop_segments_from(0));
+    TRY(set_aside_segments(0));
     TRY(start_empty(log_start));
     log.active().growing = std::make_unique<GrowingIndexes>();
     log.log_end_ = log_start;

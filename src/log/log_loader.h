@@ -13,6 +13,7 @@
 
 #include "log/index_build.h"
 #include "log/log.h"
+#include "log/removed/removed_batches.h"
 #include "log/segment.h"
 #include "log/segment_scan.h"
 
@@ -31,6 +32,7 @@ class LogLoader {
   io::IoStatus tidy();
   io::IoStatus remove_names(const std::vector<std::string>& names);
   io::IoStatus complete_swap(const std::vector<std::string>& swaps);
+  io::IoStatus remove_replaced(const std::string& swap);
   io::IoStatus find_segments();
   io::IoStatus remove_orphans();
   io::IoStatus read_epochs();
@@ -39,6 +41,7 @@ class LogLoader {
   io::IoStatus recover();
   io::IoResult<ScanEnd> recover_segment(size_t index, Offset next, LeaderEpoch epoch);
   void take_snapshot(size_t index);
+  io::IoStatus set_aside_segments(size_t first);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
   io::IoResult<bool> hole_after(size_t index, Offset next);
   io::IoStatus remove_damage(size_t index, const ScanEnd& end);
@@ -65,6 +68,7 @@ class LogLoader {
   io::FileSystem& files_;
   io::Logger& logger_;
   const LogOpen& how_;
+  RemovedBatches removed_{files_, logger_, how_.directory, how_.now_ms};
   std::unique_ptr<Log> log_;
   std::set<std::string> names_;  // of the files in the directory
   bool names_changed_ = false;

@@ -1,9 +1,11 @@
 #include <gtest/gtest.h>
 #include <isa-l/crc.h>
 
+#include "log/removed/removed_batches_expiry.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
 #include "log/testdata/log_fixture.h"
+#include "sim/sim_world.h"
 
 namespace moldau {
 namespace {
@@ -340,6 +342,7 @@ TEST_F(Recovery, ATornTailAfterACleanMarkerIsFound) {
   ASSERT_TRUE(open(Offset(1000), true));
   EXPECT_EQ(stored_batches(*disk, *log), batches);
   EXPECT_TRUE(lines.contains("despite a clean shutdown"));
+  EXPECT_FALSE(disk->tree().contains(kRemovedBatchesSuffix));
   check();
 }
 
@@ -361,6 +364,86 @@ TEST_F(Recovery, PreallocatedIndexesOfAKilledKafka) {
     ASSERT_TRUE(other.append({}));
     other.check();
   }
+}
+
+// ---- batches that recovery removes
+
+std::string removed_bytes(SimFileSystem& disk) {
+  std::string bytes;
+  const auto entries = disk.list(test::kDirectory);
+  for (const auto& entry : *entries)
+    if (entry.name.ends_with(kRemovedBatchesSuffix))
+      bytes += *disk.read_whole(std::string(test::kDirectory) + "/" + entry.name);
+  return bytes;
+}
+
+// The length of the second batch is damaged.
+struct DamagedLog : Recovery {
+  DamagedLog() {
+    fill();
+    batches = stored_batches(*disk, *log);
+    for (size_t i = 2; i < batches.size(); ++i) intact += as_text(batches[i].bytes);
+    EXPECT_TRUE(close());
+    disk->flip_bit(path(offset_file_name(Offset(0), kLogSuffix)), std::ssize(batches[0].bytes) + 9);
+  }
+  std::vector<StoredBatch> batches;
+  std::string intact;
+};
+
+TEST_F(DamagedLog, ValidBatchesAreKeptForAWeekAndNotReadBack) {
+  for (const int days : {0, 6, 1}) {
+    now += WallMs{days} * 24 * 3600 * 1000;
+    ASSERT_TRUE(open(Offset(0)));
+    EXPECT_EQ(log->log_end(), Offset(1));
+    EXPECT_EQ(removed_bytes(*disk), days == 1 ? "" : intact);
+  }
+  EXPECT_TRUE(lines.contains("removed from the log in /data/t-0/removed-"));
+}
+
+TEST_F(DamagedLog, ValidBatchesAreKeptOnAFullDisk) {
+  disk->set_capacity(disk->used_bytes());
+  disk->inject({.call = DiskCall::kRename, .times = sim::kSticky, .error = io::IoError::Kind::kNoSpace});
+  ASSERT_TRUE(open(Offset(0)));
+  EXPECT_EQ(removed_bytes(*disk), intact);
+}
+
+TEST_F(DamagedLog, ValidBatchesSurviveAPowerLossDuringRecovery) {
+  std::vector<std::unique_ptr<SimFileSystem>> crashes;
+  disk->observe(
+      [&](DiskCall, const std::string&) { crashes.push_back(disk->after_power_loss(crashes.size())); });
+  ASSERT_TRUE(open(Offset(0)));
+  ASSERT_GT(crashes.size(), 20u);
+  for (auto& crash : crashes) {
+    Fixture again(std::move(crash));
+    again.now = now + 1;
+    ASSERT_TRUE(again.open(Offset(0)));
+    const std::string kept = removed_bytes(*again.disk);  // both recoveries may have copied a batch
+    for (size_t i = 2; i < batches.size(); ++i) ASSERT_TRUE(kept.contains(as_text(batches[i].bytes))) << i;
+  }
+}
+
+TEST_F(Recovery, ADamagedSwapFileDoesNotDestroyItsSource) {
+  fill();
+  ASSERT_TRUE(close());
+  const std::string source = *disk->read_whole(path(offset_file_name(Offset(0), kLogSuffix)));
+  write(offset_file_name(Offset(0), ".log.swap"), source.substr(0, 10));
+  ASSERT_TRUE(open(Offset(0), true));
+  EXPECT_EQ(removed_bytes(*disk), source);
+}
+
+TEST(RemovedBatchesExpiryTest, DeletesFilesWhileTheNodeRuns) {
+  sim::SimWorld world({.seed = 1});
+  sim::SimNode& node = world.add_node("n");
+  io::Runtime& runtime = node.runtime();
+  const std::string file = "/data/t-0/removed-" + std::to_string(runtime.clock().wall_ms()) + "-0-0.batches";
+  ASSERT_TRUE(node.disk().create_directories(test::kDirectory));
+  ASSERT_TRUE(node.disk().replace(file, as_bytes("x")));
+  std::optional<RemovedBatchesExpiry> expiry;
+  runtime.control_lane().post([&] { expiry.emplace(runtime, runtime.pool(), test::kRoot); });
+  world.run_for(std::chrono::hours(160));
+  EXPECT_TRUE(*node.disk().exists(file));
+  world.run_for(std::chrono::hours(40));
+  EXPECT_FALSE(*node.disk().exists(file));
 }
 
 // ---- sidecar files damaged in every way: what a reader gets stays the same (D4)

@@ -1,12 +1,14 @@
 #include "server/node.h"
 
 #include <algorithm>
+#include <list>
 #include <utility>
 
 #include "api/authorization.h"
 #include "api/cluster/metadata.h"
 #include "base/assert.h"
 #include "io/stall_watch.h"
+#include "log/removed/removed_batches_expiry.h"
 #include "metadata/driver/metadata_follower.h"
 #include "metadata/driver/snapshot_maker.h"
 #include "metadata/driver/stored_metadata.h"
@@ -109,6 +111,7 @@ class Node::Core : public ImageSubscriber,
   std::unique_ptr<admin::NodeReports> reports_;
   std::unique_ptr<ClusterIdDiscovery> discovery_;
   io::Timer start_limit_;
+  std::list<RemovedBatchesExpiry> removed_batches_;  // one for each directory
   bool stopping_ = false;
   bool failed_ = false;
 };
@@ -168,6 +171,10 @@ void Node::Core::on_storage(Result<Storage> opened) {
   if (!opened) return fail(opened.error());
   storage_.emplace(std::move(*opened));
   if (stopping_) return shut_down();
+  for (const auto& directory : storage_->directories)
+    removed_batches_.emplace_back(runtime_, runtime_.directory_pool(directory->root()), directory->root());
+  if (storage_->metadata_lock)
+    removed_batches_.emplace_back(runtime_, runtime_.metadata_pool(), options_.metadata_log_dir);
   follower_ = std::make_unique<MetadataFollower>(runtime_);
   const SnapshotOptions snapshots{options_.integer("metadata.log.max.record.bytes.between.snapshots"),
                                   options_.integer("metadata.log.max.snapshot.interval.ms")};
@@ -290,6 +297,7 @@ void Node::Core::stop() {
 }
 
 void Node::Core::shut_down() {
+  removed_batches_.clear();
   if (broker_) broker_->stop_upkeep();
   // Nobody reaches this node any more once its connections are closed, and the logs take their time to close: without another
   // leader of the quorum the cluster would have no controller meanwhile.

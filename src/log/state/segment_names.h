@@ -13,9 +13,10 @@ inline constexpr std::string_view kOffsetIndexSuffix = ".index";
 inline constexpr std::string_view kTimeIndexSuffix = ".timeindex";
 inline constexpr std::string_view kTxnIndexSuffix = ".txnindex";
 inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
-inline constexpr std::string_view kDeletedSuffix = ".deleted";  // to be removed
-inline constexpr std::string_view kCleanedSuffix = ".cleaned";  // being written by compaction
-inline constexpr std::string_view kSwapSuffix = ".swap";        // written, about to replace segments
+inline constexpr std::string_view kDeletedSuffix = ".deleted";         // to be removed
+inline constexpr std::string_view kCleanedSuffix = ".cleaned";         // being written by compaction
+inline constexpr std::string_view kSwapSuffix = ".swap";               // written, about to replace segments
+inline constexpr std::string_view kRemovedBatchesSuffix = ".batches";  // see RemovedBatches
 inline constexpr std::string_view kSegmentSuffixes[] = {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix,
                                                         kTxnIndexSuffix};
 

@@ -53,6 +53,7 @@ const Log::SegmentInfo* find_segment(const LogLayout& layout, Offset base) {
 bool belongs_to_log(const std::string& name, const LogLayout& layout) {
   const auto has_suffix = [&](std::string_view suffix) { return name.ends_with(suffix); };
   if (has_suffix(kDeletedSuffix) || has_suffix(kCleanedSuffix) || has_suffix(".tmp")) return false;
+  if (has_suffix(kRemovedBatchesSuffix)) return false;  // copying them would prolong the pause
   const auto base = offset_of_file_name(name);
   return !base || std::ranges::none_of(kSegmentSuffixes, has_suffix) || find_segment(layout, *base);
 }

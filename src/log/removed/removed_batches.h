@@ -1,0 +1,47 @@
+// RemovedBatches: keeps the batches that recovery takes out of a log, so that an operator can still read them.
+// Blocking; used while the log is loaded.
+//
+// They stay in the log's directory as removed-<time in ms>-<segment's base offset>-<byte>.batches. The name doesn't
+// begin with an offset and has no known suffix, so neither Kafka nor any release of Moldau reads or deletes it as a log file.
+//
+// Invariants
+//   copy first    a batch leaves its segment only after its copy is durable, unless the disk has no space for the copy
+//   prefix stays  batches move from the last one back, so a crash leaves a prefix of the segment
+#pragma once
+#include <string>
+
+#include "base/ids.h"
+#include "base/time.h"
+#include "io/file_system.h"
+#include "io/logger.h"
+
+namespace moldau {
+
+inline constexpr int kRemovedBatchesDays = 7;
+
+class RemovedBatches {
+ public:
+  RemovedBatches(io::FileSystem& files, io::Logger& logger, std::string directory, WallMs now_ms)
+      : files_(files), logger_(logger), directory_(std::move(directory)), now_ms_(now_ms) {}
+
+  // Keeps the batches with valid checksums from byte `from` on. The caller then truncates the segment there.
+  io::IoStatus keep_tail(Offset segment, int64_t from);
+  // Keeps a whole .log file. The caller then removes it if it still exists, and syncs the directory.
+  io::IoStatus keep_segment(Offset segment);
+
+  // Deletes the directory's file `name` if it holds removed batches and has expired. A failure leaves it for the next call.
+  void delete_if_expired(const std::string& name);
+
+ private:
+  std::string segment_path(Offset segment) const;
+  std::string kept_path(Offset segment, const std::string& byte) const;
+  io::IoStatus write(const std::string& path, Bytes content);
+  void log_kept(int64_t bytes, const std::string& path);
+
+  io::FileSystem& files_;
+  io::Logger& logger_;
+  std::string directory_;
+  WallMs now_ms_;
+};
+
+}  // namespace moldau
