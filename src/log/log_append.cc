@@ -208,7 +208,10 @@ void Log::note_appended(Appending& a, const AppendOptions& how) {
   segment.touched_ms = now_ms;
   size_ += static_cast<int64_t>(a.bytes.size());
   log_end_ = a.last + 1;
-  for (const AbortedTransaction& txn : a.producers.commit(now_ms)) growing.txns.append({txn});
+  for (const AbortedTransaction& txn : a.producers.commit(now_ms)) {
+    growing.txns.append({txn});
+    segment.aborted.add(txn);
+  }
   if (growing.offsets.worth_writing() || growing.times.worth_writing() || growing.txns.worth_writing())
     write_index_tails(segment, how.open_files);
 }

@@ -2,11 +2,14 @@
 // as far as their pages are in memory.
 #include <algorithm>
 
+#include "base/simulation_hooks.h"
 #include "log/log.h"
 #include "log/segment.h"
 
 namespace moldau {
 namespace {
+
+constexpr int kMaxColdTxnIndexes = 16;  // for one trip to the pool: each holds a descriptor
 
 std::unexpected<Error> read_error(const std::string& name, const Miss& miss) {
   return fail(miss.corrupt ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError,
@@ -115,7 +118,7 @@ Search<T> Log::search(size_t index, ColdRead* answered, const ColdQuestion& ques
         if (const T* answer = std::get_if<T>(&known.answer)) return *answer;
       }
   SegmentView view = view_of(index);
-  if (view.log) {
+  if (view.log || question.kind == ColdQuestion::Kind::kAborted) {
     SegmentSearch quick(nullptr, view, SegmentSearch::Waiting::kNever);
     auto found = run(quick);
     if (found || found.error().error) return found;
@@ -240,8 +243,11 @@ Status Log::collect_aborted(size_t index, const ReadRequest& request, ColdRead* 
     if (!bound) return {};
     below = *bound;
   }
-  for (; index < segments_.size(); ++index) {
-    if (has_none(*segments_[index])) continue;
+  int misses_left = internal_limit("transaction indexes of a cold read", kMaxColdTxnIndexes);
+  for (bool stable = false; !stable && misses_left > 0 && index < segments_.size(); ++index) {
+    const Segment& segment = *segments_[index];
+    stable = segment.aborted.is_stable_below(below);
+    if (has_none(segment) || !segment.aborted.may_begin_below(below)) continue;
     const auto found = search<ColdRead::Aborted>(
         index, answered, {ColdQuestion::Kind::kAborted, segments_[index]->base, request.offset, below},
         out.cold, [&](SegmentSearch& s) -> Search<ColdRead::Aborted> {
@@ -252,7 +258,10 @@ Status Log::collect_aborted(size_t index, const ReadRequest& request, ColdRead* 
           return aborted;
         });
     if (!found && found.error().error) return read_error(name(), found.error());
-    if (!found) return {};
+    if (!found) {
+      --misses_left;
+      continue;
+    }
     out.aborted.insert(out.aborted.end(), found->found.begin(), found->found.end());
     if (found->complete) break;
   }

@@ -21,6 +21,7 @@ io::IoStatus LogLoader::write_indexes(Segment& segment, IndexBuild& indexes) {
   segment.max_timestamp = indexes.max_timestamp, segment.max_timestamp_offset = indexes.max_timestamp_offset;
   segment.first_timestamp_known = true;
   segment.first_timestamp = indexes.first_timestamp;
+  segment.aborted = AbortedBounds::of(indexes.txns);
   log_->names_pending_ = true;
   const auto write = [&](std::string_view suffix, const std::string& bytes) -> io::IoStatus {
     TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, suffix), io::OpenMode::kTruncate));
@@ -85,6 +86,7 @@ io::IoStatus LogLoader::check_txn_index(size_t index) {
             txn.last_offset < log_->end_of(index) && txn.last_stable_offset <= txn.last_offset + 1 &&
             txn.last_stable_offset.value >= 0;
     last = txn.last_offset;
+    segment.aborted.add(txn);
   }
   segment.txn_entries = static_cast<int32_t>(bytes.size() / TxnEntry::kSize);
   if (sound) return {};

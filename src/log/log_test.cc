@@ -235,6 +235,38 @@ TEST_F(LogTest, DuplicatesAnswerWithTheOriginal) {
             ErrorCode::kOutOfOrderSequenceNumber);
 }
 
+TEST_F(LogTest, ACommittedReadSkipsTheIndexesOfLaterTransactions) {
+  const auto begin = [&](int64_t id) {
+    ASSERT_TRUE(append({.producer_id = id, .producer_epoch = 0, .sequence = 0, .transactional = true}));
+    ASSERT_TRUE(log->roll(now));
+  };
+  const auto abort = [&](int64_t id) {
+    ASSERT_TRUE(append_bytes(make_marker({.producer_id = id, .commit = false}),
+                             {.origin = AppendOrigin::kCoordinator}));
+  };
+  const auto expect_cheap_read = [&] {
+    const int64_t opens = disk->calls(sim::DiskCall::kOpen);
+    const auto read = read_now(*log, {.offset = Offset(0),
+                                      .max_bytes = 1000,
+                                      .upper_bound = log->log_end(),
+                                      .aborted_transactions = true});
+    ASSERT_TRUE(read);
+    ASSERT_EQ(read->aborted.size(), 1u);
+    EXPECT_EQ(read->aborted[0].producer_id, ProducerId(1));
+    EXPECT_LE(disk->calls(sim::DiskCall::kOpen) - opens, 4);
+  };
+  begin(1);
+  for (int id = 2; id < 40; ++id) begin(id), abort(id);
+  abort(1);
+  ASSERT_TRUE(flush());
+  expect_cheap_read();
+  for (const bool clean : {true, false}) {
+    ASSERT_TRUE(close());
+    ASSERT_TRUE(open(Offset(0), clean));
+    expect_cheap_read();
+  }
+}
+
 TEST_F(LogTest, TransactionsBoundReadersAndListAborts) {
   const auto txn = [&](int64_t id, int32_t sequence) {
     ASSERT_TRUE(

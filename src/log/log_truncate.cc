@@ -166,6 +166,7 @@ Status Log::shorten_indexes(Segment& segment) {
                    [&](const TxnEntry& e) { return e.txn.last_offset < log_end_; });
   if (!done) return truncation_failed(done.error());
   segment.growing = std::make_unique<GrowingIndexes>(std::move(growing));
+  segment.aborted = AbortedBounds::unknown();
   return {};
 }
 

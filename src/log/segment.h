@@ -16,6 +16,7 @@
 #include "io/file_system.h"
 #include "log/file_cache.h"
 #include "log/segment_search.h"
+#include "log/state/aborted_bounds.h"
 #include "log/state/index_entries.h"
 #include "log/state/index_tail.h"
 #include "log/state/segment_names.h"
@@ -49,6 +50,7 @@ struct Segment {
   int32_t offset_entries = kUnknownEntries;
   int32_t time_entries = kUnknownEntries;
   int32_t txn_entries = kUnknownEntries;  // 0: there is no such file, as with most; true while it grows, too
+  AbortedBounds aborted;
   bool max_timestamp_known = false;
   WallMs max_timestamp = -1;           // of all batches; -1: none has one
   Offset max_timestamp_offset{-1};     // the last offset of the first batch that has it
