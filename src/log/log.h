@@ -254,8 +254,8 @@ class Log {
   // A shortage of disk space or descriptors is no error here: retention_postponed() tells that the owner should try again.
   enum class Unflushed {
     kKeep,
-    // For a full disk, where no flush can succeed before something is deleted. A crash before the next flush loses the
-    // state of producers that have batches in the deleted segments only.
+    // For a full disk, where no flush can succeed before something is deleted. The removal writes the producer snapshot
+    // of the first remaining segment as soon as it fits.
     kDelete,
   };
   std::unique_ptr<RetentionScan> prepare_retention(WallMs now_ms, Offset high_watermark,

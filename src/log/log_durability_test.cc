@@ -122,6 +122,49 @@ TEST_F(LogDurability, TheLongestRetentionKeepsEverything) {
   EXPECT_EQ(retain(log->log_end()).value_or(true), false);
 }
 
+struct FullDiskRetention : LogDurability {
+  // The only batch of producer 7 is in the segment that expires.
+  void fill_disk(int batches) {
+    ASSERT_TRUE(append({.producer_id = 7, .producer_epoch = 0, .sequence = 0}));
+    append_some(batches);
+    ASSERT_TRUE(flush());
+    ASSERT_TRUE(log->roll(now));
+    ASSERT_TRUE(log->advance_log_start(log->log_end(), log->log_end()));
+    disk->set_capacity(disk->used_bytes());
+    ASSERT_FALSE(flush());
+  }
+  void delete_segment() {
+    auto scan = log->prepare_retention(now, log->log_end(), Log::Unflushed::kDelete);
+    scan->run();
+    const auto removal = log->complete_retention(std::move(scan), now);
+    ASSERT_TRUE(removal && *removal);
+    (*removal)->rename();
+    ASSERT_TRUE(log->complete_removal(**removal));
+    ASSERT_FALSE(*disk->exists(kFirstSegment));
+  }
+};
+
+TEST_F(FullDiskRetention, NoCrashForgetsAProducerIfTheSnapshotFitsInPlaceOfTheIndexes) {
+  fill_disk(20);
+  std::vector<std::unique_ptr<sim::SimFileSystem>> crashes;
+  disk->observe(
+      [&](sim::DiskCall, const std::string&) { crashes.push_back(disk->after_power_loss(crashes.size())); });
+  delete_segment();
+  ASSERT_GT(crashes.size(), 10u);
+  for (auto& crash : crashes) {
+    test::Fixture again(std::move(crash));
+    ASSERT_TRUE(again.open(log->log_end()));
+    EXPECT_TRUE(again.log->producers().find(ProducerId(7)));
+  }
+}
+
+TEST_F(FullDiskRetention, OtherwiseTheSnapshotTakesThePlaceOfTheSegment) {
+  fill_disk(0);
+  delete_segment();
+  lose_power_and_open();
+  EXPECT_TRUE(log->producers().find(ProducerId(7)));
+}
+
 TEST(InterruptedTruncation, IsCompletedByTheSameCall) {
   for (const bool fully : {false, true})
     for (int64_t n = 0;; ++n) {

@@ -2,6 +2,7 @@
 // and later removes their files in the pool again.
 #include <algorithm>
 
+#include "base/simulation_hooks.h"
 #include "log/log.h"
 #include "log/segment.h"
 
@@ -190,7 +191,11 @@ Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<
   auto removal = std::make_unique<SegmentRemoval>();
   removal->files_ = &files_;
   removal->directory_ = directory_;
-  for (; !dropped_.empty() && removal->segments_.size() < kMaxSegmentsInRemoval; dropped_.pop_front()) {
+  removal->snapshot_offset_ = segments_.front()->base;
+  for (const PendingSnapshot& pending : pending_snapshots_)
+    if (pending.offset == removal->snapshot_offset_) removal->snapshot_ = pending.content;
+  const size_t max_segments = internal_limit("segments in a removal", kMaxSegmentsInRemoval);
+  for (; !dropped_.empty() && removal->segments_.size() < max_segments; dropped_.pop_front()) {
     removal->segments_.push_back(std::move(dropped_.front().names));
     removal->reasons_.push_back(std::move(dropped_.front().reason));
   }
@@ -208,21 +213,62 @@ std::vector<std::string> Log::file_names(const Segment& segment) const {
 
 io::IoStatus SegmentRemoval::set_aside(const std::string& name) {
   const std::string path = directory_ + "/" + name;
-  auto done = files_->rename(path, path + std::string(kDeletedSuffix));
+  // A snapshot that waits needs the space now.
+  auto done =
+      snapshot_.empty() ? files_->rename(path, path + std::string(kDeletedSuffix)) : files_->remove(path);
   // A longer name may need space that a full disk doesn't have.
   if (!done && done.error().kind == io::IoError::Kind::kNoSpace) done = files_->remove(path);
   return is_gone(done) ? io::IoStatus{} : done;  // never written, or the whole log is being deleted
 }
 
+// Succeeds without writing if the disk is still too full.
+io::IoStatus SegmentRemoval::write_snapshot() {
+  const std::string path = directory_ + "/" + offset_file_name(snapshot_offset_, kSnapshotSuffix);
+  // Not .tmp, which a flush may be writing. After a crash, the next start removes this name.
+  const std::string temporary = path + ".new" + std::string(kDeletedSuffix);
+  const auto written = [&]() -> io::IoStatus {
+    TRY_ASSIGN(const auto file, files_->open(temporary, io::OpenMode::kTruncate));
+    TRY(file->write_at(0, as_bytes(snapshot_)));
+    TRY(file->sync());
+    return files_->rename(temporary, path);
+  }();
+  if (written) {
+    snapshot_.clear();
+    return sync();
+  }
+  (void)files_->remove(temporary);
+  return is_gone(written) || written.error().kind == io::IoError::Kind::kNoSpace ? io::IoStatus{} : written;
+}
+
+// Empties the segments' offset and time indexes, which only speed up lookups. Also syncs their records, because recovery
+// takes a snapshot as proof of that.
+io::IoStatus SegmentRemoval::free_space_for_snapshot() {
+  for (const auto& names : segments_)
+    for (const std::string& name : names) {
+      const bool is_index = name.ends_with(kOffsetIndexSuffix) || name.ends_with(kTimeIndexSuffix);
+      if (!is_index && !name.ends_with(kLogSuffix)) continue;
+      const auto done = [&]() -> io::IoStatus {
+        TRY_ASSIGN(const auto file, files_->open(directory_ + "/" + name, io::OpenMode::kReadWrite));
+        if (is_index) TRY(file->truncate(0));
+        return file->sync();
+      }();
+      if (!done && !is_gone(done) && done.error().kind != io::IoError::Kind::kNoSpace) return done;
+    }
+  return {};
+}
+
 void SegmentRemoval::rename() {
   // The segment that the log goes on with may be new: its name has to be there before the old ones go.
   outcome_ = sync();
+  if (outcome_ && !snapshot_.empty()) outcome_ = free_space_for_snapshot();
+  if (outcome_ && !snapshot_.empty()) outcome_ = write_snapshot();
   size_t done = 0;
   while (outcome_ && done < segments_.size()) {
     for (const std::string& name : segments_[done])
       if (outcome_) outcome_ = set_aside(name);
     if (outcome_) outcome_ = sync();
     if (outcome_) ++done;
+    if (outcome_ && !snapshot_.empty()) outcome_ = write_snapshot();
   }
   for (size_t i = done; i < segments_.size(); ++i)
     left_.push_back({std::move(segments_[i]), std::move(reasons_[i])});

@@ -169,11 +169,15 @@ class SegmentRemoval {
   friend class Log;  // of compaction, it has been renamed already
   io::IoStatus sync();
   io::IoStatus set_aside(const std::string& name);
+  io::IoStatus write_snapshot();
+  io::IoStatus free_space_for_snapshot();
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
   std::vector<std::vector<std::string>> segments_;  // the names of each one's files
   std::vector<std::string> reasons_;
+  Offset snapshot_offset_;            // where the remaining log begins
+  std::string snapshot_;              // the producer state there; empty: its file is written
   std::vector<DroppedSegment> left_;  // those that rename() couldn't finish
   io::IoStatus outcome_;
 };
