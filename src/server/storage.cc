@@ -230,7 +230,8 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
                               .log_dirs = std::move(roots),
                               .metadata_log_dir = options.metadata_log_dir,
                               .cluster_id = options.cluster_id,
-                              .is_voter = is_voter};
+                              .is_voter = is_voter,
+                              .has_other_voters = is_voter && options.voters.size() > 1};
   TRY(prepare_standalone_quorum(runtime, options, own_endpoints, storage.identity_options));
   TRY_ASSIGN(storage.identity, establish_identity(runtime.files(), runtime.random(), storage.identity_options,
                                                   runtime.clock().wall_ms()));

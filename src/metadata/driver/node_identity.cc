@@ -299,7 +299,9 @@ Result<NodeIdentity> establish_identity(io::FileSystem& files, io::Random& rando
     // voter would vote with an empty one.
     const bool replaces_lost = is_new && !is_given && !identity.cluster_id.empty() &&
                                options.voters.kraft_version == kStaticKraftVersion;
-    if (is_formatted && options.is_controller && is_metadata && !replaces_lost)
+    if (is_formatted && is_metadata && options.has_other_voters)
+      TRY(mark_metadata_log_lost(files, options.metadata_log_dir));
+    else if (is_formatted && options.is_controller && is_metadata && !replaces_lost)
       TRY(write_bootstrap_checkpoint(files, options.metadata_log_dir, options.bootstrap, options.voters,
                                      now));
     if (is_formatted && is_metadata && options.metadata_directory_id)

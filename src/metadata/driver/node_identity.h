@@ -39,6 +39,9 @@ struct IdentityOptions {
   // `moldau storage format`: the metadata directory gets `bootstrap` also if `cluster_id` is left out, or another directory has
   // it already.
   bool is_formatting = false;
+  // A start that formats this voter with `cluster_id` can't tell a new disk from a wiped one. It leaves a directory for
+  // which is_metadata_log_lost() holds, so that the voter waits for the others.
+  bool has_other_voters = false;
 };
 
 struct NodeIdentity {

@@ -1,10 +1,7 @@
 #include "raft/driver/raft_directory.h"
 
-#include <algorithm>
-
 #include "base/cluster_metadata.h"
 #include "base/planted_bug.h"
-#include "log/log_directory.h"
 #include "log/state/checkpoint_files.h"
 #include "raft/driver/snapshot_store.h"
 
@@ -43,16 +40,15 @@ Result<bool> is_metadata_log_lost(io::FileSystem& files, const std::string& meta
     if (!exists) return std::unexpected(std::move(exists).error().to_error());
     if (*exists) return false;
   }
-  // Kafka before 4.4 formats with bootstrap.checkpoint instead, and keeps that file. Then only the logs of other
-  // partitions show that the node has run before.
-  auto entries = files.list(metadata_log_dir);
-  if (!entries) return std::unexpected(std::move(entries).error().to_error());
-  const auto is_data_log = [](const io::DirectoryEntry& entry) {
-    return entry.is_directory && !entry.name.starts_with(kClusterMetadataTopic) &&
-           parse_partition_directory_name(entry.name);
-  };
-  return std::ranges::count(*entries, "bootstrap.checkpoint", &io::DirectoryEntry::name) == 0 ||
-         std::ranges::any_of(*entries, is_data_log);
+  // Also if Kafka before 4.4 has formatted the directory: its bootstrap.checkpoint outlives a removed log.
+  return true;
+}
+
+Status mark_metadata_log_lost(io::FileSystem& files, const std::string& metadata_log_dir) {
+  const std::string directory = raft_directory(metadata_log_dir);
+  auto removed = files.remove(directory + "/" + std::string(kPartitionMetadataFile));
+  if (!removed && removed.error().kind == io::IoError::Kind::kNotFound) return {};
+  return as_status(removed ? files.sync_dir(directory) : std::move(removed));
 }
 
 Result<std::optional<ElectionState>> read_election_state(io::FileSystem& files,

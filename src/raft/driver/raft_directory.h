@@ -14,10 +14,12 @@ Status prepare_raft_directory(io::FileSystem& files, const std::string& metadata
 
 // Creates the directory alone, durably.
 Status create_raft_directory(io::FileSystem& files, const std::string& metadata_log_dir);
-// For a controller whose meta.properties has a cluster id: whether its metadata log was removed. The directory of an
+// For a controller whose meta.properties has a cluster id: whether its metadata log may be lost. The directory of an
 // intact voter has partition.metadata, or the bootstrap snapshot that formatting leaves. A voter that lost its log
 // writes partition.metadata only when it has caught up, so the result holds across restarts.
 Result<bool> is_metadata_log_lost(io::FileSystem& files, const std::string& metadata_log_dir);
+// Durably removes the partition.metadata that a start without a cluster id has written.
+Status mark_metadata_log_lost(io::FileSystem& files, const std::string& metadata_log_dir);
 
 Result<std::optional<ElectionState>> read_election_state(io::FileSystem& files,
                                                          const std::string& metadata_log_dir);

@@ -73,10 +73,11 @@ void RaftDriver::start(std::function<void(const Error&)> on_fault) {
   if (lost_log_)
     core_.log(io::Level::kWarn,
               log_.directory() +
-                  " was removed, but meta.properties is still there. This controller "
+                  " was removed, or is new. This controller "
                   "doesn't vote until it has caught up with a leader, or has heard from every "
                   "voter of controller.quorum.voters. "
-                  "If no leader can be elected, stop it and copy that directory from the voter "
+                  "If the cluster is not new and no leader can be elected, stop this node and copy that "
+                  "directory from the voter "
                   "with the longest log");
   core_.enter([] {});
   log_.owner().flush();  // a killed process has left in the page cache what a power loss would take
