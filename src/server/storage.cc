@@ -10,6 +10,7 @@
 #include "metadata/driver/stored_metadata.h"
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_directory.h"
+#include "server/storage_tiered.h"
 
 namespace moldau::server {
 namespace {
@@ -195,9 +196,13 @@ IdentityOptions configured_identity(const NodeOptions& options) {
 }
 
 Status check_storage(io::FileSystem& files, const NodeOptions& options) {
+  auto metadata = read_stored_metadata(files, options.metadata_log_dir);
+  // First, because the node may still start after UNSUPPORTED_VERSION.
+  for (const std::string& root : options.log_dirs)
+    TRY(check_no_tiered_logs(files, root, metadata ? metadata->tiered_topics : std::nullopt));
   const auto properties = load_meta_properties(files, options.metadata_log_dir, configured_identity(options));
   if (!properties || !*properties) return {};  // new, or damaged: open_storage decides
-  TRY_ASSIGN(const StoredMetadata stored, read_stored_metadata(files, options.metadata_log_dir));
+  TRY_ASSIGN(const StoredMetadata stored, std::move(metadata));
   if (!stored.has_records) return check_bootstrap_levels(files, options);
   const std::string& own = (*properties)->cluster_id;
   if (stored.cluster_id && !own.empty())

@@ -7,6 +7,7 @@
 
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_directory.h"
+#include "raft/driver/snapshot_store.h"
 #include "server/format/format_storage.h"
 #include "sim/sim_world.h"
 
@@ -100,6 +101,54 @@ TEST_F(StorageTest, OneDirectoryIsNeeded) {
   disk().inject({.call = sim::DiskCall::kRead, .path_part = "/a/", .times = sim::kSticky});
   disk().inject({.call = sim::DiskCall::kRead, .path_part = "/b/", .times = sim::kSticky});
   EXPECT_NE(refusal().find("/b"), std::string::npos);
+}
+
+// The first local segment of t-0 begins at offset 100.
+class TieredStorageTest : public StorageTest {
+ protected:
+  TieredStorageTest() {
+    make("/b/t-0", good_);
+    EXPECT_TRUE(disk().replace("/b/t-0/00000000000000000100.log", {}));
+  }
+  void write_metadata(std::initializer_list<std::string_view> remote_storage_enable) {
+    RecordBuffer records = default_bootstrap_records();
+    records.add(protocol::TopicRecord{.name = "t", .topic_id = Uuid{1, 2}}, 0);
+    for (const std::string_view value : remote_storage_enable)
+      records.add(
+          protocol::ConfigRecord{
+              .resource_type = 2, .resource_name = "t", .name = "remote.storage.enable", .value = value},
+          0);
+    std::vector<Bytes> batch;
+    for (size_t i = 0; i < records.size(); ++i) batch.push_back(records[i]);
+    ASSERT_TRUE(prepare_raft_directory(disk(), "/a"));
+    SnapshotWriter writer(disk(), raft_directory("/a"), {Offset(20), LeaderEpoch(1)}, {}, 0, 0);
+    ASSERT_TRUE(writer.add(batch) && writer.finish());
+  }
+  std::string refusal_with_log_start(int offset) {
+    EXPECT_TRUE(disk().replace("/b/log-start-offset-checkpoint",
+                               as_bytes("0\n1\nt 0 " + std::to_string(offset) + "\n")));
+    const uint64_t before = disk().digest();
+    const Status checked = check_storage(disk(), options_);
+    EXPECT_EQ(disk().digest(), before);
+    return checked ? "" : checked.error().message;
+  }
+};
+
+TEST_F(TieredStorageTest, ALogWithRemoteRecordsIsRefused) {
+  write_metadata({"TRUE"});
+  EXPECT_TRUE(refusal_with_log_start(40).starts_with("/b/t-0 has offsets 40 to 99 only in tiered storage"));
+  EXPECT_EQ(refusal_with_log_start(100), "");
+}
+
+TEST_F(TieredStorageTest, AStaleCheckpointOfAnOrdinaryLogIsAccepted) {
+  write_metadata({"true", "false"});
+  EXPECT_EQ(refusal_with_log_start(0), "");
+  EXPECT_EQ(refusal_with_log_start(40), "");
+}
+
+TEST_F(TieredStorageTest, WithoutMetadataOnlyACheckpointOfZeroIsRefused) {
+  EXPECT_TRUE(refusal_with_log_start(0).contains("tiered storage"));
+  EXPECT_EQ(refusal_with_log_start(40), "");
 }
 
 // Directories as Kafka's tool formatted them before 4.4: what a cluster begins with is in bootstrap.checkpoint.

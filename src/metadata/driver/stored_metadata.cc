@@ -1,6 +1,7 @@
 #include "metadata/driver/stored_metadata.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "log/state/segment_names.h"
@@ -15,15 +16,52 @@
 namespace moldau {
 namespace {
 
+template <class... Records>
+bool is_one_of(Bytes record) {
+  protocol::Decoder in(record);
+  const auto frame = protocol::decode_record_frame(in);
+  return frame && ((frame->type == static_cast<int16_t>(Records::kType)) || ...);
+}
+
 // Nearly all records are of these types, and no other record depends on them.
 bool is_about_topics(Bytes record) {
   using namespace protocol;
-  Decoder in(record);
-  const auto frame = decode_record_frame(in);
-  const auto is = [&](auto... types) { return ((frame->type == static_cast<int16_t>(types)) || ...); };
-  return frame && is(TopicRecord::kType, RemoveTopicRecord::kType, PartitionRecord::kType,
-                     PartitionChangeRecord::kType, ClearElrRecord::kType, ConfigRecord::kType);
+  return is_one_of<TopicRecord, RemoveTopicRecord, PartitionRecord, PartitionChangeRecord, ClearElrRecord,
+                   ConfigRecord>(record);
 }
+
+class TieredTopics {
+ public:
+  void replay(Bytes record) {
+    using namespace protocol;
+    if (!is_one_of<TopicRecord, RemoveTopicRecord, ConfigRecord>(record)) return;
+    const auto decoded = decode_metadata_record(record);
+    if (!decoded) return;  // the node's own replay reports it
+    if (const auto* topic = std::get_if<TopicRecord>(&decoded->record)) names_[topic->topic_id] = topic->name;
+    if (const auto* removed = std::get_if<RemoveTopicRecord>(&decoded->record))
+      if (const auto name = names_.extract(removed->topic_id)) tiered_.erase(name.mapped());
+    const auto* config = std::get_if<ConfigRecord>(&decoded->record);
+    if (!config || static_cast<ConfigType>(config->resource_type) != ConfigType::kTopic ||
+        config->name != "remote.storage.enable")
+      return;
+    // The controller has validated the value: true or false, in any case, possibly between spaces.
+    if (config->value && config->value->find_first_of("tT") != std::string_view::npos)
+      tiered_.emplace(config->resource_name);
+    else
+      tiered_.erase(std::string(config->resource_name));
+  }
+
+  std::set<Uuid> ids() const {
+    std::set<Uuid> ids;
+    for (const auto& [id, name] : names_)
+      if (tiered_.contains(name)) ids.insert(id);
+    return ids;
+  }
+
+ private:
+  std::map<Uuid, std::string> names_;
+  std::set<std::string> tiered_;
+};
 
 class StoredMetadataReader {
  public:
@@ -43,7 +81,9 @@ class StoredMetadataReader {
     TRY(replayed_);
     if (!whole) return StoredMetadata{.has_records = true};
     const ClusterImage& image = replay_.in_transaction() ? replay_.before_transaction() : replay_.image();
-    return StoredMetadata{end_.offset > Offset(0), image.features(), image.cluster_id(), voters_};
+    const bool has_records = end_.offset > Offset(0);
+    return StoredMetadata{has_records, image.features(), image.cluster_id(), voters_,
+                          has_records ? std::optional(tiered_.ids()) : std::nullopt};
   }
 
  private:
@@ -101,6 +141,7 @@ class StoredMetadataReader {
   }
 
   Status replay(Bytes record, const RecordPosition& at) {
+    tiered_.replay(record);
     if (!is_about_topics(record)) replayed_ = replay_.replay(record, at);
     return replayed_;
   }
@@ -120,6 +161,7 @@ class StoredMetadataReader {
   OffsetAndEpoch end_ = kBootstrapSnapshot;  // of what is replayed
   Status replayed_;
   VoterSet voters_;
+  TieredTopics tiered_;
 };
 
 bool has_supported_levels(const protocol::ApiVersionsResponse& response) {

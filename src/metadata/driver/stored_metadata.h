@@ -2,6 +2,7 @@
 #pragma once
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,8 @@ struct StoredMetadata {
   FeatureLevels features;
   std::optional<std::string> cluster_id;
   VoterSet voters;  // of a dynamic quorum
+  // The topics with remote.storage.enable=true. nullopt: there are no records, or they are damaged.
+  std::optional<std::set<Uuid>> tiered_topics;
 };
 
 // Blocking and read-only. Replays the newest snapshot and the log without the records of topics and configurations.
