@@ -165,6 +165,7 @@ void Log::install_cleaned(LogCleaning& c) {
   fresh->max_timestamp = indexes.max_timestamp, fresh->max_timestamp_offset = indexes.max_timestamp_offset;
   fresh->first_timestamp = indexes.first_timestamp;
   fresh->swapping = true;
+  fresh->aborted = AbortedBounds::of(indexes.txns);
 
   c.replaced_.clear();
   if (!c.removal_) {
