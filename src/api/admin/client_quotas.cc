@@ -76,7 +76,7 @@ void handle_describe_client_quotas(Services& services, Call call) {
   DescribeClientQuotasResponse response;
   response.entries.emplace();
   const ClusterImage& image = services.image(call.lane());
-  image.client_quotas().for_each([&](const QuotaEntity& entity, const QuotaValues& values) {
+  const auto describe = [&](const QuotaEntity& entity, const QuotaValues& values) {
     if (!filter->matches(entity)) return;
     auto& entry = response.entries->emplace_back();
     for (const auto& [type, name] : entity) {
@@ -86,7 +86,11 @@ void handle_describe_client_quotas(Services& services, Call call) {
       if (name) e.entity_name = *name;
     }
     values.for_each([&](const std::string& key, double value) { entry.values.push_back({key, value}); });
-  });
+  };
+  if (!filter->strict || !filter->specified.empty())
+    image.client_quotas().for_each(describe);
+  else if (const QuotaValues* values = image.client_quotas().find(filter->exact))
+    describe(filter->exact, *values);
   call.reply(response);
 }
 
