@@ -19,6 +19,21 @@ void fill_the_disk(BrokerBench& b, int32_t segment_bytes) {
   }
 }
 
+TEST(FullDisk, removed_batches_go_early_only_if_another_replica_is_in_sync) {
+  for (const bool others : {false, true}) {
+    BrokerBench b(5);
+    b.add_broker(BrokerId(2));
+    b.add_topic("t", 1, test::kSelf, others ? BrokerId(2) : kNoBroker);
+    b.apply();
+    const std::string file = b.partition("t")->log().directory() + "/removed-1-0-whole.batches";
+    ASSERT_TRUE(b.disk().replace(file, as_bytes(std::string(5000, 'x'))));
+    b.disk().set_capacity(b.disk().used_bytes());
+    ASSERT_NE(b.produce("t"), ErrorCode::kNone);
+    b.world().run_for(1s);
+    EXPECT_EQ(*b.disk().exists(file), !others);
+  }
+}
+
 TEST(FullDisk, retention_frees_it) {
   for (const int32_t segment_bytes : {1 << 20, 9000}) {
     BrokerBench b(1);

@@ -4,12 +4,51 @@
 
 #include <utility>
 
+#include "log/state/segment_names.h"
+
 namespace moldau {
 namespace {
 
 constexpr Duration kMaxFull = std::chrono::seconds(10);
 // Without a failure for that long, a directory is no longer full: new logs are tried every 10 s.
 constexpr Duration kFullExpiry = std::chrono::seconds(15);
+constexpr Duration kRemovedBatchesCheck = std::chrono::seconds(4);  // while a directory is full
+
+// The logs below `root` that another replica is known to have: this one leads it in sync, or fails to append its records.
+std::vector<std::string> replicated_logs(PartitionLane& lane, const std::string& root) {
+  std::vector<std::string> directories;
+  lane.for_each([&](const std::shared_ptr<Partition>& partition) {
+    if (!partition->has_log() || parent_directory(partition->log().directory()) != root) return;
+    if (partition->leads() ? partition->leader()->isr().size() > 1 : partition->lacks_disk_space())
+      directories.push_back(partition->log().directory());
+  });
+  return directories;
+}
+
+void delete_removed_batches(io::FileSystem& files, io::Logger& logger, const std::string& directory) {
+  for (const io::DirectoryEntry& entry : files.list(directory).value_or(std::vector<io::DirectoryEntry>()))
+    if (entry.name.ends_with(kRemovedBatchesSuffix) && files.remove(directory + "/" + entry.name))
+      logger.warn("log",
+                  fmt::format("deleted {}/{} early: the disk is full, and the partition has another replica",
+                              directory, entry.name));
+}
+
+// A replica fetches again what recovery has removed, so those batches take their space twice.
+void free_removed_batches(const LogRemover::Parts& p, size_t root) {
+  const LogDirectory& directory = p.directories.root(root);
+  for (size_t i = 0; i < p.partitions.lanes(); ++i) {
+    PartitionLane& lane = p.partitions.lane(i);
+    lane.lane().post([&lane, &pool = p.directories.pool(root), &files = directory.files(), &logger = p.logger,
+                      path = directory.root()] {
+      pool.run(
+          lane.lane(),
+          [&files, &logger, logs = replicated_logs(lane, path)] {
+            for (const std::string& log : logs) delete_removed_batches(files, logger, log);
+          },
+          [] {});
+    });
+  }
+}
 
 }  // namespace
 
@@ -68,6 +107,8 @@ bool LogRemover::is_full(size_t root) const {
 
 bool LogRemover::on_full(size_t root) {
   const Instant now = p_.lane.clock().now();
+  const auto check_at = [&](Instant at) { return (at - full_[root]->since) / kRemovedBatchesCheck; };
+  if (!is_full(root) || check_at(now) > check_at(full_[root]->last)) free_removed_batches(p_, root);
   if (!is_full(root)) {
     full_[root] = Full{.since = now};
     // The next retention check may come only after the directory has gone offline.
