@@ -36,6 +36,8 @@ def only_complete_log_returns_last(context, quorum):
         segment = cluster.brokers[number].data / f"{topic}-0" / f"{0:020}.log"
         os.truncate(segment, segment.stat().st_size // 2)
         cluster.brokers[number].start()
+        cluster.brokers[number].stop()  # this lowers its checkpoint
+        cluster.brokers[number].start()
     wait_until(lambda: awaited(cluster, topic) == [["the log end of broker 3, which is fenced"]], 30, "broker 3 to be awaited")
     cluster.brokers[3].start()
     cluster.in_sync(topic, 3)

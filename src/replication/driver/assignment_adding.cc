@@ -1,14 +1,27 @@
 // Assignment: partitions that are new to this broker.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "metadata/safety_version.h"
 #include "replication/driver/assignment_step.h"
 
 namespace moldau {
 namespace {
 
 constexpr Duration kRetryAfter = std::chrono::seconds(10);
+
+bool all_nodes_compare_logs(const ClusterImage& image, const TopicPartition& id) {
+  const PartitionRegistration* partition = image.partition(id);
+  bool all = partition && std::ranges::all_of(partition->replicas.raw(), [&](int32_t replica) {
+               return !image.broker(BrokerId(replica)) || has_safety_version(image, BrokerId(replica));
+             });
+  image.controllers().for_each([&](BrokerId, const ControllerRegistration& controller) {
+    all &= has_safety_version(controller.features);
+  });
+  return all;
+}
 
 }  // namespace
 
@@ -109,7 +122,10 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
           const OffsetCheckpoint& known = checkpoints_.of(hosted.place.root, CheckpointKind::kHighWatermark);
           const auto at = known.find(key);
           const Offset high_watermark = at == known.end() ? (*log)->log_start() : at->second;
-          losses_.check(id, hosted, (*log)->log_end());
+          // Where logs are not compared, a last leader that lacks only unflushed records is still the best guess.
+          if (all_nodes_compare_logs(*image_, id) ||
+              checkpoints_.find(hosted.place.root, CheckpointKind::kRecoveryPoint, key) > (*log)->log_end())
+            losses_.check(id, hosted, (*log)->log_end());
           if (high_watermark > (*log)->log_end()) log_ends_.note_shortfall(id, high_watermark);
           found_.current.erase(key);
           return host(step, id, std::move(hosted), std::move(*log), high_watermark);

@@ -2,16 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 namespace moldau {
 
 void LostRecords::check(const TopicPartition& id, const HostedLog& log, std::optional<Offset> log_end) {
-  const auto known = [&](CheckpointKind kind) {
-    return checkpoints_.find(log.place.root, kind, {log.topic, id.partition}).value_or(Offset(0));
-  };
-  Offset had = known(CheckpointKind::kHighWatermark);
-  if (log_end) had = std::min(had, known(CheckpointKind::kRecoveryPoint));
+  const Offset had =
+      checkpoints_.find(log.place.root, CheckpointKind::kHighWatermark, {log.topic, id.partition})
+          .value_or(Offset(0));
   if (log_end.value_or(Offset(0)) >= had) return;
   all_.insert(id);
   unreported_[id] = {log.place.root, log.topic, had};

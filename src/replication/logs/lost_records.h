@@ -21,7 +21,7 @@ class LostRecords {
   LostRecords(const DataDirectories& directories, const Checkpoints& checkpoints, io::Logger& logger)
       : directories_(directories), checkpoints_(checkpoints), logger_(logger) {}
 
-  // `log_end`: nullopt if there is no log. Unflushed records do not count: the controller knows about an unclean stop.
+  // `log_end`: nullopt if there is no log.
   void check(const TopicPartition& id, const HostedLog& log, std::optional<Offset> log_end);
   // The log may have had records that no checkpoint knows.
   void suspect(const TopicPartition& id, const HostedLog& log) {
