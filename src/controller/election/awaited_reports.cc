@@ -35,6 +35,8 @@ AwaitedReports awaited(const TopicPartition& which, const UncleanRecovery& recov
   }
   if (const UncleanRecovery::Replica* best = recovery.best(); best && !best->electable)
     result.waits_for.push_back(awaited_activation(best->id));
+  if (result.waits_for.empty() && recovery.may_be_on_missing_disks())
+    result.waits_for.emplace_back("a log directory that its broker started without");
   return result;
 }
 

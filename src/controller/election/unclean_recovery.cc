@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/simulation_hooks.h"
 #include "controller/state/partition_change.h"
+#include "controller/state/topic_configs.h"
 
 namespace moldau {
 namespace {
@@ -38,6 +39,7 @@ void prefer(std::vector<const Replica*>& candidates, const Test& passes) {
 UncleanRecovery::UncleanRecovery(const ControllerView& view, const TopicPartition& which,
                                  const PartitionRegistration& partition)
     : view_(view),
+      topic_(*view.image.topic(which.topic_id)),
       partition_(partition),
       first_report_(view.log_ends ? view.log_ends->first_report(which) : std::nullopt) {
   ASSERT(!partition.has_leader(), "logs are compared only while none of them changes");
@@ -100,9 +102,19 @@ bool UncleanRecovery::awaits_running_broker(Instant now) const {
   });
 }
 
+bool UncleanRecovery::may_be_on_missing_disks() const {
+  const auto lacks_disk = [&](const Replica& r) {
+    return !r.kept_log && partition_.directory_of(r.id) != kLostDirectory &&
+           (!r.report || r.report->log.end == Offset(0));
+  };
+  return std::ranges::any_of(replicas_, [&](const Replica& r) { return r.member && lacks_disk(r); }) &&
+         std::ranges::count_if(replicas_, lacks_disk) >=
+             effective_min_isr(view_.image, topic_, view_.options);
+}
+
 const Replica* UncleanRecovery::automatic_winner(Instant now) const {
   const Replica* candidate = best();
-  if (!is_inevitable() || !candidate || !candidate->electable) return nullptr;
+  if (!is_inevitable() || !candidate || !candidate->electable || may_be_on_missing_disks()) return nullptr;
   if (std::ranges::all_of(replicas_, has_reported)) return candidate;
   // Unless they lost power, slack + 1 members have every committed record between them.
   int with_log = 0;

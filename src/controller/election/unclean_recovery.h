@@ -38,6 +38,9 @@ class UncleanRecovery {
   bool is_inevitable() const;
   // A replica that could lead has not reported. That normally lasts for one heartbeat.
   bool awaits_active_broker() const;
+  // Every copy of a committed record may be on disks that brokers started without. Only the operator knows if such a disk is
+  // gone or just not mounted.
+  bool may_be_on_missing_disks() const;
   // Null: the election has to wait.
   const Replica* winner(Consent consent, Instant now) const;
   // Of all that have reported; null if none has.
@@ -51,6 +54,7 @@ class UncleanRecovery {
   bool awaits_running_broker(Instant now) const;
 
   const ControllerView& view_;
+  const TopicImage& topic_;
   const PartitionRegistration& partition_;
   std::optional<Instant> first_report_;
   std::vector<Replica> replicas_;
