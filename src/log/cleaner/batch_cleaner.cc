@@ -140,10 +140,16 @@ Status BatchCleaner::clean(Bytes bytes, CleanedTransactions& transactions, std::
   } else {
     TRY_ASSIGN(kept, count_kept(batch));
   }
+  const bool starts_epoch =
+      batch.leader_epoch() > written_epoch_ && batch.last_offset() >= round_.removal.below;
+  if (kept.records == 0 && !verdict.keep_empty && !starts_epoch) return {};
+  written_epoch_ = batch.leader_epoch();
   if (kept.records == 0) {
-    BatchOptions options = options_of(batch);
+    BatchOptions options = verdict.keep_empty ? options_of(batch)
+                                              : BatchOptions{.base_offset = batch.base_offset(),
+                                                             .leader_epoch = batch.leader_epoch()};
     options.codec = Codec::kNone;
-    if (verdict.keep_empty) out += empty_batch(options, batch.last_offset(), batch.max_timestamp());
+    out += empty_batch(options, batch.last_offset(), batch.max_timestamp());
     return {};
   }
   auto horizon = delete_horizon(batch);

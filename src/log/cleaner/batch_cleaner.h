@@ -10,6 +10,8 @@
 //   the last of a producer that the log knows (or, if it     stays without records: the producer's sequence, epoch and
 //   has no data, a marker of its epoch)                      open transaction are rebuilt from it after a restart
 //   the last of the round                                    stays without records: the offsets up to there stay taken
+//   the first of its leader epoch, beyond the RemovalLimit   stays without records or producer: a replica that copies the log
+//                                                            learns from it where the epoch starts
 //   any other                                                goes
 //
 // A batch that loses records keeps its offsets, codec, producer and last offset. One that loses none and needs no delete
@@ -91,6 +93,7 @@ class BatchCleaner {
 
   Round round_;
   Counts counts_;
+  LeaderEpoch written_epoch_ = kNoLeaderEpoch;  // of the last batch that stayed
   RecordReader reader_;
   Compressor compressor_;
 };

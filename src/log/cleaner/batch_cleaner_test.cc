@@ -280,6 +280,24 @@ TEST_F(BatchCleanerTest, TheRemovalLimitKeepsOnlyCurrentTombstones) {
   EXPECT_EQ(records_of(*cleaned), (std::vector<Put>{{Offset(11), "b", {}}}));
 }
 
+TEST_F(BatchCleanerTest, TheStartOfALeaderEpochStaysBeyondTheRemovalLimit) {
+  latest("a", 99);
+  round.removal.below = Offset(2);
+  BatchCleaner cleaner(round);
+  std::vector<std::pair<int64_t, int32_t>> left;
+  int64_t offset = 0;
+  for (const int32_t epoch : {0, 1, 1, 1, 4, 4}) {
+    out.clear();
+    const auto batch = batch_of({{Offset(offset++), "a", "old"}}, {.leader_epoch = LeaderEpoch(epoch)});
+    ASSERT_TRUE(cleaner.clean(as_bytes(batch), transactions, out));
+    if (out.empty()) continue;
+    const BatchHeader cleaned(as_bytes(out).data());
+    EXPECT_EQ(cleaned.record_count(), 0);
+    left.emplace_back(cleaned.base_offset().value, cleaned.leader_epoch().value);
+  }
+  EXPECT_EQ(left, (std::vector<std::pair<int64_t, int32_t>>{{2, 1}, {4, 4}}));
+}
+
 TEST_F(Transactions, OtherControlRecordsStay) {
   auto batch = test::make_marker({.base_offset = 3, .producer_id = 5});
   batch[kBatchHeaderSize + 7] = 2;  // LEADER_CHANGE
