@@ -91,14 +91,16 @@ Duration PacedRate::try_record(const Windows& windows, double limit, double amou
   advance(windows, limit, now);
   // A paced client may go into debt. Otherwise small amounts would use up the quota before a large one ever fits.
   const bool may_owe = pacing_ && seconds_of(now - pacing_->start) >= windows.burst_seconds();
-  Duration throttle =
-      throttle_time(windows, limit, may_owe ? pacing_->refused.bytes_ahead(connection, now) : amount, now);
+  // The connections ahead may never return. Less is kept for them than the meter can save, so no quota is lost.
+  const double max_kept = limit * seconds_of(windows.span()) / 4;
+  const double extra = may_owe ? std::min(pacing_->refused.bytes_ahead(connection, now), max_kept) : amount;
+  Duration throttle = throttle_time(windows, limit, extra, now);
   // The client has to return while it is still paced, or an amount far above the burst would never pass.
   throttle = std::min(throttle, std::max(from_seconds(windows.burst_seconds()), windows.size));
   if (may_owe) throttle = std::max(throttle, throttle_time(windows, limit, 0, now));  // the debt
   if (throttle > Duration::zero()) {
     pace(windows, limit, throttle, now);
-    pacing_->refused.wait(connection, amount, pacing_->end);
+    pacing_->refused.wait(connection, amount, now + throttle + 2 * windows.size);
   } else {
     add(windows, amount, now);
     if (pacing_) pacing_->refused.remove(connection);

@@ -174,6 +174,23 @@ TEST(ClientQuota, ConsumersOfASharedQuotaTakeTurns) {
   }
 }
 
+TEST(ClientQuota, ConnectionsThatNeverReturnWasteNoQuota) {
+  ClientQuota quota = quota_of(QuotaType::kFetch, 1000);
+  double passed = 0;
+  uint64_t last_connection = 0;
+  for (Duration at{}, steady_returns{}; at < 300s; at += 100ms) {
+    const auto fetch = [&](uint64_t connection, double bytes) {
+      const Duration throttle =
+          *quota.charge({"alice", "app", connection}, bytes, Charge::kIfAllowed, kStart + at);
+      if (throttle == 0s) passed += bytes;
+      return throttle;
+    };
+    if (at % 3s == 0s) fetch(++last_connection, 8000);
+    if (at >= steady_returns) steady_returns = at + fetch(0, 1000);
+  }
+  EXPECT_NEAR(passed / 300, 1000, 100);
+}
+
 TEST(ClientQuota, AFetchLargerThanTheBurstPassesInTheEnd) {
   EXPECT_GE(saturate(QuotaType::kFetch, 15'000, 1).size(), 4U);
   EXPECT_EQ(saturate(QuotaType::kFetch, 100'000, 1), std::vector<Duration>{10s});
