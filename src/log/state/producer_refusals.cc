@@ -11,6 +11,8 @@ namespace moldau {
 namespace {
 
 constexpr Duration kRefusalSweepInterval = std::chrono::seconds(1);
+// Some clients skip a batch after a permanent error. Sequence number 0 is admitted without its entry, so that can go early.
+constexpr Duration kFirstBatchRetryWait = std::chrono::seconds(3);
 
 // Sequence numbers wrap from 2^31-1 to 0.
 bool sequence_precedes(int32_t first, int32_t second) {
@@ -36,7 +38,8 @@ void ProducerRefusals::on_refused(const SequencedBatch& batch, Instant now) {
     return;
   }
   Refusal& earliest = known->second;
-  if (!sequence_precedes(earliest.sequence, batch.sequence) || now - earliest.at >= kRetryWait)
+  const Duration wait = earliest.sequence == 0 ? kFirstBatchRetryWait : kRetryWait;
+  if (!sequence_precedes(earliest.sequence, batch.sequence) || now - earliest.at >= wait)
     earliest = {batch.sequence, now};
 }
 

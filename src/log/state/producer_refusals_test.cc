@@ -50,10 +50,13 @@ TEST_F(ProducerRefusalsTest, AProducerThatExpiredUnderThisLeaderNeedsNoRetry) {
 }
 
 TEST_F(ProducerRefusalsTest, AnAbandonedBatchStopsBlocking) {
-  refusals.on_refused(at(0), now);
-  now += ProducerRefusals::kRetryWait;
-  EXPECT_FALSE(send(at(1)));
-  EXPECT_TRUE(send(at(1)));
+  for (const auto& [sequence, wait] :
+       {std::pair{70, ProducerRefusals::kRetryWait}, {0, std::chrono::seconds(3)}}) {
+    refusals.on_refused(at(sequence), now);
+    now += wait;
+    EXPECT_FALSE(send(at(sequence + 1)));
+    EXPECT_TRUE(send(at(sequence + 1)));
+  }
 }
 
 TEST_F(ProducerRefusalsTest, AFullTableStaysSafeAndRecovers) {
