@@ -79,7 +79,8 @@ int32_t Log::segment_count() const {
 std::vector<Log::SegmentInfo> Log::segments() const {
   std::vector<SegmentInfo> out;
   for (const auto& segment : segments_)
-    out.push_back({segment->base, segment->size, segment->revision, !segment->growing, segment->swapping});
+    out.push_back({segment->base, segment->size, segment->revision, !segment->growing, segment->swapping,
+                   segment->touched_ms});
   return out;
 }
 

@@ -190,6 +190,7 @@ class Log {
     uint64_t revision = 0;  // while it stays the same, the segment's file only grows
     bool sealed = false;    // its index files are complete
     bool swapping = false;  // its files don't have their final names yet
+    WallMs modified_ms = 0;
   };
   std::vector<SegmentInfo> segments() const;
 

@@ -4,7 +4,7 @@ import time
 from bodies import produce
 from cases_admin import metrics
 from cases_replication import move_leaders
-from cases_requirements import create
+from cases_requirements import create, reassign, reassigned
 from harness.batches import batch, read_batches
 from harness.cases import case
 from harness.client import call
@@ -65,3 +65,19 @@ def tombstones_and_markers_wait_for_an_absent_replica(context):
     absent.start()
     write_until(second, lambda: all(stored_below(broker, 4) == set() and HELD not in metrics(broker) for broker in cluster.brokers.values()),
                 "their removal from all replicas")
+
+
+@case()
+def a_replica_that_was_moved_away_and_back_while_down_is_copied_again(context):
+    cluster = Cluster(context, ["moldau"] * 2, properties=BROKER).start()
+    leader, absent = cluster.brokers.values()
+    create(cluster, "t", [1, 2], configs=TOPIC)
+    send(leader, b"gone", b"deleted")
+    absent.stop()
+    reassigned(cluster, "t", [1])
+    send(leader, b"gone", None)
+    write_until(leader, lambda: stored_below(leader, 2) == set(), "the tombstone's removal")
+    reassign(cluster, "t", [1, 2])
+    absent.start()
+    cluster.in_sync("t", 2)
+    wait_until(lambda: stored_below(absent, 2) == set(), 10, "a log without the deleted record")
