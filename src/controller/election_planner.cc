@@ -180,8 +180,9 @@ OwnPlan plan_log_end_elections(const ControllerView& view, std::span<const Topic
     PartitionTarget target = changes.target_by_config(topic, which.partition, *partition);
     choose_by_logs(view, target.election == Election::kUnclean ? Consent::kConfigured : Consent::kNone, now,
                    target);
-    // A partition stops comparing when its other replicas are removed or unregistered. The selectors then decide.
-    if (target.winner || !target.compares_logs()) changes.apply(topic, target);
+    // Also without a winner: the selectors may find a leader now, if the partition has stopped comparing logs, or a broker has
+    // stopped leaving.
+    changes.apply(topic, target);
   }
   return pass;
 }

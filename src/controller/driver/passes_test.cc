@@ -108,6 +108,24 @@ TEST_F(PassesTest, ABrokerThatDiesBetweenThePassesOfItsUnfencingLosesItsLeadersh
   EXPECT_TRUE(w_.until([&] { return !has_leader(); }));
 }
 
+TEST_F(PassesTest, TwoFencingsInPassesDoNotHandPartitionsBackAndForth) {
+  protocol::CreateTopicsRequest unclean = creation("unclean", kPartitions);
+  unclean.topics[0].configs.push_back({"unclean.leader.election.enable", "true"});
+  ASSERT_EQ(w_.call(unclean)->message.topics[0].error_code, 0);
+  protocol::BrokerHeartbeatRequest own{.broker_id = 1,
+                                       .broker_epoch = w_.process().lifecycle().epoch().value};
+  own.want_fence = beat_.want_fence = true;
+  int fenced = 0;
+  w_.node().post([&] {
+    for (const auto& heartbeat : {beat_, own})
+      w_.process().controller().submit<protocol::BrokerHeartbeatRequest>(
+          {.lane = &w_.process().lane()}, {heartbeat, {}, {}},
+          [&](const auto& response) { fenced += response && response->message.is_fenced; });
+  });
+  ASSERT_TRUE(w_.until([&] { return fenced == 2; }, 1s));
+  EXPECT_LE(w_.process().image()->topic("unclean")->partition(PartitionId(0))->leader_epoch, LeaderEpoch(3));
+}
+
 TEST_F(PassesTest, a_broker_with_many_partitions_shuts_down_in_order) {
   beat_.want_shut_down = true;
   protocol::BrokerHeartbeatResponse answer;

@@ -27,7 +27,7 @@ LogEndElection::LogEndElection(const ControllerView& view, const TopicPartition&
         {.id = id,
          .clean = partition.is_clean_member(id) || is_planted(PlantedBug::kCountsUncleanMember),
          .unfenced = broker && !broker->fenced,
-         .acceptable = acceptable_(id),
+         .acceptable = acceptable_(id) && !has_left(view, partition, id),
          .log_end = view.log_ends ? view.log_ends->log_end(view.image, which, id) : std::nullopt});
   }
 }

@@ -19,7 +19,7 @@ bool add_leader_and_isr_changes(const ControllerView& view, const BrokerShift& s
     target.acceptable = [&](BrokerId id) {
       if (id == shift.removed || id == shift.unclean_shutdown) return false;
       const BrokerRegistration* broker = image.broker(id);
-      return broker && (id == shift.added || broker->is_active()) &&
+      return broker && (id == shift.added || (broker->is_active() && !has_left(view, *partition, id))) &&
              broker->has_online_dir(partition->directory_of(id));
     };
     target.isr = partition->isr.without(shift.removed).without(shift.unclean_shutdown);

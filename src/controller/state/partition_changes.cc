@@ -86,6 +86,10 @@ Acceptable acceptable_leaders(const ClusterImage& image, const PartitionRegistra
   };
 }
 
+bool has_left(const ControllerView& view, const PartitionRegistration& partition, BrokerId id) {
+  return (!partition.has_leader() || !partition.isr.contains(id)) && view.sessions.is_leaving(id);
+}
+
 bool compares_logs(const ClusterImage& image, const PartitionRegistration& partition) {
   int registered = 0;
   for (const int32_t id : partition.replicas.raw()) {
@@ -140,7 +144,10 @@ PartitionTarget PartitionChanges::target(const TopicImage& topic, PartitionId in
                                          const PartitionRegistration& partition) {
   PartitionTarget target{.which = {topic.id, index},
                          .partition = partition,
-                         .acceptable = acceptable_leaders(view_.image, partition)};
+                         .acceptable = [&view = view_, &partition](BrokerId id) {
+                           return acceptable_leaders(view.image, partition)(id) &&
+                                  !has_left(view, partition, id);
+                         }};
   target.directory_of_new = [&image = view_.image](BrokerId id) { return default_directory(image, id); };
   target.compares_logs = [&image = view_.image, &partition] { return compares_logs(image, partition); };
   target.elr_enabled = elr_enabled_;

@@ -58,6 +58,10 @@ Uuid default_directory(const ClusterImage& image, BrokerId broker);
 // Who may lead as the image says: active brokers whose replica's directory is online.
 Acceptable acceptable_leaders(const ClusterImage& image, const PartitionRegistration& partition);
 
+// An operation in several passes has already taken the partition from this broker. If an election gave it back, the
+// operation might never end.
+bool has_left(const ControllerView& view, const PartitionRegistration& partition, BrokerId id);
+
 // Whether an unclean election of the partition compares its replicas' logs: it has several, and their brokers can report.
 bool compares_logs(const ClusterImage& image, const PartitionRegistration& partition);
 
