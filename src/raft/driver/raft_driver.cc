@@ -17,7 +17,8 @@ RaftOptions with_minimum_times(RaftOptions options) {
   for (Duration* timeout :
        {&options.times.election_timeout, &options.times.fetch_timeout, &options.request_timeout})
     *timeout = std::max(*timeout, kMinTimeout);
-  options.times.retry_backoff = std::max(options.times.retry_backoff, kMinBackoff);
+  options.times.retry_backoff =
+      std::max(std::min(options.times.retry_backoff, options.times.fetch_timeout / 2), kMinBackoff);
   options.segment_ms = std::max<int64_t>(options.segment_ms, 1);
   return options;
 }
