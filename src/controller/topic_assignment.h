@@ -3,8 +3,8 @@
 #include <span>
 #include <vector>
 
+#include "controller/placement/placement.h"
 #include "controller/state/controller_view.h"
-#include "controller/state/placement.h"
 #include "controller/state/topic_configs.h"
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"

@@ -1,4 +1,4 @@
-#include "controller/state/placement.h"
+#include "controller/placement/placement.h"
 
 #include <gtest/gtest.h>
 
