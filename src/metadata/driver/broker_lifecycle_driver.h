@@ -6,8 +6,8 @@
 
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metadata/broker_lifecycle.h"
 #include "metadata/driver/metadata_follower.h"
+#include "metadata/lifecycle/broker_lifecycle.h"
 #include "ports/controller.h"
 
 namespace moldau {

@@ -1,4 +1,4 @@
-#include "metadata/broker_lifecycle.h"
+#include "metadata/lifecycle/broker_lifecycle.h"
 
 #include <algorithm>
 
