@@ -22,9 +22,9 @@ class SharedConnectionRates {
   explicit SharedConnectionRates(Windows windows) : rates_(windows) {}
 
   template <class Rates>
-  void set(Rates rates) {
+  void set(Rates&& rates) {
     const std::lock_guard hold(mutex_);
-    rates_.set(std::move(rates));
+    rates_.set(std::forward<Rates>(rates));
     any_.store(!rates_.empty(), std::memory_order_relaxed);
   }
   Admission admit(const std::string& listener, const std::string& address, Instant now);
