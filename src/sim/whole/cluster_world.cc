@@ -223,8 +223,8 @@ bool ClusterWorld::was_well(const io::Endpoint& at, Duration how_long) {
 bool ClusterWorld::awaits_operator() {
   const ClusterImage& image = *invariants_.image();
   for (const Node& node : nodes_)
-    if (node.is_broker &&
-        (!node.running() || !node.process().is_running() || image.broker(BrokerId(node.id))->fenced))
+    if (node.is_broker && (!node.running() || !node.process().is_running() ||
+                           node.stands_still_until > world_.now() || image.broker(BrokerId(node.id))->fenced))
       return false;
   return std::ranges::any_of(invariants_.partitions(), [&](const auto& entry) {
     const PartitionRegistration* p = image.partition(entry.first);
