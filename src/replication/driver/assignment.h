@@ -129,8 +129,6 @@ class Assignment final : private ReplicaMoves::Host {
   void watch(const std::shared_ptr<Step>& step);
   void finish(Step& step);
   void idle();
-  void replace_outdated(const std::shared_ptr<Step>& step, const TopicPartition& id,
-                        const DataDirectories::Place& place, std::unique_ptr<Log> log);
   void remove_deleted(const std::shared_ptr<Step>& step);
   void remove_moved(const std::shared_ptr<Step>& step);
   void remove_one(const std::shared_ptr<Step>& step, const TopicPartition& id);

@@ -23,20 +23,6 @@ bool all_nodes_compare_logs(const ClusterImage& image, const TopicPartition& id)
   return all;
 }
 
-// Compaction waits only for assigned replicas. One that a reassignment adds may have a log from an earlier assignment, with
-// records whose tombstones and markers are gone by now.
-bool may_have_missed_removals(const PartitionRegistration* partition, BrokerId self, const Log& log,
-                              WallMs now_ms) {
-  if (!partition || !partition->adding_replicas.contains(self) || partition->is_member(self)) return false;
-  // Removing a replica raises the leader epoch.
-  if (const auto latest = log.leader_epochs().latest(); latest && latest->epoch == partition->leader_epoch)
-    return false;
-  return partition->has_leader() && log.options().cleanup_compact && log.size() > 0 &&
-         std::ranges::all_of(log.segments(), [&](const Log::SegmentInfo& segment) {
-           return segment.size == 0 || now_ms - segment.modified_ms > log.options().delete_retention_ms;
-         });
-}
-
 }  // namespace
 
 void Assignment::add_new(const std::shared_ptr<Step>& step) {
@@ -132,11 +118,6 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
       [this, step, id, hosted = std::move(hosted), key,
        again = std::move(again)](Result<std::unique_ptr<Log>> log) mutable {
         loading_.end();
-        if (log &&
-            may_have_missed_removals(image_->partition(id), p_.self, **log, p_.lane.clock().wall_ms())) {
-          found_.current.erase(key);
-          return replace_outdated(step, id, hosted.place, std::move(*log));
-        }
         if (log) {
           const OffsetCheckpoint& known = checkpoints_.of(hosted.place.root, CheckpointKind::kHighWatermark);
           const auto at = known.find(key);
@@ -164,25 +145,6 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
         }
         step->finish_one();
       });
-}
-
-// Ends one thing that the step waits for.
-void Assignment::replace_outdated(const std::shared_ptr<Step>& step, const TopicPartition& id,
-                                  const DataDirectories::Place& place, std::unique_ptr<Log> log) {
-  p_.logger.warn("log", fmt::format("{} is being added by a reassignment, and is older than "
-                                    "delete.retention.ms; renaming it to -stray and copying it again",
-                                    p_.directories.root(place.root).path_of(place.name)));
-  p_.directories.rename(place, LogDirectoryKind::kStray, p_.random.uuid(), std::move(log),
-                        [this, step, id, root = place.root](const Result<std::string>& renamed) {
-                          if (renamed) {
-                            elsewhere_ = true;  // the next step, which follows at once, creates the new log
-                            set_offline(id, true);
-                          } else {
-                            lose(id);
-                            if (!p_.directories.may_heal(root)) fail_root(root, renamed.error());
-                          }
-                          step->finish_one();
-                        });
 }
 
 void Assignment::create_all(const std::shared_ptr<Step>& step, size_t root) {

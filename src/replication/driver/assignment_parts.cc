@@ -25,6 +25,7 @@ Assignment::Part Assignment::part_of(const ClusterImage& image, const TopicParti
                                      const PartitionRegistration& partition) {
   Part part{.term = term_of(partition), .leader = partition.leader, .topic = image.topic(id.topic_id)->name};
   if (partition.has_leader() && partition.isr.contains(p_.self)) log_ends_.forget_shortfall(id);
+  part.member = partition.is_member(p_.self);
   if (part.leader == p_.self) {
     part.term.offline = replicas_that_cannot_join(image, partition);
     return part;
@@ -49,6 +50,8 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
   std::optional<LogEndReporter::Report> log_end;
   bool led = false, new_epoch = false;
   if (lane.find(id) == partition) {  // otherwise its directory has failed meanwhile
+    partition->compaction().observe(
+        {part.term.epoch, part.term.partition_epoch, lists(part.term.adding, p_.self), part.member});
     led = part.leader == p_.self;
     if (led)
       partition->lead(part.term, high_watermark);

@@ -13,6 +13,7 @@ struct Assignment::Part {
   std::optional<io::Endpoint> at;  // of a leader that is to be fetched from
   bool fetches = true;             // false: what is fetched now comes to an end
   bool reports_log_end = false;    // an election waits for it
+  bool member = false;             // of the ISR, the ELR or the last known ELR
 };
 
 // Counts what a phase waits for; the phase begins with a token of its own, so that it can't end while it is

@@ -6,12 +6,25 @@
 
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
+#include "record/batch_walk.h"
 
 namespace moldau {
 namespace {
 
 Offset cleaned_offset_of(const Log& log) {
   return std::max(log.cleaned_to().value_or(Offset(0)), log.log_start());
+}
+
+// Message sets of formats 0 and 1 have no record count, so only gaps after them are found.
+bool skips_offsets(Bytes batches, Offset expected) {
+  BatchWalk walk(batches, CrcCheck::kTrust);
+  for (NextBatch next = walk.next(); next.whole(); next = walk.next()) {
+    const Offset end = next.last_offset() + int64_t{1};
+    if (next.what == BatchFound::kBatch && next.header().record_count() < end.value - expected.value)
+      return true;
+    expected = end;
+  }
+  return false;
 }
 
 }  // namespace
@@ -43,6 +56,11 @@ Offset CoordinatedCompaction::report(const Log& log) const {
   if (!log.options().cleanup_compact) return Offset(-1);
   const auto leader = host_.brokers->standing(leader_);
   return leader && leader->has_safety_version ? cleaned_offset_of(log) : Offset(-1);
+}
+
+bool CoordinatedCompaction::must_start_over(const Log& log, Bytes batches) {
+  if (log.log_end() == log.log_start()) continuity_.on_empty_log();
+  return continuity_.in_doubt() && skips_offsets(batches, log.log_end());
 }
 
 RemovalLimit CoordinatedCompaction::begin_round(const Log& log) {

@@ -6,6 +6,7 @@
 
 #include "log/cleaner/removal_bound.h"
 #include "ports/partitions.h"
+#include "replication/assignment_continuity.h"
 #include "replication/partition/partition_host.h"
 
 namespace moldau {
@@ -17,6 +18,8 @@ class CoordinatedCompaction {
   // Earlier reports no longer count: replicas may have truncated or lost their logs under another leader.
   void begin_epoch(BrokerId leader);
 
+  void observe(const AssignmentContinuity::Standing& standing) { continuity_.observe(standing); }
+
   // ---- on the leader
   void set_replicas(std::span<const BrokerId> replicas) { bound_.lead(host_.self, replicas); }
   // For a fetch that does not diverge. True if the other followers may need a new bound.
@@ -26,6 +29,8 @@ class CoordinatedCompaction {
   // ---- on a follower
   Offset report(const Log& log) const;  // -1: none is sent
   void on_leader_bound(Offset bound) { bound_.on_leader_bound(bound); }
+  // True if the log must be copied again instead of continuing with these whole batches (NoGapAfterAbsence).
+  bool must_start_over(const Log& log, Bytes batches);
 
   RemovalLimit begin_round(const Log& log);
   // `held`: expired tombstones and markers that the round had to keep.
@@ -39,6 +44,7 @@ class CoordinatedCompaction {
   const PartitionHost& host_;
   BrokerId leader_ = kNoBroker;
   RemovalBound bound_;
+  AssignmentContinuity continuity_;
   int64_t held_ = 0;
 };
 

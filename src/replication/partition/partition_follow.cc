@@ -47,6 +47,14 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
     return done({.error = ErrorCode::kCorruptMessage});
   }
   fetched.records = *whole;
+  if (compaction_.must_start_over(log(), *whole)) {
+    host_->logger.warn("replication",
+                       fmt::format("{}: copying the log again: it may stem from an earlier assignment, and "
+                                   "the leader has compacted beyond its end, offset {}",
+                                   identity_.text(), log().log_end().value));
+    return cut([](Log& log, WallMs now) { return log.truncate_fully_and_start_at(log.log_start(), now); },
+               std::move(done));
+  }
   // The leader's log may start inside a batch, where records were deleted: this log begins with the whole of it.
   // What this log holds below the leader's start is deleted there, and its batches may end at other offsets.
   if (!whole->empty() && !is_legacy(*whole) &&

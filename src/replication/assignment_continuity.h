@@ -1,0 +1,37 @@
+// AssignmentContinuity: whether a replica's log may stem from an earlier assignment. A broker that is down or cut off can miss
+// that its replica was removed and added again, and compaction does not wait for it in between. Pure.
+//
+// Invariant
+//   NoGapAfterAbsence   such a log continues only without gaps until it is in sync: a gap may hide a tombstone or a marker
+#pragma once
+#include "base/ids.h"
+
+namespace moldau {
+
+class AssignmentContinuity {
+ public:
+  struct Standing {
+    LeaderEpoch leader_epoch{0};
+    PartitionEpoch partition_epoch{0};
+    bool adding = false;  // by a reassignment
+    bool member = false;  // it has been in sync since it was added
+  };
+
+  // For each state of the partition that the broker applies. It may skip states.
+  void observe(const Standing& now) {
+    // The removal raises the leader epoch, and the return is a second change.
+    const bool may_have_returned =
+        now.leader_epoch > last_.leader_epoch && now.partition_epoch.value - last_.partition_epoch.value > 1;
+    in_doubt_ =
+        !now.member && (in_doubt_ || (may_have_returned && (now.adding || (last_.adding && !last_.member))));
+    last_ = now;
+  }
+  void on_empty_log() { in_doubt_ = false; }
+  bool in_doubt() const { return in_doubt_; }
+
+ private:
+  Standing last_;
+  bool in_doubt_ = false;
+};
+
+}  // namespace moldau

@@ -1,0 +1,40 @@
+#include "replication/assignment_continuity.h"
+
+#include <gtest/gtest.h>
+
+namespace moldau {
+namespace {
+
+AssignmentContinuity::Standing being_added(int32_t leader_epoch, int32_t partition_epoch) {
+  return {LeaderEpoch(leader_epoch), PartitionEpoch(partition_epoch), true, false};
+}
+
+TEST(AssignmentContinuity, ALogFoundAtTheStartIsInDoubtUntilItIsInSync) {
+  AssignmentContinuity continuity;
+  continuity.observe(being_added(1, 2));
+  EXPECT_TRUE(continuity.in_doubt());
+  continuity.observe({LeaderEpoch(1), PartitionEpoch(3), false, false});
+  EXPECT_TRUE(continuity.in_doubt());
+  continuity.observe({LeaderEpoch(1), PartitionEpoch(4), true, true});
+  EXPECT_FALSE(continuity.in_doubt());
+}
+
+TEST(AssignmentContinuity, OnlySkippedStatesWithANewLeaderEpochRaiseDoubt) {
+  AssignmentContinuity continuity;
+  continuity.observe(being_added(1, 2));
+  continuity.on_empty_log();
+  continuity.observe(being_added(2, 3));
+  continuity.observe(being_added(2, 9));
+  EXPECT_FALSE(continuity.in_doubt());
+  continuity.observe(being_added(3, 11));
+  EXPECT_TRUE(continuity.in_doubt());
+}
+
+TEST(AssignmentContinuity, AReplicaThatMerelyLagsIsNotInDoubt) {
+  AssignmentContinuity continuity;
+  continuity.observe({LeaderEpoch(5), PartitionEpoch(20), false, false});
+  EXPECT_FALSE(continuity.in_doubt());
+}
+
+}  // namespace
+}  // namespace moldau
