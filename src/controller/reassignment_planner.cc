@@ -4,6 +4,7 @@
 
 #include "controller/state/partition_changes.h"
 #include "controller/topic_assignment.h"
+#include "metadata/safety_version.h"
 
 namespace moldau {
 namespace {
@@ -93,8 +94,17 @@ class Reassignments {
     const ReplicaList adding = difference(replicas, p.replicas.raw());
     target.assignment = ReplicaAssignment{
         ReplicaList(all), removing.empty() ? without(p.removing_replicas, replicas) : removing,
-        adding.empty() ? p.adding_replicas : adding};
+        adding.empty() ? p.adding_replicas : with_unfinished(adding, p)};
     return apply(topic, target);
+  }
+
+  // A replica stays listed until it is in sync: that tells its broker to distrust a log from an earlier assignment.
+  ReplicaList with_unfinished(const ReplicaList& adding, const PartitionRegistration& p) const {
+    std::vector<int32_t> all = adding.to_vector();
+    for (const int32_t id : p.adding_replicas.raw())
+      if (!p.is_member(BrokerId(id)) && has_safety_version(view_.image, BrokerId(id))) all.push_back(id);
+    std::ranges::sort(all);
+    return ReplicaList(all);
   }
 
   Status cancel(const TopicImage& topic, PartitionId index, const PartitionRegistration& p) {

@@ -69,15 +69,18 @@ def tombstones_and_markers_wait_for_an_absent_replica(context):
 
 @case()
 def a_replica_that_was_moved_away_and_back_while_down_is_copied_again(context):
-    cluster = Cluster(context, ["moldau"] * 2, properties=BROKER).start()
-    leader, absent = cluster.brokers.values()
+    cluster = Cluster(context, ["moldau"] * 3, properties=BROKER).start()
+    leader, absent, _ = cluster.brokers.values()
     create(cluster, "t", [1, 2], configs=TOPIC)
     send(leader, b"gone", b"deleted")
     absent.stop()
     reassigned(cluster, "t", [1])
     send(leader, b"gone", None)
     write_until(leader, lambda: stored_below(leader, 2) == set(), "the tombstone's removal")
+    changed = call(leader.port, "AlterConfigs", 2, {"resources": [{"resource_type": 2, "resource_name": "t", "configs": []}]})
+    assert changed["responses"][0]["error_code"] == 0  # nothing shows any more that the topic was compacted
     reassign(cluster, "t", [1, 2])
+    reassign(cluster, "t", [1, 2, 3])
     absent.start()
-    cluster.in_sync("t", 2)
+    cluster.in_sync("t", 3)
     wait_until(lambda: stored_below(absent, 2) == set(), 10, "a log without the deleted record")
