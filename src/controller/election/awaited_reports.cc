@@ -62,6 +62,16 @@ AwaitedReports awaited(const ControllerView& view, const TopicPartition& which,
   return result;
 }
 
+// Without slack, any clean member leads as soon as its broker is active.
+AwaitedReports awaited_return(const TopicPartition& which, const PartitionRegistration& partition) {
+  const ReplicaList& complete = partition.isr.empty() ? partition.elr : partition.isr;
+  return {.which = which,
+          .needed = 1,
+          .waits_for = {fmt::format(
+              "broker {} to be active with its log: no other replica is known to have all committed records",
+              fmt::join(complete.raw(), " or "))}};
+}
+
 }  // namespace
 
 std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit) {
@@ -75,6 +85,8 @@ std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t l
       all.push_back(awaited(which, recovery));
     else if (partition.awaits_log_ends())
       all.push_back(awaited(view, which, partition));
+    else if (!recovery.is_inevitable() && compares_logs(view.image, partition))
+      all.push_back(awaited_return(which, partition));
   }
   return all;
 }

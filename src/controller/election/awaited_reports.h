@@ -13,7 +13,7 @@ struct AwaitedReports {
   std::vector<std::string> waits_for;
 };
 
-// Of the first `limit` partitions that await log ends.
+// Of the first `limit` partitions that await log ends, or the return of a complete replica.
 std::vector<AwaitedReports> awaited_reports(const ControllerView& view, size_t limit);
 // One log line about the first few of them; empty if there is none.
 std::string describe_awaited_reports(const ControllerView& view);
