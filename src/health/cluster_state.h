@@ -42,10 +42,14 @@ struct SurveyedPartition {
   bool has_replica_on(int32_t broker) const { return std::ranges::find(replicas, broker) != replicas.end(); }
 };
 
+// By node: why a new TLS connection to it fails, although its open connections may go on.
+using TlsFailures = std::map<int32_t, std::string>;
+
 struct ClusterState {
   QuorumView quorum;                          // confirmed
   std::map<int32_t, SurveyedBroker> brokers;  // all that are registered
   std::vector<SurveyedPartition> partitions;  // by topic and index
+  TlsFailures tls_failures = {};
 
   bool is_up(int32_t broker) const {
     const auto at = brokers.find(broker);

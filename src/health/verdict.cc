@@ -72,6 +72,13 @@ void add_offline_replicas(Verdict& verdict, const ClusterState& state) {
              id, count, count == 1 ? "" : "s")});
 }
 
+void add_tls_failures(Verdict& verdict, const ClusterState& state, std::optional<int32_t> stopping) {
+  for (const auto& [id, cause] : state.tls_failures)
+    if (id != stopping)
+      verdict.reasons.push_back(
+          {"tls_failure", fmt::format("new connections to node {} fail: {}", id, cause)});
+}
+
 }  // namespace
 
 Verdict judge_health(const ClusterState& state) {
@@ -101,6 +108,7 @@ Verdict judge_health(const ClusterState& state) {
         break;
     }
   }
+  add_tls_failures(verdict, state, std::nullopt);
   add_offline_replicas(verdict, state);
   add_partitions(verdict, state, kHealthFaults, health_fault);
   return verdict;
@@ -127,6 +135,7 @@ Result<Verdict> judge_stop(const ClusterState& state, int32_t node) {
           {"would_lose_quorum", fmt::format("the controller quorum needs {} of {} voters, and would have {}",
                                             majority_of(voters), voters, left)});
   }
+  add_tls_failures(verdict, state, node);
   add_partitions(verdict, state, kStopFaults,
                  [&](const SurveyedPartition& p) { return stop_fault(state, p, node); });
   return verdict;
