@@ -8,6 +8,7 @@
 
 #include "base/text_decoder.h"
 #include "base/utf8.h"
+#include "config/secrets.h"
 
 namespace moldau::config {
 namespace {
@@ -113,16 +114,21 @@ Result<PropertiesFile> read_properties_file(std::string_view bytes) {
           "line {}: \\u must be followed by four hex digits. Write a literal backslash as \\\\.", number));
     while (!text_value->empty() && is_blank(text_value->back()))
       text_value->pop_back();  // a blank at the end is never meant
+    const std::string shown = may_be_stray_secret(*key, *text_value) ? "an unknown key" : *key;
+    if (raw_value.contains("-----BEGIN ") && !raw_value.contains("-----END "))
+      out.warnings.push_back(fmt::format(
+          "line {}: the PEM text of {} has no END line. End each of its lines but the last with a backslash.",
+          number, shown));
     if (has_stray_backslash(raw_value))
       out.warnings.push_back(
           fmt::format("line {}: a backslash in the value of {} is dropped, as in Kafka. Write a literal "
                       "backslash as \\\\; a "
                       "backslash that continues the line must be its last character.",
-                      number, *key));
+                      number, shown));
     if (const auto before = out.properties.find(*key);
         before != out.properties.end() && before->second != *text_value)
       out.warnings.push_back(
-          fmt::format("{} is set twice, on lines {} and {}. The last value is used, as in Kafka.", *key,
+          fmt::format("{} is set twice, on lines {} and {}. The last value is used, as in Kafka.", shown,
                       line_of_key[*key], number));
     line_of_key[*key] = number;
     out.properties.insert_or_assign(*key, std::move(*text_value));

@@ -4,6 +4,7 @@
 #include "config/broker_rules.h"
 #include "config/odd_values.h"
 #include "config/providers.h"
+#include "config/secrets.h"
 #include "config/value.h"
 
 namespace moldau::config {
@@ -37,6 +38,33 @@ TEST(PropertiesFile, ReportsRepeatedKeysAndBadBackslashesByLine) {
   EXPECT_TRUE(mentions(file->warnings[1], "line 6: a backslash"));
   EXPECT_TRUE(mentions(file->warnings[2], "line 7: a backslash"));
   EXPECT_TRUE(mentions(read_properties_file("\nlog.dirs=C:\\users\\me").error().message, "line 2: \\u"));
+}
+
+TEST(PropertiesFile, WarningsShowNoLineOfAPastedKey) {
+  const std::string line(64, 'Q');
+  const auto file = read_properties_file("ssl.keystore.key=-----BEGIN PRIVATE KEY-----\n" + line + " \\ \n");
+  ASSERT_EQ(file->warnings.size(), 2u);
+  EXPECT_TRUE(mentions(file->warnings[0], "line 1: the PEM text of ssl.keystore.key has no END line"));
+  EXPECT_FALSE(mentions(file->warnings[1], line));
+}
+
+TEST(Secrets, AreToldFromMistypedKeys) {
+  EXPECT_TRUE(may_be_stray_secret("hunter2", ""));
+  EXPECT_TRUE(may_be_stray_secret("q83vEg", "="));
+  EXPECT_TRUE(may_be_stray_secret(std::string(64, 'Q'), "more"));
+  EXPECT_FALSE(may_be_stray_secret("listners", ""));
+  EXPECT_FALSE(may_be_stray_secret("no.such.key", ""));
+  EXPECT_FALSE(may_be_stray_secret("port", "9092"));
+}
+
+TEST(Secrets, AreHiddenInMessages) {
+  EXPECT_EQ(hide_secrets("/a ssl.key.password=b c"), "/a ssl.key.password=[hidden] c");
+  EXPECT_EQ(hide_secrets(R"(password="a\" b" c)"), "password=[hidden] c");
+  EXPECT_EQ(hide_secrets(R"(PlainLoginModule required user_a="b"; c)"),
+            "PlainLoginModule required [hidden]; c");
+  EXPECT_EQ(hide_secrets("-----BEGIN PRIVATE KEY----- a b -----END PRIVATE KEY----- c"),
+            "-----BEGIN PRIVATE KEY-----[hidden] c");
+  EXPECT_EQ(hide_secrets("-----BEGIN EC PRIVATE KEY----- a"), "-----BEGIN EC PRIVATE KEY-----[hidden]");
 }
 
 TEST(OddValues, EachGetsOneWarning) {

@@ -12,6 +12,7 @@
 #include "config/keys.h"
 #include "config/providers.h"
 #include "config/resolution.h"
+#include "config/secrets.h"
 #include "config/value.h"
 #include "coordinator/assignor/assignor.h"
 #include "server/security_options.h"
@@ -59,6 +60,19 @@ void warn_unknown(NodeOptions& options, const std::string& key) {
   options.warnings.push_back(
       meant.empty() ? fmt::format("the key {} is not known and has no effect", key)
                     : fmt::format("the key {} is not known and has no effect; did you mean {}?", key, meant));
+}
+
+// They are removed because DescribeConfigs lists the names of unknown keys too.
+void drop_stray_secrets(NodeOptions& options) {
+  const size_t count = std::erase_if(options.given, [](const auto& entry) {
+    return config::may_be_stray_secret(entry.first, entry.second);
+  });
+  if (count == 0) return;
+  options.warnings.push_back(
+      fmt::format("ignoring {} line{} without a known key. The text is not shown, because it may be part of "
+                  "a password or private key. "
+                  "To continue a value on the next line, end the line with a backslash",
+                  count, count == 1 ? "" : "s"));
 }
 
 // A key that this release doesn't obey: nothing is ignored in silence.
@@ -456,6 +470,7 @@ class OptionsChecker {
 
   CheckedOptions check(bool has_secrets = true) && {
     const bool is_kraft = run(refuse_zookeeper_mode);
+    drop_stray_secrets(out_.options);
     check_values();
     bool has_listeners = false;
     if (is_kraft && run(read_identity, {"process.roles", "node.id", "broker.id"})) {
