@@ -130,6 +130,36 @@ def oauthbearer_uses_only_allowed_urls_and_trusted_servers(context):
         assert done.returncode == 0, done
 
 
+def broker_with_key_file(context, content):
+    file = context.folder / "keys.json"
+    file.write_bytes(content)
+    with IdentityProvider(context.folder / "provider") as provider:
+        provider.keys_url = file.as_uri()
+        broker, port = new_broker(context, provider)
+    broker.environment = jvm_options(f"{provider.jvm_option},{file.as_uri()}")
+    broker.start()
+    return file, port
+
+
+def key_set(*jwks, encoding="utf-8"):
+    return json.dumps({"keys": jwks}).encode(encoding)
+
+
+@case()
+def oauthbearer_follows_a_key_file(context):
+    leaked, kept = SigningKey(context.folder, "leaked"), SigningKey(context.folder, "kept")
+    file, port = broker_with_key_file(context, key_set(leaked.jwk, kept.jwk))
+    leaked_token, kept_token = leaked.sign(claims("alice")), kept.sign(claims("alice"))
+    assert accepts(port, sasl.oauthbearer, leaked_token)
+    file.write_bytes(key_set(kept.jwk))
+    wait_until(lambda: not accepts(port, sasl.oauthbearer, leaked_token), 30, "the end of the removed key")
+    assert accepts(port, sasl.oauthbearer, kept_token)
+    file.unlink()
+    wait_until(lambda: not accepts(port, sasl.oauthbearer, kept_token), 30, "the end of the deleted file's keys")
+    file.write_bytes(key_set(kept.jwk))
+    wait_until(lambda: accepts(port, sasl.oauthbearer, kept_token), 30, "the restored file")
+
+
 def oauth_cluster(context, provider, properties=None):
     login = {key: value for key, value in login_properties(provider, "node").items() if key.startswith(("sasl.oauth", "sasl.login"))}
     cluster = secured_cluster(context, "OAUTHBEARER", {}, {

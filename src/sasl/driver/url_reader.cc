@@ -50,7 +50,10 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
   }
 
   void file_read(io::IoResult<std::string> text) {
-    text ? finish(*std::move(text)) : give_up(text.error().message);
+    if (text) return finish(*std::move(text));
+    const io::IoError::Kind kind = text.error().kind;
+    const bool needs_operator = kind == io::IoError::Kind::kNotFound || kind == io::IoError::Kind::kDenied;
+    give_up(text.error().message, needs_operator ? ErrorCode::kInvalidConfig : ErrorCode::kNetworkException);
   }
 
  private:
@@ -88,8 +91,8 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
     finish(std::move(response->body));
   }
 
-  void give_up(std::string_view why) {
-    finish(fail(ErrorCode::kNetworkException, fmt::format("cannot read {}: {}", url_text_, why)));
+  void give_up(std::string_view why, ErrorCode code = ErrorCode::kNetworkException) {
+    finish(fail(code, fmt::format("cannot read {}: {}", url_text_, why)));
   }
 
   void finish(Result<std::string> result) {

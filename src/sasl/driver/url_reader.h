@@ -24,6 +24,7 @@ class UrlReader {
       : runtime_(runtime), settings_(std::move(settings)), tls_(std::move(tls)) {}
 
   // Sends GET if `post` is null. `done` runs later, on `lane`. Destroying the result there cancels the request.
+  // Errors: INVALID_CONFIG if a file is missing or may not be read, otherwise NETWORK_EXCEPTION.
   [[nodiscard]] std::shared_ptr<void> read(io::Lane& lane, const Post* post, Done done) const;
 
  private:

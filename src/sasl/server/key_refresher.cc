@@ -30,27 +30,50 @@ void KeyRefresher::fetch() {
 
 void KeyRefresher::fetched(const Result<std::string>& document) {
   request_.reset();
-  auto keys = document ? KeySet::parse(*document) : std::unexpected(document.error());
-  if (keys) {
-    if ((*keys)->keys().empty()) {
-      runtime_.logger().limited(io::Level::kWarn, "net",
-                                fmt::format("rejecting all OAUTHBEARER tokens: {} has no signing key of type "
-                                            "EC, or of type RSA with at least 2048 bits",
-                                            settings_.key_set.url.text()));
-    }
+  const Status used = document ? use_document(*document) : Status(std::unexpected(document.error()));
+  if (used) {
     backoff_ = Duration::zero();
-    const std::scoped_lock lock(mutex_);
-    keys_ = *keys;
+    file_invalid_since_.reset();
   } else {
-    backoff_ = std::max<Duration>(
-        std::min(std::max(backoff_ * 2, settings_.retry_backoff), settings_.retry_backoff_max),
-        std::chrono::milliseconds(10));
-    runtime_.logger().limited(io::Level::kWarn, "net",
-                              fmt::format("cannot refresh the OAUTHBEARER key set {}: {}",
-                                          settings_.key_set.url.text(), keys.error().message));
+    refresh_failed(used.error());
   }
-  timer_ = runtime_.control_lane().after(keys ? settings_.refresh : backoff_, [this] { fetch(); });
+  Duration delay = used ? settings_.refresh : backoff_;
+  if (reads_file()) delay = std::min(delay, kFileCheckInterval);
+  timer_ = runtime_.control_lane().after(delay, [this] { fetch(); });
   release_waiting();
+}
+
+Status KeyRefresher::use_document(const std::string& document) {
+  if (document == document_) return {};
+  TRY_ASSIGN(auto keys, KeySet::parse(document));
+  if (keys->keys().empty()) {
+    runtime_.logger().limited(io::Level::kWarn, "net",
+                              fmt::format("rejecting all OAUTHBEARER tokens: {} has no signing key of type "
+                                          "EC or OKP, or of type RSA with at least 2048 bits",
+                                          settings_.key_set.url.text()));
+  }
+  document_ = document;
+  const std::scoped_lock lock(mutex_);
+  keys_ = std::move(keys);
+  return {};
+}
+
+void KeyRefresher::refresh_failed(const Error& error) {
+  backoff_ = std::max<Duration>(
+      std::min(std::max(backoff_ * 2, settings_.retry_backoff), settings_.retry_backoff_max),
+      std::chrono::milliseconds(10));
+  const std::string url = settings_.key_set.url.text();
+  runtime_.logger().limited(io::Level::kWarn, "net",
+                            fmt::format("cannot refresh the OAUTHBEARER key set {}: {}", url, error.message));
+  if (!reads_file() || !document_ || error.code != ErrorCode::kInvalidConfig) return;
+  const Instant now = runtime_.clock().now();
+  if (!file_invalid_since_) file_invalid_since_ = now;
+  if (now - *file_invalid_since_ < kFileGracePeriod) return;  // K4
+  runtime_.logger().warn(
+      "net", fmt::format("rejecting all OAUTHBEARER tokens until {} is a valid key set again", url));
+  document_.reset();
+  const std::scoped_lock lock(mutex_);
+  keys_.reset();
 }
 
 void KeyRefresher::release_waiting() {
@@ -75,7 +98,7 @@ Result<Identity> KeyRefresher::validate(std::string_view token, WallMs now) {
   std::unique_lock lock(mutex_);
   const std::shared_ptr<const KeySet> keys = keys_;
   lock.unlock();
-  if (!keys) return login_failed("this node has not been able to read the key set yet");  // K1
+  if (!keys) return login_failed("this node has not been able to read the key set");  // K1
   auto identity = verify_jwt(token, *keys, settings_.rules, now);
   if (!identity && identity.error().code == ErrorCode::kResourceNotFound &&
       !early_refresh_requested_.exchange(true)) {

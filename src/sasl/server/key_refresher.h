@@ -2,8 +2,10 @@
 //
 // Invariants
 //   K1  without a key set, every token is rejected
-//   K2  a failed refresh keeps the previous keys, and is retried with a growing delay
+//   K2  a failed refresh keeps the previous keys (but see K4), and is retried with a growing delay
 //   K3  tokens with unknown key ids cause at most one refresh in kMinRefreshInterval
+//   K4  a file is read every kFileCheckInterval. Its keys are dropped when it has been missing or invalid for kFileGracePeriod:
+//       an edit that withdraws a key may break the file, but a file that is being rewritten must not fail logins
 // Owner: the control lane. validate() and when_tried() may be called on any lane.
 #pragma once
 #include <atomic>
@@ -21,6 +23,8 @@ namespace moldau::sasl {
 class KeyRefresher {
  public:
   static constexpr Duration kMinRefreshInterval = std::chrono::seconds(10);
+  static constexpr Duration kFileCheckInterval = std::chrono::seconds(1);
+  static constexpr Duration kFileGracePeriod = std::chrono::seconds(3);
 
   // Begins the first fetch.
   KeyRefresher(io::Runtime& runtime, SignedTokens settings, std::unique_ptr<UrlReader> reader);
@@ -33,6 +37,9 @@ class KeyRefresher {
  private:
   void fetch();
   void fetched(const Result<std::string>& document);
+  Status use_document(const std::string& document);
+  void refresh_failed(const Error& error);
+  bool reads_file() const { return settings_.key_set.url.scheme == Url::Scheme::kFile; }
   void refresh_early();
   void release_waiting();
 
@@ -42,6 +49,8 @@ class KeyRefresher {
   std::shared_ptr<void> request_;
   io::Timer timer_;
   Duration backoff_{};
+  std::optional<std::string> document_;  // the source of keys_
+  std::optional<Instant> file_invalid_since_;
   std::optional<Instant> last_early_refresh_;
   std::atomic<bool> early_refresh_requested_ = false;
   io::Lifetime open_;
