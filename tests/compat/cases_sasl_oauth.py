@@ -1,4 +1,5 @@
 """OAUTHBEARER with signed tokens, against a provider on loopback."""
+import base64
 import hmac
 import json
 import time
@@ -158,6 +159,27 @@ def oauthbearer_follows_a_key_file(context):
     wait_until(lambda: not accepts(port, sasl.oauthbearer, kept_token), 30, "the end of the deleted file's keys")
     file.write_bytes(key_set(kept.jwk))
     wait_until(lambda: accepts(port, sasl.oauthbearer, kept_token), 30, "the restored file")
+
+
+@case()
+def oauthbearer_reads_the_forms_of_keys(context):
+    ec, rsa = SigningKey(context.folder, "ec"), SigningKey(context.folder, "rsa", "RS256")
+    ed25519, ed448 = (SigningKey(context.folder, curve, "EdDSA", curve) for curve in ("Ed25519", "Ed448"))
+
+    def as_java_writes(key, *names):
+        return {name: base64.encodebytes(b"\0" + base64.urlsafe_b64decode(key.jwk[name] + "==")).decode() for name in names}
+    usable = {"modulus": (rsa, as_java_writes(rsa, "n")), "point": (ec, as_java_writes(ec, "x", "y")),
+              "verify": (ec, {"key_ops": ["sign", "verify"]}), "Ed25519": (ed25519, {}), "Ed448": (ed448, {})}
+    unusable = {"encrypt": (rsa, {"key_ops": ["encrypt"]}), "no operation": (ec, {"key_ops": []}), "enc": (ec, {"use": "enc"}),
+                "key exchange": (ed25519, {"crv": "X25519"}), "short": (ed25519, {"x": "AQAB"})}
+    forms = usable | unusable
+    _, port = broker_with_key_file(context, key_set(*({**key.jwk, **form, "kid": kid} for kid, (key, form) in forms.items()), encoding="utf-16"))
+    for kid, (key, _) in forms.items():
+        token = key.sign(claims("alice"), kid=kid)
+        assert accepts(port, sasl.oauthbearer, token) == (kid in usable), kid
+        header, _, signature = token.split(".")
+        assert not accepts(port, sasl.oauthbearer, f"{header}.{base64url(claims('admin'))}.{signature}"), kid
+    assert not accepts(port, sasl.oauthbearer, ed25519.sign(claims("alice"), alg="ES256"))
 
 
 def oauth_cluster(context, provider, properties=None):

@@ -30,9 +30,14 @@ def claims(user, lifetime=3600, **more):
 
 
 class SigningKey:
-    def __init__(self, folder, kid, algorithm="ES256"):
+    def __init__(self, folder, kid, algorithm="ES256", edwards_curve="Ed25519"):
         folder.mkdir(parents=True, exist_ok=True)
         self.kid, self.algorithm, self.path = kid, algorithm, folder / f"{kid}.pem"
+        if algorithm == "EdDSA":
+            openssl("genpkey", "-algorithm", edwards_curve, "-out", self.path)
+            point = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER")[12:]
+            self.jwk = {"kid": kid, "kty": "OKP", "crv": edwards_curve, "x": base64url(point)}
+            return
         kind = ("EC", "ec_paramgen_curve:P-256") if algorithm == "ES256" else ("RSA", "rsa_keygen_bits:2048")
         openssl("genpkey", "-algorithm", kind[0], "-pkeyopt", kind[1], "-out", self.path)
         public = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER")
@@ -42,6 +47,10 @@ class SigningKey:
 
     def sign(self, payload, **header):
         text = base64url({"alg": self.algorithm, "kid": self.kid, **header}) + "." + base64url(payload)
+        if self.algorithm == "EdDSA":  # openssl needs the size of the input, so it cannot read a pipe
+            message = self.path.with_suffix(".message")
+            message.write_text(text)
+            return f"{text}.{base64url(openssl('pkeyutl', '-sign', '-rawin', '-inkey', self.path, '-in', message))}"
         signature = openssl("dgst", "-sha256", "-sign", self.path, data=text.encode())
         if self.algorithm == "ES256":  # from two DER integers
             r, s = signature[4:4 + signature[3]], signature[6 + signature[3]:]

@@ -1,70 +1,24 @@
 #include "sasl/mechanisms/jwt.h"
 
-#include <cjose/cjose.h>
 #include <fmt/format.h>
-#include <openssl/err.h>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 
 #include "base/quote.h"
+#include "base/text_decoder.h"
 #include "base/utf8.h"
 #include "config/value.h"
 #include "json/json.h"
+#include "sasl/mechanisms/signing_key.h"
 #include "sasl/mechanisms/text.h"
 
 namespace moldau::sasl {
-
-struct KeySet::Key {
-  std::string id, algorithm;  // empty if the document has none
-  std::string kind;           // RSA, or the name of a curve
-  std::shared_ptr<cjose_jwk_t> key;
-};
 
 namespace {
 
 constexpr size_t kMaxKeys = 1000;
 constexpr size_t kMaxKeysTried = 8;  // for a token without a key id
-constexpr size_t kMinRsaBytes = 256;
-
-// The kind of key that an algorithm needs. Empty: the algorithm is not accepted (J2).
-std::string_view key_kind_of(std::string_view algorithm) {
-  constexpr std::array<std::string_view, 6> kRsa = {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"};
-  if (std::ranges::find(kRsa, algorithm) != kRsa.end()) return "RSA";
-  if (algorithm == "ES256") return "P-256";
-  if (algorithm == "ES384") return "P-384";
-  return algorithm == "ES512" ? "P-521" : "";
-}
-
-std::string text_member(const json::Value& object, std::string_view name) {
-  return std::string(json::as_string(json::find(&object, name)).value_or(""));
-}
-
-std::shared_ptr<const KeySet::Key> import_key(const json::Value& entry) {
-  const std::string type = text_member(entry, "kty"), use = text_member(entry, "use");
-  if (!use.empty() && use != "sig") return nullptr;
-  KeySet::Key key{text_member(entry, "kid"), text_member(entry, "alg"), type, nullptr};
-  json::Object members{{"kty", type}};  // only the public ones
-  if (type == "RSA") {
-    if (parse_base64url(text_member(entry, "n")).value_or("").size() < kMinRsaBytes) return nullptr;
-    for (const char* name : {"n", "e"}) members[name] = text_member(entry, name);
-  } else if (type == "EC") {
-    key.kind = text_member(entry, "crv");
-    for (const char* name : {"crv", "x", "y"}) members[name] = text_member(entry, name);
-  } else {
-    return nullptr;
-  }
-  for (const auto& member : members)
-    if (member.value().as_string().empty()) return nullptr;
-  const std::string text = json::serialize(members);
-  cjose_err error{};
-  cjose_jwk_t* imported = cjose_jwk_import(text.data(), text.size(), &error);
-  ERR_clear_error();  // TLS reads this thread's error queue
-  if (!imported) return nullptr;
-  key.key.reset(imported, cjose_jwk_release);
-  return std::make_shared<const KeySet::Key>(std::move(key));
-}
 
 struct TokenParts {
   json::Value header, claims;
@@ -83,18 +37,6 @@ Result<TokenParts> split_token(std::string_view token) {
   return TokenParts{*std::move(header), *std::move(claims), parts[2]};
 }
 
-bool is_signed_by(std::string_view token, const KeySet::Key& key, std::string_view algorithm) {
-  cjose_err error{};
-  // cjose keeps the digest in this object, so each key gets a new one.
-  const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> jws(
-      cjose_jws_import(token.data(), token.size(), &error), cjose_jws_release);
-  // Two parsers may disagree about a header that repeats a member.
-  const char* seen = jws ? cjose_header_get(cjose_jws_get_protected(jws.get()), "alg", &error) : nullptr;
-  const bool valid = seen && seen == algorithm && cjose_jws_verify(jws.get(), key.key.get(), &error);
-  ERR_clear_error();
-  return valid;
-}
-
 Status verify_signature(std::string_view token, const TokenParts& parts, const KeySet& keys) {
   const std::string algorithm = text_member(parts.header, "alg"), id = text_member(parts.header, "kid");
   const std::string_view kind = key_kind_of(algorithm);
@@ -106,7 +48,7 @@ Status verify_signature(std::string_view token, const TokenParts& parts, const K
   for (const auto& key : keys.keys()) {
     if (key->kind != kind || (!id.empty() && key->id != id)) continue;
     if (!key->algorithm.empty() && key->algorithm != algorithm) continue;
-    if (is_signed_by(token, *key, algorithm)) return {};
+    if (key->has_signed(token, algorithm)) return {};
     if (++tried == kMaxKeysTried) break;
   }
   if (tried > 0) return login_failed("the token's signature is wrong");
@@ -187,13 +129,16 @@ Status add_unsecured_claim(json::Object& claims, std::string_view option, const 
 }  // namespace
 
 Result<std::shared_ptr<const KeySet>> KeySet::parse(std::string_view document) {
-  const auto root = json::parse(document);
+  const auto text = decode_text(document);
+  if (!text) return invalid_config(text.error().message);
+  const auto root = json::parse(*text);
   const json::Value* list = root ? json::find(&*root, "keys") : nullptr;
   if (!list || !list->is_array()) return invalid_config("it is not a JSON object with an array of keys");
   auto set = std::make_shared<KeySet>();
   const auto entries = json::elements(list);
   for (const json::Value& entry : entries.first(std::min(entries.size(), kMaxKeys)))
-    if (auto key = import_key(entry)) set->keys_.push_back(std::move(key));
+    if (auto key = import_signing_key(entry))
+      set->keys_.push_back(std::make_shared<const SigningKey>(*std::move(key)));
 
   return set;
 }

@@ -1,8 +1,8 @@
-// JSON Web Tokens (RFC 7519) as Kafka's OAUTHBEARER handlers check them (KIP-255, KIP-768). cjose verifies the signatures.
+// JSON Web Tokens (RFC 7519) as Kafka's OAUTHBEARER handlers check them (KIP-255, KIP-768).
 //
 // Invariants
 //   J1  verify_jwt reads no claim before a key of the key set has verified the signature
-//   J2  only RSA and ECDSA algorithms are accepted, each with a key of its kind. Keys and URLs in a token's header are not used
+//   J2  only RSA, ECDSA and EdDSA algorithms are accepted, each with a key of its kind. Keys and URLs in a token's header are not used
 //   J3  no error quotes the token
 #pragma once
 #include <memory>
@@ -24,16 +24,17 @@ struct JwtRules {
   int64_t clock_skew_ms = 0;
 };
 
+struct SigningKey;
+
 // The public keys of a JWKS document (RFC 7517). Immutable; any thread may use it.
 class KeySet {
  public:
-  struct Key;
   // Skips keys that cannot verify signatures. The set may be empty: a provider can withdraw all its keys.
   static Result<std::shared_ptr<const KeySet>> parse(std::string_view document);
-  const std::vector<std::shared_ptr<const Key>>& keys() const { return keys_; }
+  const std::vector<std::shared_ptr<const SigningKey>>& keys() const { return keys_; }
 
  private:
-  std::vector<std::shared_ptr<const Key>> keys_;
+  std::vector<std::shared_ptr<const SigningKey>> keys_;
 };
 
 // Errors: RESOURCE_NOT_FOUND if the set has no key for the token, otherwise SASL_AUTHENTICATION_FAILED.
