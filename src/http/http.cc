@@ -7,6 +7,7 @@
 #include <boost/beast/http/string_body.hpp>
 #include <charconv>
 #include <map>
+#include <stdexcept>
 
 namespace moldau::http {
 namespace {
@@ -16,6 +17,8 @@ using boost::beast::buffers_to_string;
 using Input = boost::beast::net::const_buffer;
 
 constexpr unsigned kVersion = 11;
+// Gateways add long policies and cookies.
+constexpr uint32_t kMaxResponseHeadBytes = 64 << 10;
 
 std::vector<Header> joined_headers(const beast::fields& fields) {
   std::map<std::string, std::string> by_name;
@@ -96,6 +99,7 @@ std::string format_get(std::string_view host, std::string_view target) {
   beast::request_header<> request;
   request.target(target);
   request.set(beast::field::host, host);
+  request.set(beast::field::user_agent, "moldau");  // web application firewalls demand one
   request.set(beast::field::connection, "close");
   return buffers_to_string(beast::fields::writer(request, kVersion, beast::verb::get).get());
 }
@@ -103,10 +107,15 @@ std::string format_get(std::string_view host, std::string_view target) {
 Result<Response> parse_response(std::string_view text) {
   if (!text.starts_with("HTTP/")) return fail(ErrorCode::kCorruptMessage, "the response is not HTTP");
   beast::response_parser<beast::string_body> parser;
+  parser.header_limit(kMaxResponseHeadBytes);
   parser.body_limit(text.size());  // Beast reserves the length that the server announces
   boost::system::error_code error;
-  while (!error && !parser.is_done() && !text.empty())
-    text.remove_prefix(parser.put(Input(text.data(), text.size()), error));
+  try {
+    while (!error && !parser.is_done() && !text.empty())
+      text.remove_prefix(parser.put(Input(text.data(), text.size()), error));
+  } catch (const std::length_error&) {  // the header limit does not apply to the trailer of a chunked body
+    error = beast::error::header_limit;
+  }
   if (!error && !parser.is_done()) parser.put_eof(error);
   if (error == beast::error::need_more || error == beast::error::partial_message ||
       error == beast::error::body_limit)
@@ -114,7 +123,7 @@ Result<Response> parse_response(std::string_view text) {
   if (error) return fail(ErrorCode::kCorruptMessage, "the response is not HTTP: " + error.message());
   auto& response = parser.get();
   return Response{static_cast<int>(response.result_int()), response[beast::field::content_type],
-                  std::move(response.body())};
+                  std::move(response.body()), joined_headers(response)};
 }
 
 }  // namespace moldau::http

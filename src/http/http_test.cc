@@ -23,7 +23,8 @@ TEST(HttpRequest, DecodesPercentEscapesOnce) {
 }
 
 TEST(HttpClient, AsksTheServerToClose) {
-  EXPECT_EQ(format_get("a:1", "/p?q=1"), "GET /p?q=1 HTTP/1.1\r\nHost: a:1\r\nConnection: close\r\n\r\n");
+  EXPECT_EQ(format_get("a:1", "/p?q=1"),
+            "GET /p?q=1 HTTP/1.1\r\nHost: a:1\r\nUser-Agent: moldau\r\nConnection: close\r\n\r\n");
 }
 
 TEST(HttpClient, ReadsEachWayToEndABody) {
@@ -35,6 +36,13 @@ TEST(HttpClient, ReadsEachWayToEndABody) {
     EXPECT_EQ(response.body, "abc") << text;
   }
   EXPECT_EQ(parse_response(format_response_head({204, {}, {}}, false)).value().status, 204);
+}
+
+TEST(HttpClient, ReadsLongHeadersUpToALimit) {
+  const auto field = [](size_t size) { return "Policy: " + std::string(size, 'x') + "\r\n\r\n"; };
+  EXPECT_EQ(parse_response("HTTP/1.1 200 OK\r\n" + field(60'000)).value().headers.at(0).name, "policy");
+  EXPECT_FALSE(parse_response("HTTP/1.1 200 OK\r\n" + field(70'000)));
+  EXPECT_FALSE(parse_response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n" + field(70'000)));
 }
 
 TEST(HttpClient, RefusesIncompleteAndForeignResponses) {

@@ -84,9 +84,8 @@ def oauthbearer_fails_closed_and_follows_the_key_set(context):
             provider.behaviour, before = behaviour, len(provider.requests)
             wait_until(lambda: len(provider.requests) >= before + 2, 30, "two more requests for the key set")
         assert not accepts(port, sasl.oauthbearer, old)
-        for behaviour in ("fail", "redirect"):
-            behave(behaviour)
-            assert not accepts(port, sasl.oauthbearer, old)
+        behave("fail")
+        assert not accepts(port, sasl.oauthbearer, old)
         provider.behaviour = "serve"
         wait_until(lambda: accepts(port, sasl.oauthbearer, old), 30, "the key set")
         behave("fail")
@@ -96,7 +95,6 @@ def oauthbearer_fails_closed_and_follows_the_key_set(context):
         assert accepts(port, sasl.oauthbearer, provider.token("alice"))
         last, provider.keys = provider.token("alice"), []
         wait_until(lambda: not accepts(port, sasl.oauthbearer, last), 30, "the end of the withdrawn key")
-        assert "/moved" not in provider.requests
         provider.behaviour = "hang"
         broker.stop()
 
@@ -129,6 +127,28 @@ def oauthbearer_uses_only_allowed_urls_and_trusted_servers(context):
         done = command(context, address, {**login, "sasl.oauthbearer.token.endpoint.url": file.as_uri()},
                        environment=jvm_options(f"{provider.jvm_option},{file.as_uri()}"))
         assert done.returncode == 0, done
+
+
+@case()
+def oauthbearer_follows_only_safe_redirects(context):
+    with (IdentityProvider(context.folder / "front", tls=True) as front, IdentityProvider(context.folder / "back", tls=True) as back,
+          IdentityProvider(context.folder / "plain") as plain):
+        trusted = context.folder / "trusted.pem"
+        trusted.write_text(front.certificate.read_text() + back.certificate.read_text())
+        trust = {"ssl.truststore.type": "PEM", "ssl.truststore.location": trusted}
+        broker, port = new_broker(context, front, **trust)
+        for location, refusal in ((plain.keys_url, "does not begin with https:"), ("/keys", "redirects more than 5 times")):
+            front.redirects["/keys"] = location
+            broker.start()
+            broker.process.wait_for_line(refusal, 30)
+            assert not accepts(port, sasl.oauthbearer, plain.token("alice"))
+            broker.stop()
+        front.redirects.update({"/keys": "moved", "/moved": back.keys_url, "/token": back.token_url})
+        broker.start()
+        assert accepts(port, sasl.oauthbearer, back.token("alice"))
+        login = {**login_properties(front, "admin"), "sasl.jaas.config": sasl.jaas("OAUTHBEARER", **trust)}
+        assert "status 307" in command(context, f"127.0.0.1:{port}", login, environment=broker.environment).stderr
+        assert plain.requests == [] and set(back.requests) == {"/keys"}
 
 
 def broker_with_key_file(context, content):

@@ -59,12 +59,12 @@ class SigningKey:
 
 
 class IdentityProvider:
-    """`behaviour` is "serve", "fail", "redirect" or "hang". Each client's secret is its id and "-secret"."""
+    """`behaviour` is "serve", "fail" or "hang". `redirects` maps paths to locations. Each client's secret is its id and "-secret"."""
 
     def __init__(self, folder, tls=False):
         self.keys = [SigningKey(folder, "first")]
         self.behaviour, self.token_lifetime = "serve", 3600
-        self.requests = []
+        self.requests, self.redirects = [], {}
         self._closed = threading.Event()
         self._server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), self._handler())
         self.certificate = folder / "provider.crt"
@@ -100,7 +100,9 @@ class IdentityProvider:
         if self.behaviour == "hang":
             self._closed.wait()
         if self.behaviour != "serve":
-            return (302 if self.behaviour == "redirect" else 503), {}
+            return 503, {}
+        if path in self.redirects:
+            return 307, {}
         if path == "/keys":
             return 200, {"keys": [key.jwk for key in self.keys]}
         client, _, secret = base64.b64decode(authorization.removeprefix("Basic ")).decode().partition(":")
@@ -109,7 +111,7 @@ class IdentityProvider:
         return 200, {"access_token": self.token(client, lifetime=self.token_lifetime), "token_type": "bearer"}
 
     def _handler(self):
-        respond = self._respond
+        respond, redirects = self._respond, self.redirects
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
@@ -117,11 +119,12 @@ class IdentityProvider:
                 status, value = respond(self.path, self.headers.get("Authorization", ""))
                 body = json.dumps(value).encode()
                 self.send_response(status)
-                self.send_header("Location", "/moved")
+                self.send_header("Location", redirects.get(self.path, ""))
                 self.send_header("Content-Type", "application/json")
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
                 self.wfile.write(body)
+                self.close_connection = False  # as some gateways do, despite "Connection: close"
 
             def do_POST(self):
                 self.do_GET()

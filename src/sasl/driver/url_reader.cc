@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
+#include "base/escape.h"
 #include "base/quote.h"
 #include "http/http.h"
 #include "json/json.h"
@@ -13,10 +15,13 @@
 namespace moldau::sasl {
 namespace {
 
+constexpr int kMaxRedirects = 5;
+
 std::string format_request(const Url& url, const UrlReader::Post* post) {
   if (!post) return http::format_get(url.authority, url.path);
   return fmt::format(
-      "POST {} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\nAccept: application/json\r\nAuthorization: {}\r\n"
+      "POST {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: moldau\r\nConnection: close\r\n"
+      "Accept: application/json\r\nAuthorization: {}\r\n"
       "Content-Type: application/x-www-form-urlencoded\r\nContent-Length: {}\r\n\r\n{}",
       url.path, url.authority, post->authorization, post->form.size(), post->form);
 }
@@ -29,9 +34,25 @@ std::string status_text(const http::Response& response) {
                      code ? " and the error " + quote(*code) : "");
 }
 
+std::string_view header_of(const http::Response& response, std::string_view lower_name) {
+  const auto found = std::ranges::find(response.headers, lower_name, &http::Header::name);
+  return found == response.headers.end() ? std::string_view() : std::string_view(found->value);
+}
+
+// Otherwise the body ends when the server closes the connection.
+bool is_delimited(const http::Response& response) {
+  return !header_of(response, "content-length").empty() ||
+         http::lower_case(header_of(response, "transfer-encoding")).ends_with("chunked");
+}
+
+bool is_redirect(int status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
 class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
  public:
-  UrlRequest(const Url& url, UrlReader::Done done) : url_text_(url.text()), done_(std::move(done)) {}
+  UrlRequest(io::Transport& transport, io::Lane& lane, Url url, UrlReader::Done done)
+      : transport_(transport), lane_(lane), url_(std::move(url)), done_(std::move(done)) {}
 
   // Wraps a member function for a callback that may come after the request was cancelled or has ended.
   template <class... Args>
@@ -42,11 +63,12 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
     };
   }
 
-  void limit(io::Lane& lane, Duration timeout) { timer_ = lane.after(timeout, bind(&UrlRequest::time_out)); }
+  void limit(Duration timeout) { timer_ = lane_.after(timeout, bind(&UrlRequest::time_out)); }
 
-  void send(io::Transport& transport, io::Lane& lane, const io::Endpoint& to, std::string request) {
-    unsent_ = std::move(request);
-    transport.connect(lane, to, bind(&UrlRequest::connected));
+  void send(const UrlReader::Post* post) {
+    has_credentials_ = post != nullptr;
+    unsent_ = format_request(url_, post);
+    transport_.connect(lane_, {url_.host, url_.port}, bind(&UrlRequest::connected));
   }
 
   void file_read(io::IoResult<std::string> text) {
@@ -83,16 +105,29 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
       received_ += as_text(Bytes(space).first(*count));
       if (received_.size() > UrlReader::kMaxBytes) return give_up("its response is larger than 1 MiB");
     }
-    if (count) return socket_->when_readable(bind(&UrlRequest::read));
-    if (received_.empty()) return give_up(count.error().message);
     auto response = http::parse_response(received_);
+    if (count && !(response && is_delimited(*response)))
+      return socket_->when_readable(bind(&UrlRequest::read));
+    if (received_.empty()) return give_up(count.error().message);
     if (!response) return give_up(response.error().message);
+    if (is_redirect(response->status) && !has_credentials_) return follow(header_of(*response, "location"));
     if (response->status != 200 && response->status != 201) return give_up(status_text(*response));
     finish(std::move(response->body));
   }
 
+  void follow(std::string_view location) {
+    if (++redirects_ > kMaxRedirects)
+      return give_up(fmt::format("it redirects more than {} times", kMaxRedirects));
+    auto target = resolve_redirect(url_, location);
+    if (!target) return give_up("the target of its redirect is refused: " + target.error().message);
+    url_ = *std::move(target);
+    socket_.reset();
+    received_.clear();
+    send(nullptr);
+  }
+
   void give_up(std::string_view why, ErrorCode code = ErrorCode::kNetworkException) {
-    finish(fail(code, fmt::format("cannot read {}: {}", url_text_, why)));
+    finish(fail(code, fmt::format("cannot read {}: {}", escape_controls(url_.text()), why)));
   }
 
   void finish(Result<std::string> result) {
@@ -101,7 +136,11 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
     std::exchange(done_, nullptr)(std::move(result));
   }
 
-  std::string url_text_;
+  io::Transport& transport_;
+  io::Lane& lane_;
+  Url url_;
+  int redirects_ = 0;
+  bool has_credentials_ = false;
   UrlReader::Done done_;
   io::Timer timer_;
   std::unique_ptr<io::Socket> socket_;
@@ -125,14 +164,15 @@ Result<std::unique_ptr<UrlReader>> UrlReader::load(io::Runtime& runtime, HttpSet
 
 std::shared_ptr<void> UrlReader::read(io::Lane& lane, const Post* post, Done done) const {
   const Url& url = settings_.url;
-  auto request = std::make_shared<UrlRequest>(url, std::move(done));
-  request->limit(lane, settings_.timeout);
+  auto request =
+      std::make_shared<UrlRequest>(tls_ ? *tls_ : runtime_.transport(), lane, url, std::move(done));
+  request->limit(settings_.timeout);
   if (url.scheme == Url::Scheme::kFile) {
     runtime_.pool().call(
         lane, [&files = runtime_.files(), path = url.path] { return files.read_whole(path, kMaxBytes); },
         request->bind(&UrlRequest::file_read));
   } else {
-    request->send(tls_ ? *tls_ : runtime_.transport(), lane, {url.host, url.port}, format_request(url, post));
+    request->send(post);
   }
   return request;
 }

@@ -1,4 +1,4 @@
-// UrlReader: reads the one URL of its settings: a file, or a page over HTTP or HTTPS. It follows no redirect.
+// UrlReader: reads the one URL of its settings: a file, or a page over HTTP or HTTPS. Only GET follows redirects.
 // Time and size are limited. Any lane may use it.
 #pragma once
 #include <functional>

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <charconv>
 
+#include "base/quote.h"
 #include "config/value.h"
 #include "sasl/mechanisms/text.h"
 
@@ -66,6 +67,25 @@ Result<Url> parse_url(std::string_view text) {
   url.host = host;
   url.port = static_cast<uint16_t>(port);
   return url;
+}
+
+Result<Url> resolve_redirect(const Url& from, std::string_view location) {
+  if (location.empty()) return invalid_config("it is empty");
+  const std::string scheme = from.scheme == Url::Scheme::kHttp ? "http:" : "https:";
+  const size_t delimiter = location.find_first_of(":/?#");
+  std::string base;
+  if (location.starts_with("//")) {
+    base = scheme;
+  } else if (location.starts_with('/')) {
+    base = scheme + "//" + from.authority;
+  } else if (delimiter == std::string_view::npos || location[delimiter] != ':') {
+    base = from.text();
+    if (!location.starts_with('?')) base.erase(base.rfind('/') + 1);
+  }
+  TRY_ASSIGN(Url target, parse_url(base.append(location)));
+  if (target.scheme != from.scheme)
+    return invalid_config(fmt::format("{} does not begin with {}", quote(target.text()), scheme));
+  return target;
 }
 
 std::string form_encode(std::string_view text) {
