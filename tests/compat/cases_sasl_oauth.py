@@ -119,11 +119,17 @@ def oauthbearer_uses_only_allowed_urls_and_trusted_servers(context):
         assert "allowed.urls" in command(context, address, login).stderr
         assert "/token" not in provider.requests
         assert command(context, address, login, environment=allowing).returncode == 0
+        provider.token_member = "id_token"
+        jaas = context.folder / "jaas.conf"
+        jaas.write_text("KafkaClient { " + trusting.removesuffix(";") + ' unused="${user.home}${user.dir}"; };')
+        done = command(context, address, {key: value for key, value in login.items() if key != "sasl.jaas.config"},
+                       environment=jvm_options(provider.jvm_option, f"-Djava.security.auth.login.config={jaas}"))
+        assert done.returncode == 0, done
         done = command(context, address, {**login, "sasl.oauthbearer.client.credentials.client.secret": "canary"}, environment=allowing)
         assert done.returncode == 1 and "invalid_client" in done.stderr and "canary" not in done.stderr, done
 
         file = context.folder / "token"
-        file.write_text(provider.token("admin") + "\n")
+        file.write_text(provider.token("admin") + "\n", encoding="utf-8-sig")
         done = command(context, address, {**login, "sasl.oauthbearer.token.endpoint.url": file.as_uri()},
                        environment=jvm_options(f"{provider.jvm_option},{file.as_uri()}"))
         assert done.returncode == 0, done

@@ -63,7 +63,7 @@ class IdentityProvider:
 
     def __init__(self, folder, tls=False):
         self.keys = [SigningKey(folder, "first")]
-        self.behaviour, self.token_lifetime = "serve", 3600
+        self.behaviour, self.token_lifetime, self.token_member = "serve", 3600, "access_token"
         self.requests, self.redirects = [], {}
         self._closed = threading.Event()
         self._server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), self._handler())
@@ -108,7 +108,7 @@ class IdentityProvider:
         client, _, secret = base64.b64decode(authorization.removeprefix("Basic ")).decode().partition(":")
         if secret != f"{client}-secret":
             return 401, {"error": "invalid_client", "error_description": f"wrong secret {secret}"}
-        return 200, {"access_token": self.token(client, lifetime=self.token_lifetime), "token_type": "bearer"}
+        return 200, {self.token_member: self.token(client, lifetime=self.token_lifetime), "token_type": "bearer"}
 
     def _handler(self):
         respond, redirects = self._respond, self.redirects

@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <pwd.h>
+#include <unistd.h>
+
+#include <array>
 #include <cstdlib>
 
 namespace moldau::sasl {
@@ -12,6 +16,22 @@ config::Properties system_properties() {
   return system_properties_of(options ? options : "");
 }
 
+// Adds the properties that every JVM defines, and that paths in JAAS files use.
+config::Properties with_standard_properties(config::Properties properties) {
+  passwd entry{};
+  passwd* user = nullptr;
+  std::array<char, 16384> space{};
+  if (::getpwuid_r(::getuid(), &entry, space.data(), space.size(), &user) == 0 && user) {
+    properties.emplace("user.name", user->pw_name);
+    properties.emplace("user.home", user->pw_dir);
+  }
+  if (const char* home = std::getenv("HOME")) properties.emplace("user.home", home);
+  if (::getcwd(space.data(), space.size())) properties.emplace("user.dir", space.data());
+  properties.emplace("java.io.tmpdir", "/tmp");
+  properties.emplace("file.separator", "/");
+  return properties;
+}
+
 Result<JaasFile> read_jaas_file(const config::Properties& properties, const ReadFile& read_file) {
   const auto named = properties.find(kJaasFileProperty);
   if (named == properties.end()) return JaasFile();
@@ -19,7 +39,7 @@ Result<JaasFile> read_jaas_file(const config::Properties& properties, const Read
   if (const auto url = parse_url(path); url && url->scheme == Url::Scheme::kFile) path = url->path;
   const auto text = read_file(path);
   if (!text) return invalid_config(fmt::format("cannot read the JAAS file: {}", text.error().message));
-  auto file = parse_jaas_file(*text, properties);
+  auto file = parse_jaas_file(*text, with_standard_properties(properties));
   if (!file)
     return invalid_config(fmt::format("the JAAS file {} is invalid: {}.", path, file.error().message));
   return file;

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "base/text_decoder.h"
 #include "config/value.h"
 #include "json/json.h"
 #include "net/client/sasl_transport.h"
@@ -29,9 +30,11 @@ Result<AccessToken> read_access_token(const TokenSource& source, const std::stri
   AccessToken token;
   const bool is_file = source.endpoint->url.scheme == Url::Scheme::kFile;
   if (is_file) {
-    token.text = config::trim(body);
+    token.text = config::trim(decode_text(body).value_or(""));
   } else if (const auto response = json::parse(body)) {
-    token.text = json::as_string(json::find(&*response, "access_token")).value_or("");
+    for (const char* name : {"access_token", "id_token"})
+      if (token.text.empty())
+        token.text = config::trim(json::as_string(json::find(&*response, name)).value_or(""));
   }
   const auto expires = jwt_expiry(token.text);
   if (!expires) return login_failed(source.endpoint->url.text() + " gave no JWT with the claim exp");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/text_decoder.h"
 #include "base/utf8.h"
 #include "sasl/mechanisms/text.h"
 
@@ -15,9 +16,7 @@ constexpr std::string_view kBlanks = " \t\r\n\f\v";
 // Reads words, quoted strings and punctuation as Java's StreamTokenizer does.
 class JaasReader {
  public:
-  explicit JaasReader(std::string_view text) : text_(text) {
-    if (text_.starts_with(kByteOrderMark)) at_ = kByteOrderMark.size();
-  }
+  explicit JaasReader(std::string_view text) : text_(text) {}
 
   bool at_end() {
     skip_blanks();
@@ -49,6 +48,10 @@ class JaasReader {
     for (;;) {
       at_ = std::min(text_.find_first_not_of(kBlanks, at_), text_.size());
       const std::string_view rest = text_.substr(at_);
+      if (rest.starts_with(kByteOrderMark)) {  // also between files that were joined
+        at_ += kByteOrderMark.size();
+        continue;
+      }
       if (!rest.starts_with("//") && !rest.starts_with("/*")) return;
       const bool is_line = rest[1] == '/';
       const size_t end = is_line ? rest.find_first_of("\r\n") : rest.find("*/", 2);
@@ -128,7 +131,11 @@ Result<JaasEntry> parse_jaas_config(std::string_view text) {
 }
 
 Result<JaasFile> parse_jaas_file(std::string_view text, const config::Properties& system_properties) {
-  JaasReader in(text);
+  TextDecoder decoder(true);  // not decode_text(): a password keeps bytes that are not UTF-8
+  std::string decoded;
+  TRY(decoder.add(text, decoded));
+  TRY(decoder.finish(decoded));
+  JaasReader in(decoded);
   JaasFile file;
   while (!in.at_end()) {
     TRY_ASSIGN(const std::string name, in.word("the name of a section"));
@@ -139,7 +146,8 @@ Result<JaasFile> parse_jaas_file(std::string_view text, const config::Properties
       TRY_ASSIGN(JaasEntry entry, read_entry(in));
       for (auto& option : entry.options) {
         if (!expand_properties(option.second, system_properties))
-          return in.missing("each ${NAME} to be set by -DNAME=VALUE in KAFKA_OPTS, for the entry that ends");
+          entry.expanded =
+              in.missing("each ${NAME} to be set by -DNAME=VALUE in KAFKA_OPTS, for the entry that ends");
       }
       entries.push_back(std::move(entry));
     }

@@ -15,6 +15,7 @@ namespace moldau::sasl {
 struct JaasEntry {
   std::string module;
   config::Properties options;
+  Status expanded;  // an error if a ${NAME} is not set; it counts only if the entry is used
 };
 using JaasFile =
     std::map<std::string, std::vector<JaasEntry>, std::less<>>;  // by section, such as KafkaServer

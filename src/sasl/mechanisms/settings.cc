@@ -95,26 +95,42 @@ class Scope {
 
   bool flag(std::string_view key) const { return config::parse_boolean(text(key)).value_or(false); }
 
-  // Checks the classes, and finds the JAAS entry for the mechanism.
+  // Checks the classes, and reads the JAAS entries.
   Status load() {
     for (const auto& standard : kStandardClasses) TRY(check_class(standard.first));
-    TRY_ASSIGN(const std::vector<JaasEntry> entries, read_entries());
-    for (const JaasEntry& entry : entries) {
+    TRY_ASSIGN(entries_, read_entries());
+    for (const JaasEntry& entry : entries_) {
       constexpr std::array kModules = {kPlainModule, kScramModule, kOAuthModule, kKerberosModule};
       if (std::ranges::find(kModules, entry.module) == kModules.end()) {
         return invalid_config(fmt::format(
             "the JAAS login module {} is not supported: Moldau cannot load Java classes. Use {} for {}.",
             quote(entry.module), module(), mechanism_));
       }
-      if (entry.module != module()) continue;
-      if (!options_) options_.emplace();
-      options_->insert(entry.options.begin(), entry.options.end());  // the first value counts
     }
     return {};
   }
 
-  Result<config::Properties> options() const {
-    if (options_) return *options_;
+  Result<config::Properties> options() const { return options_of(module()); }
+
+  // In Java, the modules of PLAIN and SCRAM both supply a user name and a password to either mechanism.
+  Result<config::Properties> password_options() const {
+    if (has_entry(module())) return options();
+    return options_of(mechanism_ == kPlain ? kScramModule : kPlainModule);
+  }
+
+  bool has_entry(std::string_view name) const {
+    return std::ranges::count(entries_, name, &JaasEntry::module) > 0;
+  }
+
+  Result<config::Properties> options_of(std::string_view name) const {
+    config::Properties merged;
+    for (const JaasEntry& entry : entries_) {
+      if (entry.module != name) continue;
+      if (!entry.expanded)
+        return invalid_config(fmt::format("the JAAS file is invalid: {}.", entry.expanded.error().message));
+      merged.insert(entry.options.begin(), entry.options.end());  // the first value counts
+    }
+    if (has_entry(name)) return merged;
     return invalid_config(fmt::format(
         "{} needs a JAAS entry with {}. Set {}, or name a file with a section {} by -D{}=FILE in KAFKA_OPTS.",
         mechanism_, module(), full_name("sasl.jaas.config"), section(), kJaasFileProperty));
@@ -170,7 +186,7 @@ class Scope {
   const JvmSettings& jvm_;
   std::string listener_, mechanism_;
   std::vector<std::string> prefixes_;  // the most specific first
-  std::optional<config::Properties> options_;
+  std::vector<JaasEntry> entries_;
 };
 
 Status check_mechanism(std::string_view name) {
@@ -342,12 +358,14 @@ Status read_client_credentials(const Scope& scope, const config::Properties& opt
         "set sasl.oauthbearer.client.credentials.client.id and "
         "sasl.oauthbearer.client.credentials.client.secret.");
   }
-  if (scope.flag("sasl.oauthbearer.header.urlencode")) id = form_encode(id), secret = form_encode(secret);
+  const bool encodes = scope.flag("sasl.oauthbearer.header.urlencode");
+  if (encodes) id = form_encode(id), secret = form_encode(secret);
   source.authorization = "Basic " + base64(id + ":" + secret);
   source.form = "grant_type=client_credentials";
-  if (const std::string wanted = scope.text("sasl.oauthbearer.scope", value_of(options, "scope"));
-      !wanted.empty())
-    source.form += "&scope=" + form_encode(wanted);
+  // Without that flag Kafka sends the scope as it is written, so its users may have encoded it themselves.
+  const std::string wanted = scope.text("sasl.oauthbearer.scope", value_of(options, "scope"));
+  if (!wanted.empty())
+    source.form += "&scope=" + (!encodes && has_percent_escape(wanted) ? wanted : form_encode(wanted));
   return {};
 }
 
@@ -391,7 +409,7 @@ Result<LoginSettings> read_login(Scope scope, std::string_view mechanism) {
     if (kerberos.service_name.empty()) return invalid_config("GSSAPI needs sasl.kerberos.service.name.");
     login.details = std::move(kerberos);
   } else {
-    TRY_ASSIGN(const config::Properties options, scope.options());
+    TRY_ASSIGN(const config::Properties options, scope.password_options());
     ScramLogin user{value_of(options, "username"), value_of(options, "password"),
                     is_true(options, "tokenauth")};
     if (user.user.empty() || user.password.empty())

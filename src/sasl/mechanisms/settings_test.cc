@@ -6,6 +6,7 @@ namespace moldau::sasl {
 namespace {
 
 const std::string kPlainEntry = "org.apache.kafka.common.security.plain.PlainLoginModule required ";
+const std::string kScramEntry = "org.apache.kafka.common.security.scram.ScramLoginModule required ";
 const std::string kOAuthEntry =
     "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
 
@@ -40,8 +41,14 @@ TEST(JaasTest, FileHasSectionsAndSystemProperties) {
   EXPECT_EQ(file->at("A")[0].options.at("k"), "/h=i/x");
   EXPECT_EQ(parse_jaas_file("A {\n a required\n};", {}).error().message,
             "expected an option or the ';' that ends the entry in line 3");
-  EXPECT_FALSE(parse_jaas_file(R"(A { a required k="${unset}"; };)", {}));
   EXPECT_FALSE(parse_jaas_file("A {}; A {};", {}));
+}
+
+TEST(JaasTest, FileMayHaveByteOrderMarks) {
+  std::string utf16 = "\xff\xfe";
+  for (const char c : std::string_view("A {};\r\n")) utf16 += {c, '\0'};
+  EXPECT_TRUE(parse_jaas_file(utf16, {}).value().contains("A"));
+  EXPECT_TRUE(parse_jaas_file("\ufeffA {};\n\ufeffB {};", {}).value().contains("B"));
 }
 
 TEST(KerberosRulesTest, FirstRuleThatAppliesDecides) {
@@ -132,6 +139,39 @@ TEST(SettingsTest, UsersOfAllPlainEntriesCount) {
   const auto settings = read_node_settings({{"sasl.enabled.mechanisms", "PLAIN"}}, {"OUT", true}, jvm);
   EXPECT_EQ(std::get<PlainUsers>(settings.value().listener->mechanisms[0].details).passwords,
             (config::Properties{{"a", "x"}, {"b", "z"}}));
+}
+
+TEST(SettingsTest, AnUnsetPropertyFailsOnlyTheEntryThatIsUsed) {
+  JvmSettings jvm;
+  jvm.jaas_file = parse_jaas_file("KafkaClient {" + kPlainEntry + "username=a password=b;}; KafkaServer {" +
+                                      kPlainEntry + R"(user_a="${unset}";};)",
+                                  {});
+  EXPECT_TRUE(read_client_login({{"sasl.mechanism", "PLAIN"}}, jvm));
+  EXPECT_TRUE(listener_error({{"sasl.enabled.mechanisms", "PLAIN"}}, jvm).contains("-DNAME=VALUE"));
+}
+
+TEST(SettingsTest, PlainLogsInWithAScramEntry) {
+  const auto login = read_client_login(
+      {{"sasl.mechanism", "PLAIN"}, {"sasl.jaas.config", kScramEntry + "username=a password=b;"}}, {});
+  EXPECT_EQ(std::get<ScramLogin>(login.value().details).password, "b");
+}
+
+TEST(SettingsTest, AScopeIsEncodedOnce) {
+  const auto form = [](const std::string& scope, const std::string& urlencode) {
+    const auto login = read_client_login(
+        {{"sasl.mechanism", "OAUTHBEARER"},
+         {"sasl.jaas.config", kOAuthEntry.substr(0, kOAuthEntry.size() - 1) + " clientId=a clientSecret=b;"},
+         {"sasl.login.callback.handler.class",
+          "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler"},
+         {"sasl.oauthbearer.token.endpoint.url", "https://localhost/"},
+         {"sasl.oauthbearer.header.urlencode", urlencode},
+         {"sasl.oauthbearer.scope", scope}},
+        {.system_properties = {{std::string(kAllowedUrlsProperty), "https://localhost/"}}});
+    return std::get<TokenSource>(login.value().details).form;
+  };
+  EXPECT_EQ(form("a/b c", "false"), "grant_type=client_credentials&scope=a%2Fb+c");
+  EXPECT_EQ(form("a%2Fb+c", "false"), "grant_type=client_credentials&scope=a%2Fb+c");
+  EXPECT_EQ(form("a%2F", "true"), "grant_type=client_credentials&scope=a%252F");
 }
 
 TEST(SettingsTest, OtherClassesAndMechanismsAreRefused) {

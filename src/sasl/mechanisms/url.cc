@@ -88,6 +88,10 @@ Result<Url> resolve_redirect(const Url& from, std::string_view location) {
   return target;
 }
 
+bool has_percent_escape(std::string_view text) {
+  return percent_decode(text) != text;
+}
+
 std::string form_encode(std::string_view text) {
   std::string out;
   for (const char c : text) {

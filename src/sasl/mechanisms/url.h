@@ -23,5 +23,6 @@ Result<Url> parse_url(std::string_view text);
 // The target of a Location header. It must have the scheme of `from`, so a redirect never leaves TLS or reads a file.
 Result<Url> resolve_redirect(const Url& from, std::string_view location);
 std::string form_encode(std::string_view text);  // application/x-www-form-urlencoded
+bool has_percent_escape(std::string_view text);
 
 }  // namespace moldau::sasl
