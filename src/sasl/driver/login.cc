@@ -79,6 +79,10 @@ class LoginTransport final : public net::SaslTransport {
       started(gssapi_client(*kerberos, server.host));
       return nullptr;
     }
+    if (const auto* missing = std::get_if<MissingLogin>(&settings_.details)) {
+      started(login_failed(missing->reason));
+      return nullptr;
+    }
     const auto& login = std::get<ScramLogin>(settings_.details);
     const auto scram = scram_mechanism_named(settings_.mechanism);
     started(scram ? scram_client(*scram, login, make_nonce(runtime_.random()))

@@ -118,6 +118,7 @@ class Scope {
     return options_of(mechanism_ == kPlain ? kScramModule : kPlainModule);
   }
 
+  bool has_entries() const { return !entries_.empty(); }
   bool has_entry(std::string_view name) const {
     return std::ranges::count(entries_, name, &JaasEntry::module) > 0;
   }
@@ -312,6 +313,8 @@ Result<MechanismSettings> read_mechanism(Scope scope, std::string_view name) {
   mechanism.max_session = std::max(max_session, Duration::zero());
   if (const auto scram = scram_mechanism_named(name)) {
     mechanism.details = *scram;
+  } else if (name == kPlain && scope.has_entries() && !scope.has_entry(kPlainModule)) {
+    mechanism.details = PlainUsers{};
   } else if (name == kPlain) {
     TRY_ASSIGN(const config::Properties options, scope.options());
     mechanism.details = PlainUsers{options_below(options, "user_")};
@@ -333,6 +336,8 @@ void add_warnings(ListenerSettings& settings, std::string_view listener) {
   for (const MechanismSettings& mechanism : settings.mechanisms) {
     if (std::holds_alternative<UnsecuredTokens>(mechanism.details))
       warn("unsigned OAUTHBEARER tokens, so any client can be any user; use this only for development");
+    if (const auto* users = std::get_if<PlainUsers>(&mechanism.details); users && users->passwords.empty())
+      warn(fmt::format("no PLAIN user; add user_NAME=\"PASSWORD\" to a JAAS entry with {}", kPlainModule));
     const auto* tokens = std::get_if<SignedTokens>(&mechanism.details);
     if (tokens && tokens->rules.audiences.empty()) warn("OAUTHBEARER tokens for any audience");
     if (tokens && !tokens->rules.issuer) warn("OAUTHBEARER tokens of any issuer");
@@ -398,7 +403,19 @@ Result<TokenSource> read_token_source(const Scope& scope) {
   return source;
 }
 
-Result<LoginSettings> read_login(Scope scope, std::string_view mechanism) {
+// Whether there is a JAAS entry for the mechanism, but only for accepting clients.
+bool omits_credentials(const Scope& scope, std::string_view mechanism) {
+  if (mechanism == kGssapi) return false;
+  if (mechanism == kOAuthBearer) {
+    const auto options = scope.options();
+    return options && options_below(*options, "unsecuredLogin").empty() &&
+           scope.text("sasl.login.callback.handler.class").empty();
+  }
+  const auto options = scope.password_options();
+  return options && !options->contains("username") && !options->contains("password");
+}
+
+Result<LoginSettings> read_login(Scope& scope, std::string_view mechanism) {
   TRY(check_mechanism(mechanism));
   TRY(scope.load());
   LoginSettings login{.mechanism = std::string(mechanism)};
@@ -466,18 +483,25 @@ Result<NodeSettings> read_node_settings(const config::Properties& node, const Li
     return invalid_config(fmt::format("{} is {}, which is not in sasl.enabled.mechanisms of the listener {}.",
                                       key, quote(mechanism), use.name));
   }
-  auto login = read_login(Scope(node, use.name, mechanism, jvm), mechanism);
-  if (!login) {
-    return invalid_config(
-        fmt::format("this node's login on the listener {} ({}): {}", use.name, key, login.error().message));
+  Scope scope(node, use.name, mechanism, jvm);
+  auto login = read_login(scope, mechanism);
+  if (login) {
+    settings.login = *std::move(login);
+    return settings;
   }
-  settings.login = *std::move(login);
+  const std::string reason =
+      fmt::format("this node's login on the listener {} ({}): {}", use.name, key, login.error().message);
+  if (!use.accepts || use.to_controllers || !omits_credentials(scope, mechanism))
+    return invalid_config(reason);
+  settings.listener->warnings.push_back(reason + " Until then, this node cannot connect to other brokers.");
+  settings.login = LoginSettings{mechanism, MissingLogin{reason}};
   return settings;
 }
 
 Result<LoginSettings> read_client_login(const config::Properties& client, const JvmSettings& jvm) {
   const std::string mechanism(config::trim(value_of(client, "sasl.mechanism", kGssapi)));
-  return read_login(Scope(client, "", mechanism, jvm), mechanism);
+  Scope scope(client, "", mechanism, jvm);
+  return read_login(scope, mechanism);
 }
 
 }  // namespace moldau::sasl

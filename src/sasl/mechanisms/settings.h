@@ -84,9 +84,15 @@ struct TokenSource {
   double refresh_factor = 0.8;  // a token is replaced after this part of its lifetime
 };
 
+// The JAAS entry has no credentials. A single broker needs none, because it connects to no other broker.
+struct MissingLogin {
+  std::string reason;
+};
+
 struct LoginSettings {
   std::string mechanism;
-  std::variant<ScramLogin, TokenSource, KerberosSettings> details;  // PLAIN has a ScramLogin too
+  std::variant<ScramLogin, TokenSource, KerberosSettings, MissingLogin>
+      details;  // PLAIN has a ScramLogin too
 };
 
 // From the properties of a Java client.

@@ -174,6 +174,30 @@ TEST(SettingsTest, AScopeIsEncodedOnce) {
   EXPECT_EQ(form("a%2F", "true"), "grant_type=client_credentials&scope=a%252F");
 }
 
+TEST(SettingsTest, PlainHasNoUsersWithoutItsModule) {
+  JvmSettings jvm;
+  jvm.jaas_file = parse_jaas_file("KafkaServer {" + kScramEntry + "user_a=x;};", {});
+  const ListenerSettings listener =
+      *read_node_settings({{"sasl.enabled.mechanisms", "PLAIN"}}, {"OUT", true}, jvm).value().listener;
+  EXPECT_TRUE(std::get<PlainUsers>(listener.mechanisms[0].details).passwords.empty());
+  EXPECT_TRUE(listener.warnings.at(0).contains("no PLAIN user"));
+}
+
+TEST(SettingsTest, OnlyTheInterBrokerLoginMayLackCredentials) {
+  JvmSettings jvm;
+  jvm.jaas_file =
+      parse_jaas_file("KafkaServer {" + kScramEntry + ";" + kPlainEntry + ";" + kOAuthEntry + "};", {});
+  for (const char* mechanism : {"PLAIN", "SCRAM-SHA-512", "OAUTHBEARER"}) {
+    const config::Properties node{{"sasl.enabled.mechanisms", mechanism},
+                                  {"sasl.mechanism.inter.broker.protocol", mechanism},
+                                  {"sasl.mechanism.controller.protocol", mechanism}};
+    const NodeSettings broker = read_node_settings(node, {"OUT", true, true}, jvm).value();
+    EXPECT_TRUE(std::holds_alternative<MissingLogin>(broker.login->details));
+    EXPECT_TRUE(broker.listener->warnings.back().contains("cannot connect to other brokers"));
+    EXPECT_FALSE(read_node_settings(node, {"OUT", true, false, true}, jvm));
+  }
+}
+
 TEST(SettingsTest, OtherClassesAndMechanismsAreRefused) {
   const auto error = [](const std::string& key, const std::string& value) {
     config::Properties node{{"sasl.enabled.mechanisms", "PLAIN"},
@@ -185,8 +209,7 @@ TEST(SettingsTest, OtherClassesAndMechanismsAreRefused) {
   EXPECT_TRUE(error("listener.name.out.plain.sasl.jaas.config",
                     "com.sun.security.auth.module.JndiLoginModule required;")
                   .contains("JndiLoginModule"));
-  EXPECT_TRUE(
-      error("listener.name.out.plain.sasl.jaas.config", kOAuthEntry).contains("PLAIN needs a JAAS entry"));
+  EXPECT_TRUE(listener_error({{"sasl.enabled.mechanisms", "PLAIN"}}).contains("PLAIN needs a JAAS entry"));
   EXPECT_TRUE(error("listener.name.out.plain.sasl.server.callback.handler.class", "my.Handler")
                   .contains("my.Handler"));
   EXPECT_TRUE(error("sasl.login.class", "my.Login").contains("my.Login"));
