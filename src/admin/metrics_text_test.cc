@@ -146,6 +146,15 @@ TEST(MetricsText, EachFamilyStandsTogetherOnce) {
   EXPECT_GT(families.size(), 50u);
 }
 
+TEST(MetricsText, LabelsAreUtf8AndDistinct) {
+  NodeSample s = sample();
+  s.cluster_id = "\xff";
+  s.throttles.clients = {{"q", "é", "caf\xe9", {1, 0}}, {"q", "é", "caf\\xe9", {2, 0}}};
+  const std::string text = metrics_text(s, RequestWindow{});
+  EXPECT_TRUE(has_line(text, R"(moldau_node_info{node_id="1",cluster_id="\\xff"} 1)"));
+  EXPECT_TRUE(has_line(text, R"(moldau_quota_throttled_total{quota="q",user="é",client_id="caf\\xe9"} 3)"));
+}
+
 TEST(MetricsText, ANodeThatStartsHasOnlyItsProcess) {
   NodeSample s;
   s.version = "9";

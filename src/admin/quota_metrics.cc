@@ -1,5 +1,9 @@
 #include "admin/quota_metrics.h"
 
+#include <array>
+#include <map>
+#include <string>
+
 namespace moldau::admin {
 namespace {
 
@@ -8,16 +12,21 @@ double throttle_seconds(const metrics::ThrottleCounts& counts) {
 }
 
 void write_throttled_clients(metrics::PrometheusText& out, const metrics::ThrottleSample& sample) {
-  const auto sample_of = [&](const metrics::ThrottledClients& clients) {
-    return out.sample()
-        .label("quota", clients.quota)
-        .label("user", clients.user)
-        .label("client_id", clients.client_id);
+  using Labels = std::array<std::string, 3>;
+  std::map<Labels, metrics::ThrottleCounts> series;  // entities with equal labels share one
+  for (const auto& clients : sample.clients) {
+    auto& sum = series[Labels{std::string(clients.quota), metrics::as_utf8_label(clients.user),
+                              metrics::as_utf8_label(clients.client_id)}];
+    sum.count += clients.requests.count;
+    sum.total_ms += clients.requests.total_ms;
+  }
+  const auto sample_of = [&](const Labels& labels) {
+    return out.sample().label("quota", labels[0]).label("user", labels[1]).label("client_id", labels[2]);
   };
   out.family("moldau_quota_throttled_total", "counter", "times that a quota throttled a request");
-  for (const auto& clients : sample.clients) sample_of(clients).value(clients.requests.count);
+  for (const auto& [labels, counts] : series) sample_of(labels).value(counts.count);
   out.family("moldau_quota_throttle_seconds_total", "counter", "sum of the throttle times");
-  for (const auto& clients : sample.clients) sample_of(clients).value(throttle_seconds(clients.requests));
+  for (const auto& [labels, counts] : series) sample_of(labels).value(throttle_seconds(counts));
 }
 
 void write_throttled_connections(metrics::PrometheusText& out, const metrics::ThrottleSample& sample) {

@@ -3,6 +3,9 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/escape.h"
+#include "base/utf8.h"
+
 namespace moldau::metrics {
 namespace {
 
@@ -25,6 +28,10 @@ void append_escaped(std::string& out, std::string_view text) {
 }
 
 }  // namespace
+
+std::string as_utf8_label(std::string_view value) {
+  return is_utf8(value) ? std::string(value) : escape_controls(value);
+}
 
 void PrometheusText::family(std::string_view name, std::string_view type, std::string_view help) {
   name_ = name;
@@ -49,7 +56,7 @@ PrometheusText::Sample& PrometheusText::Sample::label(std::string_view name, std
   out_ += any_ ? ',' : '{';
   any_ = true;
   (out_ += name) += "=\"";
-  append_escaped(out_, value);
+  append_escaped(out_, as_utf8_label(value));
   out_ += '"';
   return *this;
 }

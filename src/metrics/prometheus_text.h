@@ -10,6 +10,9 @@
 
 namespace moldau::metrics {
 
+// Prometheus rejects a whole page that is not UTF-8, so label() escapes such a value with this. Two values may become equal.
+std::string as_utf8_label(std::string_view value);
+
 class PrometheusText {
  public:
   static constexpr std::string_view kContentType = "text/plain; version=0.0.4; charset=utf-8";
