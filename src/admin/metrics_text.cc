@@ -123,14 +123,21 @@ int64_t count_imbalanced(const ClusterImage& image) {
   return count;
 }
 
+// A node that waits for the quorum has these too. A sum of no series fires no alert, and increase() needs an earlier sample.
+void write_controller_alerts(PrometheusText& out, const NodeSample& sample) {
+  one(out, "kafka_controller_kafkacontroller_activecontrollercount", "gauge", "1 on the active controller",
+      int64_t{sample.image && sample.quorum_leader == sample.node_id});
+  one(out, "kafka_controller_controllerstats_uncleanleaderelections_total", "counter",
+      "unclean leader elections since this node became the active controller",
+      sample.log_end_elections.all_unclean);
+}
+
 void write_controller(PrometheusText& out, const NodeSample& sample) {
   const ClusterImage& image = *sample.image;
   const bool active = sample.quorum_leader == sample.node_id;
   int64_t active_brokers = 0, fenced = 0;
   image.brokers().for_each(
       [&](BrokerId, const BrokerRegistration& broker) { ++(broker.fenced ? fenced : active_brokers); });
-  one(out, "kafka_controller_kafkacontroller_activecontrollercount", "gauge", "1 on the active controller",
-      int64_t{active});
   // What only the active controller answers for; sums over nodes are right then.
   const auto global = [&](int64_t value) { return active ? value : 0; };
   one(out, "kafka_controller_kafkacontroller_globaltopiccount", "gauge", "topics",
@@ -142,9 +149,6 @@ void write_controller(PrometheusText& out, const NodeSample& sample) {
   one(out, "kafka_controller_kafkacontroller_fencedbrokercount", "gauge", "fenced brokers", global(fenced));
   one(out, "kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "gauge",
       "partitions not led by their preferred replica", active ? count_imbalanced(image) : 0);
-  one(out, "kafka_controller_controllerstats_uncleanleaderelections_total", "counter",
-      "unclean leader elections since this node became the active controller",
-      sample.log_end_elections.all_unclean);
   write_vacancies(out, sample.vacancies);
   // Other nodes give no sample rather than 0, which would fire alerts such as kafka_brokers < 3.
   if (!active) return;
@@ -203,6 +207,7 @@ std::string metrics_text(const NodeSample& sample, const RequestWindow& requests
   write_process(out, sample);
   write_stalls(out, sample);
   if (sample.raft) write_raft(out, *sample.raft);
+  write_controller_alerts(out, sample);
   if (sample.image) write_controller(out, sample);
   write_certificates(out, sample);
   if (sample.without_lanes) return out.take();

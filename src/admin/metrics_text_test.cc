@@ -155,11 +155,13 @@ TEST(MetricsText, LabelsAreUtf8AndDistinct) {
   EXPECT_TRUE(has_line(text, R"(moldau_quota_throttled_total{quota="q",user="é",client_id="caf\\xe9"} 3)"));
 }
 
-TEST(MetricsText, ANodeThatStartsHasOnlyItsProcess) {
+TEST(MetricsText, ANodeThatStartsHasItsProcessAndTheSeriesOfAlerts) {
   NodeSample s;
   s.version = "9";
   const std::string text = metrics_text(s, RequestWindow{});
   EXPECT_TRUE(has_line(text, "moldau_ready 0"));
+  EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_activecontrollercount 0"));
+  EXPECT_TRUE(has_line(text, "kafka_controller_controllerstats_uncleanleaderelections_total 0"));
   EXPECT_EQ(text.find("kafka_topic"), std::string::npos);
 }
 
