@@ -53,6 +53,7 @@ Status check_value(Keys keys, std::string_view name, double value) {
   if (!key) return invalid_request("Invalid configuration key " + std::string(name));
   const std::string text(name);
   if (!(value > 0)) return invalid_request("Quota " + text + " must be greater than 0");
+  if (std::isinf(value)) return invalid_request("Quota " + text + " must be a finite number");
   if (key->type == config::Type::kDouble) return {};
   const double most = key->type == config::Type::kInt ? static_cast<double>(INT32_MAX) : std::ldexp(1.0, 63);
   if (value > most) return invalid_request("Proposed value for " + text + " is too large");

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "controller/admin/acl_planner.h"
+#include "controller/admin/quota_planner.h"
 #include "controller/admin/scram_planner.h"
 #include "controller/admin/token_planner.h"
 #include "metadata/image_replay.h"
@@ -132,6 +133,19 @@ TEST_F(SecurityPlannersTest, AclRequestsAreBounded) {
     remove.filters.push_back({2, names[i], 3, std::nullopt, std::nullopt, 1, 1});
   apply(plan_delete_acls(view(), remove)->records);
   EXPECT_EQ(security().acls.size(), 1U);
+}
+
+TEST_F(SecurityPlannersTest, AQuotaIsFinite) {
+  const auto error = [&](double value) {
+    protocol::AlterClientQuotasRequest request;
+    auto& entry = request.entries.emplace_back();
+    entry.entity.push_back({"user", "a"});
+    entry.ops.push_back({"request_percentage", value, false});
+    return static_cast<ErrorCode>(plan_client_quotas(view(), request)->response.entries.at(0).error_code);
+  };
+  EXPECT_EQ(error(1e300), ErrorCode::kNone);
+  EXPECT_EQ(error(std::numeric_limits<double>::infinity()), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(error(std::numeric_limits<double>::quiet_NaN()), ErrorCode::kInvalidRequest);
 }
 
 TEST_F(SecurityPlannersTest, ATokenLivesUntilItsExpiryAndAtMostItsMaximumLifetime) {
