@@ -1,6 +1,7 @@
 // What the recorded comparisons with Kafka cannot show: time, failed appends, stored bytes and limits.
 #include <fmt/format.h>
 
+#include "base/java_regex.h"
 #include "coordinator/consumer/testdata/shard_bench.h"
 #include "coordinator/group_sample.h"
 #include "protocol/coordinator/consumer_group_current_member_assignment.h"
@@ -320,6 +321,14 @@ TEST(Conversion, FollowsTheMigrationPolicy) {
   EXPECT_EQ(bench.classic_heartbeat(joined.member_id, joined.generation), ErrorCode::kRebalanceInProgress);
   const int32_t generation = bench.joins.at(bench.classic_join(joined.member_id, {"a"})).generation;
   EXPECT_EQ(bench.syncs.at(bench.classic_sync(joined.member_id, generation)).assignment.size(), 2u);
+}
+
+TEST(JavaRegex, NamedGroupsAreRewrittenAndLiteralsAreNot) {
+  EXPECT_TRUE(check_regex("orders-(?<region>.*)"));
+  EXPECT_EQ(to_re2_syntax(R"([a](?<b>\Q[\E\\(?<c>d)))"), R"([a](?P<b>\Q[\E\\(?P<c>d)))");
+  for (const char* same :
+       {"(?P<a>b)", "(?<=a)(?<!b)", "\\(?<a>", "[(?<]", "[^](?<]", "[[:digit:](?<]", "\\Q(?<a>", "[^", "\\"})
+    EXPECT_EQ(to_re2_syntax(same), same);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "base/java_regex.h"
 #include "coordinator/common/regex_cost.h"
 #include "metadata/cluster_image.h"
 
@@ -26,7 +27,7 @@ Result<std::unique_ptr<RE2>> compile_regex(std::string_view regex) {
   constexpr size_t kMaxQuoted = 1000;  // the message must fit into a protocol string
   std::string reason = "pattern too large";
   if (is_cheap_to_compile(regex)) {
-    auto compiled = std::make_unique<RE2>(re2::StringPiece(regex.data(), regex.size()), options);
+    auto compiled = std::make_unique<RE2>(to_re2_syntax(regex), options);
     if (compiled->ok() && compiled->ProgramSize() <= kMaxRegexInstructions) return compiled;
     if (!compiled->ok()) reason = compiled->error().substr(0, kMaxQuoted);
   }

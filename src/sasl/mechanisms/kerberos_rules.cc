@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/java_regex.h"
 #include "base/quote.h"
 #include "config/value.h"
 #include "sasl/mechanism.h"
@@ -45,7 +46,7 @@ Result<std::unique_ptr<RE2>> compile_expression(std::string_view pattern) {
   RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(1 << 20);
-  auto expression = std::make_unique<RE2>(std::string(pattern), options);
+  auto expression = std::make_unique<RE2>(to_re2_syntax(pattern), options);
   if (!expression->ok()) return invalid_config("RE2 refuses the expression: " + quote(expression->error()));
   return expression;
 }

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/java_regex.h"
 #include "coordinator/common/regex_cost.h"
 #include "ports/self_contained.h"
 #include "transaction/driver/transaction_coordinator.h"
@@ -55,7 +56,7 @@ class ListFilter {
     re2::RE2::Options options;
     options.set_log_errors(false);
     options.set_max_mem(kMaxPatternMemory);
-    pattern_ = std::make_unique<re2::RE2>(std::string(pattern), options);
+    pattern_ = std::make_unique<re2::RE2>(to_re2_syntax(pattern), options);
     valid_ = pattern_->ok();
   }
 
