@@ -65,6 +65,13 @@ void Authorizer::remove(const Uuid& id, const StandardAcl& acl) {
   if (resources->find(resource)->empty()) resources->erase(resource);  // A6
 }
 
+void Authorizer::find_acls(ResourceType type, std::string_view name, std::vector<Uuid>& ids) const {
+  for (const Resources* resources : {&literal_, &prefixed_}) {
+    if (const Rules* rules = resources->find(ResourceView{type, name}))
+      rules->for_each([&](const RuleKey& key, const Rule& /*rule*/) { ids.push_back(key.acl); });
+  }
+}
+
 void Authorizer::match(const Rules* rules, const Requester& requester, Matches& into) {
   if (!rules) return;
   into.resource_has_acls = true;

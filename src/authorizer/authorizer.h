@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "authorizer/acl.h"
 #include "authorizer/host_pattern.h"
@@ -53,6 +54,8 @@ class Authorizer {
   Verdict decide(const Requester& requester, ResourceType type, std::string_view name) const;
   // Whether the operation is allowed on some resource of the type (KIP-679). Visits all resources of the type at worst.
   bool allows_on_any(const Requester& requester, AclOperation operation, ResourceType type) const;
+  // Appends the ids of the literal and prefixed ACLs that have exactly this name.
+  void find_acls(ResourceType type, std::string_view name, std::vector<Uuid>& ids) const;
 
  private:
   struct Rule {

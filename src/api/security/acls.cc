@@ -5,8 +5,9 @@
 #include <tuple>
 
 #include "api/access.h"
+#include "api/authorization.h"
 #include "api/forward.h"
-#include "metadata/security/acl_filter.h"
+#include "metadata/security/acl_search.h"
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/delete_acls.h"
 #include "protocol/messages/describe_acls.h"
@@ -25,17 +26,25 @@ bool has_unknown(const Filter& f) {
 }
 
 // The response points into the image.
-protocol::DescribeAclsResponse describe_acls(const SecurityImage& security, const AclFilter& filter) {
+protocol::DescribeAclsResponse describe_acls(const SecurityImage& security,
+                                             const authorizer::Authorizer& index, const AclFilter& filter) {
   protocol::DescribeAclsResponse response;
   std::map<std::tuple<int8_t, std::string_view, int8_t>, size_t> positions;  // of the response's resources
-  security.acls.for_each([&](const Uuid&, const StandardAcl& acl) {
+  const auto add = [&](const Uuid&, const StandardAcl& acl) {
     if (!filter.matches(acl)) return;
     const auto [position, is_new] =
         positions.try_emplace({acl.resource_type, acl.resource_name, acl.pattern_type}, positions.size());
     if (is_new) response.resources.push_back({acl.resource_type, acl.resource_name, acl.pattern_type});
     response.resources[position->second].acls.push_back(
         {acl.principal, acl.host, acl.operation, acl.permission_type});
-  });
+  };
+  const auto lookup = [&](int8_t type, std::string_view name, std::vector<Uuid>& ids) {
+    index.find_acls(static_cast<ResourceType>(type), name, ids);
+  };
+  if (index.has(security.acls))
+    for_each_candidate_acl(security, std::span(&filter, 1), lookup, add);
+  else  // a lane gets a new index just before the image
+    security.acls.for_each(add);
   return response;
 }
 
@@ -46,7 +55,9 @@ void handle_describe_acls(Services& services, Call call) {
   if (!request) return;
   if (has_unknown(*request)) return call.close("a DescribeAcls request with an unknown element");
   if (!Access(services, call).has_authorizer()) return call.refuse(*request, no_authorizer());
-  call.reply(describe_acls(services.image(call.lane()).security(), AclFilter::of(*request)));
+  call.reply(describe_acls(services.image(call.lane()).security(),
+                           services.authorization->decisions(call.lane()).authorizer(),
+                           AclFilter::of(*request)));
 }
 
 void handle_create_acls(Services& services, Call call) {

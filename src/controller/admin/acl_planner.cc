@@ -9,7 +9,7 @@
 #include "authorizer/host_pattern.h"
 #include "base/quote.h"
 #include "controller/admin/security_records.h"
-#include "metadata/security/acl_filter.h"
+#include "metadata/security/acl_search.h"
 #include "protocol/metadata/access_control_entry_record.h"
 #include "protocol/metadata/remove_access_control_entry_record.h"
 
@@ -84,11 +84,16 @@ class FilterSet {
 
 }  // namespace
 
-const std::multiset<StandardAcl>& AclIndex::update(const ClusterImage& image) {
+const AclIndex::Contents& AclIndex::update(const ClusterImage& image) {
   decltype(indexed_)::for_each_difference(
-      indexed_, image.security().acls, [&](const Uuid&, const StandardAcl* before, const StandardAcl* after) {
-        if (before) contents_.erase(contents_.find(*before));
-        if (after) contents_.insert(*after);
+      indexed_, image.security().acls,
+      [&](const Uuid& id, const StandardAcl* before, const StandardAcl* after) {
+        if (before) {
+          auto at = contents_.lower_bound(*before);
+          while (at->second != id) ++at;
+          contents_.erase(at);
+        }
+        if (after) contents_.emplace(*after, id);
       });
   indexed_ = image.security().acls;
   return contents_;
@@ -112,7 +117,7 @@ Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView
     missing.insert({c.resource_type, std::string(c.resource_name), c.resource_pattern_type,
                     std::string(c.principal), std::string(c.host), c.operation, c.permission_type});
   }
-  const std::multiset<StandardAcl>& existing = index.update(view.image);
+  const AclIndex::Contents& existing = index.update(view.image);
   std::erase_if(missing, [&](const StandardAcl& acl) { return existing.contains(acl); });
   if (missing.size() > kMaxRecordsPerPlan) return too_many_records();
   for (const StandardAcl& acl : missing) {
@@ -127,15 +132,18 @@ Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView
 }
 
 Result<Plan<protocol::DeleteAclsResponse>> plan_delete_acls(const ControllerView& view,
-                                                            const protocol::DeleteAclsRequest& request) {
+                                                            const protocol::DeleteAclsRequest& request,
+                                                            AclIndex& index) {
   Plan<protocol::DeleteAclsResponse> plan;
   auto& results = plan.response.filter_results;
   FilterSet filters;
+  std::vector<AclFilter> valid;
   for (size_t i = 0; i < request.filters.size(); ++i) {
     auto& result = results.emplace_back();
     result.error_message = std::nullopt;
     if (const AclFilter filter = AclFilter::of(request.filters[i]); is_known(filter)) {
       filters.add(i, filter);
+      valid.push_back(filter);
     } else {
       result.error_code = static_cast<int16_t>(ErrorCode::kInvalidRequest);
       result.error_message =
@@ -147,14 +155,20 @@ Result<Plan<protocol::DeleteAclsResponse>> plan_delete_acls(const ControllerView
     return plan.records.size() <= kMaxRecordsPerPlan && comparisons <= kMaxFilterComparisons &&
            matches <= kMaxMatchingAcls;
   };
-  view.image.security().acls.for_each([&](const Uuid& id, const StandardAcl& acl) {
+  const auto lookup = [&](int8_t type, std::string_view name, std::vector<Uuid>& ids) {
+    const AclIndex::Contents& contents = index.update(view.image);
+    for (auto at = contents.lower_bound({.resource_type = type, .resource_name = std::string(name)});
+         at != contents.end() && at->first.resource_type == type && at->first.resource_name == name; ++at)
+      ids.push_back(at->second);
+  };
+  for_each_candidate_acl(view.image.security(), valid, lookup, [&](const Uuid& id, const StandardAcl& acl) {
     if (!within_limits()) return;
     const size_t matches_before = matches;
-    comparisons += filters.for_each_match(acl, [&](size_t index) {
+    comparisons += filters.for_each_match(acl, [&](size_t position) {
       ++matches;
-      results[index].matching_acls.push_back({0, std::nullopt, acl.resource_type, acl.resource_name,
-                                              acl.pattern_type, acl.principal, acl.host, acl.operation,
-                                              acl.permission_type});
+      results[position].matching_acls.push_back({0, std::nullopt, acl.resource_type, acl.resource_name,
+                                                 acl.pattern_type, acl.principal, acl.host, acl.operation,
+                                                 acl.permission_type});
     });
     if (matches > matches_before) plan.records.add(protocol::RemoveAccessControlEntryRecord{id}, 0);
   });

@@ -1,6 +1,6 @@
 // Plans CreateAcls and DeleteAcls (KIP-140, KIP-801). Creating an ACL that exists succeeds and writes nothing.
 #pragma once
-#include <set>
+#include <map>
 
 #include "controller/state/controller_view.h"
 #include "protocol/messages/create_acls.h"
@@ -11,11 +11,12 @@ namespace moldau {
 // The image's ACLs by their content. Follows the image when it is used, so that a request does not walk over all ACLs.
 class AclIndex {
  public:
-  const std::multiset<StandardAcl>& update(const ClusterImage& image);
+  using Contents = std::multimap<StandardAcl, Uuid>;
+  const Contents& update(const ClusterImage& image);
 
  private:
   PersistentMap<Uuid, StandardAcl> indexed_;
-  std::multiset<StandardAcl> contents_;
+  Contents contents_;
 };
 
 Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView& view,
@@ -24,6 +25,7 @@ Result<Plan<protocol::CreateAclsResponse>> plan_create_acls(const ControllerView
 
 // The response points into the image.
 Result<Plan<protocol::DeleteAclsResponse>> plan_delete_acls(const ControllerView& view,
-                                                            const protocol::DeleteAclsRequest& request);
+                                                            const protocol::DeleteAclsRequest& request,
+                                                            AclIndex& index);
 
 }  // namespace moldau

@@ -3,11 +3,13 @@
 
 #include <limits>
 
+#include "authorizer/authorizer.h"
 #include "controller/admin/acl_planner.h"
 #include "controller/admin/quota_planner.h"
 #include "controller/admin/scram_planner.h"
 #include "controller/admin/token_planner.h"
 #include "metadata/image_replay.h"
+#include "metadata/security/acl_search.h"
 
 namespace moldau {
 namespace {
@@ -111,7 +113,8 @@ TEST_F(SecurityPlannersTest, EachKindOfRecordNeedsItsMetadataVersion) {
 TEST_F(SecurityPlannersTest, AnAclIsWrittenAgainOnlyAfterItsRemoval) {
   apply(plan_acl()->records);
   EXPECT_TRUE(plan_acl()->records.empty());
-  apply(plan_delete_acls(view(), {.filters = {{2, "t", 3, std::nullopt, std::nullopt, 1, 1}}})->records);
+  apply(
+      plan_delete_acls(view(), {.filters = {{2, "t", 3, std::nullopt, std::nullopt, 1, 1}}}, acls_)->records);
   EXPECT_EQ(plan_acl()->records.size(), 1U);
 }
 
@@ -127,12 +130,46 @@ TEST_F(SecurityPlannersTest, AclRequestsAreBounded) {
   ASSERT_EQ(security().acls.size(), names.size());
 
   protocol::DeleteAclsRequest remove{.filters = {{1, std::nullopt, 1, std::nullopt, std::nullopt, 1, 1}}};
-  EXPECT_EQ(plan_delete_acls(view(), remove).error().code, ErrorCode::kInvalidRequest);
+  EXPECT_EQ(plan_delete_acls(view(), remove, acls_).error().code, ErrorCode::kInvalidRequest);
   remove.filters.clear();
   for (size_t i = 1; i < names.size(); ++i)
     remove.filters.push_back({2, names[i], 3, std::nullopt, std::nullopt, 1, 1});
-  apply(plan_delete_acls(view(), remove)->records);
+  apply(plan_delete_acls(view(), remove, acls_)->records);
   EXPECT_EQ(security().acls.size(), 1U);
+}
+
+TEST_F(SecurityPlannersTest, AFilterWithANameFindsItsAclsWithoutVisitingAll) {
+  for (int i = 0; i < 40; ++i) {
+    const std::string name = i == 0 ? "*" : std::to_string(i);
+    const CreateAclsRequest create{
+        .creations = {acl(name), {2, name, 4, "User:b", "*", 3, 3}, {3, name, 3, "User:a", "*", 3, 3}}};
+    apply(plan_create_acls(view(), create, acls_, random_)->records);
+  }
+  authorizer::Authorizer index({});
+  index.load(security().acls);
+  const auto lookup = [&](int8_t type, std::string_view name, std::vector<Uuid>& ids) {
+    index.find_acls(static_cast<authorizer::ResourceType>(type), name, ids);
+  };
+  for (int8_t type = kAclAny; type <= 3; ++type) {
+    for (int8_t pattern = kAclAny; pattern <= kAclPatternPrefixed; ++pattern) {
+      const protocol::DeleteAclsRequest remove{
+          .filters = {{type, "12", pattern, std::nullopt, std::nullopt, 1, 1}}};
+      const AclFilter filter = AclFilter::of(remove.filters[0]);
+      std::vector<Uuid> expected, found;
+      security().acls.for_each([&](const Uuid& id, const StandardAcl& entry) {
+        if (filter.matches(entry)) expected.push_back(id);
+      });
+      int visited = 0;
+      for_each_candidate_acl(security(), std::span(&filter, 1), lookup,
+                             [&](const Uuid& id, const StandardAcl& entry) {
+                               ++visited;
+                               if (filter.matches(entry)) found.push_back(id);
+                             });
+      EXPECT_EQ(found, expected);
+      EXPECT_LE(visited, 9);  // those of *, 1 and 12
+      EXPECT_EQ(plan_delete_acls(view(), remove, acls_)->records.size(), expected.size());
+    }
+  }
 }
 
 TEST_F(SecurityPlannersTest, AQuotaIsFinite) {

@@ -153,7 +153,7 @@ PlannedCommand plan_command(ControllerTerm& term, RaftDriver& raft, io::Logger& 
       });
     case ApiKey::kDeleteAcls:
       return plan_as<protocol::DeleteAclsRequest>(
-          command, [&](const auto& request) { return plan_delete_acls(view, request); });
+          command, [&](const auto& request) { return plan_delete_acls(view, request, term.acl_index()); });
     case ApiKey::kAlterUserScramCredentials:
       return plan_as<protocol::AlterUserScramCredentialsRequest>(command, [&](const auto& request) {
         return plan_scram_credentials(view_with_voters(term, raft), request);
