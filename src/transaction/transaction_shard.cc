@@ -72,11 +72,6 @@ TransactionPlan fence(const TransactionMetadata& current, TransactionPlan::Abort
   return plan;
 }
 
-bool has_timed_out(const TransactionMetadata& metadata, WallMs now_ms) {
-  return metadata.state == TransactionState::kOngoing && metadata.timeout_ms != kNoTimeout &&
-         ms_between(metadata.started_ms, now_ms) > metadata.timeout_ms;
-}
-
 // An open transaction shows that the current epoch has reached its producer.
 bool retries_epoch_bump(const TransactionMetadata& current, ProducerIdAndEpoch sender) {
   return current.state != TransactionState::kOngoing && sender.epoch == current.last_epoch &&
@@ -165,7 +160,7 @@ void TransactionShard::apply(std::string_view id, TransactionMetadata metadata) 
   auto at = ids_.find(id);
   if (at == ids_.end()) at = ids_.emplace(id, TransactionMetadata()).first;
   if (metadata.state == TransactionState::kOngoing)
-    open_.insert(at->first);
+    open_.try_emplace(at->first);
   else
     open_.erase(at->first);
   at->second = std::move(metadata);
@@ -241,17 +236,35 @@ TransactionPlan TransactionShard::plan_completion(std::string_view id,
   return {.next = std::move(next)};
 }
 
+void TransactionShard::check_deadlines(WallMs now_ms, Instant now) {
+  for (auto& [id, deadline] : open_) {
+    if (!deadline.at) {
+      const TransactionMetadata& metadata = *find(id);
+      const int64_t age_ms = std::clamp<int64_t>(ms_between(metadata.started_ms, now_ms), 0, kNoTimeout);
+      deadline.at = now + from_ms(std::max<int64_t>(metadata.timeout_ms - age_ms, 0));
+    }
+    deadline.has_passed = now > *deadline.at;
+  }
+}
+
+bool TransactionShard::has_timed_out(std::string_view id, WallMs now_ms) const {
+  const auto open = open_.find(id);
+  if (open == open_.end()) return false;
+  const TransactionMetadata& metadata = *find(id);
+  return metadata.timeout_ms != kNoTimeout &&
+         (open->second.has_passed || ms_between(metadata.started_ms, now_ms) > metadata.timeout_ms);
+}
+
 std::vector<std::string> TransactionShard::timed_out(WallMs now_ms) const {
   std::vector<std::string> out;
-  for (const std::string& id : open_)
-    if (has_timed_out(*find(id), now_ms)) out.push_back(id);
+  for (const auto& [id, deadline] : open_)
+    if (has_timed_out(id, now_ms)) out.push_back(id);
   return out;
 }
 
 TransactionPlan TransactionShard::plan_timeout(std::string_view id, const TransactionPlanInput& input) const {
-  const TransactionMetadata* current = find(id);
-  if (!current || !has_timed_out(*current, input.now_ms)) return {};
-  return fence(*current, TransactionPlan::Abort::kTimedOut, input);
+  if (!has_timed_out(id, input.now_ms)) return {};
+  return fence(*find(id), TransactionPlan::Abort::kTimedOut, input);
 }
 
 TransactionShard::Expired TransactionShard::expired(std::string_view from, size_t max_ids, WallMs now_ms,

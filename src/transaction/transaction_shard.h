@@ -9,12 +9,12 @@
 //   TS1  Only plan_completion() leaves a Prepare state, and it keeps the decision.
 //   TS2  The epoch of a producer id never falls. No producer is given epoch 32767, so the coordinator can always fence it.
 //   TS3  An id with an open or ending transaction does not expire.
+//   TS4  A transaction times out by the wall clock or by the monotonic clock, whichever is first: the wall clock may step back.
 //
 // Owner: the partition's lane; while it is loaded, the loader.
 #pragma once
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -64,6 +64,8 @@ class TransactionShard {
   // ---- the coordinator's own steps
   // The id is in a Prepare state, and all its markers are acknowledged.
   TransactionPlan plan_completion(std::string_view id, const TransactionPlanInput& input) const;
+  // Call before each timed_out(). A transaction gets its monotonic deadline at the first call that sees it (TS4).
+  void check_deadlines(WallMs now_ms, Instant now);
   std::vector<std::string> timed_out(WallMs now_ms) const;
   // Changes nothing unless the transaction has timed out.
   TransactionPlan plan_timeout(std::string_view id, const TransactionPlanInput& input) const;
@@ -76,8 +78,15 @@ class TransactionShard {
   Expired expired(std::string_view from, size_t max_ids, WallMs now_ms, int64_t expiration_ms) const;
 
  private:
+  struct Deadline {
+    std::optional<Instant> at;
+    bool has_passed = false;
+  };
+
+  bool has_timed_out(std::string_view id, WallMs now_ms) const;
+
   Ids ids_;
-  std::set<std::string, std::less<>> open_;  // the ids in state Ongoing
+  std::map<std::string, Deadline, std::less<>> open_;  // the ids in state Ongoing
 };
 
 // The marker that the partitions of an ending transaction get.

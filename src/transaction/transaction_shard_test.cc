@@ -197,6 +197,29 @@ TEST_F(TransactionShardTest, TheTimeoutCountsFromTheFirstPartition) {
   EXPECT_EQ(init(sender).producer, producer(100, 1));  // the producer may recover
 }
 
+TEST_F(TransactionShardTest, ATransactionTimesOutAfterTheWallClockStepsBack) {
+  const auto state_at = [&](int64_t monotonic_ms) {
+    shard_.check_deadlines(now_, Instant() + from_ms(monotonic_ms));
+    check_timeout();
+    return state().state;
+  };
+  const ProducerIdAndEpoch sender = init().producer;
+  add(sender);
+  now_ += 400;
+  EXPECT_EQ(state_at(400), kOngoing);
+  now_ -= 2000;
+  add(sender, {{"b", 0}});
+  EXPECT_EQ(state_at(1000), kOngoing);
+  EXPECT_EQ(state_at(1001), kPrepareAbort);
+  complete();
+
+  add(init().producer);
+  now_ -= 2000;  // before the first check, as on a new coordinator whose clock is behind
+  EXPECT_EQ(state_at(2000), kOngoing);
+  EXPECT_EQ(state_at(3000), kOngoing);
+  EXPECT_EQ(state_at(3001), kPrepareAbort);
+}
+
 TEST_F(TransactionShardTest, InitReplacesAnIdWithoutEpochsLeft) {
   start_at(32765);
   EXPECT_EQ(init().producer, producer(7, 32766));

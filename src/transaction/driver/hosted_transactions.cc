@@ -73,9 +73,11 @@ void HostedTransactions::wait_for_producer_id(Request request) {
 // The logger limits each call site separately.
 void HostedTransactions::log_abort(const std::string& id, TransactionPlan::Abort cause, WallMs now_ms) {
   const TransactionMetadata& metadata = *shard_.find(id);
+  // The wall clock may have stepped back.
+  const int64_t min_age_ms = cause == TransactionPlan::Abort::kTimedOut ? metadata.timeout_ms : 0;
   const std::string what =
       fmt::format("aborting the transaction of transactional id {} (producer {}) after {} ms", quote(id),
-                  metadata.producer.id.value, ms_between(metadata.started_ms, now_ms));
+                  metadata.producer.id.value, std::max(ms_between(metadata.started_ms, now_ms), min_age_ms));
   if (cause == TransactionPlan::Abort::kFenced)
     return p_.logger.limited(io::Level::kInfo, "coordinator",
                              what + ": a producer has initialized the id again");
@@ -166,6 +168,7 @@ void HostedTransactions::on_deadline(ShardOperation& operation) {
 // An abort that cannot be stored is tried again at the next check.
 void HostedTransactions::abort_timed_out(ShardOperation& operation) {
   deadlines_.set({Timer::kTimeouts, {}}, operation.now().now + p_.intervals.timeout_check);
+  shard_.check_deadlines(operation.now().wall_ms, operation.now().now);
   for (const std::string& id : shard_.timed_out(operation.now().wall_ms)) {
     submit(operation, {id,
                        [id](const TransactionShard& shard, const TransactionPlanInput& input) {
