@@ -99,9 +99,9 @@ void HealthProbes::judge(Result<NodeSurvey::Findings> findings) {
       [findings = std::move(findings), subjects = std::move(subjects), node = node_,
        min_isr = min_insync_replicas_] {
         using State = Result<health::ClusterState>;
-        const State state = findings
-                                ? State(cluster_state_of(*findings->image, findings->quorum, node, min_isr))
-                                : State(std::unexpected(findings.error()));
+        State state = findings ? State(cluster_state_of(*findings->image, findings->quorum, node, min_isr))
+                               : State(std::unexpected(findings.error()));
+        if (state) state->tls_failures = findings->tls_failures;
         std::vector<http::Response> responses;
         responses.reserve(subjects.size());
         for (const auto& stopping : subjects) responses.push_back(probe_response(state, stopping));

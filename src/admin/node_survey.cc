@@ -24,6 +24,11 @@ NodeSurvey::NodeSurvey(io::Lane& lane, BrokerId node, const Sources& sources, Do
     : lane_(lane), node_(node), sources_(sources), done_(std::move(done)) {
   deadline_ = lane_.after(kTimeout, [this] { time_out(); });
   lane_.post(lifetime_.guard([this] { look(); }));
+  if (sources_.check_tls)
+    sources_.check_tls(
+        lifetime_.guard([this](health::TlsFailures found) { tls_failures_ = std::move(found); }));
+  else
+    tls_failures_.emplace();
 }
 
 void NodeSurvey::look() {
@@ -64,8 +69,8 @@ void NodeSurvey::on_look(Result<health::QuorumView> view) {
 
 void NodeSurvey::await_image() {
   auto image = sources_.image();
-  if (image->end().offset.value >= confirmed_->high_watermark)
-    return finish(Findings{*std::move(confirmed_), std::move(image)});
+  if (tls_failures_ && image->end().offset.value >= confirmed_->high_watermark)
+    return finish(Findings{*std::move(confirmed_), std::move(image), *std::move(tls_failures_)});
   next_step_ = lane_.after(health::QuorumConfirmation::kPollInterval, [this] { await_image(); });
 }
 

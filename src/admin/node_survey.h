@@ -10,7 +10,7 @@
 #include <memory>
 #include <optional>
 
-#include "health/quorum_view.h"
+#include "health/cluster_state.h"
 #include "io/lifetime.h"
 #include "metadata/cluster_image.h"
 #include "ports/peer.h"
@@ -30,10 +30,13 @@ class NodeSurvey {
     std::function<std::optional<io::Endpoint>()>
         leader_endpoint;  // none: this node leads, or no leader is known
     std::function<std::shared_ptr<const ClusterImage>()> image;
+    // Calls back well within kTimeout. Empty: no connections are tried.
+    std::function<void(std::function<void(health::TlsFailures)>)> check_tls = {};
   };
   struct Findings {
     health::QuorumView quorum;  // confirmed
     std::shared_ptr<const ClusterImage> image;
+    health::TlsFailures tls_failures;
   };
   // NOT_CONTROLLER: no active controller is confirmed. REQUEST_TIMED_OUT: the image is behind.
   using Done = std::move_only_function<void(Result<Findings>)>;
@@ -56,6 +59,7 @@ class NodeSurvey {
   std::unique_ptr<ports::Peer> leader_;
   std::optional<health::QuorumConfirmation> confirmation_;
   std::optional<health::QuorumView> confirmed_;
+  std::optional<health::TlsFailures> tls_failures_;  // nullopt until check_tls calls back
   io::Timer next_step_, deadline_;
   io::Lifetime lifetime_;
 };
