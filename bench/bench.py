@@ -7,6 +7,10 @@
   ./dev bench --runs 1 --secs 3   a quick look
   ./dev bench --kafka none        without Apache Kafka
 How each figure is measured: docs/reference/performance.md.
+
+Each Figure in figures*.py has its target. These are measured elsewhere:
+  ./dev bench controller   400 bytes a partition; 15 ms to fence a broker, 10 s to fence a third of them
+  ./dev pytest -s -k admin_scrapes_ten_thousand_partitions   100 ms
 """
 import argparse
 import datetime
@@ -45,7 +49,6 @@ DEFAULT_SET = ["first", "produce", "small", "fetch", "open-cpu", "app", "app-jav
 # The default set measures these groups without Apache Kafka: its session timeouts and restarts would add five minutes.
 DEFAULT_WITHOUT_KAFKA = {"leader-kill", "leader-kill-controller"}
 
-
 def parse():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     p.add_argument("names", nargs="*", help=f"figures: {', '.join(NAMES)}. The default set: {', '.join(DEFAULT_SET)}")
@@ -75,11 +78,9 @@ def parse():
         p.error("--runs and --secs must be positive, and --warmup must not be negative")
     return options
 
-
 def elapsed(started):
     minutes, seconds = divmod(round(time.monotonic() - started), 60)
     return f"{minutes}:{seconds:02}"
-
 
 def measure(options, folder, started):
     subjects = [n for n, on in (("moldau", options.moldau != "none"), ("kafka", options.kafka != "none"), ("floor", True)) if on]
@@ -93,7 +94,6 @@ def measure(options, folder, started):
         shutil.rmtree(folder / figure.name, ignore_errors=True)
         out.append((figure, runs))
     return out
-
 
 def summary(figure, runs):
     """What one figure comes to: medians, spreads and the ratio to the target."""
@@ -111,10 +111,8 @@ def summary(figure, runs):
             row["met"] = row.get("met", True) and row["floor_ratio"] <= figure.floors
     return row
 
-
 def shown(value):
     return "" if value is None else f"{value:.3g}" if value < 100 else f"{value:.0f}"
-
 
 def table(rows, by_name):
     lines = ["| figure | Moldau | Apache Kafka 4.4.0 | floor | Moldau : Kafka | target | Moldau : floor | met |",
@@ -133,11 +131,9 @@ def table(rows, by_name):
         lines.append("| " + " | ".join(cells) + " |")
     return "\n".join(lines)
 
-
 def machine():
     model = next((line.split(":")[1].strip() for line in open("/proc/cpuinfo") if line.startswith("model name")), "unknown")
     return f"{os.cpu_count()} cores, {model}"
-
 
 def main():
     options = parse()
@@ -169,7 +165,6 @@ def main():
         with open(options.json, "a") as file:
             file.write(json.dumps(line) + "\n")
     return 0
-
 
 if __name__ == "__main__":
     sys.exit(main())
