@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(moldau VERSION 0.1.0 LANGUAGES CXX C)
+project(moldau VERSION 0.3.0 LANGUAGES CXX C)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -59,6 +59,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
   target_link_libraries(moldau PRIVATE mimalloc)  # in the place of the malloc of libc; sanitizers bring their own
 endif()
 set_target_properties(moldau PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${MOLDAU_BINARY_DIRECTORY})
+include(cmake/version.cmake)
 include(cmake/install.cmake)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   include(cmake/portable.cmake)

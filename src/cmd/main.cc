@@ -102,6 +102,8 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
     sub->prefix_command();
   }
   CLI::App* version_app = app.add_subcommand("version", "print the version");
+  const CLI::Option* verbose =
+      version_app->add_flag("-v,--verbose")->description("also print the commit of this build");
 
   const auto is_named = [&](const CLI::App* command) { return command->check_name(argv[1]); };
   if (argc > 1 && argv[1][0] != '-' && app.get_subcommands(is_named).empty()) {
@@ -115,6 +117,7 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   }
   if (*start_app) node = start;
   if (*version_app) std::cout << "moldau " << cmd::kVersion << '\n';
+  if (*verbose) std::cout << "commit " << cmd::source_commit() << '\n';
   for (const Subcommand& command : commands) {
     const CLI::App* sub = app.get_subcommand(std::string(command.name));
     if (*sub) return command.run(sub->remaining());
