@@ -8,35 +8,28 @@
 #include <vector>
 
 #include "cli/session.h"
+#include "cli/usage/syntax.h"
 
 namespace CLI {
 class App;
-}
+class Option;
+}  // namespace CLI
 
 namespace moldau::cli {
 
-// What a shell needs to complete a command.
-struct CommandSyntax {
-  struct Option {
-    std::vector<std::string> names;  // with their dashes
-    std::string description;
-    bool takes_value = false;
-    std::vector<std::string> choices;
-  };
-  std::string name, description;
-  std::vector<Option> options;
-  std::vector<std::string> first_argument_choices;
-  std::vector<CommandSyntax> subcommands;
-};
 CommandSyntax syntax_of(const CLI::App& app);
 
 // Returns an exit code if the command must not run: after --help, or after a usage error.
 std::optional<int> parse_arguments(CLI::App& app, std::span<const std::string> args, std::ostream& out,
                                    std::ostream& err);
 
-// An option for a number of seconds from `min` to one day.
-void add_seconds_option(CLI::App& app, const std::string& name, double& seconds, double min,
-                        const std::string& description);
+// An option for a number of seconds, or a duration such as 1h30m, from `min` seconds to one day.
+CLI::Option* add_seconds_option(CLI::App& app, const std::string& name, double& seconds, double min,
+                                const std::string& description);
+// Lets an option that counts units of `unit_ms` also take a duration such as 1h30m.
+CLI::Option* accept_duration(CLI::Option* option, int64_t unit_ms);
+// An option for a positive number of bytes, or a size such as 50MB.
+void add_size_option(CLI::App& app, const std::string& name, int64_t& bytes, const std::string& description);
 
 // An action that needs no cluster. Returns the exit code.
 using LocalAction = std::function<int(Format format, std::ostream& out, std::ostream& err)>;

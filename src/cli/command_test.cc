@@ -474,6 +474,37 @@ TEST_F(Commands, HelpAndWrongUse) {
   refused("topic list", 2, "must be host:port", "", ":9092");
 }
 
+TEST_F(Commands, NamesTheUnknownWordAndTheNearestOne) {
+  refused("topic craete x", 2, "moldau topic: unknown command craete; did you mean create?");
+  refused("topic frobnicate", 2, "the commands are create, list");
+  refused("topic alter t --partition=3", 2, "unknown option --partition; did you mean --partitions?");
+  refused("topic list extra", 2, "moldau topic list: unexpected argument extra");
+  refused("topic list --format jsno", 2, "--format jsno: must be table or json; did you mean json?");
+  refused("topic list --format", 2, "--format needs a value", "", "");
+  refused("topic list -b other", 2, "--bootstrap-server may be given only once");
+  refused("topic create t -p many", 2, "--partitions many: is not a whole number");
+  refused("consume t -n -1", 2, "--max-messages -1: must be a number, at least 0");
+  refused("config describe tpic t", 2, "did you mean topic?");
+  refused("produce t -z zsdt", 2, "did you mean zstd?");
+  refused("consume t --fields key,vlaue", 2, "did you mean value?");
+  refused("features upgrade --feature group.verison=1", 1, "did you mean group.version?");
+  EXPECT_TRUE(run("group list --state stabel").err.contains("did you mean Stable?"));
+}
+
+TEST_F(Commands, AcceptsUnitsAndTheOptionsOfOtherTools) {
+  done("topic create --topic t -p 2 --timeout 1m");
+  done("produce t -p 0", "a\n");
+  done("produce t -p 1", "b\nc\n");
+  EXPECT_EQ(done("consume -p 1 t --from-beginning -e").out, "b\nc\n");
+  EXPECT_EQ(done("consume --topic t -p 1 -o -1 -e").out, "c\n");
+  EXPECT_EQ(done("group reset-offsets --group g --topic t --by-duration 1h").out,
+            done("group reset-offsets g --topic t --to-earliest").out);
+  refused("consume t:0 -p 1", 2, "name whole topics");
+  refused("topic list --timeout 2d", 2, "--timeout 172800: must be a number, from 0.001 to 86400");
+  refused("topic list --timeout soon", 2, "a duration such as 90s");
+  refused("reassign start --throttle 0MB", 2, "--throttle 0: must be a number, from 1");
+}
+
 TEST_F(Commands, SaysWhyItGetsNoAnswer) {
   refused("topic list", 1, "Start a broker there, or name another one with --bootstrap-server.", "",
           "broker:1");

@@ -9,8 +9,6 @@
 namespace moldau::cli {
 namespace {
 
-constexpr const char* kKinds = "topic, broker, broker-logger, group or client-metrics";
-
 struct KindName {
   const char* name;
   ConfigKind kind;
@@ -40,7 +38,7 @@ std::vector<ConfigResource> resources_of(const ResourceOptions& options) {
 void add_resource_options(CLI::App& app, ResourceOptions& options) {
   std::vector<std::string> names;
   for (const KindName& known : kKindNames) names.emplace_back(known.name);
-  app.add_option("KIND", options.kind, kKinds)->required()->check(CLI::IsMember(names));
+  app.add_option("KIND", options.kind, "the kind of resource")->required()->check(CLI::IsMember(names));
   app.add_option("NAME", options.names, "topic names, group ids or broker ids; `default` means all brokers")
       ->required();
 }

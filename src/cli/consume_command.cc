@@ -13,12 +13,14 @@
 #include "cli/consumer/record_format.h"
 #include "cli/group_reset.h"
 #include "cli/times.h"
+#include "cli/usage/suggestion.h"
 
 namespace moldau::cli {
 namespace {
 
 struct ConsumeOptions {
   std::vector<std::string> topics;
+  std::vector<int32_t> partitions;
   std::string from = "beginning", fields = "value", separator = "\t", isolation = "read_uncommitted";
   std::optional<std::string> group, format_string;
   int64_t max_messages = -1;
@@ -29,7 +31,7 @@ struct ConsumeOptions {
 
 Result<StartPoint> parse_from(std::string_view text, WallMs now) {
   using enum StartPoint::Kind;
-  if (text == "earliest" || text == "beginning") return StartPoint{kEarliest};
+  if (text == "earliest" || text == "beginning" || text == "start") return StartPoint{kEarliest};
   if (text == "latest" || text == "end") return StartPoint{kLatest};
   int64_t number = 0;
   const char* end = text.data() + text.size();
@@ -42,8 +44,8 @@ Result<StartPoint> parse_from(std::string_view text, WallMs now) {
     return StartPoint{kTime, std::max<WallMs>(*time, 0)};  // ListOffsets gives negative times other meanings
   return invalid_request(fmt::format(
       "--from {}: must be earliest, latest, an offset, a count such as -10, an age such as -1h30m, "
-      "or a time such as 2026-11-30T12:00 or @1764504000000",
-      text));
+      "or a time such as 2026-11-30T12:00 or @1764504000000{}",
+      text, did_you_mean(text, {"earliest", "beginning", "latest", "end"})));
 }
 
 // ---- how to print
@@ -60,8 +62,8 @@ Result<std::vector<std::string>> parse_fields(const std::string& text) {
       return fail(
           ErrorCode::kInvalidRequest,
           fmt::format(
-              "--fields {}: must be a list of topic, partition, offset, timestamp, key, headers, value",
-              text));
+              "--fields {}: must be a list of topic, partition, offset, timestamp, key, headers, value{}",
+              text, did_you_mean(out.back(), Words(std::begin(kFields), std::end(kFields)))));
   }
   return out;
 }
@@ -135,6 +137,18 @@ Status check_group_options(const ConsumeOptions& options, const StartPoint& from
   return {};
 }
 
+// The topics with the partitions of --partition, as in orders:0,1.
+Result<std::vector<std::string>> selected_partitions(const ConsumeOptions& options) {
+  std::vector<std::string> selected = options.topics;
+  if (options.partitions.empty()) return selected;
+  for (std::string& topic : selected) {
+    if (topic.contains(':'))
+      return invalid_request(fmt::format("{}: with --partition, name whole topics", topic));
+    topic += fmt::format(":{}", fmt::join(options.partitions, ","));
+  }
+  return selected;
+}
+
 Status consume(Session& session, const ConsumeOptions& options) {
   Cluster& cluster = session.cluster;
   TRY_ASSIGN(const Reader::Each print_record, record_printer(session, options));
@@ -143,7 +157,8 @@ Status consume(Session& session, const ConsumeOptions& options) {
   range.reader.max_wait_ms = std::min(range.reader.max_wait_ms, cluster.timeout_ms() / 2);
   TRY_ASSIGN(range.from, parse_from(options.from, session.wall_ms()));
   if (options.group) TRY(check_group_options(options, range.from));
-  TRY_ASSIGN(const auto named, named_partitions(cluster, options.topics));
+  TRY_ASSIGN(const auto selected, selected_partitions(options));
+  TRY_ASSIGN(const auto named, named_partitions(cluster, selected));
   if (options.max_messages == 0) return {};
   const auto warn = [&session](const std::string& message) { session.warn(message); };
   const auto flush = [&session] { return static_cast<bool>(session.out.flush()); };
@@ -170,12 +185,20 @@ void add_consume_action(CommandLine& line) {
   app.add_option_function<std::string>(
       "-g,--group", [options](const std::string& name) { options->group = name; },
       "read as a member of this consumer group, and commit the offsets of the printed records");
+  app.add_option("-p,--partition", options->partitions, "read only these partitions, as in 0,3")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(CLI::NonNegativeNumber)
+      ->excludes("--group");
   app.add_option(
-         "--from", options->from,
+         "-o,--from,--offset", options->from,
          "where to start in each partition: earliest (beginning), latest (end), an offset, -10 (the last ten "
          "records), -1h (an age in w, d, h, m, s, ms), 2026-11-30T12:00 (UTC) or @1764504000000. A group's "
          "committed offsets take precedence")
       ->capture_default_str();
+  app.add_flag("--from-beginning")
+      ->description("start at the first record, which is the default")
+      ->excludes("--from");
   app.add_option("-n,--max-messages", options->max_messages, "stop after this many records")
       ->check(CLI::NonNegativeNumber);
   app.add_flag("-e,--exit", options->exit_at_end, "stop at the current end; default: wait for more records");
@@ -189,7 +212,7 @@ void add_consume_action(CommandLine& line) {
          "%h headers, "
          "%K and %S sizes, \\n newline")
       ->excludes("--fields", "--separator");
-  app.add_option("--isolation", options->isolation, "read_uncommitted or read_committed")
+  app.add_option("--isolation", options->isolation, "read_committed omits open and aborted transactions")
       ->check(CLI::IsMember({"read_uncommitted", "read_committed"}))
       ->capture_default_str();
 }

@@ -8,6 +8,7 @@
 
 #include "cli/client/configs.h"
 #include "cli/commands.h"
+#include "cli/usage/suggestion.h"
 #include "metadata/features.h"
 #include "protocol/messages/update_features.h"
 
@@ -92,10 +93,23 @@ struct Wish {
   }
 };
 
+Status warn_of_unknown_features(Session& session, const std::vector<Change>& changes) {
+  TRY_ASSIGN(const io::Endpoint at, session.cluster.reachable());
+  TRY_ASSIGN(const BrokerVersions* versions, session.cluster.versions_of(at));
+  Words known;
+  for (const auto& supported : versions->message.supported_features) known.emplace_back(supported.name);
+  for (const Change& change : changes)
+    if (std::ranges::find(known, std::string_view(change.name)) == known.end())
+      session.warn(
+          fmt::format("the broker lists no feature {}{}", change.name, did_you_mean(change.name, known)));
+  return {};
+}
+
 Status update(Session& session, const std::vector<Change>& changes, UpgradeType type, bool dry_run) {
   if (changes.empty())
     return fail(ErrorCode::kInvalidRequest,
                 "no feature was given: use --feature NAME=LEVEL or --release-version NAME");
+  TRY(warn_of_unknown_features(session, changes));
   protocol::UpdateFeaturesRequest request;
   request.timeout_ms = session.cluster.timeout_ms();
   request.validate_only = dry_run;

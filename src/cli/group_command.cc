@@ -7,6 +7,7 @@
 #include "cli/client/topics.h"
 #include "cli/commands.h"
 #include "cli/group_reset.h"
+#include "cli/usage/suggestion.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/offset_delete.h"
 
@@ -24,7 +25,18 @@ bool same_word(std::string_view a, std::string_view b) {
   return std::ranges::equal(a, b, {}, lower, lower);
 }
 
+// Only a warning, because a newer broker may have more states and types.
+void check_filter(Session& session, std::string_view option, std::string_view value, const Words& known) {
+  if (!value.empty() &&
+      std::ranges::none_of(known, [value](std::string_view word) { return same_word(word, value); }))
+    session.warn(unknown_choice(option, value, known));
+}
+
 Status list(Session& session, const ListOptions& options) {
+  check_filter(session, "--state", options.state,
+               {"Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling",
+                "NotReady", "Dead"});
+  check_filter(session, "--type", options.type, {"classic", "consumer", "share", "streams"});
   std::vector<Error> failures;
   TRY_ASSIGN(const auto groups, list_groups(session.cluster, failures));
   for (const Error& error : failures) session.failed(error);

@@ -30,10 +30,11 @@ Result<std::optional<WallMs>> wanted_time(const Session& session, const ResetOpt
                             options.to_datetime));
   }
   if (options.by_duration.empty()) return std::optional<WallMs>{};
-  if (const auto duration = parse_duration_ms(options.by_duration))
-    return std::optional(session.wall_ms() - *duration);
-  return fail(ErrorCode::kInvalidRequest,
-              fmt::format("--by-duration {}: must be like PT1H30M or P2D", options.by_duration));
+  for (const auto parse : {parse_short_duration_ms, parse_duration_ms})
+    if (const auto duration = parse(options.by_duration)) return std::optional(session.wall_ms() - *duration);
+  return fail(
+      ErrorCode::kInvalidRequest,
+      fmt::format("--by-duration {}: must be like PT1H30M or P2D, or like 1h30m or 2d", options.by_duration));
 }
 
 ResetTarget target_of(const ResetOptions& options, std::optional<WallMs> time) {
@@ -200,7 +201,8 @@ void add_reset_offsets(CommandLine& line) {
   app.add_option("--to-datetime", options->to_datetime,
                  "reset to the first record at or after a time such as 2026-11-30T12:00:00.000");
   app.add_option("--by-duration", options->by_duration,
-                 "reset to the first record within a duration before now, such as P2D or PT1H30M");
+                 "reset to the first record within a duration before now, such as 2d, 1h30m or PT1H30M")
+      ->type_name("DURATION");
   app.add_flag("--execute", options->execute, "commit the new offsets");
 }
 

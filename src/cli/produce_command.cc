@@ -9,6 +9,7 @@
 #include "cli/client/sender.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
+#include "cli/usage/suggestion.h"
 #include "config/value.h"
 
 namespace moldau::cli {
@@ -49,9 +50,8 @@ Result<SenderOptions> sender_options(const ProduceOptions& options) {
   if (options.quorum_required_acks > 0) out.acks = options.quorum_required_acks;
   const auto codec = parse_codec(options.compression);
   if (!codec)
-    return fail(
-        ErrorCode::kInvalidRequest,
-        fmt::format("--compression {}: must be none, gzip, snappy, lz4 or zstd", options.compression));
+    return fail(ErrorCode::kInvalidRequest, unknown_choice("--compression", options.compression,
+                                                           {"none", "gzip", "snappy", "lz4", "zstd"}));
   out.codec = *codec;
   return out;
 }

@@ -323,7 +323,8 @@ void add_plan_options(CLI::App& app, PlanOptions& options) {
                  "the new number of replicas; default: unchanged")
       ->check(CLI::Range(1, 32767));
   app.add_option("-f,--file", options.file,
-                 "read a plan in the JSON format of kafka-reassign-partitions; - is standard input");
+                 "read a plan in the JSON format of kafka-reassign-partitions; - is standard input")
+      ->type_name("FILE");
   app.add_flag("--balance", options.balance, "even out replicas and preferred leaders over brokers and racks")
       ->excludes("--file");
 }
@@ -340,26 +341,27 @@ void add_reassign_actions(CommandLine& line) {
   CLI::App& start_app = line.add("start", "move replicas; this replaces a partition's running reassignment",
                                  [started](Session& s) { return start(s, *started); });
   add_plan_options(start_app, *started);
-  start_app
-      .add_option(
-          "--throttle", started->throttle,
-          "limit the moves to this many bytes per second on each broker; waits, then removes the limit")
-      ->check(CLI::Range(int64_t{1}, INT64_MAX));
+  add_size_option(start_app, "--throttle", started->throttle,
+                  "limit the moves to this many bytes per second on each broker, as in 50MB; waits, then "
+                  "removes the limit");
   line.add("wait", "wait until no reassignment runs, then remove the replication throttles", wait_for_moves);
   line.add("list", "list the running reassignments", list_reassignments);
   auto file = std::make_shared<std::string>();
   auto watched = std::make_shared<std::shared_ptr<WatchOptions>>();
   CLI::App& shown = line.add("progress", "show the progress and the remaining time of reassignments",
                              [file, watched](Session& s) { return progress(s, *file, **watched); });
-  shown.add_option("-f,--file", *file,
-                   "show the partitions of this plan, including completed ones; - is standard input");
+  shown
+      .add_option("-f,--file", *file,
+                  "show the partitions of this plan, including completed ones; - is standard input")
+      ->type_name("FILE");
   *watched = add_watch_options(shown);
   auto cancelled = std::make_shared<CancelOptions>();
   CLI::App& ended = line.add("cancel", "cancel reassignments and keep the original replicas",
                              [cancelled](Session& s) { return cancel(s, *cancelled); });
   ended.add_option("TOPIC", cancelled->topics, "topics whose reassignments are cancelled");
-  ended.add_option("-f,--file", cancelled->file,
-                   "cancel the reassignments of this plan; - is standard input");
+  ended
+      .add_option("-f,--file", cancelled->file, "cancel the reassignments of this plan; - is standard input")
+      ->type_name("FILE");
   ended.add_flag("--all", cancelled->all, "cancel all running reassignments");
 }
 

@@ -5,7 +5,6 @@
 #include <iostream>
 #include <optional>
 
-#include "base/escape.h"
 #include "cli/operate/all_commands.h"
 #include "cli/playground/command.h"
 #include "cli/protocol_command.h"
@@ -63,6 +62,18 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   return all;
 }
 
+// The section of `moldau --help` that lists a command.
+const char* heading_of(std::string_view command) {
+  const auto is_in = [command](std::initializer_list<std::string_view> names) {
+    return std::ranges::find(names, command) != names.end();
+  };
+  if (is_in({"start", "playground", "storage"})) return "Run nodes";
+  if (is_in({"topic", "config", "group", "produce", "consume", "txn"})) return "Work with topics and records";
+  if (is_in({"acl", "user", "quota"})) return "Control access";
+  if (is_in({"context", "protocol", "completion", "version"})) return "Other commands";
+  return "Operate a cluster";
+}
+
 cli::CommandSyntax program_syntax(const CLI::App& app, const std::vector<Subcommand>& commands) {
   cli::CommandSyntax root = cli::syntax_of(app);
   for (cli::CommandSyntax& listed : root.subcommands) {
@@ -79,14 +90,14 @@ cli::CommandSyntax program_syntax(const CLI::App& app, const std::vector<Subcomm
 int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   CLI::App app("Moldau: a streaming broker and controller that speaks Apache Kafka's protocol", "moldau");
   app.require_subcommand(1);
-  app.set_version_flag("--version", std::string(cmd::kVersion));
+  app.set_version_flag("--version", std::string(cmd::kVersion))->description("print the version number");
 
   cmd::StartCommand start;
   for (char** variable = environ; *variable; ++variable) start.environment.emplace_back(*variable);
   CLI::App* start_app = app.add_subcommand(
       "start",
       "run a node; without a file, run a broker and controller on 127.0.0.1:9092 with its data in ./data");
-  start_app->add_option("file", start.file, "a Kafka server.properties file");
+  start_app->add_option("FILE", start.file, "a Kafka server.properties file");
   start_app->add_option("--override", start.overrides, "key=value that overrides the file; may be repeated")
       ->allow_extra_args(false);
   start_app
@@ -105,16 +116,10 @@ int run_command(int argc, char** argv, std::optional<cmd::StartCommand>& node) {
   const CLI::Option* verbose =
       version_app->add_flag("-v,--verbose")->description("also print the commit of this build");
 
-  const auto is_named = [&](const CLI::App* command) { return command->check_name(argv[1]); };
-  if (argc > 1 && argv[1][0] != '-' && app.get_subcommands(is_named).empty()) {
-    std::cerr << "unknown command " << escape_controls(argv[1]) << "; moldau --help lists the commands\n";
-    return 2;
-  }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
+  for (CLI::App* sub : app.get_subcommands([](CLI::App*) { return true; }))
+    sub->group(heading_of(sub->get_name()));
+  const std::vector<std::string> args(argv + std::min(argc, 1), argv + argc);
+  if (const auto code = cli::parse_arguments(app, args, std::cout, std::cerr)) return *code;
   if (*start_app) node = start;
   if (*version_app) std::cout << "moldau " << cmd::kVersion << '\n';
   if (*verbose) std::cout << "commit " << cmd::source_commit() << '\n';

@@ -125,6 +125,7 @@ int info(const Given& given, const std::vector<std::string_view>& environment) {
 void add_configuration_options(CLI::App& app, Given& given) {
   app.add_option("-c,--config", given.config,
                  "the node's server.properties; '' for a node that is started without a file")
+      ->type_name("FILE")
       ->required();
   app.add_option("--override", given.overrides, "key=value, as for moldau start; may be repeated")
       ->allow_extra_args(false);
@@ -177,12 +178,6 @@ int run_storage(std::span<const std::string> args, const std::vector<std::string
   CLI::App app("format and inspect the directories of a node", "moldau storage");
   Given given;
   add_storage_actions(app, given);
-  const auto is_named = [&](const CLI::App* command) { return command->check_name(args.front()); };
-  if (!args.empty() && !args.front().starts_with('-') && app.get_subcommands(is_named).empty()) {
-    std::cerr << "there is no command storage " << escape_controls(args.front())
-              << "; moldau storage --help lists them\n";
-    return 2;
-  }
   if (const auto code = cli::parse_arguments(app, args, std::cout, std::cerr)) return *code;
   if (app.got_subcommand("format")) return format(given, environment);
   if (app.got_subcommand("info")) return info(given, environment);

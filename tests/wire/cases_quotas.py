@@ -248,7 +248,7 @@ def quota_command_and_metrics(context):
     assert rows("describe --user alice --client-id app") == [alice, time_quota]
     assert rows("describe --ip 10.0.0.1") == [(None, None, "<default>", "connection_creation_rate", "1000")]
     for line, message in (("set producer_byte_rate=1", "give --user"), ("set --ip ::1 producer_byte_rate=1", "use connection_creation_rate"),
-                          ("set --user a producer_byte_rate=1k", "must be a number"), ("set --user a producer_byte_rate=1.5", "fractional"),
+                          ("set --user a producer_byte_rate=fast", "must be a number"), ("set --user a producer_byte_rate=1.5", "fractional"),
                           ("list --user a --ip ::1", "cannot be combined"), ("delete --user alice", "has no quota")):
         assert message in moldau(line, 2), line
 

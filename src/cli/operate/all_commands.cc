@@ -16,8 +16,8 @@ constexpr double kCheckTimeoutSeconds = 5;
 
 void add_check_options(CLI::App& app, WaitOptions& options, const std::string& goal) {
   CLI::Option* wait = app.add_flag("--wait", options.wait, "repeat the check until " + goal);
-  add_seconds_option(app, "--max-wait", options.max_wait_s, 0, "seconds after which --wait gives up");
-  app.get_option("--max-wait")->needs(wait);
+  add_seconds_option(app, "--max-wait", options.max_wait_s, 0, "when --wait gives up: seconds, or as in 1h")
+      ->needs(wait);
   // The actions of a command share one timeout, so it is changed only when this action is chosen.
   app.preparse_callback([&app](size_t) { app.get_option("--timeout")->default_val(kCheckTimeoutSeconds); });
 }
@@ -51,9 +51,8 @@ void add_decommission(CommandLine& line) {
       line.add("decommission", "move all replicas off a broker, and unregister it once it has stopped",
                [options](Session& s) { return decommission_broker(s, *options); });
   add_node_id(app, options->broker, "the broker's id");
-  app.add_option("--throttle", options->throttle,
-                 "limit the moves to this many bytes per second on each broker")
-      ->check(CLI::Range(int64_t{1}, INT64_MAX));
+  add_size_option(app, "--throttle", options->throttle,
+                  "limit the moves to this many bytes per second on each broker, as in 50MB");
   app.add_flag("--drain-only", options->drain_only,
                "end when the broker has no replicas; leave it registered");
   app.add_flag("--dry-run", options->dry_run, "show the moves and change nothing");

@@ -44,7 +44,7 @@ class Command {
                    "the playground's folder; default: ~/.local/state/moldau/playground")
         ->check(
             [](const std::string& folder) { return std::string(folder.empty() ? "must not be empty" : ""); });
-    app.add_option("--format", format_, "table or json")
+    app.add_option("--format", format_, "the format of the output")
         ->check(CLI::IsMember({"table", "json"}))
         ->capture_default_str();
   }

@@ -12,6 +12,8 @@
 
 #include "cli/client/configs.h"
 #include "cli/command_line.h"
+#include "cli/usage/sizes.h"
+#include "cli/usage/suggestion.h"
 #include "io/ip_address.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/describe_client_quotas.h"
@@ -52,8 +54,9 @@ Status check_key(const QuotaEntity& entity, std::string_view key) {
   std::span<const std::string_view> keys = quota::kQuotaKeys;
   if (entity.contains(kQuotaIp)) keys = {&quota::kConnectionRateKey, 1};
   if (std::ranges::find(keys, key) != keys.end()) return {};
-  return invalid_request(
-      fmt::format("{} is not a quota of {}; use {}", key, entity_text(entity), fmt::join(keys, ", ")));
+  return invalid_request(fmt::format("{} is not a quota of {}; use {}{}", key, entity_text(entity),
+                                     fmt::join(keys, ", "),
+                                     did_you_mean(key, Words(keys.begin(), keys.end()))));
 }
 
 // The entities that have all parts of `filter`.
@@ -167,8 +170,9 @@ Status set_quotas(Session& session, const QuotaOptions& options) {
     TRY(check_key(options.entity, key));
     double value = 0;
     const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size() || !std::isfinite(value) ||
-        value <= 0)
+    if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size())
+      value = key.ends_with("_byte_rate") ? static_cast<double>(parse_size(text).value_or(0)) : 0;
+    if (!std::isfinite(value) || value <= 0)
       return invalid_request(fmt::format("{}: the value must be a number greater than 0", argument));
     changes.push_back({key, value, false});
   }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cli/usage/suggestion.h"
 #include "config/value.h"
 
 namespace moldau::cli {
@@ -114,9 +115,10 @@ Result<OperationNames> selected_operations(const AclSelection& s, int8_t resourc
     const int8_t number = acl_number(AclField::kOperation, given);
     const std::string_view name = acl_name(AclField::kOperation, number);
     if (number == kAclUnknown || (adding && name != "ALL" && !possible.contains(name)))
-      return invalid_request(fmt::format("--operation {}: a resource of type {} has the operations ALL, {}",
-                                         given, acl_name(AclField::kResourceType, resource_type),
-                                         fmt::join(possible, ", ")));
+      return invalid_request(fmt::format(
+          "--operation {}: a resource of type {} has the operations ALL, {}{}", given,
+          acl_name(AclField::kResourceType, resource_type), fmt::join(possible, ", "),
+          number == kAclUnknown ? did_you_mean(given, Words(possible.begin(), possible.end())) : ""));
     names.insert(name);
   }
   return names;

@@ -40,7 +40,7 @@ class ContextCommand {
         ->add_option("NAME", given_.name, "the context's name, or `none`")
         ->required();
     app_.add_subcommand("list", "list the contexts")
-        ->add_option("--format", format_, "table or json")
+        ->add_option("--format", format_, "the format of the output")
         ->check(CLI::IsMember({"table", "json"}))
         ->capture_default_str();
     app_.add_subcommand("remove", "remove a context")

@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "cli/client/topics.h"
+#include "cli/usage/suggestion.h"
 #include "protocol/messages/describe_producers.h"
 #include "protocol/messages/describe_transactions.h"
 #include "protocol/messages/find_coordinator.h"
@@ -92,8 +93,11 @@ Result<std::vector<ListedTransaction>> list_once(Cluster& cluster, const Transac
       return invalid_request(fmt::format("{} is not a valid RE2 regular expression", filter.id_pattern));
     if (!response.unknown_state_filters.empty())
       return invalid_request(fmt::format(
-          "{} is not a transaction state. Examples are Empty, Ongoing, PrepareCommit and CompleteAbort",
-          response.unknown_state_filters.front()));
+          "{} is not a transaction state. Examples are Empty, Ongoing, PrepareCommit and CompleteAbort{}",
+          response.unknown_state_filters.front(),
+          did_you_mean(response.unknown_state_filters.front(),
+                       {"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit",
+                        "CompleteAbort", "PrepareEpochFence", "Dead"})));
     if (response.error_code != 0)
       failures.push_back(answer_error(fmt::format("broker {}", asks[i].broker.value), response.error_code));
     for (const auto& found : response.transaction_states)

@@ -202,8 +202,10 @@ void add_list(CommandLine& line) {
                            [filter](Session& s) { return run_list(s, *filter); });
   app.add_option("--state", filter->states, "list only ids in this state, such as Ongoing; may be repeated")
       ->allow_extra_args(false);
-  add_number(app, "--duration-filter", filter->min_duration_ms, -1, INT64_MAX,
-             "list only transactions that started more than this many milliseconds ago");
+  accept_duration(
+      add_number(app, "--duration-filter", filter->min_duration_ms, -1, INT64_MAX,
+                 "list only transactions that started more than this many milliseconds ago; or as in 1h"),
+      1);
   app.add_option("--transactional-id-pattern", filter->id_pattern,
                  "list only ids that match this RE2 regular expression as a whole");
 }
@@ -227,8 +229,10 @@ void add_find_hanging(CommandLine& line) {
       ->needs(topic);
   add_number(app, "--broker-id", options->scope.broker, 0, INT32_MAX,
              "search this broker's replicas, instead of the leaders");
-  add_number(app, "--max-transaction-timeout", options->max_timeout_minutes, 0, INT32_MAX,
-             "skip transactions whose last record is at most this many minutes old")
+  accept_duration(
+      add_number(app, "--max-transaction-timeout", options->max_timeout_minutes, 0, INT32_MAX,
+                 "skip transactions whose last record is at most this many minutes old; or as in 1h"),
+      kMinuteMs)
       ->capture_default_str();
 }
 

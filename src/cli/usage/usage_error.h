@@ -1,0 +1,16 @@
+// Messages for a command line that the parser has refused.
+#pragma once
+#include <string>
+#include <string_view>
+
+#include "cli/usage/syntax.h"
+
+namespace moldau::cli {
+
+// For a word that is neither a subcommand, an option nor an argument of `command`.
+std::string explain_unknown_word(const CommandSyntax& command, std::string_view word);
+
+// CLI11 reports a bad value only as text, in its own notation. A message of another form is returned unchanged.
+std::string explain_parser_error(const CommandSyntax& command, std::string_view message);
+
+}  // namespace moldau::cli
