@@ -505,6 +505,31 @@ TEST_F(Commands, AcceptsUnitsAndTheOptionsOfOtherTools) {
   refused("reassign start --throttle 0MB", 2, "--throttle 0: must be a number, from 1");
 }
 
+TEST_F(Commands, ConfigAlterReportsChangesAndUnknownKeys) {
+  done("topic create t -c retention.ms=5");
+  const Outcome altered = run("config alter topic t --set retention.ms=7 --append cleanup.policy=compact");
+  EXPECT_EQ(altered.out, "NAME\nt\n");
+  EXPECT_EQ(altered.err,
+            "moldau config alter: topic t: set retention.ms=7 (was 5)\n"
+            "moldau config alter: topic t: append cleanup.policy=compact (was delete by default)\n");
+  const auto notes = [this](const std::string& change) { return run("config alter " + change).err; };
+  EXPECT_TRUE(notes("topic t --delete retension.ms").contains("did you mean retention.ms?"));
+  EXPECT_TRUE(notes("broker default --set retention.ms=1").contains("did you mean log.retention.ms?"));
+  for (const std::string key :
+       {"leader.replication.throttled.rate", "listener.name.a.plain.sasl.jaas.config"})
+    EXPECT_FALSE(notes("broker 1 --delete " + key).contains("not known")) << key;
+  for (const std::string key : {"listener.name.a.ssl.key.password", "plugin.token"})
+    EXPECT_TRUE(notes("broker 1 --set " + key + "=secret").contains(key + "=[hidden]")) << key;
+  refused("topic create u -c log.retention.ms=1", 1, "did you mean retention.ms?");
+}
+
+TEST_F(Commands, WarnsOfPlaceholderReplicas) {
+  ASSERT_EQ(run("config alter broker default --set enable.under.replicated.topic.creation=true").code, 0);
+  EXPECT_TRUE(run("topic create t -r 3 --dry-run").err.contains("t would have placeholder replicas"));
+  EXPECT_TRUE(run("topic create t -p 1 -r 3").err.contains("t has 2 placeholder replicas"));
+  EXPECT_TRUE(run("topic alter t -p 2").err.contains("t has 4 placeholder replicas"));
+}
+
 TEST_F(Commands, SaysWhyItGetsNoAnswer) {
   refused("topic list", 1, "Start a broker there, or name another one with --bootstrap-server.", "",
           "broker:1");

@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "cli/client/config_keys.h"
 #include "cli/client/configs.h"
 #include "cli/commands.h"
 #include "protocol/messages/incremental_alter_configs.h"
@@ -108,14 +109,36 @@ Result<std::vector<AlterRequest::AlterableConfig>> changes(const AlterConfigOpti
   return out;
 }
 
-void take(Session& session, const protocol::IncrementalAlterConfigsResponse& response, Table& table) {
-  for (const auto& resource : response.responses) {
-    const std::string_view name = resource.resource_name.empty() ? "default" : resource.resource_name;
-    if (resource.error_code != 0)
-      session.failed(answer_error(name, resource.error_code, resource.error_message));
-    else
-      table.rows.push_back({name});
-  }
+using ConfigsByName = std::map<std::string, std::vector<ConfigEntry>, std::less<>>;
+
+// Leaves out the resources that cannot be described: the change is attempted all the same.
+ConfigsByName configs_before(Cluster& cluster, const std::vector<ConfigResource>& resources,
+                             const std::vector<AlterRequest::AlterableConfig>& configs) {
+  std::vector<std::string_view> keys;
+  for (const auto& change : configs) keys.push_back(change.name);
+  auto described = describe_configs(cluster, resources, {keys});
+  ConfigsByName before;
+  for (size_t i = 0; described && i < resources.size(); ++i)
+    if (!(*described)[i].error) before[resources[i].name] = std::move((*described)[i].entries);
+  return before;
+}
+
+// "set retention.ms=1000 (was 60000)". `before` is null if the old values are unknown.
+std::string change_text(ConfigKind kind, const AlterRequest::AlterableConfig& change,
+                        const std::vector<ConfigEntry>* before) {
+  const bool hidden = may_be_secret(kind, change.name);
+  const auto shown = [hidden](std::string_view value) -> std::string_view {
+    return hidden ? "[hidden]" : value.empty() ? "''" : value;
+  };
+  constexpr const char* kVerbs[] = {"set", "delete", "append", "subtract"};  // by Operation
+  std::string text = fmt::format("{} {}", kVerbs[change.config_operation], change.name);
+  if (change.value) text += fmt::format("={}", shown(*change.value));
+  if (!before) return text;
+  const auto old = std::ranges::find(*before, change.name, &ConfigEntry::name);
+  if (old == before->end() || (!old->value && old->source == config::Source::kDefault))
+    return text + " (was not set)";
+  return fmt::format("{} (was {}{})", text, shown(old->value.value_or("")),
+                     is_set({kind, ""}, old->source) ? "" : " by default");
 }
 
 Status alter(Session& session, const AlterConfigOptions& options) {
@@ -131,15 +154,33 @@ Status alter(Session& session, const AlterConfigOptions& options) {
     request.validate_only = options.dry_run;
     request.resources.push_back({static_cast<int8_t>(resource.kind), resource.name, configs});
   }
+  const ConfigKind kind = resources.front().kind;
+  for (const auto& change : configs)
+    if (const auto warning = unknown_key_warning(kind, change.name)) session.warn(*warning);
+  const ConfigsByName before = configs_before(session.cluster, resources, configs);
   Table table{"changed", {"name"}, {}};
+  const auto take = [&](const protocol::IncrementalAlterConfigsResponse& response) {
+    for (const auto& resource : response.responses) {
+      const std::string_view name = resource.resource_name.empty() ? "default" : resource.resource_name;
+      if (resource.error_code != 0) {
+        session.failed(answer_error(name, resource.error_code, resource.error_message));
+        continue;
+      }
+      table.rows.push_back({name});
+      const auto old = before.find(resource.resource_name);
+      for (const auto& change : configs)
+        session.warn(fmt::format("{} {}: {}", options.kind, name,
+                                 change_text(kind, change, old == before.end() ? nullptr : &old->second)));
+    }
+  };
   if (!to_any.resources.empty()) {
     TRY_ASSIGN(const auto reply, session.cluster.ask(to_any));
-    take(session, reply.message, table);
+    take(reply.message);
   }
   for (const auto& reply :
        session.cluster.ask_each(std::span<const Cluster::Ask<AlterRequest>>(to_brokers))) {
     if (reply)
-      take(session, reply->message, table);
+      take(reply->message);
     else
       session.failed(reply.error());
   }

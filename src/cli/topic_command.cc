@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "cli/client/config_keys.h"
 #include "cli/client/configs.h"
 #include "cli/client/replica_lag.h"
 #include "cli/client/topics.h"
@@ -18,6 +19,26 @@ namespace {
 
 bool is_unknown(const TopicInfo& topic) {
   return topic.error == ErrorCode::kUnknownTopicOrPartition;
+}
+
+// A placeholder keeps the place of a replica that no active broker could take (KIP-409).
+bool is_vacant(int32_t replica) {
+  return replica < 0;
+}
+
+int64_t count_placeholders(const TopicInfo& topic) {
+  int64_t count = 0;
+  for (const PartitionInfo& p : topic.partitions) count += std::ranges::count_if(p.replicas, is_vacant);
+  return count;
+}
+
+void warn_of_placeholders(Session& session, const std::vector<TopicInfo>& topics) {
+  for (const TopicInfo& topic : topics)
+    if (const int64_t count = count_placeholders(topic); count > 0)
+      session.warn(
+          fmt::format("{} has {} placeholder replica{}, because too few brokers are active for replication "
+                      "factor {}. A placeholder holds no data until another broker joins",
+                      topic.name, count, count == 1 ? "" : "s", topic.partitions.front().replicas.size()));
 }
 
 // ---- create
@@ -71,6 +92,9 @@ Result<protocol::CreateTopicsRequest> create_request(const Session& session, con
 
 Status create(Session& session, const CreateOptions& options) {
   TRY_ASSIGN(const auto request, create_request(session, options));
+  for (const auto& given : request.topics.front().configs)
+    if (const auto warning = unknown_key_warning(ConfigKind::kTopic, given.name)) session.warn(*warning);
+  if (options.dry_run) TRY(session.cluster.learn_brokers());
   TRY_ASSIGN(const auto reply, session.cluster.ask(request));
   Table table{"topics", {"topic", "id", "partitions", "replication_factor"}, {}};
   std::vector<std::string> created;
@@ -82,11 +106,18 @@ Status create(Session& session, const CreateOptions& options) {
       continue;
     }
     created.emplace_back(topic.name);
+    if (const auto active = std::ssize(session.cluster.brokers());
+        options.dry_run && options.replicas.empty() && topic.replication_factor > active)
+      session.warn(
+          fmt::format("{} would have placeholder replicas: replication factor {} exceeds the number of "
+                      "active brokers, {}",
+                      topic.name, topic.replication_factor, active));
     table.rows.push_back({topic.name, topic.topic_id.is_zero() ? Cell() : Cell(topic.topic_id.text()),
                           topic.num_partitions < 0 ? Cell() : Cell(topic.num_partitions),
                           topic.replication_factor < 0 ? Cell() : Cell(int32_t{topic.replication_factor})});
   }
-  if (!options.dry_run) wait_until_shown(session.cluster, created, std::not_fn(is_unknown));
+  if (!options.dry_run)
+    warn_of_placeholders(session, wait_until_shown(session.cluster, created, std::not_fn(is_unknown)));
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
   if (options.dry_run) session.note_dry_run();
   return {};
@@ -141,11 +172,6 @@ std::vector<OffsetQuery> first_and_last(const std::vector<TopicInfo>& topics,
   return out;
 }
 
-// A placeholder keeps the place of a replica that no active broker could take (KIP-409).
-bool is_vacant(int32_t replica) {
-  return replica < 0;
-}
-
 Cell replicas_cell(const std::vector<int32_t>& replicas) {
   Cell cell(replicas);
   if (replicas.empty()) return cell;
@@ -156,8 +182,7 @@ Cell replicas_cell(const std::vector<int32_t>& replicas) {
 }
 
 Cell vacancies_cell(const TopicInfo& topic) {
-  int64_t vacant = 0;
-  for (const PartitionInfo& p : topic.partitions) vacant += std::ranges::count_if(p.replicas, is_vacant);
+  const int64_t vacant = count_placeholders(topic);
   Cell cell(vacant);
   if (vacant > 0) cell.text += ": too few brokers were active; the next broker that joins fills the vacancy";
   return cell;
@@ -260,9 +285,10 @@ Status alter(Session& session, const AlterOptions& options) {
       table.rows.push_back({grown.emplace_back(topic.name), options.partitions});
   }
   if (!options.dry_run) {
-    wait_until_shown(session.cluster, grown, [&](const TopicInfo& topic) {
+    const auto shown = wait_until_shown(session.cluster, grown, [&](const TopicInfo& topic) {
       return std::cmp_greater_equal(topic.partitions.size(), options.partitions);
     });
+    warn_of_placeholders(session, shown);
   }
   if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
   if (options.dry_run) session.note_dry_run();

@@ -82,13 +82,14 @@ Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name) {
   }
 }
 
-void wait_until_shown(Cluster& cluster, std::span<const std::string> names,
-                      const std::function<bool(const TopicInfo&)>& shows_change) {
-  if (names.empty()) return;
+std::vector<TopicInfo> wait_until_shown(Cluster& cluster, std::span<const std::string> names,
+                                        const std::function<bool(const TopicInfo&)>& shows_change) {
+  if (names.empty()) return {};
   for (Retry retry(cluster, cluster.short_timeout());;) {
-    const auto found = named_topics(cluster, names);
-    if (!found || std::ranges::all_of(*found, shows_change)) return;
-    if (!retry.again(ErrorCode::kUnknownTopicOrPartition)) return;
+    auto found = named_topics(cluster, names);
+    if (!found) return {};
+    if (std::ranges::all_of(*found, shows_change) || !retry.again(ErrorCode::kUnknownTopicOrPartition))
+      return *std::move(found);
   }
 }
 

@@ -38,9 +38,9 @@ Result<std::vector<TopicInfo>> named_topics(Cluster& cluster, std::span<const st
 // One that is there; waits for it if its leaders are still being elected. Error: a sentence with the name.
 Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name);
 // After a change of topics: waits until the broker that answers Metadata requests shows it, so that the next command finds it.
-// Gives up silently after the cluster's short timeout, as the change itself has succeeded.
-void wait_until_shown(Cluster& cluster, std::span<const std::string> names,
-                      const std::function<bool(const TopicInfo&)>& shows_change);
+// Gives up silently after the cluster's short timeout, as the change itself has succeeded. Returns the topics as last seen.
+std::vector<TopicInfo> wait_until_shown(Cluster& cluster, std::span<const std::string> names,
+                                        const std::function<bool(const TopicInfo&)>& shows_change);
 Error no_topic(const TopicInfo& topic);
 
 inline constexpr int64_t kLatest = -1, kEarliest = -2;  // timestamps of ListOffsets
