@@ -7,6 +7,7 @@
 #include <ostream>
 
 #include "base/escape.h"
+#include "cli/client/wait_notices.h"
 #include "cli/commands.h"
 #include "cli/endpoints.h"
 #include "config/value.h"
@@ -116,13 +117,19 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
     with.err << chosen->command << ": " << escape_controls(addresses.error().message) << '\n';
     return kWrongUse;
   }
+  WaitNotices notices(chosen->command, with.err);
   const auto wire = connect_with_config(addresses->command_config, with);
   if (!wire) {
     with.err << chosen->command << ": " << escape_controls(wire.error().message) << '\n';
     return kWrongUse;
   }
   const auto timeout = from_seconds(chosen->timeout_s);
-  Cluster cluster(**wire, {std::move(addresses->brokers), timeout, with.version});
+  const auto on_wait = [&](std::string_view awaited) { notices.report(awaited, (*wire)->now()); };
+  (*wire)->on_slow_response(on_wait);
+  Cluster cluster(**wire, {.bootstrap = std::move(addresses->brokers),
+                           .timeout = timeout,
+                           .software_version = with.version,
+                           .on_wait = on_wait});
   Session session{.cluster = cluster,
                   .admin = std::move(addresses->admin),
                   .format = format,

@@ -199,6 +199,12 @@ TEST_F(Commands, ASilentBootstrapServerDoesNotUseUpTheTimeout) {
   EXPECT_EQ(run("topic list", "", "silent:9092,broker:9092").code, 0);
   EXPECT_EQ(sockets.size(), 1u);
   EXPECT_LT(client_->runtime().clock().now() - before, std::chrono::seconds(3));
+  const Outcome waited = run("topic list", "", "silent:9092");  // two attempts, one notice
+  EXPECT_TRUE(
+      waited.err.starts_with("moldau topic list: waiting for silent:9092 to respond to ApiVersions\n"))
+      << waited.err;
+  EXPECT_EQ(waited.err.find("waiting"), waited.err.rfind("waiting"));
+  refused("controller status --admin silent:9092", 1, "waiting for the admin port silent:9092", "", "");
   silent.post([&] { sockets.clear(), listener.reset(); });
   world_.run_until([&] { return !listener; }, std::chrono::seconds(1));
 }
@@ -303,7 +309,9 @@ TEST_F(Commands, AGroupCommitsExactlyWhatWasPrinted) {
   const Outcome stopped = run("consume t -g g");
   EXPECT_EQ(stopped.code, 0);
   EXPECT_EQ(stopped.out, "d\n");
-  EXPECT_EQ(stopped.err, "moldau consume: group g: assigned t:0\n");
+  EXPECT_EQ(stopped.err,
+            "moldau consume: waiting for broker:9092 to respond to JoinGroup (the group is rebalancing)\n"
+            "moldau consume: group g: assigned t:0\n");
   stop_at_ = Instant::max();
   EXPECT_TRUE(done("group list").out.contains("Empty"));
   EXPECT_EQ(run("consume t -g g -e").out, "");
@@ -371,7 +379,13 @@ TEST_F(Commands, ALargeInputLeavesInSeveralRounds) {
   std::string lines;
   for (int i = 0; i < 3000; ++i) lines += std::to_string(i) + std::string(1000, 'x') + "\n";
   done("produce t", lines);
-  const std::string out = done("consume t -e").out;
+  // The simulated network may take seconds for these megabytes.
+  const Outcome consumed = run("consume t -e");
+  EXPECT_EQ(consumed.code, 0);
+  EXPECT_TRUE(consumed.err.empty() ||
+              consumed.err == "moldau consume: waiting for broker:9092 to respond to Fetch\n")
+      << consumed.err;
+  const std::string out = consumed.out;
   EXPECT_EQ(out.size(), lines.size());
   refused("produce t", 1, "MESSAGE_TOO_LARGE", std::string(2 << 20, 'x') + "\n");
 }

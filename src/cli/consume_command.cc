@@ -160,6 +160,8 @@ Status consume(Session& session, const ConsumeOptions& options) {
   TRY_ASSIGN(const auto selected, selected_partitions(options));
   TRY_ASSIGN(const auto named, named_partitions(cluster, selected));
   if (options.max_messages == 0) return {};
+  if (session.interactive && !options.exit_at_end)
+    session.warn("waiting for records; Ctrl-C ends it, and --exit stops at the current end");
   const auto warn = [&session](const std::string& message) { session.warn(message); };
   const auto flush = [&session] { return static_cast<bool>(session.out.flush()); };
   if (options.group)

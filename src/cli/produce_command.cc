@@ -134,6 +134,8 @@ Status produce(Session& session, const ProduceOptions& options) {
   TRY_ASSIGN(auto topic, existing_topic(session.cluster, options.topic));
   Sender sender(session.cluster, std::move(topic), how);
   TRY(sender.begin());
+  if (session.interactive)
+    session.warn("waiting for records on standard input, one per line; Ctrl-D ends it");
   const Status sent = send_lines(session, options, sender);
   Table table{"sent", {"topic", "partition", "records", "first_offset", "last_offset"}, {}};
   for (const auto& [partition, s] : sender.sent()) {

@@ -20,6 +20,7 @@ namespace {
 
 Result<std::string> read_plan_from_input(Session& session) {
   constexpr size_t kMaxBytes = size_t{256} << 20;
+  if (session.interactive) session.warn("waiting for the plan on standard input; Ctrl-D ends it");
   LineReader lines(session.in, true);
   std::string text;
   for (std::string line; text.size() <= kMaxBytes; text += line + "\n") {
@@ -173,7 +174,7 @@ Status await_log_dir_moves(Session& session, std::map<ReplicaId, std::string> ta
 Status await_reassignments(Session& session) {
   for (std::string reported;; session.cluster.wire().pause(std::chrono::milliseconds(500))) {
     auto running = running_reassignments(session.cluster);
-    for (Retry retry(session.cluster); !running && retry.again(running.error().code);)
+    for (Retry retry(session.cluster); !running && retry.again(running.error());)
       running = running_reassignments(session.cluster);
     if (!running) return std::unexpected(running.error());
     if (running->empty()) {

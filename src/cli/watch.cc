@@ -23,7 +23,7 @@ Status watch(Session& session, const WatchOptions& options, const std::function<
     Status status = view();
     if (!status && shown > 0 && is_retriable(status.error().code)) {
       session.warn(status.error().message + " (retrying)");
-      for (Retry retry(session.cluster); !status && retry.again(status.error().code);) status = view();
+      for (Retry retry(session.cluster); !status && retry.again(status.error());) status = view();
     }
     TRY(status);
     if (!session.out.flush() || !options.watch || ++shown == options.updates) return {};

@@ -55,7 +55,8 @@ Result<ActiveController> find_active_controller(Cluster& cluster) {
     if (leader) return leader;
     // The broker was lost after an earlier response; the next attempt chooses another one.
     const bool lost = leader.error().code == ErrorCode::kBrokerNotAvailable && !cluster.brokers().empty();
-    if (!retry.again(lost ? ErrorCode::kNetworkException : leader.error().code)) return leader;
+    if (!retry.again(lost ? ErrorCode::kNetworkException : leader.error().code, "an active controller"))
+      return leader;
   }
 }
 

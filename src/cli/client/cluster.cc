@@ -109,7 +109,7 @@ void Cluster::ask_versions(const std::vector<io::Endpoint>& with, int16_t versio
   std::vector<Outgoing> batch;
   for (const io::Endpoint& at : with) {
     const Question question{at, &protocol::ApiVersionsRequest::kInfo, &request, {}};
-    batch.push_back({at, encode(question, version)});
+    batch.push_back({at, encode(question, version), true, "ApiVersions"});
   }
   auto answers = wire_.exchange(std::move(batch), limit);
   for (size_t i = 0; i < answers.size(); ++i) {
@@ -182,7 +182,9 @@ std::vector<Result<Cluster::Answer>> Cluster::send(std::vector<Question> questio
       continue;
     }
     out[i] = Answer{{}, api, *version, *q.to};
-    batch.push_back({*q.to, encode(q, *version), q.answered});
+    batch.push_back(
+        {*q.to, encode(q, *version), q.answered,
+         api->key == protocol::ApiKey::kJoinGroup ? "JoinGroup (the group is rebalancing)" : api->name});
     index.push_back(i);
   }
   auto answers = wire_.exchange(std::move(batch), limit);
@@ -262,7 +264,7 @@ Result<Cluster::Answer> Cluster::send_to_any(Question question) {
     if (code != ErrorCode::kBrokerNotAvailable && code != ErrorCode::kRequestTimedOut) return answer;
     if (at && !is_repeatable(question.info->key)) return answer;
     if (!retry) retry.emplace(*this);
-    if (!retry->again(ErrorCode::kNetworkException)) return answer;
+    if (!retry->again(ErrorCode::kNetworkException, "any broker: " + answer.error().message)) return answer;
   }
 }
 
@@ -306,16 +308,19 @@ Result<BrokerId> Cluster::coordinator(std::string_view group) {
       }
     }
     if (code == ErrorCode::kNone) return id;
-    if (!retry.again(code)) {
+    if (!retry.again(code, fmt::format("the coordinator of group {} ({})", group, error_name(code)))) {
       return std::unexpected(answer_error(fmt::format("the coordinator of group {}", group),
                                           static_cast<int16_t>(code), message));
     }
   }
 }
 
-bool Retry::again(ErrorCode error) {
+bool Retry::again(ErrorCode error, std::string_view awaited) {
   if (!is_retriable(error) || error == ErrorCode::kBrokerNotAvailable) return false;
   if (cluster_.wire().now() + pause_ > until_) return false;
+  if (cluster_.wire().now() >= report_from_)
+    cluster_.report_wait(awaited.empty() ? fmt::format("this error to pass: {}", error_name(error))
+                                         : std::string(awaited));
   cluster_.wire().pause(pause_);
   pause_ = std::min<Duration>(2 * pause_, std::chrono::milliseconds(500));
   return true;

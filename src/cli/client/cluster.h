@@ -25,6 +25,7 @@ struct ClusterOptions {
   std::string software_version;
   std::string client_id = "moldau-cli";  // also the software's name
   bool advises_options = true;           // errors name the options and commands that may help
+  std::function<void(std::string_view awaited)> on_wait;  // optional; gets the words after "waiting for"
 };
 
 struct Broker {
@@ -87,6 +88,9 @@ class Cluster {
   // If the host of `at` has several addresses, appends those that `endpoints` lacks.
   void add_other_addresses(const io::Endpoint& at, std::vector<io::Endpoint>& endpoints);
 
+  void report_wait(std::string_view awaited) const {
+    if (options_.on_wait) options_.on_wait(awaited);
+  }
   Wire& wire() { return wire_; }
   Duration timeout() const { return options_.timeout; }
   int32_t timeout_ms() const;
@@ -155,11 +159,14 @@ class Retry {
  public:
   explicit Retry(Cluster& cluster) : Retry(cluster, cluster.timeout()) {}
   Retry(Cluster& cluster, Duration limit) : cluster_(cluster), until_(cluster.wire().now() + limit) {}
-  bool again(ErrorCode error);  // false: it doesn't pass, or took too long
+  // False: it doesn't pass, or took too long. After kNoticeableWait, it reports `awaited`, or else the error.
+  bool again(ErrorCode error, std::string_view awaited = {});
+  bool again(const Error& error) { return again(error.code, "this error to pass: " + error.message); }
 
  private:
   Cluster& cluster_;
   Instant until_;
+  Instant report_from_ = cluster_.wire().now() + kNoticeableWait;
   Duration pause_ = std::chrono::milliseconds(20);
 };
 

@@ -101,7 +101,7 @@ Result<Reply<typename Request::Response>> ask_coordinator(
     TRY_ASSIGN(const BrokerId coordinator, cluster.coordinator(group));
     const Cluster::Ask<Request> ask{coordinator, request};
     auto reply = std::move(cluster.ask_each(std::span(&ask, 1), versions).front());
-    if (!reply || !retry.again(error_of(reply->message))) return reply;
+    if (!reply || !retry.again(error_of(reply->message), "the coordinator of group " + group)) return reply;
   }
 }
 

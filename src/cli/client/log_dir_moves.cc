@@ -88,8 +88,8 @@ Result<std::vector<Error>> alter_log_dirs(Cluster& cluster, std::map<ReplicaId, 
   for (Retry retry(cluster); !paths.empty();) {
     const auto errors = send_log_dir_requests(cluster, paths);
     const auto is_pending = [](const auto& entry) { return entry.second == ErrorCode::kReplicaNotAvailable; };
-    const bool again =
-        std::ranges::any_of(errors, is_pending) && retry.again(ErrorCode::kReplicaNotAvailable);
+    const bool again = std::ranges::any_of(errors, is_pending) &&
+                       retry.again(ErrorCode::kReplicaNotAvailable, "the brokers to create the new replicas");
     for (const auto& entry : errors) {
       if (again && is_pending(entry)) continue;
       const std::string path = std::move(paths.extract(entry.first).mapped());

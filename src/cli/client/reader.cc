@@ -75,6 +75,10 @@ Status Reader::poll(const Each& each, const std::function<void(const std::string
   // A partition without a leader needs new metadata even while the others deliver records.
   const auto has_leader = [this](const auto& entry) { return leaders_.contains(entry.first); };
   if (!std::ranges::all_of(positions_, has_leader)) TRY(find_leaders());
+  if (const auto offline = std::ranges::find_if_not(positions_, has_leader); offline == positions_.end())
+    had_all_leaders_at_ = cluster_.wire().now();
+  else if (cluster_.wire().now() - had_all_leaders_at_ >= kNoticeableWait)
+    cluster_.report_wait(fmt::format("a leader of {}-{}", offline->first.topic, offline->first.partition));
   passes_.reset();
   const std::vector<Ask> asks = requests();
   if (asks.empty()) passes_ = ErrorCode::kLeaderNotAvailable;
@@ -95,7 +99,7 @@ Status Reader::poll(const Each& each, const std::function<void(const std::string
     return {};
   }
   if (!retry_) retry_.emplace(cluster_);
-  if (!retry_->again(*passes_))
+  if (!retry_->again(*passes_, fmt::format("the partitions' leaders ({})", error_name(*passes_))))
     return std::unexpected(answer_error(positions_.begin()->first.topic, static_cast<int16_t>(*passes_),
                                         "retried until --timeout"));
   return find_leaders();

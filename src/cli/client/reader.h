@@ -56,6 +56,7 @@ class Reader {
   std::map<TopicPartitionName, BrokerId> leaders_;
   std::optional<ErrorCode> passes_;  // the last round met this, and nothing else
   std::optional<Retry> retry_;       // while rounds fail
+  Instant had_all_leaders_at_ = cluster_.wire().now();
   RecordReader records_{RecordLimits::stored()};
   bool stopped_ = false;
 };

@@ -41,7 +41,8 @@ Status Sender::begin() {
       producer_epoch_ = ProducerEpoch((*reply)->producer_epoch);
       return {};
     }
-    if (!retry.again(error)) return std::unexpected(answer_error("a producer id", (*reply)->error_code));
+    if (!retry.again(error, fmt::format("a producer id ({})", error_name(error))))
+      return std::unexpected(answer_error("a producer id", (*reply)->error_code));
   }
 }
 
@@ -88,7 +89,8 @@ Status Sender::flush() {
     TRY(send_round(batches, passes));
     if (batches.empty()) break;
     if (!retry) retry.emplace(cluster_);  // the first round may have used up a whole timeout
-    if (!retry->again(passes))
+    if (!retry->again(passes, fmt::format("{}-{} to accept records ({})", topic_.name, batches.begin()->first,
+                                          error_name(passes))))
       return std::unexpected(answer_error(fmt::format("{}-{}", topic_.name, batches.begin()->first),
                                           static_cast<int16_t>(passes), timeout_message(passes)));
     TRY_ASSIGN(topic_, existing_topic(cluster_, topic_.name));

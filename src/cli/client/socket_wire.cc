@@ -1,5 +1,7 @@
 #include "cli/client/socket_wire.h"
 
+#include <fmt/format.h>
+
 #include <optional>
 #include <utility>
 
@@ -18,7 +20,7 @@ struct SocketWire::Exchange {
   std::vector<std::optional<io::IoResult<Buffer>>> results;
   size_t missing;
   bool expired = false;
-  io::Timer timer, cancellation_timer;
+  io::Timer timer, cancellation_timer, notice_timer;
 
   void put(size_t index, io::IoResult<Buffer> result) {
     if (results[index]) return;
@@ -59,13 +61,16 @@ void SocketWire::pause(Duration how_long) {
 io::IoResult<http::Response> SocketWire::get(const io::Endpoint& at, const std::string& target,
                                              Duration limit) {
   auto fetch = std::make_shared<PageFetch>(at, target);
-  io::Timer timer;
-  lane_.post([this, fetch, limit, &timer] {
+  io::Timer timer, notice_timer;
+  lane_.post([this, fetch, limit, &at, &timer, &notice_timer] {
+    if (on_slow_)
+      notice_timer = lane_.after(
+          kNoticeableWait, [this, &at] { on_slow_(fmt::format("the admin port {} to respond", at.text())); });
     timer = lane_.after(limit, [fetch] { fetch->give_up(); });
     fetch->start(security_.to_admin_ports(), lane_);
   });
   pump_([fetch] { return fetch->result().has_value(); });
-  inside([&timer, fetch] { timer.cancel(), fetch->close(); });
+  inside([&timer, &notice_timer, fetch] { timer.cancel(), notice_timer.cancel(), fetch->close(); });
   return *fetch->result();
 }
 
@@ -97,6 +102,17 @@ void SocketWire::start(const std::shared_ptr<Exchange>& exchange, size_t index) 
                               });
 }
 
+void SocketWire::report_missing(const Exchange& exchange) {
+  for (size_t i = 0; i < exchange.batch.size(); ++i) {
+    if (exchange.results[i]) continue;
+    const std::string to = exchange.batch[i].to.text();
+    const auto link = links_.find(to);
+    on_slow_(link != links_.end() && link->second->connection
+                 ? fmt::format("{} to respond to {}", to, exchange.batch[i].api_name)
+                 : "a connection to " + to);
+  }
+}
+
 void SocketWire::poll_cancellation(const std::shared_ptr<Exchange>& exchange) {
   exchange->cancellation_timer = lane_.after(std::chrono::milliseconds(100), [this, exchange] {
     if (cancelled_())
@@ -114,12 +130,15 @@ std::vector<io::IoResult<Buffer>> SocketWire::exchange(std::vector<Outgoing> bat
   lane_.post([this, exchange, limit] {
     exchange->timer = lane_.after(limit, [exchange] { exchange->expired = true; });
     if (cancelled_) poll_cancellation(exchange);
+    if (on_slow_)
+      exchange->notice_timer = lane_.after(kNoticeableWait, [this, exchange] { report_missing(*exchange); });
     for (size_t i = 0; i < exchange->batch.size(); ++i) start(exchange, i);
   });
   pump_([exchange] { return exchange->missing == 0 || exchange->expired; });
   inside([this, exchange] {
     exchange->timer.cancel();
     exchange->cancellation_timer.cancel();
+    exchange->notice_timer.cancel();
     for (size_t i = 0; i < exchange->batch.size(); ++i) {
       const std::string to = exchange->batch[i].to.text();
       if (!exchange->results[i]) {  // its answer may still come, and would be taken for another's

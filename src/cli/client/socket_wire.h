@@ -27,6 +27,9 @@ class SocketWire final : public Wire {
   std::vector<std::string> addresses_of(const std::string& host) override {
     return runtime_.transport().addresses_of(host);
   }
+  void on_slow_response(const std::function<void(std::string_view)>& listener) override {
+    on_slow_ = listener;
+  }
   void pause(Duration how_long) override;
   Instant now() const override { return runtime_.clock().now(); }
 
@@ -35,6 +38,7 @@ class SocketWire final : public Wire {
   struct Exchange;
   void start(const std::shared_ptr<Exchange>& exchange, size_t index);
   void poll_cancellation(const std::shared_ptr<Exchange>& exchange);
+  void report_missing(const Exchange& exchange);
   void inside(io::Task task);  // runs it on the lane and waits
 
   io::Runtime& runtime_;
@@ -42,6 +46,7 @@ class SocketWire final : public Wire {
   ClientSecurity security_;
   Pump pump_;
   std::function<bool()> cancelled_;
+  std::function<void(std::string_view)> on_slow_;
   std::map<std::string, std::shared_ptr<Link>> links_;  // by endpoint
 };
 

@@ -77,7 +77,8 @@ Result<TopicInfo> existing_topic(Cluster& cluster, const std::string& name) {
       return fail(ErrorCode::kUnknownServerError, fmt::format("the Metadata response lacks topic {}", name));
     if (found.front().error == ErrorCode::kNone) return std::move(found.front());
     const ErrorCode error = found.front().error;
-    if (error == ErrorCode::kUnknownTopicOrPartition || !retry.again(error))
+    if (error == ErrorCode::kUnknownTopicOrPartition ||
+        !retry.again(error, fmt::format("the leaders of topic {} ({})", name, error_name(error))))
       return std::unexpected(no_topic(found.front()));
   }
 }
@@ -88,7 +89,8 @@ std::vector<TopicInfo> wait_until_shown(Cluster& cluster, std::span<const std::s
   for (Retry retry(cluster, cluster.short_timeout());;) {
     auto found = named_topics(cluster, names);
     if (!found) return {};
-    if (std::ranges::all_of(*found, shows_change) || !retry.again(ErrorCode::kUnknownTopicOrPartition))
+    if (std::ranges::all_of(*found, shows_change) ||
+        !retry.again(ErrorCode::kUnknownTopicOrPartition, "the broker to apply the change"))
       return *std::move(found);
   }
 }
@@ -105,6 +107,12 @@ class OffsetSearch {
       : cluster_(cluster), queries_(queries), read_committed_(read_committed), found_(queries.size()) {
     for (size_t i = 0; i < queries.size(); ++i)
       open_.emplace(Key{queries[i].timestamp, queries[i].topic, queries[i].partition}, i);
+  }
+
+  std::string awaited() const {
+    if (open_.empty()) return {};
+    const OffsetQuery& first = queries_[open_.begin()->second];
+    return fmt::format("the offsets of {}-{} ({})", first.topic, first.partition, error_name(error()));
   }
 
   // Asks each leader for what is still open. With `unresponsive`, as find_offsets_quickly() describes.
@@ -226,7 +234,8 @@ Result<std::vector<FoundOffset>> find_offsets(Cluster& cluster, std::span<const 
   if (queries.empty()) return std::move(search).found();
   for (Retry retry(cluster);;) {
     TRY(search.round());
-    if (search.error() == ErrorCode::kNone || !retry.again(search.error())) return std::move(search).found();
+    if (search.error() == ErrorCode::kNone || !retry.again(search.error(), search.awaited()))
+      return std::move(search).found();
   }
 }
 
@@ -237,7 +246,8 @@ Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::spa
   const size_t known = unresponsive.size();
   for (Retry retry(cluster);;) {
     TRY(search.round(&unresponsive));
-    if (unresponsive.size() > known || !retry.again(search.error())) return std::move(search).found();
+    if (unresponsive.size() > known || !retry.again(search.error(), search.awaited()))
+      return std::move(search).found();
   }
 }
 

@@ -9,6 +9,12 @@ namespace moldau::cli {
 std::string transfer_summary(Cluster& cluster, std::span<const Reassignment> running) {
   std::string line =
       fmt::format("{} {} moving", running.size(), running.size() == 1 ? "partition is" : "partitions are");
+  if (!running.empty()) {
+    const Reassignment& first = running.front();
+    line += fmt::format(" ({}-{}", first.topic, first.partition);
+    if (!first.adding.empty()) line += fmt::format(" to broker {}", fmt::join(first.adding, " and "));
+    line += running.size() > 1 ? ", ...)" : ")";
+  }
   std::set<BrokerId> unresponsive;
   const auto sizes = replica_sizes(cluster, running, unresponsive);
   if (!unresponsive.empty())

@@ -12,11 +12,15 @@
 
 namespace moldau::cli {
 
+// A command reports a wait that lasts this long.
+inline constexpr Duration kNoticeableWait = std::chrono::milliseconds(1500);
+
 struct Outgoing {
   io::Endpoint to;
   Buffer frame;  // with its length
   bool answered =
       true;  // false: the broker sends nothing back (a produce with acks=0); the result is empty then
+  std::string_view api_name = "a request";  // static text
 };
 
 class Wire {
@@ -28,6 +32,9 @@ class Wire {
   virtual std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) = 0;
   // While `cancelled` is set, exchange() also ends, as at its limit, soon after it returns true. Null removes it.
   virtual void cancel_when(std::function<bool()> cancelled) = 0;
+  // `listener` gets each response that is still missing after kNoticeableWait, as in "a:9092 to respond to Metadata". It runs
+  // on the waiting thread. A wire that no person watches ignores it.
+  virtual void on_slow_response(const std::function<void(std::string_view awaited)>& /*listener*/) {}
   // GET over HTTP/1.1, on a connection of its own.
   virtual io::IoResult<http::Response> get(const io::Endpoint& at, const std::string& target,
                                            Duration limit) = 0;

@@ -95,7 +95,7 @@ Result<Reply<typename Request::Response>> Membership::call(const Request& reques
     if (!is_retriable(error) || (waits_for_members && stop_requested_())) return reply;
     coordinator_.reset();
     if (!retry) retry.emplace(cluster_);
-    if (!retry->again(error)) return reply;
+    if (!retry->again(error, "the coordinator of group " + group_)) return reply;
   }
 }
 
@@ -113,7 +113,9 @@ Result<std::set<TopicPartitionName>> Membership::join() {
   for (;;) {
     auto assigned = join_once();
     if (assigned || !needs_rejoin(assigned.error().code) || stop_requested_()) return assigned;
-    if (assigned.error().code != ErrorCode::kMemberIdRequired) cluster_.wire().pause(kRejoinBackoff);
+    if (assigned.error().code == ErrorCode::kMemberIdRequired) continue;
+    cluster_.report_wait(fmt::format("group {} to finish its rebalance", group_));
+    cluster_.wire().pause(kRejoinBackoff);
   }
 }
 

@@ -56,7 +56,9 @@ class Decommission {
   // A drain may take hours, so it outlasts a change of the controller.
   Result<health::ClusterState> survey(bool first) {
     Result<health::ClusterState> state = survey_cluster(cluster_);
-    for (Retry retry(cluster_); !state && !first && retry.again(ErrorCode::kNetworkException);)
+    for (Retry retry(cluster_);
+         !state && !first &&
+         retry.again(ErrorCode::kNetworkException, "the state of the cluster: " + state.error().message);)
       state = survey_cluster(cluster_);
     return state;
   }

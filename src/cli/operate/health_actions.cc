@@ -30,6 +30,18 @@ void print_verdict(Session& session, Description description, const health::Verd
   if (omitted > 0) session.out << "... and " << omitted << " more; --format json lists all\n";
 }
 
+// The reason with its first partitions.
+std::string awaited_text(const health::Verdict& verdict, const health::Verdict::Reason& reason) {
+  constexpr size_t kMaxNamed = 3;
+  std::vector<std::string> names;
+  for (const auto& [kind, p] : verdict.partitions)
+    if (kind == reason.kind && names.size() <= kMaxNamed)
+      names.push_back(names.size() == kMaxNamed ? "..." : fmt::format("{}-{}", p->topic, p->index));
+  if (names.empty()) return reason.message;
+  return fmt::format("{} ({}){}", reason.message, fmt::join(names, ", "),
+                     reason.kind == "too_few_replicas" ? "; waiting alone does not help" : "");
+}
+
 using Judge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
 using Fields = std::function<std::vector<Description::Field>(bool good, const health::ClusterState* state)>;
 
@@ -50,7 +62,7 @@ Status run_check(Session& session, const WaitOptions& options, const Judge& judg
     }
     std::string line;
     for (const health::Verdict::Reason& reason : verdict.reasons)
-      line += (line.empty() ? "waiting: " : "; ") + reason.message;
+      line += (line.empty() ? "waiting: " : "; ") + awaited_text(verdict, reason);
     if (line != reported) session.warn(line);
     reported = std::move(line);
   }

@@ -52,7 +52,9 @@ Result<health::QuorumView> confirm_quorum(Cluster& cluster, int32_t broker, heal
   const int32_t leader = first.leader;
   health::QuorumConfirmation confirmation(std::move(first), cluster.wire().now(),
                                           std::max(step_limit(cluster), kMinFetchWindow));
-  for (;;) {
+  for (const Instant report_from = cluster.wire().now() + kNoticeableWait;;) {
+    if (cluster.wire().now() >= report_from)
+      cluster.report_wait(fmt::format("all nodes to fetch from controller {}", leader));
     cluster.wire().pause(health::QuorumConfirmation::kPollInterval);
     TRY_ASSIGN(const QuorumViews views, describe_quorum(cluster, {broker}));
     if (views.empty())

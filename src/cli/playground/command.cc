@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "base/escape.h"
+#include "cli/client/wait_notices.h"
 #include "cli/command_line.h"
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
@@ -117,8 +118,14 @@ class Command {
 
   Status control(const Request& request) {
     const Instant until = monotonic_now() + from_seconds(timeout_s_);
+    const Instant report_from = monotonic_now() + kNoticeableWait;
+    WaitNotices notices(name_, err_);
     TRY_ASSIGN(Snapshot snapshot, call(request));
     while (progress_of(request, snapshot) == Progress::kPending && monotonic_now() < until) {
+      if (const Instant now = monotonic_now(); now >= report_from)
+        notices.report(
+            fmt::format("node {}, which is {}", request.node, name_of(snapshot.node(request.node).state)),
+            now);
       std::this_thread::sleep_for(std::chrono::milliseconds(25));
       TRY_ASSIGN(snapshot, call({}));
     }

@@ -71,6 +71,7 @@ class Supervisor {
   Status start_nodes() {
     for (int id = 1; id <= kNodeCount; ++id) TRY(nodes_.perform({Verb::kStart, id}));
     seen_ = nodes_.snapshot();
+    events_.on_event("waiting for the nodes to start; their logs are in " + setup_.folder);
     const Instant until = monotonic_now() + kStartLimit;
     while (count(NodeState::kRunning) < kNodeCount && stop_signals_ == 0) {
       turn();

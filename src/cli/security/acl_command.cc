@@ -79,7 +79,9 @@ void wait_until_listed(Cluster& cluster, const AclSet& changed, bool exists) {
                          a.host,          a.operation,     a.permission_type};
   for (Retry retry(cluster, cluster.short_timeout());;) {
     const auto found = find_acls(cluster, {filter});
-    if (!found || found->empty() != exists || !retry.again(ErrorCode::kUnknownTopicOrPartition)) return;
+    if (!found || found->empty() != exists ||
+        !retry.again(ErrorCode::kUnknownTopicOrPartition, "the broker to apply the change"))
+      return;
   }
 }
 

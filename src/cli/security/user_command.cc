@@ -60,7 +60,9 @@ Credentials wait_for_credentials(Cluster& cluster, const std::string& name, cons
     auto users = find_users(cluster, {name});
     if (!users) return {};
     const Credentials& now = (*users)[name];
-    if (shows_change(now) || !retry.again(ErrorCode::kUnknownTopicOrPartition)) return now;
+    if (shows_change(now) ||
+        !retry.again(ErrorCode::kUnknownTopicOrPartition, "the broker to apply the change"))
+      return now;
   }
 }
 

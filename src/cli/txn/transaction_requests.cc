@@ -23,7 +23,7 @@ template <class Attempt>
 auto with_retries(Cluster& cluster, const Attempt& attempt) {
   for (Retry retry(cluster);;) {
     auto result = attempt();
-    if (result || !retry.again(result.error().code)) return result;
+    if (result || !retry.again(result.error())) return result;
   }
 }
 
@@ -206,7 +206,7 @@ Result<std::vector<ListedTransaction>> list_transactions(Cluster& cluster, const
   for (Retry retry(cluster);;) {
     failures.clear();
     auto listed = list_once(cluster, filter, failures);
-    if (!listed || failures.empty() || !retry.again(failures.front().code)) return listed;
+    if (!listed || failures.empty() || !retry.again(failures.front())) return listed;
   }
 }
 
@@ -284,7 +284,7 @@ Status write_abort_marker(Cluster& cluster, const OpenTransaction& open) {
     const bool leader_moved = code == ErrorCode::kNotLeaderOrFollower ||
                               code == ErrorCode::kLeaderNotAvailable ||
                               code == ErrorCode::kUnknownTopicOrPartition;
-    if (!leader_moved || !retry.again(code)) return written;
+    if (!leader_moved || !retry.again(code, "the partition's leader")) return written;
   }
 }
 
