@@ -61,7 +61,10 @@ Result<Reply<protocol::DescribeClusterResponse>> ask_for_brokers(Session& sessio
     reply.message.controller_id = *leader;
   } else if (const Error& why = leader.error(); why.code != ErrorCode::kUnsupportedVersion) {
     reply.message.controller_id = kNoBroker.value;
-    const std::string hint = is_retriable(why.code) ? " (does a majority of the controllers run?)" : "";
+    const std::string hint =
+        is_retriable(why.code)
+            ? " (does a majority of the controllers run, connected and with their metadata logs?)"
+            : "";
     session.failed({why.code, "no active controller is known" + hint + ": " + why.message});
   }
   std::ranges::sort(reply.message.brokers, {},

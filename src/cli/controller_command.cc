@@ -89,7 +89,8 @@ Result<ActiveController> find_through_brokers(Cluster& cluster) {
   auto controller = find_active_controller(cluster);
   if (controller || controller.error().code == ErrorCode::kClusterAuthorizationFailed) return controller;
   return fail(ErrorCode::kNotController,
-              "no active controller was found; check that a majority of the controllers runs: " +
+              "no active controller was found; check that a majority of the controllers runs, connected and "
+              "with their metadata logs: " +
                   controller.error().message);
 }
 
@@ -230,18 +231,42 @@ Result<Told> get_page(Session& session, const std::string& target) {
   return get_from_controller(session, controller, target);
 }
 
+// What the election of a leaderless partition waits for; empty if the partition has a leader or was deleted.
+std::vector<std::string> awaited_by_election(Session& session, const json::Value& history) {
+  const json::Value* now = json::find(&history, "now");
+  if (!now || json::as_integer<int64_t>(json::find(now, "leader")).value_or(-1) >= 0) return {};
+  std::vector<std::string> awaited;
+  if (const auto status = get_page(session, "/controller"))
+    for (const json::Value& operation : json::elements(json::find(&status->json, "operations")))
+      if (text_of(operation, "operation") == "election from log ends" &&
+          subject_of(operation) == subject_of(history))
+        for (const json::Value& each : json::elements(json::find(&operation, "waits_for")))
+          awaited.push_back(text_of(&each));
+  if (!awaited.empty()) return awaited;
+  // The status lists only elections that compare logs, and only the first thousand.
+  std::vector<std::string> brokers;
+  for (const json::Value& id :
+       json::elements(json::find(now, text_of(*now, "isr") == "-" ? "replicas" : "isr")))
+    if (json::as_integer<int64_t>(&id).value_or(-1) >= 0) brokers.push_back(text_of(&id));
+  return {fmt::format("broker {} to be active with all committed records", fmt::join(brokers, " or "))};
+}
+
 Status show_partition(Session& session, const std::string& topic, int32_t partition) {
   TRY(validate_topic_name(topic));  // it goes into the URL as it is
   TRY_ASSIGN(const Told told,
              get_page(session, fmt::format("/controller/partition?topic={}&partition={}", topic, partition)));
+  const std::vector<std::string> awaited = awaited_by_election(session, told.json);
   if (session.format == Format::kJson) {
-    session.out << told.text;
+    json::Value history = told.json;
+    if (!awaited.empty()) history.get_object()["waits_for"] = json::array_of(awaited);
+    session.out << json::serialize(std::move(history)) << '\n';
     return {};
   }
   Description d;
   d.fields = {{"partition", fmt::format("{}-{}", topic, partition)},
               {"state", text_of(told.json, "state")},
               {"now", shape_text(json::find(&told.json, "now"))}};
+  if (!awaited.empty()) d.fields.push_back({"waits_for", fmt::format("{}", fmt::join(awaited, "; "))});
   Table replicas{"replicas", {"broker", "state"}, {}};
   for (const json::Value& r : json::elements(json::find(&told.json, "replicas")))
     replicas.rows.push_back({text_of(r, "broker"), text_of(r, "state")});

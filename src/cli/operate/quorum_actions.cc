@@ -51,6 +51,19 @@ std::map<int32_t, std::vector<std::string>> voter_endpoints(Cluster& cluster, co
   return endpoints;
 }
 
+// An earlier change, such as the removal of the leader, may have started an election.
+Result<QuorumSurvey> survey_for_change(Cluster& cluster) {
+  for (Retry retry(cluster);;) {
+    auto survey = survey_quorum(cluster);
+    if (survey || survey.error().code != ErrorCode::kNotController) return survey;
+    if (retry.again(ErrorCode::kNotController, "an active controller")) continue;
+    survey.error().message +=
+        ". Only an active controller can change the voters, so this command cannot repair a lost majority; "
+        "see docs/operate/recover.md";
+    return survey;
+  }
+}
+
 template <class Request>
 Status change_voters(Session& session, Request request, std::string_view result) {
   request.cluster_id.reset();
@@ -101,14 +114,14 @@ Status add_voter(Session& session, const VoterOptions& options) {
     const std::string_view text = options.listeners[i];
     request.listeners.push_back({text.substr(0, text.find("://")), addresses[i].host, addresses[i].port});
   }
-  TRY_ASSIGN(const QuorumSurvey survey, survey_quorum(session.cluster));
+  TRY_ASSIGN(const QuorumSurvey survey, survey_for_change(session.cluster));
   TRY_ASSIGN(request.voter_directory_id, choose_new_voter(survey.view, options.id, directory_id));
   return change_voters(session, std::move(request), "added");
 }
 
 Status remove_voter(Session& session, const VoterOptions& options) {
   TRY_ASSIGN(const auto directory_id, given_directory_id(options));
-  TRY_ASSIGN(const QuorumSurvey survey, survey_quorum(session.cluster));
+  TRY_ASSIGN(const QuorumSurvey survey, survey_for_change(session.cluster));
   protocol::RemoveRaftVoterRequest request;
   request.voter_id = options.id;
   TRY_ASSIGN(request.voter_directory_id, choose_leaving_voter(survey.view, options.id, directory_id));
