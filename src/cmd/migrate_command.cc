@@ -3,11 +3,14 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <ctime>
+
 #include "cli/migrate/migrate_actions.h"
 #include "cmd/read_node_options.h"
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
 #include "metadata/driver/stored_metadata.h"
+#include "server/listener_tls.h"
 
 namespace moldau::cmd {
 namespace {
@@ -41,6 +44,12 @@ cli::NodeFacts read_node_facts(const std::string& file) {
   cli::NodeFacts node{file, problems_of(checked), checked.options.metadata_log_dir};
   if (node.metadata_log_dir.empty()) return node;
   io::PosixFileSystem files;
+  if (node.config.errors.empty()) {
+    server::StoreFindings found =
+        server::check_stores(checked.options, files, std::time(nullptr) * WallMs{1000});
+    node.config.errors = std::move(found.errors);
+    for (std::string& warning : found.warnings) node.config.warnings.push_back(std::move(warning));
+  }
   if (const auto stored = read_stored_metadata(files, node.metadata_log_dir))
     node.has_metadata_log = !stored->features.empty();
   else

@@ -14,6 +14,7 @@
 #include "config/odd_values.h"
 #include "config/providers.h"
 #include "config/resolution.h"
+#include "config/secrets.h"
 #include "config/value.h"
 #include "metadata/driver/suggested_command.h"
 #include "sasl/driver/jvm_settings.h"
@@ -46,7 +47,8 @@ std::string config_arguments(const NodeConfiguration& command) {
     // The arguments are logged, so they leave out values that may be secret.
     const config::Key* key =
         config::find_broker_key(config::trim(std::string_view(override).substr(0, override.find('='))));
-    if (key && key->type != config::Type::kPassword) arguments += " --override " + shell_word(override);
+    if (key && key->type != config::Type::kPassword && config::hide_secrets(override) == override)
+      arguments += " --override " + shell_word(override);
   }
   return arguments;
 }
@@ -81,11 +83,12 @@ class NodeOptionsReader {
   server::CheckedOptions check() {
     server::CheckedOptions checked;
     if (const Status parsed = parse(checked); !parsed) checked.errors.push_back(parsed.error().message);
-    for (std::string& error : checked.errors) error = printable(error);
+    for (std::string& error : checked.errors) error = config::hide_secrets(printable(error));
     std::vector<std::string> warnings;
     warnings.reserve(warnings_.size() + checked.options.warnings.size());
     for (const std::string& warning : warnings_) warnings.push_back(escape_controls(warning));
-    for (const std::string& warning : checked.options.warnings) warnings.push_back(printable(warning));
+    for (const std::string& warning : checked.options.warnings)
+      warnings.push_back(config::hide_secrets(printable(warning)));
     checked.options.warnings = std::move(warnings);
     return checked;
   }
@@ -136,8 +139,11 @@ class NodeOptionsReader {
     for (const std::string& argument : command_.overrides) {
       const std::string override = decode_text_line(argument);
       const size_t equals = override.find('=');
-      if (equals == std::string::npos || equals == 0)
-        return invalid_config(fmt::format("--override {}: must be of the form key=value", override));
+      if (equals == std::string::npos || equals == 0) {
+        const std::string name =
+            override.substr(0, override.find_first_of("=: "));  // the rest may be a password
+        return invalid_config(fmt::format("--override {}: must be of the form key=value", name));
+      }
       properties.insert_or_assign(std::string(config::trim(override.substr(0, equals))),
                                   std::string(config::trim(override.substr(equals + 1))));
     }
