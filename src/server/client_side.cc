@@ -155,12 +155,24 @@ void ClientSide::set_limits(const config::BrokerValues& values) {
   if (!resolving_) resolve_overrides();
 }
 
+void ClientSide::when_limits_apply(io::Task done) {
+  if (!resolving_) return done();
+  on_limits_applied_ = std::move(done);
+}
+
+void ClientSide::close_controller_connections() {
+  const Table& table = lanes_[static_cast<size_t>(runtime_.control_lane().index())]->controllers;
+  if (table) table->close_all();
+}
+
 // The limits change together: max.connections.per.ip=0 without its overrides would refuse every client.
 void ClientSide::resolve_overrides() {
   resolving_ = settings_.overrides != resolved_text_;
   if (!resolving_) {
     apply_limits();
-    return close_excess();
+    close_excess();
+    if (on_limits_applied_) std::exchange(on_limits_applied_, nullptr)();
+    return;
   }
   runtime_.pool().call(
       runtime_.control_lane(),

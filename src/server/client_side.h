@@ -42,6 +42,8 @@ class ClientSide {
   // The connections' limits as the broker's values have them now; callable on the control lane. If the overrides by host have
   // changed, the limits apply when the pool has resolved the names.
   void set_limits(const config::BrokerValues& values);
+  void when_limits_apply(io::Task done);  // one call may wait at a time
+  void close_controller_connections();
   quota::QuotaUpdater& quotas() { return quotas_; }
   // What a lane's connections did; call it on that lane.
   void sample(size_t lane, admin::LaneSample& into) const;
@@ -74,6 +76,7 @@ class ClientSide {
   std::string resolved_text_;  // the value of max.connections.per.ip.overrides that per_address_ comes from
   net::ConnectionLimits::Counts per_address_;
   bool resolving_ = false;
+  io::Task on_limits_applied_;
   io::Lifetime open_;  // until close()
   std::shared_ptr<net::ConnectionLimits> broker_limits_, controller_limits_;
   net::ConnectionOptions connection_options_;

@@ -50,6 +50,13 @@ Status refuse_placeholders(const tls::Settings& settings, const tls::Settings& b
   return {};
 }
 
+bool may_withdraw_trust(const tls::Settings& before, const tls::Settings& after) {
+  return after.client_auth != tls::ClientAuth::kNone &&
+         (after.client_auth != before.client_auth ||
+          after.trust_store.location != before.trust_store.location ||
+          after.trust_store.certificates != before.trust_store.certificates);
+}
+
 // Rounded down, so it is negative from the moment of expiry.
 int64_t days_left(const tls::Context::Identity& identity, WallMs now_ms) {
   constexpr int64_t kDayMs = 86'400'000;
@@ -185,6 +192,11 @@ void ListenerTls::reconfigure(const config::Properties& properties, bool compare
   if (!checking_) check();
 }
 
+void ListenerTls::when_reconfigured(io::Task done) {
+  if (!checking_) return done();
+  on_reconfigured_ = std::move(done);
+}
+
 Status ListenerTls::validate(const config::Properties& properties) const {
   if (listener_.name.empty()) return {};
   const auto settings = tls_settings(listener_, properties);
@@ -245,16 +257,25 @@ void ListenerTls::on_checked(const Reloaded& reloaded) {
   const bool failed = reloaded.context && !*reloaded.context;
   const std::string earlier_error =
       std::exchange(last_error_, failed ? reloaded.context->error().message : "");
+  refuses_clients_ = failed && (refuses_clients_ || !compares_) &&
+                     may_withdraw_trust(transport_.context()->settings(), reloaded.settings);
   if (reloaded.context && !failed) {
     transport_.replace_context(**reloaded.context);
     log_certificates("reloaded its stores and uses");
   } else if (failed && last_error_ != earlier_error) {
-    runtime_.logger().error("server", fmt::format("{} keeps its previous certificates: {}", listener_.text(),
-                                                  reloaded.context->error().message));
+    runtime_.logger().error(
+        "server",
+        fmt::format("{} {}: {}", listener_.text(),
+                    refuses_clients_
+                        ? "refuses connections until the stores of its dynamic configuration can be loaded"
+                        : "keeps its previous certificates",
+                    reloaded.context->error().message));
   }
+  transport_.refuse_clients(refuses_clients_);
   warn_of_expiry();
   if (reloaded.settings != wanted_) return check();
   schedule_check();
+  if (on_reconfigured_) std::exchange(on_reconfigured_, nullptr)();
 }
 
 void ListenerTls::log_certificates(std::string_view action) const {

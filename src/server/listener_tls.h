@@ -1,5 +1,6 @@
 // ListenerTls: the TLS transport of one listener. It reloads the stores when their files or the dynamic configuration change.
-// Stores that cannot be used are logged once and tried again; meanwhile the listener keeps the previous ones.
+// Stores that cannot be used are logged once and tried again; meanwhile the listener keeps the previous ones. But if the
+// dynamic values at a start change which clients are trusted, it refuses clients until those values apply.
 // Owner: the control lane.
 #pragma once
 #include <memory>
@@ -39,6 +40,12 @@ class ListenerTls {
   // `properties`: the static configuration, overlaid with the dynamic one. The admin port ignores it.
   // `compares`: whether the new stores must fit the present ones.
   void reconfigure(const config::Properties& properties, bool compares);
+  // Runs `done` once the last reconfigure() has taken effect or failed. One call may wait at a time.
+  void when_reconfigured(io::Task done);
+  // Empty settings while it refuses clients.
+  tls::Settings settings_in_use() const {
+    return refuses_clients_ ? tls::Settings() : transport_.context()->settings();
+  }
   // Call it in a pool. It reads the stores only if they or their settings have changed. Error: INVALID_REQUEST.
   Status validate(const config::Properties& properties) const;
   void close();
@@ -63,6 +70,8 @@ class ListenerTls {
   WallMs expiry_checked_ms_;
   bool compares_ = true;  // of wanted_
   bool checking_ = false;
+  bool refuses_clients_ = false;
+  io::Task on_reconfigured_;
   io::Timer timer_;
   io::Lifetime lifetime_;
 };

@@ -75,6 +75,7 @@ class Node::Core : public ImageSubscriber,
  private:
   void on_checked(const Status& checked);
   void open();
+  void await_security(io::Task done);
   void on_storage(Result<Storage> opened);
   void build_broker();
   void limit_start();
@@ -112,6 +113,9 @@ class Node::Core : public ImageSubscriber,
   std::unique_ptr<ClusterIdDiscovery> discovery_;
   io::Timer start_limit_;
   std::list<RemovedBatchesExpiry> removed_batches_;  // one for each directory
+  config::Properties
+      stored_config_;  // dynamic values from the local log, until the first image replaces them
+  bool starting_ = true;
   bool stopping_ = false;
   bool failed_ = false;
 };
@@ -129,8 +133,12 @@ void Node::Core::start() {
   limit_start();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
   runtime_.metadata_pool().call(
-      home_, [this] { return check_storage(runtime_.files(), options_); },
-      [self = shared_from_this()](const Status& checked) { self->on_checked(checked); });
+      home_, [this] { return check_storage(runtime_.files(), options_, &stored_config_); },
+      [self = shared_from_this()](const Status& checked) {
+        // The controller listeners serve before a quorum has confirmed any metadata.
+        self->security_.reconfigure_tls(self->stored_config_, true);
+        self->security_.when_reconfigured([core = self.get(), checked] { core->on_checked(checked); });
+      });
 }
 
 void Node::Core::on_checked(const Status& checked) {
@@ -248,12 +256,23 @@ void Node::Core::apply(ImageChange change, io::Task done) {
     return resource.type == ConfigType::kBroker;
   });
   if (change.delta->client_quotas) clients_.quotas().set_client_quotas(change.image->client_quotas());
-  if (changed) {
-    const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
-    clients_.set_limits(values);
-    security_.reconfigure(values);
-  }
-  done();
+  if (!changed && stored_config_.empty()) return done();
+  stored_config_.clear();
+  const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
+  clients_.set_limits(values);
+  security_.reconfigure(values, starting_);
+  if (!starting_) return done();
+  await_security(std::move(done));
+}
+
+// Holds back the image, and so the opening of the broker listeners, until its stores and connection limits apply.
+void Node::Core::await_security(io::Task done) {
+  security_.when_reconfigured(
+      [this, before = security_.controller_tls_settings(), done = std::move(done)]() mutable {
+        // They changed while this node was down, so these connections passed an outdated check.
+        if (security_.controller_tls_settings() != before) clients_.close_controller_connections();
+        clients_.when_limits_apply(std::move(done));
+      });
 }
 
 // The controllers' requests are answered from here on: several nodes that start together elect the active one before any of
@@ -274,6 +293,7 @@ void Node::Core::serve_controllers() {
 
 void Node::Core::running() {
   if (stopping_) return;
+  starting_ = false;
   start_limit_.cancel();
   discovery_->stop();
   admin_.serve({clients_, broker_.get(), controllers_->own(), follower_->images(), *quorum_,

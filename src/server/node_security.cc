@@ -25,6 +25,12 @@ bool is_dynamic_tls_key(std::string_view name) {
   return key->name != name || !(name.contains("store.") || name == "ssl.key.password");
 }
 
+config::Properties with_dynamic_tls_keys(config::Properties given, const config::Properties& own) {
+  for (const auto& [key, value] : own)
+    if (is_dynamic_tls_key(key)) given[key] = value;
+  return given;
+}
+
 }  // namespace
 
 Status NodeSecurity::load() {
@@ -87,24 +93,37 @@ void NodeSecurity::warn_of_ignored_values(const config::BrokerValues& values) {
                             fmt::join(keys, ", ")));
 }
 
-void NodeSecurity::reconfigure(const config::BrokerValues& values) {
+void NodeSecurity::reconfigure(const config::BrokerValues& values, bool is_starting) {
   warn_of_ignored_values(values);
-  if (tls_.empty()) return;
-  config::Properties properties = values.given;
+  config::Properties own;
   if (values.own)
-    values.own->for_each([&](const std::string& key, const std::string& value) {
-      if (is_dynamic_tls_key(key)) properties[key] = value;
-    });
-  // The first values may be the result of several valid steps before this node's start.
-  const bool compares = std::exchange(has_dynamic_values_, true);
-  for (const auto& listener : tls_) listener->reconfigure(properties, compares);
+    values.own->for_each([&](const std::string& key, const std::string& value) { own[key] = value; });
+  reconfigure_tls(own, is_starting);
+}
+
+void NodeSecurity::reconfigure_tls(const config::Properties& own, bool is_starting) {
+  if (tls_.empty()) return;
+  const config::Properties properties = with_dynamic_tls_keys(options_.given, own);
+  for (const auto& listener : tls_) listener->reconfigure(properties, !is_starting);
+}
+
+void NodeSecurity::when_reconfigured(io::Task done, size_t first) {
+  if (first == tls_.size()) return done();
+  tls_[first]->when_reconfigured(
+      [this, first, done = std::move(done)]() mutable { when_reconfigured(std::move(done), first + 1); });
+}
+
+std::vector<tls::Settings> NodeSecurity::controller_tls_settings() const {
+  std::vector<tls::Settings> all;
+  for (const auto& tls : tls_)
+    if (std::ranges::count(options_.controller_listener_names, tls->listener().name) > 0)
+      all.push_back(tls->settings_in_use());
+  return all;
 }
 
 Status NodeSecurity::validate(const config::Properties& own) const {
   if (tls_.empty()) return {};
-  config::Properties properties = options_.given;
-  for (const auto& [key, value] : own)
-    if (is_dynamic_tls_key(key)) properties[key] = value;
+  const config::Properties properties = with_dynamic_tls_keys(options_.given, own);
   for (const auto& listener : tls_) TRY(listener->validate(properties));
   return {};
 }

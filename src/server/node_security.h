@@ -37,8 +37,13 @@ class NodeSecurity {
   // By listener. The admin port is "admin"; the names of listeners are in upper case.
   std::map<std::string, WallMs> certificate_expiries() const;
 
-  // The node's dynamic configuration has changed.
-  void reconfigure(const config::BrokerValues& values);
+  // The node's dynamic configuration has changed. Values that a starting node reads may be the result of several valid
+  // steps, so they are not compared with the present ones.
+  void reconfigure(const config::BrokerValues& values, bool is_starting);
+  void reconfigure_tls(const config::Properties& own, bool is_starting);
+  // Runs `done` once the listeners from `first` on have loaded the new stores, or failed to.
+  void when_reconfigured(io::Task done, size_t first = 0);
+  std::vector<tls::Settings> controller_tls_settings() const;  // that are in use
   // Whether the listeners could work with `own` as this node's dynamic configuration. Call it in a pool.
   Status validate(const config::Properties& own) const;
   void close();
@@ -55,7 +60,6 @@ class NodeSecurity {
   std::vector<std::unique_ptr<sasl::ListenerMechanisms>> sasl_;  // in the same order
   std::vector<std::unique_ptr<io::Transport>> logins_;
   std::vector<std::string> ignored_keys_;  // that the last warning named
-  bool has_dynamic_values_ = false;
   io::Transport* admin_ = nullptr;
   io::Transport* to_controllers_ = nullptr;
   io::Transport* to_brokers_ = nullptr;  // null if the node is no broker

@@ -44,18 +44,25 @@ Handshake::Handshake(io::Socket& socket, HandshakeOptions options, Done done)
     : socket_(socket),
       queue_(std::move(options.queue)),
       is_client_(options.host.has_value()),
+      host_(std::move(options.host)),
+      context_(std::move(options.context)),
       max_time_(options.limit),
       state_(std::make_shared<State>()),
       done_(std::move(done)) {
-  io::Lane& lane = queue_->lane();
-  state_->established.session =
-      std::make_unique<Session>(std::move(options.context), std::move(options.host), lane.clock().wall_ms());
   state_->principal_rules = std::move(options.principal_rules);
 }
 
 void Handshake::start() {
   if (limit_) return;
-  limit_ = queue_->lane().after(max_time_, [this, limit = max_time_] {
+  io::Lane& lane = queue_->lane();
+  auto context = context_();
+  if (!context) {
+    limit_ =
+        lane.after(Duration::zero(), [this] { finish(denied("the listener's stores cannot be loaded")); });
+    return;
+  }
+  state_->established.session = std::make_unique<Session>(std::move(context), host_, lane.clock().wall_ms());
+  limit_ = lane.after(max_time_, [this, limit = max_time_] {
     finish(std::unexpected(
         io::IoError{io::IoError::Kind::kFailed, fmt::format("it did not end within {} ms", to_ms(limit))}));
   });

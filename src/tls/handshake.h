@@ -19,7 +19,8 @@ struct Established {
 };
 
 struct HandshakeOptions {
-  std::shared_ptr<const Context> context;
+  // Called when the handshake starts, which may be long after the accept. Null refuses the peer.
+  std::function<std::shared_ptr<const Context>()> context;
   std::optional<std::string> host;  // nullopt for a server
   std::shared_ptr<const PrincipalRules> principal_rules;
   Duration limit{};
@@ -47,6 +48,8 @@ class Handshake {
   io::Socket& socket_;
   const std::shared_ptr<HandshakeQueue> queue_;
   const bool is_client_;
+  const std::optional<std::string> host_;
+  const std::function<std::shared_ptr<const Context>()> context_;
   const Duration max_time_;
   std::shared_ptr<State> state_;
   Done done_;

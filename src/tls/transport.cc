@@ -9,9 +9,22 @@
 
 namespace moldau::tls {
 
+// Sockets share it with their transport, which they may outlive.
+struct CurrentContext {
+  std::shared_ptr<const Context> get(bool accepts) {
+    const std::lock_guard lock(mutex);
+    return accepts && refuses_clients ? nullptr : context;
+  }
+
+  std::mutex mutex;
+  std::shared_ptr<const Context> context;
+  bool refuses_clients = false;
+};
+
 struct Transport::Shared {
   Shared(io::Runtime& of, std::shared_ptr<const Context> first, TransportOptions given)
-      : runtime(of), options(std::move(given)), context(std::move(first)) {
+      : runtime(of), options(std::move(given)) {
+    current->context = std::move(first);
     for (io::Lane* lane : runtime.all_lanes()) {
       accepting.push_back(std::make_shared<HandshakeQueue>(*lane, runtime.pool()));
       connecting.push_back(std::make_shared<HandshakeQueue>(*lane, runtime.pool()));
@@ -19,18 +32,14 @@ struct Transport::Shared {
     opening.resize(connecting.size());
   }
 
-  std::shared_ptr<const Context> current() {
-    const std::lock_guard lock(mutex);
-    return context;
-  }
-
   // `host`: nullopt for an accepted socket.
   std::unique_ptr<Socket> wrap(const io::Lane& lane, std::unique_ptr<io::Socket> below,
                                std::optional<std::string> host) {
-    HandshakeOptions handshake{.context = current(),
-                               .principal_rules = host ? nullptr : options.principal_rules,
-                               .limit = options.handshake_limit,
-                               .queue = (host ? connecting : accepting)[static_cast<size_t>(lane.index())]};
+    HandshakeOptions handshake{
+        .context = [source = current, accepts = !host] { return source->get(accepts); },
+        .principal_rules = host ? nullptr : options.principal_rules,
+        .limit = options.handshake_limit,
+        .queue = (host ? connecting : accepting)[static_cast<size_t>(lane.index())]};
     handshake.host = std::move(host);
     return std::make_unique<Socket>(std::move(below), std::move(handshake));
   }
@@ -46,8 +55,7 @@ struct Transport::Shared {
   io::Runtime& runtime;
   const TransportOptions options;
   std::vector<std::shared_ptr<HandshakeQueue>> accepting, connecting;  // by lane
-  std::mutex mutex;                                                    // guards `context`
-  std::shared_ptr<const Context> context;
+  const std::shared_ptr<CurrentContext> current = std::make_shared<CurrentContext>();
   std::vector<std::list<std::unique_ptr<Socket>>>
       opening;  // by lane: outgoing sockets during their handshakes
 };
@@ -92,12 +100,17 @@ std::vector<std::string> Transport::addresses_of(const std::string& host) {
 }
 
 std::shared_ptr<const Context> Transport::context() const {
-  return shared_->current();
+  return shared_->current->get(false);
 }
 
 void Transport::replace_context(std::shared_ptr<const Context> context) {
-  const std::lock_guard lock(shared_->mutex);
-  shared_->context.swap(context);
+  const std::lock_guard lock(shared_->current->mutex);
+  shared_->current->context.swap(context);
+}
+
+void Transport::refuse_clients(bool refuses) {
+  const std::lock_guard lock(shared_->current->mutex);
+  shared_->current->refuses_clients = refuses;
 }
 
 }  // namespace moldau::tls

@@ -34,7 +34,8 @@ class Transport final : public io::Transport {
   std::vector<std::string> addresses_of(const std::string& host) override;
 
   std::shared_ptr<const Context> context() const;
-  void replace_context(std::shared_ptr<const Context> context);  // for new connections
+  void replace_context(std::shared_ptr<const Context> context);  // for handshakes that have not started
+  void refuse_clients(bool refuses);                             // likewise
 
  private:
   struct Shared;

@@ -180,6 +180,16 @@ TEST_P(TlsHandshake, WaitsUntilTheServerReads) {
   EXPECT_TRUE(until([this] { return connected_.socket != nullptr; }));
 }
 
+TEST_P(TlsHandshake, AWaitingClientMeetsTheNewTrustStore) {
+  server_reads_ = false;
+  const test::Keys keys = with(server_keys_, {{"ssl.client.auth", "required"}});
+  listen(keys);
+  ASSERT_EQ(connect(server_keys_), "no result");
+  accepting_->replace_context(load(with(keys, test::Authority("New CA").trust_store())).value());
+  server_.post([this] { accepted_.read(); });
+  EXPECT_TRUE(until([this] { return server_error().contains("not signed by a trusted authority"); }));
+}
+
 TEST_P(TlsHandshake, ASilentClientMeetsTheTimeLimit) {
   listen(server_keys_);
   ASSERT_EQ(connect(client_.runtime().transport()), "connected");

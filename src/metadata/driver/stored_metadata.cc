@@ -82,8 +82,12 @@ class StoredMetadataReader {
     if (!whole) return StoredMetadata{.has_records = true};
     const ClusterImage& image = replay_.in_transaction() ? replay_.before_transaction() : replay_.image();
     const bool has_records = end_.offset > Offset(0);
-    return StoredMetadata{has_records, image.features(), image.cluster_id(), voters_,
-                          has_records ? std::optional(tiered_.ids()) : std::nullopt};
+    return StoredMetadata{has_records,
+                          image.features(),
+                          image.cluster_id(),
+                          voters_,
+                          has_records ? std::optional(tiered_.ids()) : std::nullopt,
+                          node_configs_};
   }
 
  private:
@@ -140,7 +144,20 @@ class StoredMetadataReader {
     if (auto voters = parse_voters(record); voters && *voters) voters_ = std::move(**voters);
   }
 
+  void note_node_config(Bytes record) {
+    if (!is_one_of<protocol::ConfigRecord>(record)) return;
+    const auto decoded = protocol::decode_metadata_record(record);
+    const auto* config = decoded ? std::get_if<protocol::ConfigRecord>(&decoded->record) : nullptr;
+    if (!config || static_cast<ConfigType>(config->resource_type) != ConfigType::kBroker) return;
+    auto& values = node_configs_[std::string(config->resource_name)];
+    if (config->value)
+      values[std::string(config->name)] = *config->value;
+    else
+      values.erase(std::string(config->name));
+  }
+
   Status replay(Bytes record, const RecordPosition& at) {
+    note_node_config(record);
     tiered_.replay(record);
     if (!is_about_topics(record)) replayed_ = replay_.replay(record, at);
     return replayed_;
@@ -162,6 +179,7 @@ class StoredMetadataReader {
   Status replayed_;
   VoterSet voters_;
   TieredTopics tiered_;
+  StoredMetadata::NodeConfigs node_configs_;
 };
 
 bool has_supported_levels(const protocol::ApiVersionsResponse& response) {

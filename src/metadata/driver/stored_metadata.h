@@ -1,5 +1,6 @@
 // Checks a metadata log before the node opens it, so that a start that must be refused changes no file.
 #pragma once
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -21,6 +22,9 @@ struct StoredMetadata {
   VoterSet voters;  // of a dynamic quorum
   // The topics with remote.storage.enable=true. nullopt: there are no records, or they are damaged.
   std::optional<std::set<Uuid>> tiered_topics;
+  // The dynamic configurations, by node id.
+  using NodeConfigs = std::map<std::string, std::map<std::string, std::string, std::less<>>>;
+  NodeConfigs node_configs;
 };
 
 // Blocking and read-only. Replays the newest snapshot and the log without the records of topics and configurations.
