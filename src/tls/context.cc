@@ -7,6 +7,7 @@
 #include <ctime>
 #include <set>
 
+#include "tls/jvm_options.h"
 #include "tls/stores.h"
 #include "tls/x500_name.h"
 
@@ -111,6 +112,14 @@ Status set_trust(SSL_CTX* context, const StoreContent& store, bool is_client, io
   return {};
 }
 
+Result<StoreContent> load_jvm_trust_store(const config::Properties& jvm, io::FileSystem& files) {
+  TRY_ASSIGN(const StoreSettings store, jvm_trust_store(jvm));
+  auto content = load_trust_store(store, files);
+  if (!content)
+    return invalid_config("the JVM option -Djavax.net.ssl.trustStore acts as " + content.error().message);
+  return content;
+}
+
 struct Stores {
   StoreContent keys, trust;
 };
@@ -181,6 +190,11 @@ Result<std::shared_ptr<const Context>> Context::load(Settings settings, Roles ro
   Stores stores;
   TRY_ASSIGN(stores.keys, load_key_store(settings.key_store, files));
   TRY_ASSIGN(stores.trust, load_trust_store(settings.trust_store, files));
+  const config::Properties jvm = jvm_properties();
+  TRY(check_jvm_properties(jvm, settings, files));
+  if (!settings.trust_store.is_set() && (roles.connects || settings.client_auth != ClientAuth::kNone)) {
+    TRY_ASSIGN(stores.trust, load_jvm_trust_store(jvm, files));
+  }
   if (roles.accepts && stores.keys.keys.empty())
     return invalid_config("there is no key store. Set ssl.keystore.location");
   if (roles.accepts) {

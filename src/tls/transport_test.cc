@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/sim_world.h"
+#include "tls/jvm_options.h"
 #include "tls/principal_rules.h"
 #include "tls/test_certificates.h"
 #include "tls/validation.h"
@@ -242,6 +243,31 @@ TEST_P(TlsHandshake, UnsupportedSettingsAreRefusedByName) {
     EXPECT_TRUE(context.error().message.contains(key)) << context.error().message;
     EXPECT_FALSE(context.error().message.contains("secret"));
   }
+}
+
+config::Properties jvm_of(test::Keys variables) {
+  return jvm_properties([&](std::string_view name) { return variables[std::string(name)]; });
+}
+
+TEST(JvmOptions, HaveThePrecedenceAndQuotingOfJava) {
+  EXPECT_EQ(jvm_of({{"JAVA_TOOL_OPTIONS", "-Da='x y' -Db=1"},
+                    {"KAFKA_OPTS", "-Xmx1G\n-Db=it's -Dc=2 -Dd"},
+                    {"_JAVA_OPTIONS", "-Dc=3"}}),
+            (config::Properties{{"a", "x y"}, {"b", "it's"}, {"c", "3"}, {"d", ""}}));
+}
+
+TEST_P(TlsHandshake, JvmOptionsThatRestrictTlsAreRefused) {
+  const auto accepts = [&](const std::string& options) {
+    return check_jvm_properties(jvm_of({{"KAFKA_OPTS", options}}), {}, server_.disk()).has_value();
+  };
+  ASSERT_TRUE(server_.disk().replace("/dns", as_bytes(std::string_view("networkaddress.cache.ttl=5"))));
+  ASSERT_TRUE(
+      server_.disk().replace("/strict", as_bytes(std::string_view("jdk.certpath.disabledAlgorithms=RSA"))));
+  EXPECT_TRUE(accepts("-Djava.security.properties=/dns -Dcom.sun.net.ssl.checkRevocation=false"));
+  for (const char* option : {"-Djava.security.properties==/strict", "-Djava.security.properties=/none",
+                             "@options", "-Dcom.sun.net.ssl.checkRevocation=true",
+                             "-Djdk.tls.namedGroups=x448", "-Djdk.tls.server.cipherSuites=A"})
+    EXPECT_FALSE(accepts(option)) << option;
 }
 
 INSTANTIATE_TEST_SUITE_P(OneSeed, TlsHandshake, ::testing::Values(1));
