@@ -14,6 +14,9 @@ namespace {
 
 using SharedContext = std::shared_ptr<const tls::Context>;
 
+constexpr int64_t kDayMs = 86'400'000;
+constexpr int64_t kWarningDays = 14;
+
 tls::Roles roles_of(const ListenerSecurity& listener) {
   return {.accepts = listener.accepts, .connects = listener.to_brokers || listener.to_controllers};
 }
@@ -59,13 +62,11 @@ bool may_withdraw_trust(const tls::Settings& before, const tls::Settings& after)
 
 // Rounded down, so it is negative from the moment of expiry.
 int64_t days_left(const tls::Context::Identity& identity, WallMs now_ms) {
-  constexpr int64_t kDayMs = 86'400'000;
   const int64_t left_ms = identity.expires_ms - now_ms;
   return (left_ms / kDayMs) - (left_ms % kDayMs < 0 ? 1 : 0);
 }
 
 bool needs_renewal(const tls::Context::Identity& identity, WallMs now_ms) {
-  constexpr int64_t kWarningDays = 14;
   return days_left(identity, now_ms) < kWarningDays;
 }
 
@@ -91,6 +92,13 @@ std::string certificate_text(const ListenerSecurity& listener, std::string_view 
   std::string_view advice = needs_renewal(identity, now_ms) ? ". Replace it" : "";
   if (now_ms < identity.valid_from_ms) advice = ". Clients refuse it until then";
   return fmt::format("{} {} the {}{}", listener.text(), action, identity_text(identity, now_ms), advice);
+}
+
+std::vector<std::string> authority_texts(const ListenerSecurity& listener, const tls::Context& context,
+                                         WallMs now_ms) {
+  std::vector<std::string> texts = tls::authority_warnings(context, now_ms, now_ms + (kWarningDays * kDayMs));
+  for (std::string& text : texts) text = fmt::format("on {}, {}", listener.text(), text);
+  return texts;
 }
 
 // The start and `moldau config check` both use this, so that they refuse the same stores.
@@ -150,6 +158,8 @@ StoreFindings check_stores(const NodeOptions& options, io::FileSystem& files, Wa
     for (const tls::Context::Identity& identity : (*context)->identities())
       if (needs_warning(identity, now_ms))
         found.warnings.push_back(certificate_text(listener, "has", identity, now_ms));
+    for (std::string& text : authority_texts(listener, **context, now_ms))
+      found.warnings.push_back(std::move(text));
     check_own_principal(options, listener, **context, found.warnings);
   }
   return found;
@@ -280,6 +290,7 @@ void ListenerTls::on_checked(const Reloaded& reloaded) {
 
 void ListenerTls::log_certificates(std::string_view action) const {
   const SharedContext context = transport_.context();
+  warn_of_authorities();
   if (context->identities().empty())
     return runtime_.logger().info("server",
                                   fmt::format("{} {} TLS without a certificate", listener_.text(), action));
@@ -293,10 +304,17 @@ void ListenerTls::log_certificates(std::string_view action) const {
   }
 }
 
+void ListenerTls::warn_of_authorities() const {
+  for (const std::string& text :
+       authority_texts(listener_, *transport_.context(), runtime_.clock().wall_ms()))
+    runtime_.logger().warn("server", text);
+}
+
 // Once a day, at the time of day of the expiry.
 void ListenerTls::warn_of_expiry() {
   const WallMs now_ms = runtime_.clock().wall_ms();
   const WallMs before_ms = std::exchange(expiry_checked_ms_, now_ms);
+  if (now_ms / kDayMs != before_ms / kDayMs) warn_of_authorities();
   const SharedContext context = transport_.context();
   for (const tls::Context::Identity& identity : context->identities())
     if (needs_renewal(identity, now_ms) && days_left(identity, now_ms) != days_left(identity, before_ms))

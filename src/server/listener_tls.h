@@ -60,6 +60,7 @@ class ListenerTls {
   void check();
   void on_checked(const Reloaded& reloaded);
   void log_certificates(std::string_view action) const;
+  void warn_of_authorities() const;
   void warn_of_expiry();
 
   io::Runtime& runtime_;

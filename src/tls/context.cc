@@ -9,6 +9,7 @@
 
 #include "tls/jvm_options.h"
 #include "tls/stores.h"
+#include "tls/verification.h"
 #include "tls/x500_name.h"
 
 namespace moldau::tls {
@@ -62,6 +63,11 @@ Status set_keys(SSL_CTX* context, const StoreContent& store) {
   std::set<int> types;
   for (const KeyEntry& entry : store.keys) {
     if (!types.insert(EVP_PKEY_get_base_id(entry.key.get())).second) continue;
+    for (const Certificate& certificate : entry.chain)
+      if (has_weak_signature(certificate.get()) && X509_self_signed(certificate.get(), 0) != 1)
+        return invalid_config(fmt::format(
+            "the key store's certificate of {} is signed with SHA-1 or MD5. Issue it again with SHA-256",
+            printable_subject(certificate.get())));
     bool ok = SSL_CTX_use_certificate(context, entry.chain.front().get()) == 1 &&
               SSL_CTX_use_PrivateKey(context, entry.key.get()) == 1;
     for (size_t i = 1; i < entry.chain.size(); ++i)
@@ -69,14 +75,6 @@ Status set_keys(SSL_CTX* context, const StoreContent& store) {
     if (!ok) return openssl_failure("use the key store's certificate");
   }
   return {};
-}
-
-// A revocation list only takes trust away: an authority without a list, or with an outdated one, stays trusted.
-int tolerate_missing_lists(int ok, X509_STORE_CTX* verification) {
-  const int error = X509_STORE_CTX_get_error(verification);
-  if (ok == 1 || (error != X509_V_ERR_UNABLE_TO_GET_CRL && error != X509_V_ERR_CRL_HAS_EXPIRED)) return ok;
-  X509_STORE_CTX_set_error(verification, X509_V_OK);
-  return 1;
 }
 
 Status trust_system(SSL_CTX* context, io::FileSystem& files) {
@@ -144,9 +142,7 @@ Result<std::shared_ptr<SSL_CTX>> make_ssl_context(const Settings& settings, cons
   if (is_client || settings.client_auth != ClientAuth::kNone) {
     TRY(set_trust(context, stores.trust, is_client, files));
     const bool requires_certificate = !is_client && settings.client_auth == ClientAuth::kRequired;
-    SSL_CTX_set_verify(context,
-                       SSL_VERIFY_PEER | (requires_certificate ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
-                       tolerate_missing_lists);
+    verify_peers(context, SSL_VERIFY_PEER | (requires_certificate ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0));
   }
   return owner;
 }

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "tls/store_content.h"
+#include "tls/verification.h"
 
 namespace moldau::tls {
 namespace {
@@ -137,7 +138,7 @@ class Pkcs12Content {
     chain.push_back(share(own));
     while (chain.size() < kMaxChainLength && X509_self_signed(chain.back().get(), 0) != 1) {
       const auto issuer = std::ranges::find_if(certificates_, [&](const Certificate& candidate) {
-        return X509_check_issued(candidate.get(), chain.back().get()) == X509_V_OK;
+        return is_issued_by(chain.back().get(), candidate.get());
       });
       if (issuer == certificates_.end()) break;
       chain.push_back(share(issuer->get()));

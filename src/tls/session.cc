@@ -46,7 +46,7 @@ const BIO_METHOD* stream_method() {
   return method;
 }
 
-std::string explain_verification(long result, const std::string& host) {
+std::string explain_verification(long result, const std::string& host, const std::string& refusal) {
   switch (result) {
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
@@ -63,7 +63,8 @@ std::string explain_verification(long result, const std::string& host) {
       return "the peer's certificate is not signed by a trusted authority. Add its CA to the trust store "
              "(ssl.truststore.location)";
     default:
-      return fmt::format("the peer's certificate is refused: {}", X509_verify_cert_error_string(result));
+      return fmt::format("the peer's certificate is refused: {}",
+                         refusal.empty() ? X509_verify_cert_error_string(result) : refusal);
   }
 }
 
@@ -85,6 +86,7 @@ bool Session::begin() {
   BIO_set_data(bio, &streams_);
   BIO_set_init(bio, 1);
   SSL_set_bio(ssl_, bio, bio);
+  if (SSL_set_ex_data(ssl_, 0, &refusal_) != 1) return false;
   X509_VERIFY_PARAM* verification = SSL_get0_param(ssl_);
   X509_VERIFY_PARAM_set_time(verification, now_ms_ / 1000);
   if (!host_) {
@@ -107,7 +109,7 @@ std::string Session::explain() const {
   const int reason = ERR_GET_REASON(ERR_peek_error());
   std::string text = take_openssl_error();
   if (const long result = SSL_get_verify_result(ssl_); result != X509_V_OK)
-    return explain_verification(result, host_.value_or(""));
+    return explain_verification(result, host_.value_or(""), refusal_);
   switch (reason) {
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
       return "the client showed no certificate, and ssl.client.auth=required";

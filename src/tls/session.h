@@ -48,6 +48,7 @@ class Session {
   const std::optional<std::string> host_;
   const WallMs now_ms_;
   Streams streams_;
+  std::string refusal_;    // why the peer's certificate is refused
   ssl_st* ssl_ = nullptr;  // made by the first call of handshake()
 };
 

@@ -191,6 +191,29 @@ TEST_P(TlsHandshake, AWaitingClientMeetsTheNewTrustStore) {
   EXPECT_TRUE(until([this] { return server_error().contains("not signed by a trusted authority"); }));
 }
 
+TEST_P(TlsHandshake, TwoTrustedAuthoritiesMayShareAName) {
+  const test::Authority second, untrusted;
+  test::Keys keys = with(server_keys_, {{"ssl.client.auth", "required"}});
+  keys["ssl.truststore.certificates"] += second.trust_store().at("ssl.truststore.certificates");
+  for (const test::Authority* issuer : {&authority_, &second, &untrusted}) {
+    const auto client = load(with(issuer->stores("alice", "client"), authority_.trust_store())).value();
+    EXPECT_EQ(check_handshake(client, load(keys).value(), WallMs{1'767'225'600'000}).has_value(),
+              issuer != &untrusted);
+  }
+}
+
+TEST_P(TlsHandshake, AnExpiredAuthorityIsNamed) {
+  constexpr WallMs kIn2031 = 1'924'992'000'000;
+  const auto context =
+      load(authority_.stores("server", "server", test::Authority::kFrom, "20400101000000Z")).value();
+  EXPECT_TRUE(check_handshake(context, context, kIn2031)
+                  .error()
+                  .message.contains("its authority CN=Test CA has expired"));
+  EXPECT_TRUE(authority_warnings(*context, 0, 0).empty());
+  EXPECT_TRUE(authority_warnings(*context, 0, kIn2031).at(0).contains("CN=Test CA expires soon"));
+  EXPECT_TRUE(authority_warnings(*context, kIn2031, kIn2031).at(0).contains("CN=Test CA has expired"));
+}
+
 TEST_P(TlsHandshake, ASilentClientMeetsTheTimeLimit) {
   listen(server_keys_);
   ASSERT_EQ(connect(client_.runtime().transport()), "connected");

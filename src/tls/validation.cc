@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "config/value.h"
 #include "tls/session.h"
+#include "tls/verification.h"
 
 namespace moldau::tls {
 namespace {
@@ -47,7 +50,54 @@ Status check_validity(const Context& before, const Context& after, WallMs now_ms
                             : "the new certificate has expired");
 }
 
+// The trusted certificates, if the context verifies peers with its own store, and the intermediates of its key.
+std::vector<X509*> authorities_of(const Context& context) {
+  SSL_CTX* ssl = context.client() ? context.client() : context.server();
+  std::vector<X509*> all;
+  if (context.settings().trust_store.is_set()) {
+    STACK_OF(X509)* trusted = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(ssl));
+    for (int i = 0; i < sk_X509_num(trusted); ++i) all.push_back(sk_X509_value(trusted, i));
+    sk_X509_pop_free(trusted, X509_free);  // the context keeps them alive
+  }
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get0_chain_certs(ssl, static_cast<void*>(&chain));
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    if (X509_self_signed(sk_X509_value(chain, i), 0) != 1) all.push_back(sk_X509_value(chain, i));
+  return all;
+}
+
+bool expires_by(const X509* certificate, WallMs time_ms) {
+  return ASN1_TIME_cmp_time_t(X509_get0_notAfter(certificate), time_ms / 1000) < 0;
+}
+
 }  // namespace
+
+std::vector<std::string> authority_warnings(const Context& context, WallMs now_ms, WallMs soon_ms) {
+  std::map<std::string_view, std::set<std::string>> subjects;  // by cause
+  for (X509* authority : authorities_of(context)) {
+    const auto note = [&](std::string_view cause) { subjects[cause].insert(printable_subject(authority)); };
+    if (expires_by(authority, now_ms))
+      note(
+          "has expired. Peers that depend on it are refused, although Kafka accepts an expired trusted "
+          "certificate");
+    else if (expires_by(authority, soon_ms))
+      note("expires soon. Peers that depend on it will be refused");
+    if (has_weak_signature(authority))
+      note(
+          "is signed with SHA-1 or MD5. Unlike Kafka, Moldau refuses the certificates below it that are "
+          "signed so too");
+    if (context.settings().client_auth != ClientAuth::kNone && X509_check_ca(authority) != 0 &&
+        (X509_get_extended_key_usage(authority) & (XKU_SSL_CLIENT | XKU_ANYEKU)) == 0)
+      note("has an extended key usage without clientAuth. Unlike Kafka, Moldau refuses the clients below it");
+  }
+  std::vector<std::string> warnings;
+  warnings.reserve(subjects.size());
+  for (const auto& [cause, names] : subjects)
+    warnings.push_back(fmt::format("the certificate of the authority {}{} {}", *names.begin(),
+                                   names.size() > 1 ? fmt::format(" (and {} more)", names.size() - 1) : "",
+                                   cause));
+  return warnings;
+}
 
 Status check_handshake(const std::shared_ptr<const Context>& client,
                        const std::shared_ptr<const Context>& server, WallMs now_ms) {

@@ -14,4 +14,8 @@ Status check_handshake(const std::shared_ptr<const Context>& client,
 Status check_replacement(const std::shared_ptr<const Context>& before,
                          const std::shared_ptr<const Context>& after, bool between_brokers, WallMs now_ms);
 
+// The authorities in the stores whose certificates Java accepts and OpenSSL refuses, now or by `soon_ms`.
+// One sentence for each cause.
+std::vector<std::string> authority_warnings(const Context& context, WallMs now_ms, WallMs soon_ms);
+
 }  // namespace moldau::tls

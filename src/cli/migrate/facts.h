@@ -17,6 +17,7 @@ struct BrokerFacts {
   int32_t id = -1;
   ConfigProblems config;                  // of the settings that it runs with
   std::vector<std::string> dynamic_keys;  // set for this broker while it runs
+  bool verifies_clients = false;          // a listener asks for client certificates
 };
 
 struct GroupFacts {

@@ -58,6 +58,11 @@ class Judge {
     check_configurations(&ConfigProblems::warnings, found_.warnings);
     for (const BrokerFacts& broker : facts_.brokers) check_dynamic_keys(broker);
     check_metadata_log();
+    if (std::ranges::any_of(facts_.brokers, &BrokerFacts::verifies_clients))
+      warn("client_certificates",
+           "This check cannot see the clients' certificates. Unlike Kafka, Moldau refuses those that are "
+           "signed with SHA-1, that depend on an expired trusted certificate, or whose authority has an "
+           "extended key usage without clientAuth.");
     if (!facts_.telemetry_subscriptions.empty())
       warn("client_telemetry", fmt::format("Moldau collects no client telemetry for these subscriptions: {}.",
                                            some_of(facts_.telemetry_subscriptions)));

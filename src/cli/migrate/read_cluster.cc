@@ -75,6 +75,9 @@ class FactReader {
       if (!dynamic && entry.source != config::Source::kStaticBroker) continue;
       if (dynamic) broker.dynamic_keys.push_back(entry.name);
       if (entry.value) settings[entry.name] = *entry.value;
+      if (entry.name.ends_with("ssl.client.auth") &&
+          !config::equal_any_case(entry.value.value_or("none"), "none"))
+        broker.verifies_clients = true;
     }
     // During a migration to KRaft, the bootstrap server may have moved already.
     if (settings.contains("zookeeper.connect") && !settings.contains("process.roles"))
