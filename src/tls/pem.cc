@@ -53,7 +53,44 @@ int give_password(char* buffer, int size, int /*writing*/, void* data) {
   return static_cast<int>((*password)->size());
 }
 
+// `cipher`: empty if it is not known.
+std::unexpected<Error> undecryptable_with(const std::string& cipher) {
+  const Owned<EVP_CIPHER, EVP_CIPHER_free> available(EVP_CIPHER_fetch(nullptr, cipher.c_str(), nullptr));
+  if (available || !EVP_get_cipherbyname(cipher.c_str()))
+    return invalid_config(std::string(kWrongKeyPassword));
+  return invalid_config("the private key is encrypted with the obsolete cipher " + cipher +
+                        ". Encrypt it with AES. For PEM: openssl pkey -provider legacy -provider default "
+                        "-aes256 -in OLD -out NEW");
+}
+
+std::unexpected<Error> undecryptable_block(const std::string& text) {
+  constexpr std::string_view kHeader = "DEK-Info: ";
+  if (const size_t header = text.find(kHeader); header != text.npos) {
+    const size_t name = header + kHeader.size();
+    return undecryptable_with(text.substr(name, text.find(',', name) - name));
+  }
+  const Bio in(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
+  const Owned<X509_SIG, X509_SIG_free> key(in ? PEM_read_bio_PKCS8(in.get(), nullptr, give_password, nullptr)
+                                              : nullptr);
+  return undecryptable_key(key.get());
+}
+
 }  // namespace
+
+std::unexpected<Error> undecryptable_key(const X509_SIG* key) {
+  if (!key) return undecryptable_with("");
+  const X509_ALGOR* scheme = nullptr;
+  X509_SIG_get0(key, &scheme, nullptr);
+  int cipher = NID_undef;
+  if (const int id = OBJ_obj2nid(scheme->algorithm); id == NID_pbes2) {
+    const Owned<PBE2PARAM, PBE2PARAM_free> parameters(
+        static_cast<PBE2PARAM*>(ASN1_TYPE_unpack_sequence(ASN1_ITEM_rptr(PBE2PARAM), scheme->parameter)));
+    if (parameters) cipher = OBJ_obj2nid(parameters->encryption->algorithm);
+  } else {
+    EVP_PBE_find(EVP_PBE_TYPE_OUTER, id, &cipher, nullptr, nullptr);
+  }
+  return undecryptable_with(cipher > NID_undef ? OBJ_nid2sn(cipher) : "");
+}
 
 Result<StoreContent> parse_pem(std::string_view text, const StoreAccess& access) {
   TRY_ASSIGN(const std::vector<PemBlock> blocks, split_pem(text));
@@ -62,8 +99,11 @@ Result<StoreContent> parse_pem(std::string_view text, const StoreAccess& access)
   for (const PemBlock& block : blocks) {
     const Bio in(BIO_new_mem_buf(block.text.data(), static_cast<int>(block.text.size())));
     if (!in) return invalid_config(take_openssl_error());
-    if (block.label == "CERTIFICATE") {
-      if (!content.trusted.emplace_back(PEM_read_bio_X509(in.get(), nullptr, give_password, nullptr)))
+    if (block.label == "CERTIFICATE" || block.label == "X509 CERTIFICATE" ||
+        block.label == "TRUSTED CERTIFICATE") {
+      // The last form may list uses for which the certificate must not be trusted.
+      const auto read = block.label.starts_with("TRUSTED") ? PEM_read_bio_X509_AUX : PEM_read_bio_X509;
+      if (!content.trusted.emplace_back(read(in.get(), nullptr, give_password, nullptr)))
         return invalid_config("a certificate cannot be read: " + take_openssl_error());
     } else if (block.label == "X509 CRL") {
       if (!content.revocations.emplace_back(PEM_read_bio_X509_CRL(in.get(), nullptr, give_password, nullptr)))
@@ -72,7 +112,7 @@ Result<StoreContent> parse_pem(std::string_view text, const StoreAccess& access)
       if (key) return invalid_config("there is more than one private key");
       std::optional<std::string> password = access.key_password;
       key.reset(PEM_read_bio_PrivateKey(in.get(), nullptr, give_password, &password));
-      if (!key && block.text.contains("ENCRYPTED")) return invalid_config(std::string(kWrongKeyPassword));
+      if (!key && block.text.contains("ENCRYPTED")) return undecryptable_block(block.text);
       if (!key) return invalid_config("the private key cannot be read: " + take_openssl_error());
     }
   }

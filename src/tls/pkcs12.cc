@@ -84,7 +84,7 @@ Result<PrivateKey> key_of_bag(const PKCS12_SAFEBAG& bag, const StoreAccess& acce
     info = decrypted.get();
   }
   PrivateKey key(info ? EVP_PKCS82PKEY(info) : nullptr);
-  if (!key) return invalid_config(std::string(kWrongKeyPassword));
+  if (!key) return undecryptable_key(PKCS12_SAFEBAG_get0_pkcs8(&bag));
   return key;
 }
 

@@ -32,6 +32,9 @@ inline constexpr std::string_view kWrongStorePassword = "the password is wrong, 
 inline constexpr std::string_view kWrongKeyPassword =
     "the private key cannot be decrypted; check ssl.key.password";
 
+// Why a private key cannot be decrypted: OpenSSL lacks its cipher, or else kWrongKeyPassword. `key` may be null.
+std::unexpected<Error> undecryptable_key(const X509_SIG* key);
+
 bool is_jks(std::string_view bytes);
 Result<StoreContent> parse_jks(std::string_view bytes, const StoreAccess& access);
 Result<StoreContent> parse_pkcs12(std::string_view bytes, const StoreAccess& access);

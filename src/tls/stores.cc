@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text_decoder.h"
+#include "config/secrets.h"
+
 namespace moldau::tls {
 namespace {
 
@@ -36,10 +39,11 @@ Result<StoreContent> parse_store(const StoreSettings& store, std::string_view pr
     return invalid_config("the file is empty or too large");
   const auto bytes = files.read_whole(store.location, kMaxStoreBytes);
   if (!bytes) return invalid_config(bytes.error().message);
-  const bool looks_like_pem = bytes->contains("-----BEGIN ");
+  const std::string text = decode_text(*bytes).value_or(*bytes);  // PowerShell writes UTF-16
+  const bool looks_like_pem = text.contains("-----BEGIN ");
   if (store.is_pem && !looks_like_pem)
     return invalid_config(fmt::format("the file is not PEM, although {}.type says so", prefix));
-  if (store.is_pem) return parse_pem(*bytes, access);
+  if (store.is_pem) return parse_pem(text, access);
   if (looks_like_pem) return invalid_config(fmt::format("the file is PEM; set {}.type=PEM", prefix));
   if (wants_keys && !store.password) return invalid_config(fmt::format("{}.password is not set", prefix));
   return is_jks(*bytes) ? parse_jks(*bytes, access) : parse_pkcs12(*bytes, access);
@@ -50,7 +54,12 @@ std::unexpected<Error> store_error(const StoreSettings& store, std::string_view 
   ERR_clear_error();
   if (store.location.empty())
     return invalid_config(fmt::format("the inline PEM of {}.*: {}", prefix, reason));
-  return invalid_config(fmt::format("{}.location={}: {}", prefix, store.location, reason));
+  // PEM, or the base64 of PEM, PKCS12 or JKS.
+  for (const std::string_view start : {"-----BEGIN", "LS0tLS1CRUdJT", "MII", "/u3+7Q"})
+    if (store.location.starts_with(start))
+      return invalid_config(fmt::format("{}.location must be the path of a file, not its content", prefix));
+  return invalid_config(
+      config::hide_secrets(fmt::format("{}.location={}: {}", prefix, store.location, reason)));
 }
 
 }  // namespace
