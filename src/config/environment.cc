@@ -38,6 +38,59 @@ std::string key_of(std::string_view name) {
   return key;
 }
 
+// In a rule, a literal \\w would match a backslash and a w, which no principal's name has.
+bool has_doubled_class(std::string_view rule) {
+  bool found = false;
+  for (size_t at = rule.find('\\'); at != rule.npos; at = rule.find('\\', at + 2)) {
+    if (!rule.substr(at).starts_with("\\\\")) return false;
+    found = found || rule.substr(at + 2, 1).find_first_of("wWdDsSp") == 0;
+  }
+  return found;
+}
+
+bool needs_unescaping(std::string_view key, std::string_view value) {
+  if (value.contains("\\\n") || value.contains("\\\r\n") || value.contains("-----BEGIN ")) return true;
+  if (key.ends_with("sasl.jaas.config")) return value.find('\\') < value.find_first_of("\"'");
+  if (key.ends_with("listeners")) return value.contains("\\://");
+  return key.ends_with(".rules") && has_doubled_class(value);
+}
+
+// As the value of a properties file, except that a line break without a backslash does not end it.
+std::optional<std::string> unescaped_variable(std::string_view value) {
+  std::string line = "key=";
+  bool is_escaped = false;
+  for (const char c : value) {
+    if (c == '\r') continue;
+    line += c == '\n' && !is_escaped ? std::string_view("\\n") : std::string_view(&c, 1);
+    is_escaped = c == '\\' && !is_escaped;
+  }
+  const auto file = read_properties_file(line);
+  return file ? std::optional(file->properties.at("key")) : std::nullopt;
+}
+
+void decode_variable(const std::string& key, std::string& value, std::vector<std::string>& warnings) {
+  const auto warn = [&](std::string_view finding) {
+    warnings.push_back("the variable for " + key + std::string(finding));
+  };
+  // As from "$(cat FILE)". In a password or a path, the mark may have been in use.
+  if (std::string unmarked = decode_text_line(value); unmarked != value) {
+    if (key.ends_with("sasl.jaas.config") || value.contains("-----BEGIN "))
+      value = std::move(unmarked);
+    else
+      warn(" begins with a byte-order mark. The mark is part of the value; remove it.");
+  }
+  if (!value.contains('\\')) return;
+  auto unescaped = needs_unescaping(key, value) ? unescaped_variable(value) : std::nullopt;
+  if (!unescaped)
+    return warn(
+        " has a backslash, which is taken literally. Kafka's image reads it as an escape, such as \\\\ for "
+        "one backslash.");
+  if (key.ends_with(".rules"))
+    warn(
+        " is read with the escapes of a properties file, as in Kafka's image. Moldau 0.2 took it literally.");
+  value = *std::move(unescaped);
+}
+
 void add_log_levels(std::string_view list, Environment& out) {
   for (std::string_view entry : split_list(list)) {
     const size_t equals = entry.find('=');
@@ -115,6 +168,7 @@ Result<Environment> read_environment(std::span<const std::string_view> variables
       out.properties.insert_or_assign(key_of(name.substr(kPrefix.size())), std::string(value));
   }
   for (auto& [key, value] : preferred) out.properties.insert_or_assign(key, std::move(value));
+  for (auto& [key, value] : out.properties) decode_variable(key, value, out.warnings);
   TRY(finish_listeners(out));
   return out;
 }

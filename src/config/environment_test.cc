@@ -70,5 +70,27 @@ TEST(Environment, ListenersFollowTheAdvertisedOnes) {
   EXPECT_FALSE(env->properties.contains("advertised.listeners"));
 }
 
+TEST(Environment, EscapesCountWhereTheLiteralValueCannotBeMeant) {
+  const std::pair<std::string_view, std::string_view> cases[] = {
+      {"KAFKA_SASL_JAAS_CONFIG=M \\\r\n  a=\"b\"\nc=\"d\";", "M a=\"b\"\nc=\"d\";"},
+      {R"(KAFKA_SASL_JAAS_CONFIG=M a=\"b\";)", R"(M a="b";)"},
+      {"KAFKA_SASL_JAAS_CONFIG=\xef\xbb\xbfM;", "M;"},
+      {R"(KAFKA_SSL_KEYSTORE_KEY=-----BEGIN X-----\nQ)", "-----BEGIN X-----\nQ"},
+      {R"(KAFKA_LISTENERS=A\://\:1)", "A://:1"},
+      {R"(KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:(\\w+)\\.a/$1/)", R"(RULE:(\w+)\.a/$1/)"}};
+  for (const auto& [variable, value] : cases) EXPECT_EQ(read({variable})->properties.begin()->second, value);
+}
+
+TEST(Environment, OtherBackslashesStayWithAWarning) {
+  for (const std::string_view variable :
+       {R"(KAFKA_SSL_KEY_PASSWORD=a\\b\n)", R"(KAFKA_SASL_JAAS_CONFIG=M a="b\"c";)",
+        R"(KAFKA_SUPER_USERS=User:CN=a\, b)", R"(KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:(\w+)/$1/)",
+        R"(KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:a\\,b/c/)"}) {
+    const auto env = read({variable});
+    EXPECT_EQ(env->properties.begin()->second, variable.substr(variable.find('=') + 1));
+    EXPECT_EQ(env->warnings.size(), 1u) << variable;
+  }
+}
+
 }  // namespace
 }  // namespace moldau::config
