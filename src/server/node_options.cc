@@ -198,9 +198,9 @@ Status read_voters(NodeOptions& options) {
   const bool is_voter = contains(options.voters, options.node_id, &Voter::id);
   if (options.voters.empty() && options.bootstrap_controllers.empty()) {
     return invalid_config(
-        "controller.quorum.voters and controller.quorum.bootstrap.servers are empty. Name the controllers, "
-        "as in "
-        "controller.quorum.voters=1@localhost:9093.");
+        "controller.quorum.voters and controller.quorum.bootstrap.servers are empty. Name the controllers: "
+        "for a static quorum as in controller.quorum.voters=1@localhost:9093, and for a dynamic one, also "
+        "after a conversion, as in controller.quorum.bootstrap.servers=localhost:9093.");
   }
   if (options.is_controller && !is_voter && !options.voters.empty()) {
     return invalid_config(fmt::format(
