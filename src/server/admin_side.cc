@@ -66,11 +66,35 @@ Status AdminSide::listen() {
 void AdminSide::serve(Parts parts) {
   parts_.emplace(std::move(parts));
   probes_.start({parts_->quorum, parts_->peers, [this] { return parts_->raft.leader().endpoint; },
-                 [this] { return parts_->images.shared(home_); }});
+                 [this] { return parts_->images.shared(home_); },
+                 [this](std::function<void(health::TlsFailures)> done) {
+                   handshakes_.run(tls_targets(), std::move(done));
+                 }});
+}
+
+// This node is among them, because the others must be able to connect to it.
+std::vector<tls::HandshakeProbe::Target> AdminSide::tls_targets() const {
+  std::vector<tls::HandshakeProbe::Target> targets;
+  const std::string& of_controllers = options_.controller_listener_names.front();
+  if (io::Transport* transport = security_.tls_of(of_controllers))
+    for (const auto& [id, voter] : parts_->raft.quorum().voters().nodes())
+      for (const VoterEndpoint& at : voter.endpoints)
+        if (at.listener == of_controllers) targets.push_back({id.value, transport, {at.host, at.port}});
+  if (io::Transport* transport = security_.tls_of(options_.inter_broker_listener_name))
+    parts_->images.shared(home_)->brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+      const RegisteredListener* at = broker.listener(options_.inter_broker_listener_name);
+      if (at && !broker.fenced) targets.push_back({id.value, transport, {at->host, at->port}});
+    });
+  // A single node works without connecting to itself.
+  if (std::ranges::all_of(targets,
+                          [this](const auto& target) { return target.node == options_.node_id.value; }))
+    targets.clear();
+  return targets;
 }
 
 void AdminSide::close() {
   probes_.stop();
+  handshakes_.close();
   server_.close();
   if (console_) console_->close();
 }

@@ -19,6 +19,7 @@
 #include "server/broker_side.h"
 #include "server/client_side.h"
 #include "server/node_security.h"
+#include "tls/handshake_probe.h"
 
 namespace moldau::server {
 
@@ -59,6 +60,7 @@ class AdminSide final : public admin::HttpHandler {
  private:
   struct Collection;
 
+  std::vector<tls::HandshakeProbe::Target> tls_targets() const;
   void answer_ready(Done done) const;
   void answer_live(Done done);
   void answer_controller(Done done);
@@ -88,6 +90,7 @@ class AdminSide final : public admin::HttpHandler {
   std::function<std::string()> starting_;
   std::optional<Parts> parts_;
   admin::HealthProbes probes_;
+  tls::HandshakeProbe handshakes_{home_};
   bool shutting_down_ = false;
   std::vector<Done> waiting_;               // for the collection under way, or the next
   std::shared_ptr<Collection> collecting_;  // null: none

@@ -69,6 +69,12 @@ Result<io::Transport*> NodeSecurity::load_sasl(const ListenerSecurity& listener,
   return logins_.emplace_back(std::move(login)).get();
 }
 
+io::Transport* NodeSecurity::tls_of(std::string_view listener) const {
+  for (const auto& tls : tls_)
+    if (!listener.empty() && tls->listener().name == listener) return &tls->transport();
+  return nullptr;
+}
+
 std::map<std::string, WallMs> NodeSecurity::certificate_expiries() const {
   std::map<std::string, WallMs> expiries;
   for (const auto& tls : tls_)

@@ -34,6 +34,8 @@ class NodeSecurity {
   io::Transport& to_controllers() const { return *to_controllers_; }
   io::Transport& to_brokers() const { return *to_brokers_; }
 
+  io::Transport* tls_of(std::string_view listener) const;  // without SASL; null if the listener has no TLS
+
   // By listener. The admin port is "admin"; the names of listeners are in upper case.
   std::map<std::string, WallMs> certificate_expiries() const;
 
