@@ -131,6 +131,12 @@ void Quorum::hear(const EpochLeader& leader, const std::vector<VoterEndpoint>& e
   std::vector<VoterEndpoint> at;
   if (somebody_else && (endpoints.empty() || !start_.dynamic_voters)) at = known_endpoints(leader.leader);
   if (at.empty()) at = endpoints;
+  // A response gives the address of the listener that the request used. It must not be passed on for another one.
+  for (VoterEndpoint& one : at)
+    if (one.listener.empty()) one.listener = start_.listener;
+  // The first is used. The leader's own first listener may have another security protocol.
+  std::ranges::stable_partition(at,
+                                [&](const VoterEndpoint& one) { return one.listener == start_.listener; });
   const bool reachable = somebody_else && !at.empty();
   if (leader.epoch > epoch_) {
     if (reachable) return become_follower(leader, std::move(at), now);
