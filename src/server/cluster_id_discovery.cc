@@ -141,10 +141,7 @@ std::string ClusterIdDiscovery::waits_for() const {
            "this voter was never formatted, and votes only after every other voter has responded; no "
            "response from " +
            names_of(fresh->missing(), parts_.options) +
-           ". If their data is permanently lost, stop all nodes and begin a new cluster with a majority of "
-           "the voters. Never start the lost voters on their old disks again. Format each remaining voter "
-           "with the same id, which moldau storage random-uuid makes: moldau storage format --cluster-id ID "
-           "--release-version moldau-1.0-IV0 --config FILE";
+           ". Start the missing voters. If one cannot be started, see docs/operate/recover.md";
   if (!has_leader()) return waits + without_leader();
   const auto committed = raft.high_watermark();
   return waits + "node " + std::to_string(raft.leader().leader.value) + " is the leader, and " +

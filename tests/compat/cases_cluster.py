@@ -176,6 +176,6 @@ def one_of_several_makes_up_no_id(context):
     node.properties["controller.quorum.voters"] += ",2@127.0.0.1:1"
     node.launch()
     node.process.wait_for_line("no response from 2@127.0.0.1:1", 30)
-    assert "with the same id, which moldau storage random-uuid makes: moldau storage format --cluster-id ID" in node.log_tail(), node.log_tail()
+    assert "Start the missing voters" in node.log_tail(), node.log_tail()
     assert "version=2" in (node.data / "meta.properties").read_text()
     node.stop()

@@ -141,7 +141,7 @@ def s41_two_of_three_wait_for_the_third_and_say_so(context):
         node.launch()
     for node in early:
         node.process.wait_for_line(f"no response from 3@127.0.0.1:{late.controller_port}", 30)
-        assert "with the same id, which moldau storage random-uuid makes" in node.log_tail(), node.log_tail()
+        assert "Start the missing voters" in node.log_tail() and "permanently lost" not in node.log_tail(), node.log_tail()
     late.launch()
     for node in cluster.brokers.values():
         node.start_waiting()
@@ -155,7 +155,7 @@ def s41_a_majority_begins_anew_as_they_are_told(context):
     for node in left:
         node.launch()
     for node in left:
-        node.process.wait_for_line("begin a new cluster with a majority of the voters", 30)
+        node.process.wait_for_line("If one cannot be started, see docs/operate/recover.md", 30)
         node.stop()
     for node in left:
         run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--release-version", "moldau-1.0-IV0", "--config",

@@ -206,7 +206,8 @@ TEST_P(UnformattedNodes, two_of_three_begin_nothing_and_say_whom_they_miss) {
   kill(3);
   EXPECT_FALSE(until([&] { return leader() != 0; }, 30s));
   EXPECT_TRUE(said(1, "no response from 3@node3:9093"));
-  EXPECT_TRUE(said(1, "moldau storage format"));
+  EXPECT_TRUE(said(1, "Start the missing voters"));
+  EXPECT_FALSE(said(1, "permanently lost"));
   EXPECT_EQ(properties(1).version, 2);
   start(3);
   EXPECT_TRUE(until([&] { return all_running(); }));
