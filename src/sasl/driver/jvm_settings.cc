@@ -8,13 +8,10 @@
 #include <array>
 #include <cstdlib>
 
+#include "tls/jvm_options.h"
+
 namespace moldau::sasl {
 namespace {
-
-config::Properties system_properties() {
-  const char* options = std::getenv("KAFKA_OPTS");
-  return system_properties_of(options ? options : "");
-}
 
 // Adds the properties that every JVM defines, and that paths in JAAS files use.
 config::Properties with_standard_properties(config::Properties properties) {
@@ -48,7 +45,7 @@ Result<JaasFile> read_jaas_file(const config::Properties& properties, const Read
 }  // namespace
 
 JvmSettings read_jvm_settings(const ReadFile& read_file) {
-  JvmSettings jvm{.system_properties = system_properties()};
+  JvmSettings jvm{.system_properties = tls::jvm_properties()};
   jvm.jaas_file = read_jaas_file(jvm.system_properties, read_file);
   return jvm;
 }
@@ -62,7 +59,7 @@ JvmSettings read_jvm_settings(io::FileSystem& files) {
 }
 
 void export_kerberos_config() {
-  const config::Properties properties = system_properties();
+  const config::Properties properties = tls::jvm_properties();
   if (const auto path = properties.find("java.security.krb5.conf"); path != properties.end())
     ::setenv("KRB5_CONFIG", path->second.c_str(), 1);
 }

@@ -1,4 +1,4 @@
-// The JVM options that configure Apache Kafka's SASL, from the environment variable KAFKA_OPTS.
+// The JVM options that configure Apache Kafka's SASL, from KAFKA_OPTS and the other variables of tls/jvm_options.h.
 #pragma once
 #include <functional>
 

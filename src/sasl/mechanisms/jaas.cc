@@ -156,16 +156,4 @@ Result<JaasFile> parse_jaas_file(std::string_view text, const config::Properties
   return file;
 }
 
-config::Properties system_properties_of(std::string_view jvm_options) {
-  config::Properties properties;
-  while (!jvm_options.empty()) {
-    const std::string_view word = jvm_options.substr(0, jvm_options.find_first_of(kBlanks));
-    jvm_options.remove_prefix(std::min(word.size() + 1, jvm_options.size()));
-    if (!word.starts_with("-D")) continue;
-    const auto parts = split(word.substr(2), '=', 2);
-    properties[std::string(parts[0])] = parts.size() == 2 ? parts[1] : "";
-  }
-  return properties;
-}
-
 }  // namespace moldau::sasl

@@ -24,7 +24,4 @@ Result<JaasEntry> parse_jaas_config(std::string_view text);
 // ${NAME} in a value is replaced by that system property.
 Result<JaasFile> parse_jaas_file(std::string_view text, const config::Properties& system_properties);
 
-// The -DNAME=VALUE words of a JVM's options, such as KAFKA_OPTS.
-config::Properties system_properties_of(std::string_view jvm_options);
-
 }  // namespace moldau::sasl

@@ -8,7 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace moldau::sasl;
   const std::string text(moldau::as_text({data, size}));
   static_cast<void>(parse_jaas_config(text));
-  static_cast<void>(parse_jaas_file(text, system_properties_of(text)));
+  static_cast<void>(parse_jaas_file(text, {{"a", text}}));
   static_cast<void>(parse_jaas_file("A { m required " + text + "; };", {{"a", "${a}"}}));
   for (const char* scheme : {"", "https://", "file:"}) {
     const auto url = parse_url(scheme + text);

@@ -34,8 +34,7 @@ TEST(JaasTest, ErrorsQuoteNothing) {
 }
 
 TEST(JaasTest, FileHasSectionsAndSystemProperties) {
-  const auto properties = system_properties_of(" -Xmx1G  -Dhome=/h=i\n-Dflag");
-  EXPECT_EQ(properties, (config::Properties{{"home", "/h=i"}, {"flag", ""}}));
+  const config::Properties properties{{"home", "/h=i"}};
   const auto file = parse_jaas_file(R"(A { a required k="${home}${/}x"; b optional; }; B {};)", properties);
   EXPECT_EQ(file->at("A").size(), 2U);
   EXPECT_EQ(file->at("A")[0].options.at("k"), "/h=i/x");
