@@ -72,7 +72,7 @@ def check_commands_survive(context, signal_number, timeout):
             lost.process.signal(signal_number)
         producer.stdin.close()
         assert producer.wait(60) == 0
-        assert len(consumer.output().splitlines()) == 6, consumer.output()
+        assert sum(not line.startswith("moldau consume: waiting for") for line in consumer.output().splitlines()) == 6, consumer.output()
     finally:
         producer.kill()
         for process in (consumer, *watchers):
@@ -82,6 +82,28 @@ def check_commands_survive(context, signal_number, timeout):
 @case()
 def cli_survives_a_killed_bootstrap_broker(context):
     check_commands_survive(context, signal.SIGKILL, "60")
+
+
+@case()
+def cli_names_the_partition_and_the_broker_that_it_waits_for(context):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None).start()
+    at = cluster.brokers[1].bootstrap
+    moldau(at, "topic", "create", "lonely", "--replica-assignment", "1,2")
+    moldau(at, "produce", "lonely", "-p", "1", input=b"first\n")
+    consumer = Process([MOLDAU, "consume", "lonely", "-b", at, "--timeout", "1m"], context.folder / "consumer")
+    check = Process([MOLDAU, "broker", "safe-to-stop", "2", "--wait", "-b", at], context.folder / "check")
+    try:
+        consumer.wait_for_line("first", 60)
+        check.wait_for_line("(lonely-1); waiting alone does not help", 60)
+        cluster.brokers[2].stop()
+        consumer.wait_for_line("waiting for a leader of lonely-1", 60)
+    finally:
+        consumer.kill9()
+        check.kill9()
+    assert "waits for  broker 2 to be active" in moldau(at, "controller", "partition", "lonely", "1").stdout
+    assert '"waits_for":["broker 2 ' in moldau(at, "controller", "partition", "lonely", "1", "--format", "json").stdout
+    assert "waits for" not in moldau(at, "controller", "partition", "lonely", "0").stdout
+    assert "waiting for lonely-1 to accept" in run([MOLDAU, "produce", "lonely", "-p", "1", "-b", at, "--timeout", "3"], input=b"x\n").stderr
 
 
 @case()

@@ -1,6 +1,7 @@
 """consume --group beside other clients, contexts, completion, and the commands when nodes stall or stop."""
 import json
 import os
+import re
 import signal
 import time
 
@@ -135,6 +136,23 @@ def contexts_select_the_cluster(context):
     command(f"context add up -b {broker.bootstrap}", 1)
     assert path.read_text() == "[broken\n"
     command(f"topic list -b {broker.bootstrap}")
+
+
+@case()
+def cli_top_level_has_help_suggestions_aliases_and_the_commit(context):
+    def output(*words, input=None):
+        return run([MOLDAU, *words], input=input, check=True).stdout
+    assert re.fullmatch(r"moldau \d+\.\d+\.\d+\ncommit ([0-9a-f]+(-modified)?|unknown)\n", output("version", "--verbose"))
+    assert output("version") == "moldau " + output("--version")
+    assert "\nRun nodes:\n  start " in output("help") and output("help", "topic", "ls") == output("topic", "list", "--help")
+    for line, word in {"topics list": "topic", "help stroage": "storage", "storage fromat": "format", "start --overide a=b": "--override",
+                       "protocol decode request Prodcue 9": "Produce"}.items():
+        done = run([MOLDAU, *line.split()])
+        assert done.returncode == 2 and f"did you mean {word}?" in done.stderr, done
+    at, topic = context.broker.bootstrap, context.topic()
+    output("-b", at, "topic", "create", topic)
+    output("--brokers", at, "topic", "produce", topic, input=b"a\n")
+    assert output("topic", "consume", topic, "--brokers", at, "-o", "start", "--num", "1") == "a\n"
 
 
 @case()

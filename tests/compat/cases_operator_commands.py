@@ -163,7 +163,7 @@ def a_broker_is_filled_by_balance_and_emptied_by_decommission(context):
     wait_until(lambda: len(throttles(cluster)) == 4, 60, "the throttle on the topic and on three brokers")
     interrupted.terminate()
     assert moldau(cluster, "reassign list"), "the moves go on, and the throttle holds them back"
-    resumed = decommission(1_000_000_000)
+    resumed = decommission("1GB")
     resumed.wait_for_line("Stop it now", 120)
     cluster.brokers[3].stop()
     assert resumed.wait(90) == 0 and "result  unregistered" in resumed.output(), resumed.output()
