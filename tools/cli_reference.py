@@ -9,7 +9,7 @@ from packager.command_tree import read_commands
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = ROOT / "docs" / "reference" / "cli.md"
 COMMON_OPTIONS_FROM = ("topic", "list")
-COMMON_OPTIONS = ("--bootstrap-server", "--context", "--format", "--timeout")
+COMMON_OPTIONS = ("--bootstrap-server", "--context", "--command-config", "--format", "--timeout")
 
 INTRODUCTION = """\
 # Commands
@@ -18,7 +18,7 @@ INTRODUCTION = """\
 
 Every command has `--help`. Commands that take `--bootstrap-server` use the Kafka protocol, so they also work with Apache Kafka.
 For TLS and SASL, give them [`--command-config`](../operate/tls.md#commands).
-[Use the command line](../operate/command-line.md) explains contexts, completion and `consume`.
+[Use the command line](../operate/command-line.md) explains units, aliases, contexts, completion and `consume`.
 
 | exit code | meaning |
 | ---: | --- |
@@ -37,7 +37,7 @@ def trimmed(text: str) -> str:
 
 def option_entry(text: str, option: str) -> str:
     """The option's lines in a help text, or an empty string."""
-    match = re.search(rf"^  (?:-\w,)?{option}\s.*\n(?: {{3,}}.*\n)*", text, re.MULTILINE)
+    match = re.search(rf"^  (?:-\w, )?{option}\s.*\n(?: {{3,}}.*\n)*", text, re.MULTILINE)
     return match[0] if match else ""
 
 
@@ -45,7 +45,7 @@ def section(words: tuple[str, ...], text: str, common: dict[str, str]) -> str:
     shared = [option for option, entry in common.items() if entry in text]
     for entry in [option_entry(text, "--help"), *(common[option] for option in shared)]:
         text = text.replace(entry, "")
-    text = re.sub(r"\nOptions:\n(?=\n|$)", "", text).strip()
+    text = re.sub(r"\nCommon options:\n(?=\n|$)", "", text).strip()
     note = "\nCommon options: " + ", ".join(f"`{option}`" for option in shared) + ".\n" if shared else ""
     return f"\n{'###' if len(words) > 1 else '##'} {' '.join(('moldau', *words))}\n\n```\n{text}\n```\n{note}"
 
