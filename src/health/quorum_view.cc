@@ -31,10 +31,10 @@ bool QuorumView::is_confirmed() const {
 }
 
 std::unexpected<Error> no_controller(std::string_view why) {
-  return fail(
-      ErrorCode::kNotController,
-      fmt::format("no active controller is confirmed: {}. Check that a majority of the controllers runs",
-                  why));
+  return fail(ErrorCode::kNotController,
+              fmt::format("no active controller is confirmed: {}. A majority of the voters must run, reach "
+                          "each other and have their metadata logs; a voter with a new disk does not count",
+                          why));
 }
 
 std::optional<QuorumView> read_quorum(const protocol::DescribeQuorumResponse& response) {
