@@ -7,6 +7,7 @@
 #include <clocale>
 #include <cwctype>
 
+#include "base/java_regex.h"
 #include "base/utf8.h"
 #include "config/value.h"
 
@@ -32,22 +33,6 @@ std::optional<std::string_view> take_until_slash(std::string_view& text) {
     return taken;
   }
   return std::nullopt;
-}
-
-// Java's (?<name>...) is (?P<name>...) in RE2.
-std::string with_re2_groups(std::string_view pattern) {
-  std::string out;
-  for (size_t i = 0; i < pattern.size(); ++i) {
-    out += pattern[i];
-    const std::string_view rest = pattern.substr(i);
-    if (rest.starts_with('\\') && rest.size() > 1) {
-      out += pattern[++i];
-    } else if (rest.starts_with("(?<") && !rest.starts_with("(?<=") && !rest.starts_with("(?<!")) {
-      out += "?P";
-      ++i;
-    }
-  }
-  return out;
 }
 
 // The syntax of Java's Matcher.replaceAll(). As in Kafka, a number that names no group stays literal.
@@ -115,7 +100,7 @@ struct PrincipalRules::Rule {
     if (!substitute) return invalid_config("the form is RULE:pattern/replacement/[L|U]");
     RE2::Options options;
     options.set_log_errors(false);
-    pattern.emplace(with_re2_groups(*expression), options);
+    pattern.emplace(to_re2_syntax(*expression), options);
     if (!pattern->ok()) return invalid_config("the pattern is not valid for RE2: " + pattern->error());
     TRY_ASSIGN(replacement, parse_replacement(*substitute, *pattern));
     to_lower = text.starts_with('L');
