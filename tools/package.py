@@ -3,6 +3,7 @@
 import hashlib
 import os
 import pathlib
+import platform
 import shutil
 import tempfile
 
@@ -15,7 +16,7 @@ OUTPUT = ROOT / "build" / "package"
 
 def build_tarballs(release: Release) -> list[pathlib.Path]:
     """Both unpack into one folder, where a debugger finds the symbols next to the program."""
-    name = f"moldau-{release.version}-linux-x86_64"
+    name = f"moldau-{release.version}-linux-{platform.machine()}"
     trees = {OUTPUT / f"{name}.tar.gz": release.tree, OUTPUT / f"{name}-debug.tar.gz": release.debug}
     for archive, tree in trees.items():
         write_tar(archive, tree, release.time, top=name)

@@ -15,6 +15,11 @@ def run(*command: str | pathlib.Path, cwd: pathlib.Path | None = None) -> str:
     return done.stdout
 
 
+def debian_architecture() -> str:
+    """This machine's: amd64 or arm64."""
+    return run("dpkg", "--print-architecture").strip()
+
+
 def installed_source(package: str) -> tuple[str, str]:
     """The name and version of the source package that an installed Debian package was built from."""
     name, version = run("dpkg-query", "--show", "--showformat=${source:Package} ${source:Version}\n", package).split()[:2]

@@ -14,7 +14,7 @@ from packager.programs import run
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PACKAGING = ROOT / "packaging"
-GLIBC = {"libc.so.6", "libm.so.6", "ld-linux-x86-64.so.2"}
+GLIBC = {"libc.so.6", "libm.so.6", "ld-linux-x86-64.so.2", "ld-linux-aarch64.so.1"}
 
 
 @dataclasses.dataclass(frozen=True)
