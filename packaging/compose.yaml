@@ -1,4 +1,4 @@
-# Three nodes, each broker and controller. Load the image first (docker load -i build/package/moldau-*-oci.tar), then:
+# Three nodes, each broker and controller. Build the image first (docker build -t moldau -f packaging/Containerfile .), then:
 #   docker compose -f packaging/compose.yaml up --wait
 # Clients on this machine use localhost:19092, :29092 and :39092; other containers use moldau-1:9092 and so on.
 name: moldau

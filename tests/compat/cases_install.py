@@ -79,3 +79,42 @@ def the_start_script_of_the_image_takes_variables_and_arguments(context):
     assert answer["cluster_id"] == CLUSTER_ID and [(broker["node_id"], broker["port"]) for broker in answer["brokers"]] == [(7, port)]
     assert (data / "meta.properties").exists()
     assert node.terminate()[0] == 0  # the script has replaced itself with the node
+
+
+def configured_by_image(variables, file=""):
+    """Runs the image's script up to the start of the node, and prints the environment."""
+    return run(["bash", "-c", 'source "$1"; file=$2; configure_node; env', "-", ROOT / "packaging/image/run", file],
+               env={"PATH": os.environ["PATH"], **variables})
+
+
+@case()
+def the_start_script_of_the_image_sees_the_keys_of_a_file_in_any_encoding(context):
+    context.folder.mkdir(parents=True)
+    file = context.folder / "server.properties"
+    for encoding, end in (("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-32", "\n"), ("latin-1", "\r")):
+        file.write_bytes("log.dirs : /é\n# a comment \\\n moldau.admin.listener=none".replace("\n", end).encode(encoding))
+        done = configured_by_image({}, file)
+        assert done.returncode == 0 and "KAFKA_" not in done.stdout, (encoding, done)
+    file.write_text("a=\\\n  log.dirs=/part-of-a\nlog.dir.failure.timeout.ms=1\n")
+    assert "KAFKA_LOG_DIRS=" in configured_by_image({}, file).stdout
+
+
+@case()
+def the_start_script_of_the_image_refuses_incomplete_security_variables(context):
+    listeners = {"KAFKA_CFG_LISTENERS": "SASL_SSL://:9092", "KAFKA_CFG_INTER_BROKER_LISTENER_NAME": "SASL_SSL",
+                 "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL": "PLAIN"}
+    for message, variables in {
+            "cannot read /etc/kafka/secrets/missing.jks": {"KAFKA_SSL_TRUSTSTORE_FILENAME": "missing.jks"},
+            "KAFKA_SSL_KEY_CREDENTIALS must name a file": {"KAFKA_SSL_KEY_CREDENTIALS": "hunter2"},
+            "cannot read /missing.jks": {"KAFKA_TLS_TRUSTSTORE_FILE": "/missing.jks"},
+            "KAFKA_CLIENT_USERS has 2 entries": {"KAFKA_CLIENT_USERS": "a,b", "KAFKA_CLIENT_PASSWORDS": "hunter2"},
+            "no default users": {"KAFKA_CLIENT_USERS": "a", "KAFKA_CLIENT_PASSWORDS": "hunter2"}}.items():
+        done = configured_by_image(listeners | variables)
+        assert done.returncode == 1 and message in done.stderr and "hunter2" not in done.stderr, done
+
+
+@case()
+def the_start_script_of_the_image_lowers_replication_only_for_a_single_voter(context):
+    for voters, lowered in (("0@a:9093", 2), ("0@a:9093,1@b:9093,2@c:9093", 0)):
+        done = configured_by_image({"KAFKA_CFG_PROCESS_ROLES": "controller,broker", "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": voters})
+        assert done.returncode == 0 and done.stdout.count("_REPLICATION_FACTOR=1\n") == lowered, done

@@ -2,32 +2,43 @@
 import datetime
 import json
 import pathlib
+import platform
 import re
 import shlex
 import shutil
 from collections.abc import Iterator
 
 from packager.notices import common_licences, copyright_text
-from packager.programs import run
+from packager.programs import debian_architecture, run
 from packager.release import PACKAGING, Release, put, write_tar
 
 NAME = "moldau"
 MAX_BYTES = 25_000_000
 USER_ID = 1000  # appuser of apache/kafka, so that its volumes stay writable
-USER_FOLDERS = ("var/lib/kafka/data", "mnt/shared/config", "etc/kafka/secrets", "home/appuser")
+USER_FOLDERS = ("var/lib/kafka/data", "mnt/shared/config", "etc/kafka/secrets", "home/appuser", "etc/confluent/docker",
+                "bitnami", "bitnami/kafka", "bitnami/kafka/data")
+# Testcontainers edits these scripts of Confluent's image as the container's user.
+HOOKS = tuple(f"etc/confluent/docker/{name}" for name in ("bash-config", "configure", "ensure"))
+SCRIPTS = {"etc/kafka/docker/run": "run", "etc/kafka/docker/bitnami.sh": "bitnami.sh", "usr/bin/kafka-storage": "confluent/kafka-storage",
+           "etc/confluent/docker/run": "confluent/run", "etc/confluent/docker/launch": "confluent/launch",
+           "opt/bitnami/scripts/kafka/entrypoint.sh": "bitnami-entrypoint", **dict.fromkeys(HOOKS, "confluent/hook")}
+LINKS = {"opt/bitnami/scripts/kafka/run.sh": "/etc/kafka/docker/run", "run.sh": "/etc/kafka/docker/run",
+         "entrypoint.sh": "/opt/bitnami/scripts/kafka/entrypoint.sh"}
 # Testcontainers starts the node through sh and a bash script. Both shells and their libraries are this machine's.
 SHELLS = (pathlib.Path("/bin/bash"), pathlib.Path("/bin/busybox"))
-DEBIAN_PACKAGES = ("bash", "busybox", "libc6", "libtinfo6")
+LIBRARIES = ("libm.so.6", "libgssapi_krb5.so.2")  # the node loads Kerberos when it needs it
+DEBIAN_PACKAGES = ("bash", "busybox", "libc6", "libtinfo6", "ca-certificates",
+                   "libgssapi-krb5-2", "libkrb5-3", "libk5crypto3", "libkrb5support0", "libcom-err2", "libkeyutils1")
 OPTIONS = {"USER": "user", "WORKDIR": "workingdir", "ENV": "env", "EXPOSE": "exposedports", "VOLUME": "volume", "CMD": "cmd", "LABEL": "label"}
 
 
 def build_image(release: Release, work: pathlib.Path, output: pathlib.Path) -> pathlib.Path:
-    """Returns the archive. Its one layer is left in output/image, which is the Containerfile's context."""
+    """Returns the archive. Its one layer is left in output/image, where the Containerfile unpacks it."""
     root, layout, layer = work / "image", work / "oci", output / "image" / "root.tar"
     _add_system(root)
     _add_moldau(release, root)
     layer.parent.mkdir()
-    write_tar(layer, root, release.time, owners=dict.fromkeys(USER_FOLDERS, USER_ID))
+    write_tar(layer, root, release.time, owners=dict.fromkeys(USER_FOLDERS + HOOKS, USER_ID))
     image = f"--image={layout}:{NAME}"
     created = datetime.datetime.fromtimestamp(release.time, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
     run("umoci", "init", f"--layout={layout}")
@@ -47,43 +58,58 @@ def build_image(release: Release, work: pathlib.Path, output: pathlib.Path) -> p
 
 
 def _add_system(root: pathlib.Path) -> None:
-    libraries = re.findall(r"(/\S+) \(0x", run("ldd", *SHELLS, "/lib/x86_64-linux-gnu/libm.so.6"))
-    for path in {*SHELLS, *map(pathlib.Path, libraries), pathlib.Path("/lib/x86_64-linux-gnu/libm.so.6")}:
+    wanted = [*SHELLS, *(pathlib.Path(f"/lib/{platform.machine()}-linux-gnu/{name}") for name in LIBRARIES)]
+    for path in {*wanted, *map(pathlib.Path, re.findall(r"(/\S+) \(0x", run("ldd", *wanted)))}:
         put(root / path.relative_to("/"), path, 0o755)
     (root / "usr/bin").mkdir(parents=True, exist_ok=True)
+    (root / "bin/sh").symlink_to("bash")  # BusyBox's sh drops variables with a hyphen, such as KAFKA_..._SCRAM-SHA-512_...
     for applet in run("/bin/busybox", "--list").split():
         if not (root / "bin" / applet).exists():
             (root / "bin" / applet).symlink_to("busybox")
     (root / "usr/bin/env").symlink_to("../../bin/busybox")
     for package in DEBIAN_PACKAGES:  # their licences, and their versions where vulnerability scanners look
         put(root / f"usr/share/doc/{package}/copyright", copyright_text(package))
-        put(root / f"var/lib/dpkg/status.d/{package}", run("dpkg-query", "--status", f"{package}:amd64"))
+        qualified = f"{package}:{debian_architecture()}" if package.startswith("lib") else package
+        put(root / f"var/lib/dpkg/status.d/{package}", run("dpkg-query", "--status", qualified))
         for path in common_licences(copyright_text(package)):
             put(root / path.relative_to("/"), path)
+    _add_authorities(root)
     put(root / "etc/os-release", pathlib.Path("/etc/os-release"))
     put(root / "etc/passwd", f"root:x:0:0:root:/:/bin/sh\nappuser:x:{USER_ID}:{USER_ID}::/home/appuser:/bin/bash\n")
     put(root / "etc/group", f"root:x:0:\nappuser:x:{USER_ID}:\n")
     put(root / "etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n")
     # The user's folders are writable for group 0 too: OpenShift runs a container with any user id and that group.
-    for folder, mode in {"dev": 0o755, "proc": 0o755, "sys": 0o755, "tmp": 0o1777, **dict.fromkeys(USER_FOLDERS, 0o775)}.items():
+    modes = {**dict.fromkeys(("dev", "proc", "sys", "usr/sbin"), 0o755), "tmp": 0o1777, "var/tmp": 0o1777, **dict.fromkeys(USER_FOLDERS, 0o775)}
+    for folder, mode in modes.items():
         (root / folder).mkdir(parents=True)
         (root / folder).chmod(mode)
 
 
+def _add_authorities(root: pathlib.Path) -> None:
+    """Adds the public authorities of Debian's package. This machine's bundle may also hold private ones."""
+    paths = sorted(re.findall(r"^/usr/share/ca-certificates/.*\.crt$", run("dpkg-query", "--listfiles", "ca-certificates"), re.MULTILINE))
+    put(root / "etc/ssl/certs/ca-certificates.crt", "".join(pathlib.Path(path).read_text().rstrip() + "\n" for path in paths))
+    (root / "usr/lib/ssl").mkdir(parents=True, exist_ok=True)
+    (root / "usr/lib/ssl/cert.pem").symlink_to("../../../etc/ssl/certs/ca-certificates.crt")  # where Debian's OpenSSL looks
+
+
 def _add_moldau(release: Release, root: pathlib.Path) -> None:
     put(root / "usr/bin/moldau", release.program, 0o755)
-    put(root / "etc/kafka/docker/run", PACKAGING / "image/run", 0o755)
+    for path, source in SCRIPTS.items():
+        put(root / path, PACKAGING / "image" / source, 0o755)
+    for path, target in LINKS.items():
+        (root / path).symlink_to(target)
     shutil.copytree(release.tree / "share/moldau", root / "usr/share/moldau")
     shutil.copytree(release.tree / "share/doc/moldau", root / "usr/share/doc/moldau", ignore=shutil.ignore_patterns("examples"))
 
 
 def _settings() -> Iterator[str]:
-    for line in (PACKAGING / "Containerfile").read_text().splitlines():
+    for line in (PACKAGING / "Containerfile").read_text().split("\nFROM scratch\n")[1].splitlines():
         instruction, _, rest = line.partition(" ")
         if instruction in OPTIONS:
             for value in json.loads(rest) if rest.startswith("[") else shlex.split(rest):
                 yield f"--config.{OPTIONS[instruction]}={value}"
-        elif line and not line.startswith("#") and line not in ("FROM scratch", "ADD root.tar /"):
+        elif line and not line.startswith("#") and line != "COPY --from=build /image/ /":
             raise SystemExit(f"packaging/Containerfile: an image that is made without an engine can't follow '{line}'")
 
 
