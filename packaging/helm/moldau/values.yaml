@@ -5,12 +5,44 @@ imagePullSecrets: []
 
 # Pods. Move a broker's replicas away before you lower this.
 replicas: 3
-# The first so many pods are controllers too. This cannot change after the installation.
+# The first so many pods are controllers too. This cannot change after the installation. For a single pod, set both to 1.
 controllers: 3
 
 # Keys of server.properties. They override the chart's defaults: a replication factor of 3 and
 # min.insync.replicas=2, or less in a smaller cluster.
+# A list is joined, and a block keeps its line breaks. Backslashes are escapes, as in a properties file.
+# If a key holds a password, a private key or a JAAS entry, the file is stored in a Secret instead of a ConfigMap.
 config: {}
+
+# The container's `env` and `envFrom`. KAFKA_* variables override `config`.
+extraEnv: []
+extraEnvFrom: []
+# Names of Secrets. Each is mounted at /etc/kafka/secrets/NAME.
+extraSecrets: []
+
+# `tls` and `sasl` secure all Kafka listeners: CLIENT (9092), CONTROLLER (9093) and INTERNAL (9094).
+# Turning either on or off needs a restart of all pods at once.
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt. The certificate needs the usages serverAuth and clientAuth, the name
+  # *.NAME-nodes.NAMESPACE.svc.cluster.local, and the bootstrap service's name. Pods read tls.crt and tls.key when they start.
+  secretName: ""
+  # An entry of that Secret with both the private key and the certificate. It replaces tls.crt and tls.key, and is reloaded when it changes.
+  combinedKey: ""
+  # Client certificates on CLIENT: none, requested or required. The other listeners always require one.
+  clientAuth: none
+sasl:
+  # A Secret whose keys are PLAIN users and whose values are their passwords. Pods read it when they start.
+  # It must have the user `node`, which only the pods use. Create SCRAM users with `moldau user set`.
+  secretName: ""
+  mechanisms: [PLAIN, SCRAM-SHA-512]  # of CLIENT; OAUTHBEARER takes its keys from `config`
+
+rack:
+  # Spreads the pods over topologyKey, sets broker.rack, and lets consumers fetch from their own rack.
+  enabled: false
+  # The rack is the pod's label of this name. Kubernetes copies the zone from the node from version 1.35 on.
+  topologyKey: topology.kubernetes.io/zone
+  # Otherwise, give the rack of each Kubernetes node: {worker-1: a, worker-2: b}. A pod without a rack does not start.
+  byNode: {}
 
 storage:
   size: 10Gi

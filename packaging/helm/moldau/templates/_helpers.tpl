@@ -1,3 +1,5 @@
+{{/* (.Values.tls).x tolerates a missing section, as after `helm upgrade --reuse-values` from an older chart. */}}
+
 {{/* At most 52 characters: Kubernetes adds a hash to it in a label. */}}
 {{- define "moldau.name" -}}
 {{- ternary .Release.Name (printf "%s-moldau" .Release.Name) (contains "moldau" .Release.Name) | trunc 52 | trimSuffix "-" -}}
@@ -18,11 +20,86 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
+{{/* Not empty if the listeners use TLS or SASL. */}}
+{{- define "moldau.secured" -}}
+{{ or (.Values.tls).secretName (.Values.sasl).secretName "" }}
+{{- end }}
+
+{{/* Not empty if `config` holds a secret. */}}
+{{- define "moldau.configIsSecret" -}}
+{{- range keys (.Values.config | default dict) }}{{ regexFind `password|secret|jaas\.config|keystore\.key` . }}{{ end }}
+{{- end }}
+
+{{/* The Secrets to mount, by path, as YAML. */}}
+{{- define "moldau.secrets" -}}
+{{- with (.Values.tls).secretName }}
+/etc/moldau/tls: {{ quote . }}
+{{- end }}
+{{- with (.Values.sasl).secretName }}
+/etc/moldau/sasl: {{ quote . }}
+{{- end }}
+{{- range .Values.extraSecrets }}
+/etc/kafka/secrets/{{ . }}: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* The keys that `tls` and `sasl` stand for, as YAML. */}}
+{{- define "moldau.securityKeys" -}}
+{{- $protocol := "PLAINTEXT" }}
+{{- if (.Values.tls).secretName }}
+{{- $protocol = "SSL" }}
+ssl.keystore.type: PEM
+{{- with (.Values.tls).combinedKey }}
+ssl.keystore.location: {{ print "/etc/moldau/tls/" . | quote }}
+{{- end }}
+ssl.truststore.type: PEM
+ssl.truststore.location: /etc/moldau/tls/ca.crt
+listener.name.client.ssl.client.auth: {{ (.Values.tls).clientAuth | default "none" }}
+listener.name.internal.ssl.client.auth: required
+listener.name.controller.ssl.client.auth: required
+{{- else if or (.Values.tls).combinedKey (ne ((.Values.tls).clientAuth | default "none") "none") }}
+{{- fail "tls.clientAuth and tls.combinedKey need tls.secretName" }}
+{{- end }}
+{{- if (.Values.sasl).secretName }}
+{{- $protocol = print "SASL_" $protocol }}
+sasl.enabled.mechanisms: PLAIN
+sasl.mechanism.inter.broker.protocol: PLAIN
+sasl.mechanism.controller.protocol: PLAIN
+listener.name.client.sasl.enabled.mechanisms: {{ toJson (.Values.sasl).mechanisms }}
+{{- end }}
+{{- if include "moldau.secured" . }}
+inter.broker.listener.name: INTERNAL
+listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},CONTROLLER:{{ $protocol }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a list of a key and its value, and writes the value in the syntax of a properties file. */}}
+{{- define "moldau.value" -}}
+{{- $key := first . }}
+{{- $value := last . }}
+{{- if kindIs "map" $value }}
+{{- fail (printf `config.%s is a map. Write each key in full, as in "log.retention.ms: 1000" or --set 'config.log\.retention\.ms=1000'` $key) }}
+{{- else if kindIs "slice" $value }}
+{{- range $index, $entry := $value }}
+{{- if $index }}{{ eq $key "super.users" | ternary ";" "," }}{{ end }}
+{{- include "moldau.value" (list $key $entry) }}
+{{- end }}
+{{- else if kindIs "string" $value }}
+{{- if regexMatch `(^|[^\\])(\\\\)*\\$` (trim $value) }}
+{{- fail (printf "config.%s ends with a backslash, which would join it to the next key. Double the backslash." $key) }}
+{{- end }}
+{{- regexReplaceAll `\\\n[ \t]*` ($value | replace "\r" "" | trim) "" | replace "\n" `\n` }}
+{{- else }}
+{{- /* YAML's numbers are floats here, and large ones would be printed with an exponent. */}}
+{{- toJson $value }}
+{{- end }}
+{{- end }}
+
 {{/* The part of server.properties that all pods share. It has no cluster id: the nodes agree on one. */}}
 {{- define "moldau.properties" -}}
 {{- $controllers := int .Values.controllers }}
 {{- if or (lt $controllers 1) (gt $controllers (int .Values.replicas)) }}
-{{- fail "controllers must be at least 1 and at most replicas" }}
+{{- fail "controllers must be at least 1 and at most replicas. For a single pod, use --set replicas=1,controllers=1" }}
 {{- end }}
 {{- $voters := list }}
 {{- range until $controllers }}
@@ -35,12 +112,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
     "log.dirs" "/var/lib/kafka/data/log"
     "default.replication.factor" $factor
     "offsets.topic.replication.factor" $factor
+    "transaction.state.log.replication.factor" $factor
+    "transaction.state.log.min.isr" (max 1 (sub $factor 1))
     "min.insync.replicas" (max 1 (sub $factor 1)) }}
+{{- $keys = merge $keys (include "moldau.securityKeys" . | fromYaml) }}
+{{- if (.Values.rack).enabled }}
+{{- $_ := set $keys "replica.selector.class" "org.apache.kafka.common.replica.RackAwareReplicaSelector" }}
+{{- end }}
 {{- range $key, $value := .Values.config }}
 {{- $_ := set $keys $key $value }}
 {{- end }}
 {{- range $key, $value := $keys }}
-{{- /* YAML's numbers are floats here, and large ones would be printed with an exponent. */}}
-{{ $key }}={{ kindIs "string" $value | ternary $value (toJson $value) }}
+{{- if not (kindIs "invalid" $value) }}
+{{ $key }}={{ include "moldau.value" (list $key $value) }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,8 +1,9 @@
+{{- $secret := include "moldau.configIsSecret" . -}}
 apiVersion: v1
-kind: ConfigMap
+kind: {{ if $secret }}Secret{{ else }}ConfigMap{{ end }}
 metadata:
   name: {{ include "moldau.name" . }}
   labels: {{- include "moldau.labels" . | nindent 4 }}
-data:
+{{ if $secret }}stringData{{ else }}data{{ end }}:
   server.properties: |
     {{- include "moldau.properties" . | trim | nindent 4 }}

@@ -11,6 +11,9 @@ spec:
   ports:
     - {name: kafka, port: 9092}
     - {name: controller, port: 9093}
+    {{- if include "moldau.secured" . }}
+    - {name: internal, port: 9094}
+    {{- end }}
     - {name: admin, port: 9404}
 ---
 # The bootstrap address for clients.

@@ -1,4 +1,5 @@
 {{- $wait := ternary (int .Values.safeToStopWaitSeconds) 0 (ge (int .Values.controllers) 3) -}}
+{{- $secrets := include "moldau.secrets" . | fromYaml -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -37,6 +38,14 @@ spec:
                 labelSelector:
                   matchLabels: {{- include "moldau.selector" . | nindent 20 }}
       {{- end }}
+      {{- if (.Values.rack).enabled }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: {{ (.Values.rack).topologyKey | quote }}
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "moldau.selector" . | nindent 14 }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -49,21 +58,25 @@ spec:
           image: {{ .Values.image | quote }}
           imagePullPolicy: {{ .Values.imagePullPolicy }}
           command:
-            - sh
+            - bash
             - -c
             - |
-              pod=$HOSTNAME
-              export KAFKA_NODE_ID="${pod##*-}"
-              export KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://$pod.{{ include "moldau.domain" . }}:9092"
-              if [ "$KAFKA_NODE_ID" -lt {{ int .Values.controllers }} ]; then
-                export KAFKA_PROCESS_ROLES=broker,controller KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093
-              else
-                export KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS=PLAINTEXT://:9092
-              fi
-              exec /etc/kafka/docker/run
+              {{- include "moldau.start" . | nindent 14 }}
+          env:
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- if (.Values.rack).enabled }}
+            - {name: RACK, valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ (.Values.rack).topologyKey }}']"}}}
+            {{- end }}
+            {{- range .Values.extraEnv }}
+            - {{ toJson . }}
+            {{- end }}
+          envFrom: {{ toJson .Values.extraEnvFrom }}
           ports:
             - {name: kafka, containerPort: 9092}
             - {name: controller, containerPort: 9093}
+            {{- if include "moldau.secured" . }}
+            - {name: internal, containerPort: 9094}
+            {{- end }}
             - {name: admin, containerPort: 9404}
           startupProbe:
             httpGet: {path: /live, port: admin}
@@ -96,10 +109,21 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}
             - {name: config, mountPath: /mnt/shared/config, readOnly: true}
+            {{- range $index, $path := keys $secrets | sortAlpha }}
+            - {name: secret-{{ $index }}, mountPath: {{ quote $path }}, readOnly: true}
+            {{- end }}
+      # Mode 288 is 0440: the node reads the files through fsGroup.
       volumes:
         - name: config
-          configMap:
-            name: {{ include "moldau.name" . }}
+          {{- if include "moldau.configIsSecret" . }}
+          secret: {secretName: {{ include "moldau.name" . }}, defaultMode: 288}
+          {{- else }}
+          configMap: {name: {{ include "moldau.name" . }}, defaultMode: 288}
+          {{- end }}
+        {{- range $index, $path := keys $secrets | sortAlpha }}
+        - name: secret-{{ $index }}
+          secret: {secretName: {{ get $secrets $path | quote }}, defaultMode: 288}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

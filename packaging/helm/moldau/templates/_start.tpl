@@ -1,0 +1,54 @@
+{{/* The container's command, for bash. It adds the keys that differ between pods, and those that come from Secrets. */}}
+{{- define "moldau.start" -}}
+export KAFKA_NODE_ID="${HOSTNAME##*-}" KAFKA_PROCESS_ROLES=broker
+host="$HOSTNAME.{{ include "moldau.domain" . }}"
+{{- if include "moldau.secured" . }}
+export KAFKA_LISTENERS=CLIENT://:9092,INTERNAL://:9094 KAFKA_ADVERTISED_LISTENERS="CLIENT://$host:9092,INTERNAL://$host:9094"
+{{- else }}
+export KAFKA_LISTENERS=PLAINTEXT://:9092 KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://$host:9092"
+{{- end }}
+if [ "$KAFKA_NODE_ID" -lt {{ int .Values.controllers }} ]; then
+  KAFKA_PROCESS_ROLES+=,controller KAFKA_LISTENERS+=,CONTROLLER://:9093
+fi
+source /etc/kafka/docker/run
+{{- if (.Values.rack).enabled }}
+{{- range $machine, $rack := (.Values.rack).byNode }}
+[ "$NODE_NAME" != {{ include "moldau.shellWord" $machine }} ] || RACK={{ include "moldau.shellWord" $rack }}
+{{- end }}
+[ -n "${RACK:-}" ] || fail "the pod has no label {{ (.Values.rack).topologyKey }}, and rack.byNode has no entry for $NODE_NAME."
+set_default broker.rack "$RACK"
+{{- end }}
+{{- if and (.Values.tls).secretName (not (.Values.tls).combinedKey) }}
+read_secret /etc/moldau/tls/tls.key tls.secretName
+set_default ssl.keystore.key "$secret"
+read_secret /etc/moldau/tls/tls.crt tls.secretName
+set_default ssl.keystore.certificate.chain "$secret"
+{{- end }}
+{{- if (.Values.sasl).secretName }}
+require_file /etc/moldau/sasl/node sasl.secretName
+users=
+for path in /etc/moldau/sasl/*; do
+  read_secret "$path" sasl.secretName
+  [ -n "$secret" ] || fail "the password in $path is empty."
+  if [ "${path##*/}" = node ]; then
+    login=$(jaas_option username node; jaas_option password "$secret"; jaas_option user_node "$secret")
+  else
+    users+=$(jaas_option "user_${path##*/}" "$secret")
+  fi
+done
+set_default_jaas INTERNAL PLAIN "$login"
+set_default_jaas CONTROLLER PLAIN "$login"
+{{- range (.Values.sasl).mechanisms }}
+{{- if eq . "PLAIN" }}
+set_default_jaas CLIENT PLAIN "$users"
+{{- else if hasPrefix "SCRAM-" . }}
+set_default_jaas CLIENT {{ . }} ""
+{{- end }}
+{{- end }}
+{{- end }}
+start_node
+{{- end }}
+
+{{- define "moldau.shellWord" -}}
+'{{ toString . | replace "'" "'\\''" }}'
+{{- end }}
