@@ -3,7 +3,10 @@ groups:
   - name: moldau
     rules:
       - alert: MoldauNoActiveController
-        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        # If no node reports the count, for example because all are down, it counts as 0.
+        expr: >-
+          (sum by (job) (kafka_controller_kafkacontroller_activecontrollercount)
+          or (0 * count by (job) (up) and count by (job) (last_over_time(moldau_ready[1d])))) != 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -24,7 +27,16 @@ groups:
           summary: "{{ $value }} partitions refuse acks=all. Run moldau cluster health."
 
       - alert: MoldauUncleanLeaderElection
-        expr: sum by (job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])) > 0
+        # increase() misses an election before the first scrape after an outage. So also compare with the last sample
+        # that is 15 minutes old. The counter restarts in each epoch, so in a new epoch any count is new.
+        expr: >-
+          sum by (job) (
+          increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m]) > 0
+          or (kafka_controller_controllerstats_uncleanleaderelections_total > 0
+          unless kafka_controller_controllerstats_uncleanleaderelections_total
+          == last_over_time(kafka_controller_controllerstats_uncleanleaderelections_total[1d] offset 15m))
+          or (kafka_controller_controllerstats_uncleanleaderelections_total > 0 and on (job, instance)
+          kafka_server_raftmetrics_current_epoch != last_over_time(kafka_server_raftmetrics_current_epoch[1d] offset 15m)))
         labels: {severity: critical}
         annotations:
           summary: "An unclean election may have lost records. The controller's log names the partitions."
@@ -41,6 +53,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A stalled disk blocks partitions of {{ $labels.instance }}. Its log names the disk."
+
+      - alert: MoldauCertificateExpiryImminent
+        expr: moldau_tls_certificate_expiry_timestamp_seconds - time() < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} has expired or expires within a day. Replace it."
+
+      - alert: MoldauCertificateExpiring
+        expr: moldau_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 >= 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
 
       - alert: MoldauReplicasOffline
         expr: kafka_server_replicamanager_offlinereplicacount > 0

@@ -41,6 +41,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="MoldauUncleanLeaderElection",job="c"}', value: 1}
 
+  - name: one certificate reaches its last 14 days, another has expired
+    interval: 1m
+    input_series:
+      - {series: 'moldau_tls_certificate_expiry_timestamp_seconds{job="c",instance="a",listener="SSL"}', values: 1209900x10}
+      - {series: 'moldau_tls_certificate_expiry_timestamp_seconds{job="c",instance="b",listener="SSL"}', values: _x5 60x5}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - eval_time: 7m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauCertificateExpiring",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauCertificateExpiryImminent",job="c",instance="b"}', value: 1}
+
   - name: a disk fails
     interval: 1m
     input_series:
@@ -73,6 +86,7 @@ tests:
     input_series:
       - {series: 'up{job="c",instance="a"}', values: 1 0 0 0 1 0x30}
       - {series: 'moldau_ready{job="c",instance="a"}', values: 1 stale _ _ 1 stale}
+      - {series: 'kafka_controller_kafkacontroller_activecontrollercount{job="c",instance="b"}', values: 1x34}
       - {series: 'up{job="other",instance="z"}', values: 0x30}
       - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{job="c",instance="b"}', values: 0 1 1 1 0 1x30}
       - {series: 'kafka_server_replicamanager_underreplicatedpartitions{job="c",instance="b"}', values: 0 9 9 9 0 9x30}

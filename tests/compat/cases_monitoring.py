@@ -6,9 +6,10 @@ import shutil
 from cases_admin import metrics
 from cases_operator_commands import moldau
 from harness.cases import case
+from harness.certificates import Authority
 from harness.client import call
 from harness.cluster import Cluster
-from harness.processes import run
+from harness.processes import free_port, run
 from harness.waiting import wait_until
 from user_cache import install_once
 
@@ -36,8 +37,15 @@ def commit_offset(cluster):
     return response["topics"][0]["partitions"][0]["error_code"] == 0
 
 
+def add_tls_listener(broker, identity):
+    broker.properties["listeners"] += f",SSL://127.0.0.1:{free_port()}"
+    broker.properties |= {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL", **identity.key_store()}
+
+
 def used_cluster(context):
-    cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"offsets.topic.num.partitions": "1"}).start()
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"offsets.topic.num.partitions": "1"})
+    add_tls_listener(cluster.brokers[1], Authority(context.folder / "ca").issue("node"))
+    cluster.start()
     moldau(cluster, "topic create t --replica-assignment 1:2:3")
     moldau(cluster, "produce t", input=b"a\nb\n")
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
@@ -73,7 +81,7 @@ def monitoring_counts_unclean_elections_only(context):
     assert [metrics(node)[UNCLEAN] for node in (cluster.controller, one)] == [1, 0]
 
 
-def promtool(*arguments):
+def promtool(*arguments, check=True):
     """Debian's package is only unpacked, because installing it may start a server."""
     def unpack(folder):
         run(["apt-get", "download", "prometheus"], cwd=folder, within=600, check=True)
@@ -81,7 +89,7 @@ def promtool(*arguments):
         run(["dpkg-deb", "--extract", package, folder], within=600, check=True)
         package.unlink()
     program = shutil.which("promtool") or install_once("promtool", [], unpack) / "usr/bin/promtool"
-    return run([program, *arguments], check=True)
+    return run([program, *arguments], check=check)
 
 
 @case(full=True, within=900)
@@ -92,3 +100,4 @@ def monitoring_alert_rules_pass_promtool(context):
     manual = (HERE.parents[1] / "docs/operate/monitor.md").read_text()
     for alert in re.findall(r"- alert: (\w+)", RULES.read_text()):
         assert f'alertname="{alert}"' in tests.read_text() and f"`{alert}`" in manual, alert
+        assert f'"{alert}"' in (HERE / "cases_alerts.py").read_text(), f"{alert} needs a case with a real outage"
