@@ -1,17 +1,20 @@
-"""What `./dev package` makes, installed and run away from the checkout. No systemd, container engine or Kubernetes takes part."""
+"""What `./dev package` makes, installed and run away from the checkout. cases_engines.py has the cases with podman and systemd."""
 import configparser
 import contextlib
 import json
 import pathlib
+import platform
 import re
 import shutil
 import tarfile
 import time
 import unittest
 
-from harness import ROOT
+from cases_engines import PASSWORD, is_served, wait_for_coordinators
+from harness import ROOT, sasl
 from harness.broker import READY
 from harness.cases import case
+from harness.certificates import Authority, write_properties
 from harness.network import Network
 from harness.processes import run
 from harness.waiting import wait_until
@@ -20,7 +23,7 @@ from system.machines import container, debian_machine, package
 from user_cache import install_once
 
 CHART = ROOT / "packaging/helm/moldau"
-TARBALL = "*-x86_64.tar.gz"
+TARBALL = f"*-{platform.machine()}.tar.gz"
 WITHIN = 900  # the first case also builds the packages and the Debian root
 
 
@@ -96,12 +99,16 @@ def package_deb_serves_and_an_upgrade_keeps_data_and_configuration(context):
         configuration, data = machine.path("/etc/moldau/server.properties"), machine.path("/var/lib/moldau")
         edited = configuration.read_text() + "broker.rack=edited\n"
         configuration.write_text(edited)
+        permissions = ("stat", "--format=%U:%G %a", "/etc/moldau/server.properties")
+        assert machine.run(*permissions).stdout == "root:moldau 640\n"
+        shutil.chown(configuration, group=0)  # as version 0.2 installed it
+        configuration.chmod(0o644)
         with service(machine):
             produce(machine, "before")
             install(machine, package("*.deb"))
             produce(machine, "meanwhile")
         assert "older" not in machine.run("dpkg-query", "--show", "moldau").stdout
-        assert configuration.read_text() == edited
+        assert configuration.read_text() == edited and machine.run(*permissions).stdout == "root:moldau 640\n"
         with service(machine):
             produce(machine, "after")
             assert consume(machine) == ["before", "meanwhile", "after"]
@@ -271,3 +278,107 @@ def package_helm_chart_forms_a_cluster(context):
             machine.run(*spec["lifecycle"]["preStop"]["exec"]["command"])
             assert time.monotonic() - began < 100
         assert all(any(machine.path(mounts["data"]).rglob("meta.properties")) for machine in machines)
+
+
+def render_chart(folder, values, check=True):
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "values.json").write_text(json.dumps(values))
+    return helm("template", "moldau", CHART, "--namespace", "space", "--values", folder / "values.json", check=check)
+
+
+def start_pods(folder, network, values, secrets):
+    """Gives each pod its volumes and variables, as a kubelet would. Pod n runs on worker-n in zone-n."""
+    objects = {item["kind"]: item for item in yaml_documents(render_chart(folder, values).stdout)}
+    stateful_set = objects["StatefulSet"]["spec"]
+    pod = stateful_set["template"]["spec"]
+    (spec,) = pod["containers"]
+    mounts = {mount["name"]: mount["mountPath"] for mount in spec["volumeMounts"]}
+    secrets = secrets | {"moldau": objects.get("Secret", {}).get("stringData")}
+    machines = [container(folder / str(n), network, n + 1, f"moldau-{n}") for n in range(stateful_set["replicas"])]
+    for n, machine in enumerate(machines):
+        machine.know_hosts({f"{other.hostname}.moldau-nodes.space.svc.cluster.local": network.address(other.node) for other in machines})
+        for volume in pod["volumes"]:
+            files = secrets[volume["secret"]["secretName"]] if "secret" in volume else objects["ConfigMap"]["data"]
+            machine.path(mounts[volume["name"]]).mkdir(parents=True, exist_ok=True)
+            for name, text in files.items():
+                path = f"{mounts[volume['name']]}/{name}"
+                machine.write(path, text, (volume.get("secret") or volume["configMap"])["defaultMode"])
+                shutil.chown(machine.path(path), group=pod["securityContext"]["fsGroup"])
+        fields = {"spec.nodeName": f"worker-{n}", "metadata.labels['topology.kubernetes.io/zone']": f"zone-{n}"}
+        machine.environment |= {item["name"]: item.get("value") or fields[item["valueFrom"]["fieldRef"]["fieldPath"]] for item in spec["env"]}
+    for node in [machine.start(*spec["command"]) for machine in machines]:
+        node.wait_for_line(READY, 180)
+    return machines
+
+
+@case(full=True, within=WITHIN)
+def package_helm_chart_writes_or_refuses_each_kind_of_value(context):
+    config = {"ssl.keystore.key": "a\r\n\r\nb\r\n", "log.cleanup.policy": ["compact", "delete"], "super.users": ["User:a", "User:b"],
+              "continued": "a \\\n  b", "flag": False, "empty": ""}
+    objects = {item["kind"]: item for item in yaml_documents(render_chart(context.folder, {"config": config}).stdout)}
+    lines = set(objects["Secret"]["stringData"]["server.properties"].splitlines())
+    assert "ConfigMap" not in objects
+    assert {r"ssl.keystore.key=a\n\nb", "log.cleanup.policy=compact,delete", "super.users=User:a;User:b", "continued=a b", "flag=false",
+            "empty="} <= lines, lines
+    render_chart(context.folder, dict.fromkeys(("tls", "sasl", "rack", "extraEnv", "extraSecrets")))  # the values of an older chart
+    for message, values in {"config.log is a map": {"config": {"log": {"dirs": "/a"}}}, "ends with a backslash": {"config": {"a": "b\\"}},
+                            "need tls.secretName": {"tls": {"clientAuth": "required"}}, "enabled": {"sasl": {"enabled": True}}}.items():
+        done = render_chart(context.folder, values, check=False)
+        assert done.returncode != 0 and message in done.stderr, done
+
+
+@network_case(WITHIN)
+def package_helm_chart_runs_a_single_pod_with_secrets_and_variables(context):
+    provider = "org.apache.kafka.common.config.provider.DirectoryConfigProvider"
+    values = {"replicas": 1, "controllers": 1, "config": {"config.providers": "dir", "config.providers.dir.class": provider},
+              "extraSecrets": ["own"], "extraEnv": [{"name": "KAFKA_BROKER_RACK", "value": "${dir:/etc/kafka/secrets/own:rack}"}]}
+    with contextlib.closing(Network(1)) as network:
+        (pod,) = start_pods(context.folder, network, values, {"own": {"rack": "from-a-secret"}})
+        wait_for_coordinators(host=network.address(1))
+        assert "from-a-secret" in pod.run("moldau", "cluster", "brokers").stdout
+
+
+def check_secured_chart(context, tls, with_sasl):
+    with contextlib.closing(Network(3)) as network:
+        authority, host = Authority(context.folder / "ca"), network.address(1)
+        identity = authority.issue("node", hosts=f"DNS:*.moldau-nodes.space.svc.cluster.local,DNS:localhost,IP:{host}")
+        files = {"tls.key": identity.key, "tls.crt": identity.certificate, "both.pem": identity.pem, "ca.crt": authority.certificate}
+        secrets = {"tls": {name: path.read_text() for name, path in files.items()}, "users": {"node": PASSWORD, "admin": "secret\n"}}
+        values = {"controllers": 2, "tls": tls, "sasl": {"secretName": "users" * with_sasl}, "config": {"delegation.token.secret.key": "key"},
+                  "rack": {"enabled": True, "byNode": {"worker-2": "it's"}}}
+        pod = start_pods(context.folder, network, values, secrets)[0]
+        client = {"security.protocol": "SSL", "ssl.keystore.type": "PEM", "ssl.keystore.location": "/etc/moldau/tls/both.pem",
+                  "ssl.truststore.type": "PEM", "ssl.truststore.location": "/etc/moldau/tls/ca.crt"} if tls else {}
+        if with_sasl:
+            client |= sasl.client_properties("PLAIN", "SASL_SSL" if tls else "SASL_PLAINTEXT", username="admin", password="secret")
+        write_properties(pod.path("/tmp/client"), client)
+
+        def command(line, input=None):
+            return pod.run("moldau", *line.split(), "--command-config", "/tmp/client", input=input).stdout
+        wait_until(lambda: {broker["rack"] for broker in json.loads(command("cluster brokers --format json")) if not broker["fenced"]}
+                   == {"zone-0", "zone-1", "it's"}, 90, "three racks")
+        command("topic create t")
+        command("produce t", b"replicated\n")
+        assert command("consume t --exit") == "replicated\n"
+        anonymous, known = (authority.client(), authority.client(identity)) if tls else (None, None)
+        assert not is_served(9092, anonymous, host=host) and not is_served(9094, anonymous, host=host)
+        if with_sasl:
+            assert not is_served(9094, known, sasl.plain, "admin", "secret", host=host)
+            assert not is_served(9092, known, sasl.plain, "node", PASSWORD, host=host)
+            command("user set alice", b"other\n")
+            wait_until(lambda: is_served(9092, anonymous, sasl.scram, "alice", "other", "SCRAM-SHA-512", host=host), 60, "a SCRAM login")
+
+
+@network_case(WITHIN)
+def package_helm_chart_with_tls_and_sasl(context):
+    check_secured_chart(context, {"secretName": "tls"}, with_sasl=True)
+
+
+@network_case(WITHIN)
+def package_helm_chart_with_client_certificates(context):
+    check_secured_chart(context, {"secretName": "tls", "combinedKey": "both.pem", "clientAuth": "required"}, with_sasl=False)
+
+
+@network_case(WITHIN)
+def package_helm_chart_with_sasl_only(context):
+    check_secured_chart(context, {}, with_sasl=True)

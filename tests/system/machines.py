@@ -59,15 +59,19 @@ class Machine:
         return Process(self._command(command, user), self.root.with_suffix(".log"))
 
 
-def debian_machine(folder, network):
-    """A copy of a minimal Debian 12, which is made once."""
+def debian_root(*packages):
+    """A minimal Debian 12 with these packages, which is made once. Change only a copy."""
     def install(cache):
-        bootstrap(cache / "root")
+        bootstrap(cache / "root", *([f"--include={','.join(packages)}"] if packages else []))
         for download in (cache / "root/var/cache/apt/archives").glob("*.deb"):
             download.unlink()
 
+    return install_once("debian-root", ["bookworm", *packages], install) / "root"
+
+
+def debian_machine(folder, network):
     folder.mkdir(parents=True, exist_ok=True)
-    run(["cp", "-a", "--reflink=auto", install_once("debian-root", ["bookworm"], install) / "root", folder / "root"], within=300, check=True)
+    run(["cp", "-a", "--reflink=auto", debian_root(), folder / "root"], within=300, check=True)
     return Machine(folder / "root", network)
 
 
