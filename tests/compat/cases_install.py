@@ -23,7 +23,7 @@ def cmake_installs_the_program_its_man_page_and_completions(context):
     assert run([prefix / "bin/moldau", "version"], check=True).stdout.startswith("moldau ")
     page = (prefix / "share/man/man1/moldau.1").read_text()
     assert ".SS moldau topic create\n" in page and ".SS moldau storage format\n" in page and "@VERSION@" not in page
-    assert "\\fB\\-b\\fR, \\fB\\-\\-bootstrap\\-server\\fR \\fITEXT\\fR\n" in page and "(default: localhost:9092)\n" in page
+    assert "\\fB\\-b\\fR, \\fB\\-\\-bootstrap\\-server\\fR \\fIADDRESSES\\fR\n" in page and "(default: localhost:9092)\n" in page
     script = prefix / "share/bash-completion/completions/moldau"
     assert bash_completions(script, "moldau top") == ["topic"]
     assert bash_completions(script, "moldau topic cr") == ["create"]

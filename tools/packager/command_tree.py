@@ -1,4 +1,4 @@
-"""The commands and options of the program, read from its --help as CLI11 formats it."""
+"""The commands and options of the program, read from its --help as src/cli/usage/help_text.cc formats it."""
 import dataclasses
 import pathlib
 import re
@@ -6,15 +6,12 @@ from collections.abc import Iterator
 
 from packager.programs import run
 
-DESCRIPTION_COLUMN = 30
-
 
 @dataclasses.dataclass(frozen=True)
 class Option:
     names: list[str]  # -b, --bootstrap-server; or the name of a positional argument
-    value: str        # TEXT, INT; empty for a flag
+    value: str        # TEXT, NUMBER; empty for a flag
     choices: list[str]
-    default: str
     description: str
 
 
@@ -48,26 +45,21 @@ def read_commands(program: pathlib.Path, path: tuple[str, ...] = ("moldau",), de
         for term, explanation in _entries(body):
             if term.startswith("-"):
                 command.options.append(_option(term, explanation))
-            elif heading == "Positionals":
+            elif heading == "Arguments":
                 command.positionals.append(_option(term, explanation))
-            elif heading == "Subcommands":
-                command.subcommands.append(read_commands(program, (*path, term.split(",")[0]), explanation))
+            else:
+                command.subcommands.append(read_commands(program, (*path, term), explanation))
     return command
 
 
 def _entries(body: str) -> Iterator[tuple[str, str]]:
-    """A description begins in its column: in the term's line, or in the next one if the term is too long."""
-    for first, rest in re.findall(r"^(  \S.*)\n((?:   .*\n)*)", body, re.MULTILINE):
-        fits = first[DESCRIPTION_COLUMN - 1:DESCRIPTION_COLUMN] == " " and (not rest or "  " in first[2:DESCRIPTION_COLUMN])
-        end = DESCRIPTION_COLUMN if fits else len(first)
-        yield first[:end].strip(), " ".join(f"{first[end:]} {rest}".split())
+    """A description follows its term after two spaces, or in the next lines."""
+    for first, rest in re.findall(r"^  (\S.*)\n((?:   .*\n)*)", body, re.MULTILINE):
+        term, _, start = first.partition("  ")
+        yield term, " ".join(f"{start} {rest}".split())
 
 
 def _option(term: str, description: str) -> Option:
-    """The term looks like `-b,--bootstrap-server TEXT=localhost:9092` or `--acks TEXT:{all,1,0}=all Excludes: --other`."""
-    names, _, rest = term.partition(" ")
-    value = re.match(r"(?!REQUIRED)[A-Z]+\b", rest)
-    choices = re.search(r":\{(.*?)\}", rest)
-    default = re.search(r"=(\S+)", rest)
-    return Option(re.sub(r"\{.*?\}", "", names).split(","), value[0] if value else "", choices[1].split(",") if choices else [],
-                  default[1] if default else "", description)
+    """The term looks like `-b, --bootstrap-server ADDRESSES` or `--acks all|1|0`."""
+    names, _, value = term.replace(", ", ",").partition(" ")
+    return Option(names.split(","), value, value.split("|") if "|" in value else [], description)

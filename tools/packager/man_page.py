@@ -13,7 +13,7 @@ def _section(command: Command) -> list[str]:
         lines += [".PP", f"\\fB{_escape(command.usage)}\\fR"]
     for option in command.positionals + command.options:
         if "--help" not in option.names:
-            lines += [".TP", _term(option), _escape(option.description + (f" (default: {option.default})" if option.default else ""))]
+            lines += [".TP", _term(option), _escape(option.description)]
     return lines
 
 
