@@ -69,7 +69,8 @@ ControllerSide::ControllerSide(Parts parts)
   if (options.is_only_voter()) return;
   remote_ = std::make_unique<RemoteController>(parts.runtime, parts.peers, remote_options(options));
   std::optional<io::Endpoint> here;
-  if (!options_.listeners.empty()) here = {options_.listeners.front().host, options_.listeners.front().port};
+  for (const RegisteredListener& at : options_.listeners)
+    if (at.name == options.controller_listener_names.front()) here = {at.host, at.port};
   active_ = std::make_unique<ActiveController>(parts.runtime, options.node_id, own_.get(), std::move(here),
                                                *remote_);
   if (own_) registrar_ = std::make_unique<ControllerRegistrar>(parts.runtime, *active_, options_);
