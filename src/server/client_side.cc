@@ -287,7 +287,9 @@ void ClientSide::sample(size_t lane, admin::LaneSample& into) const {
     for (const auto& [listener, count] : table->by_listener()) into.connections[listener] += count;
     into.authentications.insert(table->authentications().begin(), table->authentications().end());
     into.request_memory += table->budget().used();
-    into.request_memory_limit += table->budget().limit();
+    // Each role has a budget of queued.max.request.bytes. The sum of both limits would hide that one is used up.
+    if (!options_.is_broker || table == lanes_[lane]->clients.get())
+      into.request_memory_limit += table->budget().limit();
     table->metrics().for_each(
         [&](int16_t key, const metrics::ApiCounters& api) { into.apis[key].merge(api); });
   }
