@@ -229,6 +229,10 @@ void VoterReporter::report_if_due() {
   const Instant now = core_.now();
   const Report what = report();
   if (what == Report::kNone || reporting_) return void(report_at_.reset());
+  // The other voters need the new endpoints before the next node of a rolling restart stops.
+  if (what == Report::kUpdate && log_.history().is_dynamic() && core_.quorum.high_watermark() &&
+      std::exchange(first_sent_to_, core_.quorum.leader()) != core_.quorum.leader())
+    report_at_ = now;
   if (!report_at_) report_at_ = now + core_.options.times.fetch_timeout;
   if (now < *report_at_) return;
   report_at_ = now + core_.options.times.fetch_timeout;

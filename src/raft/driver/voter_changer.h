@@ -80,6 +80,7 @@ class VoterReporter {
   std::optional<Instant> report_at_;  // none: there is nothing to report
   bool reporting_ = false;
   EpochLeader reported_to_;
+  std::optional<EpochLeader> first_sent_to_;  // the leader that got an update without delay
 };
 
 }  // namespace moldau
