@@ -3,13 +3,14 @@
 #   cold   runs once, or waits for a broker: the preset's flags, then MOLDAU_COLD_FLAGS
 #   test   the same flags as cold code, with GoogleTest in the precompiled header
 set(MOLDAU_COLD_FLAGS "" CACHE STRING "a cheaper optimisation level for tests and cold code")
-set(MOLDAU_UNITY_SIZE 10 CACHE STRING "how many files of a folder are compiled as one")
+set(MOLDAU_UNITY_SIZE 32 CACHE STRING "at most this many files of a library are compiled as one")
+option(MOLDAU_MERGE_FOLDERS "one library for each top-level folder and kind of code" ON)
 set(CMAKE_UNITY_BUILD OFF)
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/empty.cc CONTENT "")
 
 set(FLAGS_hot "")
 set(FLAGS_cold ${MOLDAU_COLD_FLAGS})
-set(FLAGS_test ${MOLDAU_COLD_FLAGS})
+set(FLAGS_test ${MOLDAU_COLD_FLAGS} $<$<CONFIG:Release>:-g0>)
 
 # The headers of other projects that most files include: two fifths of a clean build's time with GCC. Clang gains nothing from
 # them, so its builds also show whether each file includes what it uses.
@@ -41,8 +42,9 @@ function(moldau_unity target)
   string(REPLACE "${CMAKE_SOURCE_DIR}/src/" "" sources "${sources}")
   list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"\n")
   math(EXPR last "${count} - 1")
-  foreach(first RANGE 0 ${last} ${MOLDAU_UNITY_SIZE})
-    list(SUBLIST sources ${first} ${MOLDAU_UNITY_SIZE} batch)
+  math(EXPR size "${last} / (${last} / ${MOLDAU_UNITY_SIZE} + 1) + 1")  # units of equal size
+  foreach(first RANGE 0 ${last} ${size})
+    list(SUBLIST sources ${first} ${size} batch)
     list(JOIN batch "" text)
     file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/unity/${target}_${first}.cc CONTENT "${text}")
     target_sources(${target} PRIVATE ${CMAKE_BINARY_DIR}/unity/${target}_${first}.cc)

@@ -25,7 +25,7 @@ ReplicaList difference(std::span<const int32_t> a, std::span<const int32_t> b) {
   return ReplicaList(only);
 }
 
-ReplicaList without(const ReplicaList& ids, std::span<const int32_t> others) {
+ReplicaList all_but(const ReplicaList& ids, std::span<const int32_t> others) {
   return ids.where([&](int32_t id) { return std::ranges::find(others, id) == others.end(); });
 }
 
@@ -93,7 +93,7 @@ class Reassignments {
     // cancellation takes it back too; but nobody of the target is removed.
     const ReplicaList adding = difference(replicas, p.replicas.raw());
     target.assignment = ReplicaAssignment{
-        ReplicaList(all), removing.empty() ? without(p.removing_replicas, replicas) : removing,
+        ReplicaList(all), removing.empty() ? all_but(p.removing_replicas, replicas) : removing,
         adding.empty() ? p.adding_replicas : with_unfinished(adding, p)};
     return apply(topic, target);
   }

@@ -15,7 +15,7 @@
 namespace moldau::cli {
 namespace {
 
-constexpr size_t kMaxTopicsPerRequest = 500;
+constexpr size_t kMaxTopicsPerRead = 500;
 
 class FactReader {
  public:
@@ -91,7 +91,7 @@ class FactReader {
     std::vector<ConfigResource> batch;
     for (size_t i = 0; i < topics.size(); ++i) {
       batch.push_back({ConfigKind::kTopic, topics[i].name});
-      if (batch.size() < kMaxTopicsPerRequest && i + 1 < topics.size()) continue;
+      if (batch.size() < kMaxTopicsPerRead && i + 1 < topics.size()) continue;
       TRY(add_tiered_topics(batch));
       batch.clear();
     }

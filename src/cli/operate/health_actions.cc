@@ -42,10 +42,11 @@ std::string awaited_text(const health::Verdict& verdict, const health::Verdict::
                      reason.kind == "too_few_replicas" ? "; waiting alone does not help" : "");
 }
 
-using Judge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
+using HealthJudge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
 using Fields = std::function<std::vector<Description::Field>(bool good, const health::ClusterState* state)>;
 
-Status run_check(Session& session, const WaitOptions& options, const Judge& judge, const Fields& fields) {
+Status run_check(Session& session, const WaitOptions& options, const HealthJudge& judge,
+                 const Fields& fields) {
   Wire& wire = session.cluster.wire();
   const Instant until = wire.now() + from_seconds(options.max_wait_s);
   for (std::string reported;; wire.pause(kCheckInterval)) {

@@ -210,7 +210,7 @@ void add_list(CommandLine& line) {
                  "list only ids that match this RE2 regular expression as a whole");
 }
 
-void add_describe(CommandLine& line) {
+void add_txn_describe(CommandLine& line) {
   auto ids = std::make_shared<std::vector<std::string>>();
   line.add("describe", "show the producer, state and partitions of transactional ids",
            [ids](Session& s) { return run_describe(s, *ids); })
@@ -260,7 +260,7 @@ void add_abort(CommandLine& line) {
 
 void add_txn_actions(CommandLine& line) {
   add_list(line);
-  add_describe(line);
+  add_txn_describe(line);
   add_find_hanging(line);
   add_abort(line);
 }

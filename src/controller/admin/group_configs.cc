@@ -37,8 +37,8 @@ Status check_bounds(const std::string& name, int64_t value, const ControllerOpti
   return {};
 }
 
-std::optional<int64_t> number_in_force(const TopicConfigs& configs, const std::string& name,
-                                       const ControllerOptions& options) {
+std::optional<int64_t> group_number_in_force(const TopicConfigs& configs, const std::string& name,
+                                             const ControllerOptions& options) {
   if (const auto own = configs.find(name); own != configs.end()) return config::parse_integer(own->second);
   return broker_number("group." + name, options);
 }
@@ -47,8 +47,8 @@ Status check_heartbeats(const TopicConfigs& configs, const ControllerOptions& op
   for (const std::string kind : {"consumer", "share", "streams"}) {
     const std::string session = kind + ".session.timeout.ms", heartbeat = kind + ".heartbeat.interval.ms";
     if (!configs.contains(session) && !configs.contains(heartbeat)) continue;
-    const auto s = number_in_force(configs, session, options),
-               h = number_in_force(configs, heartbeat, options);
+    const auto s = group_number_in_force(configs, session, options),
+               h = group_number_in_force(configs, heartbeat, options);
     if (s && h && *s <= *h) return invalid_config(session + " must be greater than " + heartbeat);
   }
   return {};

@@ -15,8 +15,6 @@ namespace {
 constexpr size_t kMaxLookedAt = 100'000;
 constexpr size_t kMaxLogged = 3;
 
-using Member = LogEndElection::Member;
-
 std::string awaited_log_end(BrokerId id, bool unfenced) {
   return fmt::format("the log end of broker {}{}", id.value, unfenced ? "" : ", which is fenced");
 }
@@ -43,11 +41,12 @@ AwaitedReports awaited(const TopicPartition& which, const UncleanRecovery& recov
 AwaitedReports awaited(const ControllerView& view, const TopicPartition& which,
                        const PartitionRegistration& partition) {
   const LogEndElection election(view, which, partition);
-  const bool needs_all = std::ranges::count_if(election.members(), &Member::clean) <= partition.slack;
+  const bool needs_all =
+      std::ranges::count_if(election.members(), &LogEndElection::Member::clean) <= partition.slack;
   AwaitedReports result{.which = which};
   result.needed = needs_all ? std::ssize(election.members()) : partition.slack + 1;
-  const Member* longest = nullptr;
-  for (const Member& member : election.members()) {
+  const LogEndElection::Member* longest = nullptr;
+  for (const LogEndElection::Member& member : election.members()) {
     if (!member.clean && !needs_all) continue;
     if (!longest ||
         std::pair(member.log_end, member.acceptable) > std::pair(longest->log_end, longest->acceptable))

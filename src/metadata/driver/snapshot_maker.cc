@@ -9,7 +9,7 @@
 namespace moldau {
 namespace {
 
-constexpr Duration kFirstRetry = std::chrono::seconds(1);
+constexpr Duration kFirstSnapshotRetry = std::chrono::seconds(1);
 constexpr Duration kMaxRetry = std::chrono::minutes(5);
 
 Status write_snapshot(const ClusterImage& image, SnapshotWriter& writer) {
@@ -110,7 +110,7 @@ void SnapshotMaker::make(std::shared_ptr<const ClusterImage> image, const std::s
 void SnapshotMaker::retry_later(const std::string& name, const Error& error) {
   runtime_.logger().error("metadata", "cannot write snapshot " + name + ": " + error.message);
   failed_ = true;
-  retry_after_ = std::clamp(2 * retry_after_, kFirstRetry, kMaxRetry);
+  retry_after_ = std::clamp(2 * retry_after_, kFirstSnapshotRetry, kMaxRetry);
   retry_timer_ = lane_.after(retry_after_, [this] {
     retry_timer_.cancel();
     consider();

@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view kKraftVersion = "kraft.version";
 constexpr WallMs kCaughtUpWithin = 3'600'000;  // a new voter's last fetch, as in Kafka
 
-std::string text_of(const ReplicaKey& key) {
+std::string voter_text(const ReplicaKey& key) {
   return "node " + std::to_string(key.id.value) + " with directory " + key.directory_id.text();
 }
 
@@ -137,8 +137,8 @@ void VoterChanger::continue_adding(const VoterNode& voter, bool ack_when_committ
   if (!core_.observers.has_caught_up(voter.key, core_.wall_ms(), kCaughtUpWithin))
     return end_change(
         fail(ErrorCode::kRequestTimedOut,
-             "Aborted add voter operation for " + text_of(voter.key) + " since it is lagging behind"));
-  core_.log_limited(io::Level::kInfo, "adding " + text_of(voter.key) + " to the voters");
+             "Aborted add voter operation for " + voter_text(voter.key) + " since it is lagging behind"));
+  core_.log_limited(io::Level::kInfo, "adding " + voter_text(voter.key) + " to the voters");
   append_voters(*voters);
   if (ack_when_committed || !change_) return;
   if (const auto done = std::exchange(change_->done, nullptr)) done({});
@@ -151,7 +151,7 @@ void VoterChanger::remove_voter(const ReplicaKey& voter, Done done) {
       return done(fail(ErrorCode::kInvalidRequest, "Remove voter request didn't include a valid voter"));
     const auto voters = plan_remove_voter(change_view(), voter);
     if (!voters) return done(std::unexpected(voters.error()));
-    core_.log_limited(io::Level::kInfo, "removing " + text_of(voter) + " from the voters");
+    core_.log_limited(io::Level::kInfo, "removing " + voter_text(voter) + " from the voters");
     begin_change(std::move(done));
     append_voters(*voters);
   });
