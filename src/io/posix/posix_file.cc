@@ -16,7 +16,6 @@ namespace moldau::io {
 namespace {
 
 constexpr size_t kMostParts = 256;  // of one pwritev
-constexpr int64_t kPageBytes = 4096;
 
 // cachestat(2), Linux 6.5: how many pages of a range are in the page cache. Starts no I/O. Newer than our C
 // library.
@@ -99,7 +98,8 @@ bool PosixFile::cached(int64_t position, int64_t length) const {
     CacheRange range{static_cast<uint64_t>(position), static_cast<uint64_t>(length)};
     CacheState state{};
     if (::syscall(kCachestat, descriptor_.get(), &range, &state, 0) == 0) {
-      const int64_t pages = (position + length + kPageBytes - 1) / kPageBytes - position / kPageBytes;
+      static const int64_t page = ::sysconf(_SC_PAGESIZE);
+      const int64_t pages = (position + length + page - 1) / page - position / page;
       return state.cached >= static_cast<uint64_t>(pages);
     }
     if (errno == ENOSYS) has_cachestat = false;  // EOPNOTSUPP: this file system only
