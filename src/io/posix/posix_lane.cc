@@ -209,7 +209,7 @@ void PosixLane::set_kernel_timer(Instant now) {
 void PosixLane::run_thread() {
   Thread thread;
   PosixLane* lane = &enter(thread);
-  while (!lane->finishing_.load(std::memory_order_relaxed)) {
+  while (!lane->finishing_.load(std::memory_order_acquire)) {
     lane->turn();
     lane = &lane->after_turn();
   }
