@@ -8,6 +8,7 @@ import sys
 import tempfile
 from collections.abc import Iterable, Sequence
 
+from progress import showing
 from user_cache import CACHE, digest, locked
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -49,7 +50,9 @@ def check_clang_tidy(files: Sequence[pathlib.Path]) -> list[str]:
 
     unchecked = [path for path in files if path not in covered and not marker(path).exists()]
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        return list(dict.fromkeys(line for lines in pool.map(check, batches(unchecked)) for line in lines))
+        runs = [pool.submit(check, batch) for batch in batches(unchecked)]
+        with showing("clang-tidy", lambda: f"{sum(run.done() for run in runs)} of {len(runs)} batches"):
+            return list(dict.fromkeys(line for run in runs for line in run.result()))
 
 
 def batches(files: Sequence[pathlib.Path]) -> list[list[pathlib.Path]]:

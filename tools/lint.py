@@ -15,6 +15,7 @@ from clang_tidy import check_clang_tidy
 from console_checks import check_console, format_console
 from doc_links import check_links
 from duration_rule import check_durations
+from progress import showing
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SRC = ROOT / "src"
@@ -168,11 +169,13 @@ def main():
     check_names(findings)
     check_sizes(findings)
     check_tests(findings)
-    check_format(findings)
+    with showing("clang-format"):
+        check_format(findings)
     check_config_document(findings)
     findings += check_links(ROOT)
     check_new_files(findings)
-    findings += check_console()
+    with showing("tsc, ESLint and Prettier"):
+        findings += check_console()
     for finding in findings:
         print(finding)
     print(f"check: {len(findings)} findings")

@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 import sys
 
+from progress import showing
 from user_cache import install_once
 
 REQUIREMENTS = pathlib.Path(__file__).resolve().parent.parent / "tests" / "requirements.txt"
@@ -14,7 +15,8 @@ def venv() -> pathlib.Path:
     def install(folder: pathlib.Path) -> None:
         subprocess.run([sys.executable, "-m", "venv", folder], check=True)
         pip_install(folder, "-r", str(REQUIREMENTS))
-    return install_once("venv", [REQUIREMENTS, sys.version, sys.base_prefix], install)
+    with showing("installing the Python tools"):
+        return install_once("venv", [REQUIREMENTS, sys.version, sys.base_prefix], install)
 
 
 def program(name: str) -> str:

@@ -11,6 +11,7 @@ import time
 from collections.abc import Mapping, Sequence
 
 from junit import Result, read_junit
+from progress import showing, status_in
 from python_tools import program
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -52,7 +53,7 @@ class Run:
         has_report = command != list(part.command)
         print(f"== {part.name} (output in {log.relative_to(ROOT)})", flush=True)
         started = time.monotonic()
-        with open(log, "w") as output:
+        with open(log, "w") as output, showing(part.name, lambda: status_in(log)):
             code = subprocess.run(["nice", "-n", str(nice), "timeout", "--foreground", "--kill-after=30", str(PART_LIMIT_S), *command],
                                   cwd=ROOT, env={**os.environ, **part.environment}, stdin=subprocess.DEVNULL, stdout=output,
                                   stderr=subprocess.STDOUT).returncode
