@@ -2,18 +2,23 @@
 # With MOLDAU_MERGE_FOLDERS, the folders below one top-level folder share a library, and so their unity files.
 # A folder that doesn't exist yet, or that has only headers, becomes an interface library.
 
+# Static where the distribution has such a build.
+foreach(name boost_json ssl crypto re2 cjose jansson)
+  find_library(STATIC_${name} NAMES lib${name}.a ${name} REQUIRED)
+endforeach()
+
 # What each folder links beside the other folders.
 set(EXTERNAL_base isal absl::hash absl::flat_hash_map fmt::fmt)
-set(EXTERNAL_json -l:libboost_json.a)
+set(EXTERNAL_json ${STATIC_boost_json})
 set(EXTERNAL_io_posix Threads::Threads Boost::headers)
 set(EXTERNAL_io_process Threads::Threads)
-set(EXTERNAL_tls -l:libssl.a -l:libcrypto.a -l:libre2.a)  # static: a node without TLS then touches few of their pages
+set(EXTERNAL_tls ${STATIC_ssl} ${STATIC_crypto} ${STATIC_re2})  # static: a node without TLS then touches few of their pages
 set(EXTERNAL_record isal z zstd lz4 snappy)
-set(EXTERNAL_sasl -l:libcrypto.a)
-set(EXTERNAL_sasl_mechanisms -l:libcjose.a -l:libjansson.a -l:libcrypto.a -l:libre2.a)
+set(EXTERNAL_sasl ${STATIC_crypto})
+set(EXTERNAL_sasl_mechanisms ${STATIC_cjose} ${STATIC_jansson} ${STATIC_crypto} ${STATIC_re2})
 set(EXTERNAL_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded when it is needed
-set(EXTERNAL_coordinator_consumer -l:libre2.a)  # xxHash is used as a header
-set(EXTERNAL_transaction_driver -l:libre2.a)
+set(EXTERNAL_coordinator_consumer ${STATIC_re2})  # xxHash is used as a header
+set(EXTERNAL_transaction_driver ${STATIC_re2})
 set(EXTERNAL_console_api absl::strings)
 
 function(moldau_target_name folder out)
