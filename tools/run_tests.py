@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`./dev test`: builds, runs the checks, ctest and pytest, and prints each part's time. The last line is `N passed, N failed`."""
+"""`./dev test`: builds, runs ctest and pytest, and prints each part's time. The last line is `N passed, N failed`."""
 import argparse
 import concurrent.futures
 import dataclasses
@@ -124,8 +124,7 @@ def fuzzing(flags: Sequence[str]) -> Part:
 
 def run_default(run: Run, slow: bool) -> None:
     flags, not_slow = (["--all"], []) if slow else ([], ["/Slow"])
-    run.part(check())
-    if not (run.part(build("release")) and run.part(build("asan", "fuzzers"))):
+    if not run.part(build("release")):
         return
     cases = [pytest("cases", "not alone and not full and not fuzz", QUICK_WORKERS)]
     if slow:
@@ -134,10 +133,10 @@ def run_default(run: Run, slow: bool) -> None:
     run.part(ctest("unit tests", "release", exclude=[SIMULATION, *not_slow]))
     run.part(console_unit_tests())
     run.parts(*cases, background=ctest("simulation", "release", SIMULATION, not_slow))
-    run.parts(fuzzing(flags), pytest("cases that run alone", "alone", 0, *flags))
+    run.part(pytest("cases that run alone", "alone", 0, *flags))
 
 
-def run_sanitized(run: Run) -> None:
+def run_sanitized(run: Run, slow: bool) -> None:
     if not (run.part(build("asan")) and run.part(build("tsan", "moldau"))):
         return
     # scale_test.cc replaces operator new and delete with malloc and free, but not their nothrow forms.
@@ -151,6 +150,7 @@ def run_sanitized(run: Run) -> None:
               pytest("tsan cluster", "", 0, "--sanitized", "--exactly", *(f"--case={name}" for name in THREAD_SANITIZER_CASES), environment=tsan),
               background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {"UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "200"}))
     run.part(pytest("asan wire cases that run alone", "alone", 0, "tests/wire", "--sanitized", environment=asan))
+    run.part(fuzzing(["--all"] if slow else []))
 
 
 def run_named(run: Run, name: str, slow: bool) -> None:
@@ -178,15 +178,15 @@ def main() -> int:
                         help="check, run_wire, run_compat, run_fuzz, run_console, a binary such as log_test, or a case")
     parser.add_argument("-k", action="append", default=[], metavar="EXPRESSION", help="the cases of tests/ that pytest's -k picks")
     parser.add_argument("--all", action="store_true", help="also the slow tests: Apache Kafka nodes, all clients, 2,000 seeds")
-    parser.add_argument("--sanitize", action="store_true", help="under ASan, UBSan and TSan")
+    parser.add_argument("--sanitize", action="store_true", help="under ASan, UBSan and TSan, and the fuzzers; --all fuzzes longer")
     options = parser.parse_args()
     names = options.names + options.k
-    if options.sanitize and (names or options.all):
-        parser.error("--sanitize takes no other argument")
+    if options.sanitize and names:
+        parser.error("--sanitize takes no names")
     LOGS.mkdir(parents=True, exist_ok=True)
     run, started = Run(), time.monotonic()
     if options.sanitize:
-        run_sanitized(run)
+        run_sanitized(run, options.all)
     elif not names:
         run_default(run, options.all)
     for name in names:
