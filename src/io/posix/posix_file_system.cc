@@ -59,7 +59,7 @@ IoResult<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, O
   if (mode == OpenMode::kTruncate) flags |= O_CREAT | O_TRUNC;
   Descriptor descriptor;
   do {
-    descriptor = Descriptor(::open(path.c_str(), flags, 0644));
+    descriptor = Descriptor(::open(path.c_str(), flags, 0640));
   } while (!descriptor && errno == EINTR);
   if (!descriptor) return system_error(errno, path);
   if (mode == OpenMode::kRead) {  // the only mode in which a directory opens
