@@ -18,7 +18,7 @@ def value(n):
 
 
 def say(*words):
-    print(*words, flush=True)
+    print(" ".join(map(str, words)) + "\n", end="", flush=True)  # one write: librdkafka logs to the same file
 
 
 def read(partition, offset, key, value):
