@@ -40,6 +40,7 @@ std::string key_of(std::string_view name) {
 
 // In a rule, a literal \\w would match a backslash and a w, which no principal's name has.
 bool has_doubled_class(std::string_view rule) {
+  if (rule.contains(R"(\\\\)")) return false;  // matches the escaped backslash of a distinguished name
   bool found = false;
   for (size_t at = rule.find('\\'); at != rule.npos; at = rule.find('\\', at + 2)) {
     if (!rule.substr(at).starts_with("\\\\")) return false;

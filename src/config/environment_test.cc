@@ -85,7 +85,8 @@ TEST(Environment, OtherBackslashesStayWithAWarning) {
   for (const std::string_view variable :
        {R"(KAFKA_SSL_KEY_PASSWORD=a\\b\n)", R"(KAFKA_SASL_JAAS_CONFIG=M a="b\"c";)",
         R"(KAFKA_SUPER_USERS=User:CN=a\, b)", R"(KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:(\w+)/$1/)",
-        R"(KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:a\\,b/c/)"}) {
+        R"(KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:a\\,b/c/)",
+        R"(KAFKA_SSL_PRINCIPAL_MAPPING_RULES=RULE:CORP\\\\svc/c/)"}) {
     const auto env = read({variable});
     EXPECT_EQ(env->properties.begin()->second, variable.substr(variable.find('=') + 1));
     EXPECT_EQ(env->warnings.size(), 1u) << variable;
