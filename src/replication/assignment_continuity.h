@@ -1,9 +1,13 @@
 // AssignmentContinuity: whether a replica's log may stem from an earlier assignment. A broker that is down or cut off can miss
 // that its replica was removed and added again, and compaction does not wait for it in between. Pure.
 //
-// Invariant
+// Invariants
+//   NoTailAfterAbsence  such a log is truncated to its high watermark before its first fetch: compaction may have removed the
+//                       batches that show where it diverges
 //   NoGapAfterAbsence   such a log continues only without gaps until it is in sync: a gap may hide a tombstone or a marker
 #pragma once
+#include <utility>
+
 #include "base/ids.h"
 
 namespace moldau {
@@ -24,14 +28,18 @@ class AssignmentContinuity {
         now.leader_epoch > last_.leader_epoch && now.partition_epoch.value - last_.partition_epoch.value > 1;
     in_doubt_ =
         !now.member && (in_doubt_ || (may_have_returned && (now.adding || (last_.adding && !last_.member))));
+    has_unchecked_tail_ = in_doubt_ && (has_unchecked_tail_ || may_have_returned);
     last_ = now;
   }
   void on_empty_log() { in_doubt_ = false; }
   bool in_doubt() const { return in_doubt_; }
+  bool has_unchecked_tail() const { return has_unchecked_tail_; }
+  bool take_unchecked_tail() { return std::exchange(has_unchecked_tail_, false); }
 
  private:
   Standing last_;
   bool in_doubt_ = false;
+  bool has_unchecked_tail_ = false;
 };
 
 }  // namespace moldau

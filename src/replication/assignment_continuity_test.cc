@@ -30,6 +30,14 @@ TEST(AssignmentContinuity, OnlySkippedStatesWithANewLeaderEpochRaiseDoubt) {
   EXPECT_TRUE(continuity.in_doubt());
 }
 
+TEST(AssignmentContinuity, TheTailIsRemovedOnlyBeforeTheFirstFetch) {
+  AssignmentContinuity continuity;
+  continuity.observe(being_added(1, 2));
+  EXPECT_TRUE(continuity.take_unchecked_tail());
+  continuity.observe(being_added(1, 5));
+  EXPECT_FALSE(continuity.has_unchecked_tail());
+}
+
 TEST(AssignmentContinuity, AReplicaThatMerelyLagsIsNotInDoubt) {
   AssignmentContinuity continuity;
   continuity.observe({LeaderEpoch(5), PartitionEpoch(20), false, false});

@@ -1,4 +1,5 @@
 """Tombstones and markers stay until every replica has compacted past them (docs/internals/coordinated-compaction.md)."""
+import signal
 import time
 
 from bodies import produce
@@ -20,7 +21,9 @@ TOPIC = {"cleanup.policy": "compact", "segment.ms": "100", "delete.retention.ms"
 
 def send(leader, key, value, transactional_id=None, **header):
     body = produce("t", batch([value], int(time.time() * 1000), key=key, **header), transactional_id=transactional_id)
-    assert call(leader.port, "Produce", 9, body)["responses"][0]["partition_responses"][0]["error_code"] == 0
+    response = call(leader.port, "Produce", 9, body)["responses"][0]["partition_responses"][0]
+    assert response["error_code"] == 0
+    return response["base_offset"]
 
 
 def stored_below(broker, end):
@@ -36,7 +39,7 @@ def stored_below(broker, end):
 
 def write_until(leader, condition, what):
     def attempt():
-        send(leader, b"filler", b"v")
+        send(leader, b"filler-%d" % time.monotonic_ns(), b"v")  # a new key, so that it leaves no gap
         return condition()
     wait_until(attempt, 60, what)
 
@@ -84,3 +87,25 @@ def a_replica_that_was_moved_away_and_back_while_down_is_copied_again(context):
     absent.start()
     cluster.in_sync("t", 3)
     wait_until(lambda: stored_below(absent, 2) == set(), 10, "a log without the deleted record")
+
+
+@case()
+def a_former_leader_that_was_moved_away_and_back_loses_its_uncommitted_records(context):
+    cluster = Cluster(context, ["moldau"] * 3, properties=BROKER).start()
+    second, first, _ = cluster.brokers.values()
+    create(cluster, "t", [2, 1], configs=TOPIC)
+    send(first, b"gone", b"deleted")
+    second.process.signal(signal.SIGSTOP)
+    for key in (b"a", b"b", b"c"):  # a waiting fetch may still get the first
+        call(first.port, "Produce", 9, {**produce("t", batch([b"uncommitted"], int(time.time() * 1000), key=key)), "acks": 1})
+    first.kill9()
+    second.process.signal(signal.SIGCONT)
+    cluster.wait_for("t", lambda partition: partition["leader_id"] == 1, "a new leader")
+    reassigned(cluster, "t", [1])
+    tombstone = send(second, b"gone", None)
+    write_until(second, lambda: stored_below(second, tombstone + 1) == set(range(1, tombstone)), "the tombstone's removal")
+    reassigned(cluster, "t", [3])  # its copy does not show that the tombstone began a leader epoch
+    reassign(cluster, "t", [3, 2])
+    first.start()
+    cluster.in_sync("t", 2)
+    wait_until(lambda: stored_below(first, tombstone + 1) == set(range(1, tombstone)), 10, "the leader's records")

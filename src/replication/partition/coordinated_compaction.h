@@ -18,7 +18,7 @@ class CoordinatedCompaction {
   // Earlier reports no longer count: replicas may have truncated or lost their logs under another leader.
   void begin_epoch(BrokerId leader);
 
-  void observe(const AssignmentContinuity::Standing& standing) { continuity_.observe(standing); }
+  AssignmentContinuity& continuity() { return continuity_; }
 
   // ---- on the leader
   void set_replicas(std::span<const BrokerId> replicas) { bound_.lead(host_.self, replicas); }

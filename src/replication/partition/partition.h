@@ -223,7 +223,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
              PartitionMaintenance::CleanDone done) {
     maintenance_.clean(section, how, std::move(rate), std::move(done));
   }
-  CoordinatedCompaction& compaction() { return compaction_; }
+  AssignmentContinuity& continuity() { return compaction_.continuity(); }
   int64_t held_removals() const { return compaction_.held(); }
   const LogOptions& log_options() const { return options_.log; }
   bool lacks_disk_space() const { return lacks_disk_space_; }  // at its last append

@@ -13,6 +13,10 @@ namespace moldau {
 
 void Partition::durable_position(LeaderEpoch epoch, FollowDone done) {
   if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+  if (continuity().take_unchecked_tail() && high_watermark_ < log().log_end()) {  // NoTailAfterAbsence
+    return cut([to = high_watermark_](Log& log, WallMs now) { return log.truncate_to(to, now); },
+               std::move(done));
+  }
   if (!must_flush_first()) return done({.position = position()});
   when_flushed_ = [this, epoch, done = std::move(done)]() mutable {
     durable_position(epoch, std::move(done));
