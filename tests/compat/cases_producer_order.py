@@ -3,12 +3,14 @@ import time
 
 import rdkafka
 from bodies import produce
+from cases_requirements import create
 from harness.batches import batch
 from harness.cases import case
 from harness.client import call
+from harness.cluster import Cluster
 from harness.waiting import wait_until
 
-UNKNOWN_TOPIC, TOO_LARGE, RETRY = 3, 10, 19
+UNKNOWN_TOPIC, TOO_LARGE, RETRY, OUT_OF_ORDER = 3, 10, 19, 45
 
 
 def send(broker, producer, sequence, size=1):
@@ -45,3 +47,17 @@ def a_producer_continues_after_its_state_is_gone(context):
         assert producer.flush(30) == 0
         assert [message.value() for message in rdkafka.read(broker, "t", len(values))] == values
         rdkafka.admin(broker).delete_topics(["t"])["t"].result(30)
+
+
+@case()
+def a_batch_after_a_retriable_refusal_is_retriable_too(context):
+    cluster = Cluster(context, ["moldau"] * 2).start()
+    leader, follower = cluster.brokers.values()
+    create(cluster, "t", [1, 2], configs={"min.insync.replicas": "2"})
+    assert send(leader, 1, 0) == 0
+    follower.stop()
+    wait_until(lambda: send(leader, 2, 0) == RETRY, 30, "too few replicas")
+    assert send(leader, 1, 1) == RETRY
+    follower.start()
+    wait_until(lambda: send(leader, 2, 0) == 0, 30, "enough replicas")
+    assert [send(leader, 1, sequence) for sequence in (2, 1, 2, 4)] == [RETRY, 0, 0, OUT_OF_ORDER]

@@ -43,6 +43,11 @@ void ProducerRefusals::on_refused(const SequencedBatch& batch, Instant now) {
     earliest = {batch.sequence, now};
 }
 
+bool ProducerRefusals::follows_refused(const SequencedBatch& batch) const {
+  const auto known = refused_.find(batch.producer);
+  return known != refused_.end() && sequence_precedes(known->second.sequence, batch.sequence);
+}
+
 bool ProducerRefusals::admits(const SequencedBatch& batch, Instant now, Duration expiration) const {
   if (is_planted(PlantedBug::kAcceptsBatchAfterRefusal)) return true;
   if (const auto known = refused_.find(batch.producer); known != refused_.end()) {

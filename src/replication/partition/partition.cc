@@ -250,6 +250,7 @@ void Partition::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
 // ---- its log
 
 void Partition::expire_producers() {
+  retriable_refusals_.remove_expired(host_->lane.clock().now(), ProducerRefusals::kRetryWait);
   refusals_.remove_expired(host_->lane.clock().now(), from_ms(options_.log.producer_id_expiration_ms));
   if (has_log())
     log().producers().remove_expired(host_->lane.clock().wall_ms(), options_.log.producer_id_expiration_ms);

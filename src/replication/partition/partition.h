@@ -308,7 +308,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   void finish_queued(Written written);
   std::optional<Written> write(const AppendCall& call, ProduceVerdict& verdict, OpenFiles open_files);
   bool may_overtake(const AppendCall& call) const;
-  void note_refusal(const AppendCall& call);
+  void note_refusal(const AppendCall& call, ErrorCode error);
   void note_append(const Result<AppendResult>& appended);
   void append_failed(const Error& error);
   std::optional<ports::AppendOutcome> acknowledge(const AppendCall& call, Written written,
@@ -369,6 +369,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::map<ProducerId, AppendQueue>
       unverified_;  // batches that wait for their coordinator; no queue is empty
   ProducerRefusals refusals_;
+  ProducerRefusals retriable_refusals_;  // also those from before this leader epoch
   AckWaits ack_waits_{host_->lane};
   DeleteWaits follower_deletions_{host_->lane, [this] { return low_watermark(); }};
   DeleteWaits checkpoint_deletions_{host_->lane, [this] { return checkpoint_.log_start; }};  // P8

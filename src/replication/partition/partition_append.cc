@@ -42,7 +42,7 @@ void Partition::count(const metrics::ProduceTraffic& more) {
 std::optional<ports::AppendOutcome> Partition::append(const AppendCall& call, AppendLater& later) {
   auto outcome = append_or_queue(call, later);
   count({.requests = 1});
-  if (outcome && outcome->error != ErrorCode::kNone) note_refusal(call);
+  if (outcome && outcome->error != ErrorCode::kNone) note_refusal(call, outcome->error);
   return outcome;
 }
 
@@ -99,6 +99,7 @@ bool Partition::append_together(std::span<BundledAppend> appends) {
   for (BundledAppend& append : appends) {
     const BatchHeader batch(next);
     next += batch.size();
+    retriable_refusals_.on_appended({batch.producer_id(), batch.producer_epoch()});
     refusals_.on_appended({batch.producer_id(), batch.producer_epoch()});
     const bool has_append_time = batch.timestamp_type() == TimestampType::kLogAppendTime;
     append.outcome = acknowledge(append.call,
@@ -201,7 +202,7 @@ void Partition::finish_queued(Written written) {
   LaterCallback<ports::AppendOutcome> later(std::move(append->done));
   auto outcome = acknowledge(append->call, std::move(written), later);
   if (!outcome) return;
-  if (outcome->error != ErrorCode::kNone) note_refusal(append->call);
+  if (outcome->error != ErrorCode::kNone) note_refusal(append->call, outcome->error);
   later.take()(std::move(*outcome));
 }
 
@@ -241,10 +242,19 @@ std::optional<Partition::Written> Partition::write(const AppendCall& call, Produ
                                                    .transaction_version = call.transaction_version,
                                                    .open_files = open_files});
   note_append(appended);
+  if (!appended && appended.error().code == ErrorCode::kOutOfOrderSequenceNumber) {
+    // On that code librdkafka bumps its epoch, and then duplicates the unacknowledged batches of all its partitions.
+    if (const auto batch = SequencedBatch::of(batches); batch && retriable_refusals_.follows_refused(*batch))
+      appended = fail(ErrorCode::kNotEnoughReplicas,
+                      identity_.text() + " has refused an earlier batch; retry that one first");
+  }
   if (!appended) return Written{.outcome = failed_append(std::move(appended).error())};
   if (appended->needs_open) return std::nullopt;
   if (!appended->duplicate) {
-    if (const auto batch = SequencedBatch::of(batches)) refusals_.on_appended(batch->producer);
+    if (const auto batch = SequencedBatch::of(batches)) {
+      refusals_.on_appended(batch->producer);
+      retriable_refusals_.on_appended(batch->producer);
+    }
     const int64_t records = appended->last_offset - appended->first_offset + 1;
     count({.records = static_cast<uint64_t>(records), .bytes = static_cast<uint64_t>(appended->bytes)});
   }
@@ -265,10 +275,15 @@ bool Partition::may_overtake(const AppendCall& call) const {
                            from_ms(options_.log.producer_id_expiration_ms));
 }
 
-void Partition::note_refusal(const AppendCall& call) {
+void Partition::note_refusal(const AppendCall& call, ErrorCode error) {
   count({.failed = 1});
-  if (const auto batch = SequencedBatch::of(call.batches); batch && leader_)
-    refusals_.on_refused(*batch, host_->lane.clock().now());
+  const auto batch = SequencedBatch::of(call.batches);
+  if (!batch) return;
+  const Instant now = host_->lane.clock().now();
+  if (leader_) refusals_.on_refused(*batch, now);
+  if (error == ErrorCode::kKafkaStorageError || error == ErrorCode::kNotEnoughReplicas ||
+      error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kRequestTimedOut)
+    retriable_refusals_.on_refused(*batch, now);
 }
 
 // What follows every append to the log, as the leader or as a follower.

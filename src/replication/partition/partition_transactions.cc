@@ -88,7 +88,7 @@ std::optional<ports::AppendOutcome> Partition::append_transactional(const Append
     return append(call, later);
   if (!appends_.has_room_for(call)) {
     count({.requests = 1});
-    note_refusal(call);
+    note_refusal(call, ErrorCode::kRequestTimedOut);
     return ports::AppendOutcome{.error = ErrorCode::kRequestTimedOut,
                                 .message = identity_.text() + ": too many records are waiting"};
   }
@@ -129,7 +129,7 @@ void Partition::release_unverified(AppendQueue& queue, ErrorCode verification) {
   } else {
     outcome = unverified_outcome(verification, first->call);
     count({.requests = 1});
-    note_refusal(first->call);
+    note_refusal(first->call, outcome->error);
   }
   if (outcome)
     host_->lane.post(
