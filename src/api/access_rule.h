@@ -3,7 +3,7 @@
 #pragma once
 #include <optional>
 
-#include "authorizer/acl.h"
+#include "security/authorizer/acl.h"
 
 namespace moldau::api {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "authorizer/configuration.h"
-#include "authorizer/decision_cache.h"
 #include "io/runtime.h"
+#include "security/authorizer/configuration.h"
+#include "security/authorizer/decision_cache.h"
 
 namespace moldau::api {
 

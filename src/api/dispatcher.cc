@@ -10,7 +10,7 @@
 #include "api/services.h"
 #include "api/throttling.h"
 #include "base/endian.h"
-#include "quota/driver/node_quotas.h"
+#include "security/quota/driver/node_quotas.h"
 
 namespace moldau::api {
 

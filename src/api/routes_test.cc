@@ -7,7 +7,7 @@
 #include "protocol/field_access.h"
 #include "protocol/frame.h"
 #include "protocol/messages/produce.h"
-#include "quota/driver/node_quotas.h"
+#include "security/quota/driver/node_quotas.h"
 
 namespace moldau::api::testing {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "api/access.h"
 #include "protocol/messages/fetch.h"
-#include "quota/driver/node_quotas.h"
+#include "security/quota/driver/node_quotas.h"
 
 namespace moldau::api {
 namespace {

@@ -18,7 +18,7 @@
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
 #include "cmd/version.h"
-#include "sasl/driver/jvm_settings.h"
+#include "security/sasl/driver/jvm_settings.h"
 
 namespace moldau {
 namespace {

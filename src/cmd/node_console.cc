@@ -5,10 +5,10 @@
 #include <array>
 #include <climits>
 
-#include "authorizer/configuration.h"
 #include "cmd/console_clients.h"
 #include "config/value.h"
 #include "console/routes.h"
+#include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 
 namespace moldau::cmd {

@@ -17,7 +17,7 @@
 #include "config/secrets.h"
 #include "config/value.h"
 #include "metadata/driver/suggested_command.h"
-#include "sasl/driver/jvm_settings.h"
+#include "security/sasl/driver/jvm_settings.h"
 #include "server/security_options.h"
 
 namespace moldau::cmd {

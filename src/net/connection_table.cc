@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "net/node_client_id.h"
-#include "quota/driver/node_quotas.h"
+#include "security/quota/driver/node_quotas.h"
 
 namespace moldau::net {
 

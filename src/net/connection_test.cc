@@ -8,7 +8,7 @@
 
 #include "base/endian.h"
 #include "net/connection_table.h"
-#include "quota/driver/node_quotas.h"
+#include "security/quota/driver/node_quotas.h"
 #include "sim/sim_world.h"
 
 namespace moldau::net {

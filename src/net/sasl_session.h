@@ -22,7 +22,7 @@
 #include "io/lifetime.h"
 #include "metrics/authentication_counts.h"
 #include "net/sasl_step_queue.h"
-#include "sasl/mechanism.h"
+#include "security/sasl/mechanism.h"
 
 namespace moldau::net {
 

@@ -16,10 +16,10 @@
 #include "controller/driver/controller.h"
 #include "metadata/driver/metadata_follower.h"
 #include "ports/quorum.h"
+#include "security/tls/handshake_probe.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"
 #include "server/node_security.h"
-#include "tls/handshake_probe.h"
 
 namespace moldau::server {
 

@@ -8,7 +8,7 @@
 
 #include "config/value.h"
 #include "io/fan_out.h"
-#include "sasl/server/listener_mechanisms.h"
+#include "net/login/listener_mechanisms.h"
 
 namespace moldau::server {
 

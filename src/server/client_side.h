@@ -14,7 +14,7 @@
 #include "io/lifetime.h"
 #include "net/address_overrides.h"
 #include "net/connection_table.h"
-#include "quota/driver/quota_updater.h"
+#include "security/quota/driver/quota_updater.h"
 #include "server/node_options.h"
 #include "server/node_security.h"
 

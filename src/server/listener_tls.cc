@@ -3,11 +3,11 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include "authorizer/configuration.h"
 #include "base/assert.h"
 #include "base/escape.h"
-#include "tls/principal_rules.h"
-#include "tls/validation.h"
+#include "security/authorizer/configuration.h"
+#include "security/tls/principal_rules.h"
+#include "security/tls/validation.h"
 
 namespace moldau::server {
 namespace {

@@ -10,8 +10,8 @@
 
 #include "config/resolution.h"
 #include "io/lifetime.h"
+#include "security/tls/transport.h"
 #include "server/security_options.h"
-#include "tls/transport.h"
 
 namespace moldau::server {
 

@@ -6,7 +6,6 @@
 #include <functional>
 #include <iterator>
 
-#include "authorizer/configuration.h"
 #include "base/assert.h"
 #include "config/broker_rules.h"
 #include "config/keys.h"
@@ -15,6 +14,7 @@
 #include "config/secrets.h"
 #include "config/value.h"
 #include "coordinator/assignor/assignor.h"
+#include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 
 namespace moldau::server {

@@ -4,9 +4,9 @@
 
 #include "base/escape.h"
 #include "config/dynamic_broker.h"
-#include "sasl/driver/jvm_settings.h"
-#include "sasl/driver/login.h"
-#include "sasl/server/listener_mechanisms.h"
+#include "net/login/listener_mechanisms.h"
+#include "security/sasl/driver/jvm_settings.h"
+#include "security/sasl/driver/login.h"
 
 namespace moldau::server {
 

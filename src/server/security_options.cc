@@ -7,8 +7,8 @@
 
 #include "config/keys.h"
 #include "config/value.h"
-#include "sasl/mechanisms/settings.h"
-#include "tls/principal_rules.h"
+#include "security/sasl/mechanisms/settings.h"
+#include "security/tls/principal_rules.h"
 
 namespace moldau::server {
 namespace {

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "security/tls/settings.h"
 #include "server/node_options.h"
-#include "tls/settings.h"
 
 namespace moldau::sasl {
 struct JvmSettings;

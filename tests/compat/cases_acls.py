@@ -192,11 +192,11 @@ def authorizer_agrees_with_kafka_on_random_cases(context):
     """With --record, it also writes the short file of the unit test."""
     source = pathlib.Path(__file__).resolve().parent / "java" / "AuthorizerCases.java"
     if context.options.record:
-        run(kafka.java(str(source), [0, 1000, ROOT / "src/authorizer/testdata/kafka_decisions.tsv"]), check=True)
+        run(kafka.java(str(source), [0, 1000, ROOT / "src/security/authorizer/testdata/kafka_decisions.tsv"]), check=True)
     context.folder.mkdir(parents=True, exist_ok=True)
     cases = context.folder / "cases.tsv"
     run(kafka.java(str(source), [context.options.seed, 100_000, cases]), within=280, check=True)
-    done = run([ROOT / "build/release/authorizer_test", "--gtest_filter=Authorizer.AgreesWithKafka"],
+    done = run([ROOT / "build/release/security_authorizer_test", "--gtest_filter=Authorizer.AgreesWithKafka"],
                env={**os.environ, "MOLDAU_AUTHORIZER_CASES": str(cases)})
     assert done.returncode == 0 and "[  PASSED  ] 1 test" in done.stdout, done.stdout[-3000:]
 

@@ -4,7 +4,7 @@
 
 #include "api/test_bench.h"
 #include "protocol/messages/fetch.h"
-#include "quota/driver/node_quotas.h"
+#include "security/quota/driver/node_quotas.h"
 
 namespace moldau::api::testing {
 namespace {

@@ -10,7 +10,7 @@
 #include "protocol/messages/describe_delegation_token.h"
 #include "protocol/messages/expire_delegation_token.h"
 #include "protocol/messages/renew_delegation_token.h"
-#include "sasl/scram_keys.h"
+#include "security/sasl/scram_keys.h"
 
 namespace moldau::api {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "config/keys.h"
 #include "config/value.h"
-#include "sasl/driver/jvm_settings.h"
-#include "sasl/driver/login.h"
-#include "tls/transport.h"
+#include "security/sasl/driver/jvm_settings.h"
+#include "security/sasl/driver/login.h"
+#include "security/tls/transport.h"
 
 namespace moldau::cli {
 namespace {

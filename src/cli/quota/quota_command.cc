@@ -17,7 +17,7 @@
 #include "io/ip_address.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/describe_client_quotas.h"
-#include "quota/client_quota.h"
+#include "security/quota/client_quota.h"
 
 namespace moldau::cli {
 namespace {

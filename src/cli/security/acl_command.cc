@@ -5,7 +5,6 @@
 #include <ostream>
 #include <set>
 
-#include "authorizer/host_pattern.h"
 #include "cli/command_line.h"
 #include "cli/security/acl_selection.h"
 #include "cli/security/option_checks.h"
@@ -13,6 +12,7 @@
 #include "protocol/messages/create_acls.h"
 #include "protocol/messages/delete_acls.h"
 #include "protocol/messages/describe_acls.h"
+#include "security/authorizer/host_pattern.h"
 
 namespace moldau::cli {
 namespace {

@@ -12,8 +12,8 @@
 #include "io/posix/posix_sources.h"
 #include "protocol/messages/alter_user_scram_credentials.h"
 #include "protocol/messages/describe_user_scram_credentials.h"
-#include "sasl/scram_keys.h"
-#include "sasl/scram_salt.h"
+#include "security/sasl/scram_keys.h"
+#include "security/sasl/scram_salt.h"
 
 namespace moldau::cli {
 namespace {

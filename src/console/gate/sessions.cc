@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "sasl/scram_keys.h"
+#include "security/sasl/scram_keys.h"
 
 namespace moldau::console {
 namespace {

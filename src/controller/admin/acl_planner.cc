@@ -6,12 +6,12 @@
 #include <map>
 #include <set>
 
-#include "authorizer/host_pattern.h"
 #include "base/quote.h"
 #include "controller/admin/security_records.h"
 #include "metadata/security/acl_search.h"
 #include "protocol/metadata/access_control_entry_record.h"
 #include "protocol/metadata/remove_access_control_entry_record.h"
+#include "security/authorizer/host_pattern.h"
 
 namespace moldau {
 namespace {

@@ -7,7 +7,7 @@
 #include "controller/admin/security_records.h"
 #include "protocol/metadata/remove_user_scram_credential_record.h"
 #include "protocol/metadata/user_scram_credential_record.h"
-#include "sasl/scram_keys.h"
+#include "security/sasl/scram_keys.h"
 
 namespace moldau {
 namespace {

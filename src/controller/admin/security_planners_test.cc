@@ -3,13 +3,13 @@
 
 #include <limits>
 
-#include "authorizer/authorizer.h"
 #include "controller/admin/acl_planner.h"
 #include "controller/admin/quota_planner.h"
 #include "controller/admin/scram_planner.h"
 #include "controller/admin/token_planner.h"
 #include "metadata/image_replay.h"
 #include "metadata/security/acl_search.h"
+#include "security/authorizer/authorizer.h"
 
 namespace moldau {
 namespace {

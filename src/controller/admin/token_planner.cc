@@ -6,7 +6,7 @@
 #include "metadata/security/token_principals.h"
 #include "protocol/metadata/delegation_token_record.h"
 #include "protocol/metadata/remove_delegation_token_record.h"
-#include "sasl/scram_keys.h"
+#include "security/sasl/scram_keys.h"
 
 namespace moldau {
 namespace {

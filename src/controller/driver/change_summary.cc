@@ -10,7 +10,7 @@
 #include "config/resolution.h"
 #include "metadata/security/acl_filter.h"
 #include "protocol/metadata_record.h"
-#include "sasl/scram_keys.h"
+#include "security/sasl/scram_keys.h"
 
 namespace moldau {
 namespace {

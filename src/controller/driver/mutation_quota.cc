@@ -1,6 +1,6 @@
 #include "controller/driver/mutation_quota.h"
 
-#include "quota/driver/node_quotas.h"
+#include "security/quota/driver/node_quotas.h"
 
 namespace moldau {
 namespace {

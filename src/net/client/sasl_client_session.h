@@ -10,7 +10,7 @@
 
 #include "io/lifetime.h"
 #include "net/client/client_connection.h"
-#include "net/client/sasl_transport.h"
+#include "security/sasl/transport/sasl_transport.h"
 
 namespace moldau::net {
 

@@ -8,8 +8,8 @@
 #include "config/value.h"
 #include "protocol/base64.h"
 #include "protocol/metadata/user_scram_credential_record.h"
-#include "sasl/scram_keys.h"
-#include "sasl/scram_salt.h"
+#include "security/sasl/scram_keys.h"
+#include "security/sasl/scram_salt.h"
 
 namespace moldau::server {
 namespace {

@@ -9,9 +9,9 @@
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/metadata.h"
 #include "raft/driver/raft_driver.h"
+#include "security/tls/test_certificates.h"
 #include "sim/cluster/kafka_connection.h"
 #include "sim/cluster/node_process.h"
-#include "tls/test_certificates.h"
 
 namespace moldau::sim {
 namespace {

@@ -13,7 +13,7 @@ import org.apache.kafka.server.authorizer.*;
 
 /**
  * Writes random ACL changes and requests with the decisions of Kafka's StandardAuthorizer. Arguments: seed, number of requests, file.
- * src/authorizer/authorizer_test.cc replays the file. Its lines have these fields, separated by tabs:
+ * src/security/authorizer/authorizer_test.cc replays the file. Its lines have these fields, separated by tabs:
  *
  *   new     allow.everyone.if.no.acl.found, the super user
  *   add     id, resource type, name, pattern type, principal, host, operation, permission

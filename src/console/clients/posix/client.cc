@@ -7,8 +7,8 @@
 #include "cli/client/cluster.h"
 #include "console/clients/posix/call_wire.h"
 #include "net/client/sasl_client_session.h"
-#include "sasl/driver/login.h"
-#include "tls/transport.h"
+#include "security/sasl/driver/login.h"
+#include "security/tls/transport.h"
 
 namespace moldau::console {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "console/clients/clients.h"
 #include "io/lane.h"
-#include "tls/settings.h"
+#include "security/tls/settings.h"
 
 namespace moldau::console {
 
