@@ -17,8 +17,8 @@ set(EXTERNAL_record isal z zstd lz4 snappy)
 set(EXTERNAL_security_sasl ${STATIC_crypto})
 set(EXTERNAL_security_sasl_mechanisms ${STATIC_cjose} ${STATIC_jansson} ${STATIC_crypto} ${STATIC_re2})
 set(EXTERNAL_security_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded when it is needed
-set(EXTERNAL_coordinator_consumer ${STATIC_re2})  # xxHash is used as a header
-set(EXTERNAL_transaction_driver ${STATIC_re2})
+set(EXTERNAL_coordinator_group_consumer ${STATIC_re2})  # xxHash is used as a header
+set(EXTERNAL_coordinator_transaction_driver ${STATIC_re2})
 set(EXTERNAL_console_api absl::strings)
 
 function(moldau_target_name folder out)
@@ -150,7 +150,7 @@ set(TEST_USES_replication_logs moldau_sim)
 set(TEST_USES_replication_waits moldau_replication_driver moldau_sim)
 set(TEST_USES_replication_driver moldau_sim)
 set(TEST_USES_coordinator_runtime moldau_replication_driver moldau_sim)
-set(TEST_USES_coordinator_consumer moldau_coordinator)
+set(TEST_USES_coordinator_group_consumer moldau_coordinator_group)
 set(TEST_USES_net moldau_sim)
 set(TEST_USES_net_peers moldau_net moldau_sim moldau_io_posix)
 set(TEST_USES_server moldau_server_format moldau_sim)

@@ -11,8 +11,9 @@
 
 #include "api/data/producer_id_blocks.h"
 #include "api/services.h"
-#include "coordinator/driver/group_coordinator.h"
-#include "coordinator/lag/group_lag.h"
+#include "coordinator/group/driver/group_coordinator.h"
+#include "coordinator/group/lag/group_lag.h"
+#include "coordinator/transaction/driver/transaction_coordinator.h"
 #include "metadata/driver/broker_lifecycle_driver.h"
 #include "metadata/driver/metadata_follower.h"
 #include "replication/driver/assignment.h"
@@ -24,7 +25,6 @@
 #include "replication/partition/slack_drain.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
-#include "transaction/driver/transaction_coordinator.h"
 
 namespace moldau::server {
 

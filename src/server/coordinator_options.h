@@ -1,8 +1,8 @@
 // What the broker's configuration means for the coordinators on it.
 #pragma once
-#include "coordinator/driver/group_coordinator.h"
+#include "coordinator/group/driver/group_coordinator.h"
+#include "coordinator/transaction/driver/transaction_coordinator.h"
 #include "server/node_options.h"
-#include "transaction/driver/transaction_coordinator.h"
 
 namespace moldau::server {
 

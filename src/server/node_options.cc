@@ -13,7 +13,7 @@
 #include "config/resolution.h"
 #include "config/secrets.h"
 #include "config/value.h"
-#include "coordinator/assignor/assignor.h"
+#include "coordinator/group/assignor/assignor.h"
 #include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 

@@ -1,0 +1,144 @@
+// A member of a consumer group. Its two parts are the values of two records, and are never changed in place.
+#pragma once
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "coordinator/group/assignor/assignor.h"
+
+namespace moldau::consumer {
+
+using assignor::Assignment;
+using TopicNames = std::vector<std::string>;  // sorted, each name once
+
+inline constexpr int32_t kJoinEpoch = 0;
+inline constexpr int32_t kLeaveEpoch = -1;
+inline constexpr int32_t kStaticLeaveEpoch = -2;  // the member keeps its partitions until its session ends
+
+template <class T>
+void sort_unique(std::vector<T>& values) {
+  std::ranges::sort(values);
+  values.erase(std::unique(values.begin(), values.end()), values.end());
+}
+
+inline TopicNames topic_names(const std::vector<std::string_view>& names) {
+  TopicNames out(names.begin(), names.end());
+  sort_unique(out);
+  return out;
+}
+
+// What a member that uses JoinGroup and SyncGroup has in addition.
+struct ClassicMetadata {
+  struct Protocol {
+    std::string name;
+    std::string metadata;
+    bool operator==(const Protocol&) const = default;
+  };
+  int32_t session_timeout_ms = 0;
+  std::vector<Protocol> protocols;  // not empty, each name once, in the member's order of preference
+  bool operator==(const ClassicMetadata&) const = default;
+};
+
+// The protocols of a request or a record.
+template <class Protocols>
+ClassicMetadata classic_metadata(int32_t session_timeout_ms, const Protocols& protocols) {
+  ClassicMetadata out{session_timeout_ms, {}};
+  std::set<std::string_view> names;
+  for (const auto& p : protocols)
+    if (names.insert(p.name).second)
+      out.protocols.push_back({std::string(p.name), std::string(p.metadata.begin(), p.metadata.end())});
+  return out;
+}
+
+struct MemberMetadata {
+  std::optional<std::string> instance_id;
+  std::optional<std::string> rack_id;
+  std::string client_id;
+  std::string client_host;
+  TopicNames topics;
+  std::string regex;  // empty: none
+  int32_t rebalance_timeout_ms = -1;
+  std::optional<std::string> assignor;
+  std::optional<ClassicMetadata> classic;
+  bool operator==(const MemberMetadata&) const = default;
+};
+
+// The numbers are those of the record.
+enum class MemberState : int8_t {
+  kStable = 0,
+  kUnrevokedPartitions = 1,   // it has to give up partitions before it gets the next epoch
+  kUnreleasedPartitions = 2,  // it waits for partitions that other members still own
+  kUnknown = 127,             // written by a later release
+};
+
+struct OwnedPartition {
+  TopicPartition id;
+  int32_t epoch = 0;  // the member epoch at which it was assigned (KIP-1251)
+  auto operator<=>(const OwnedPartition&) const = default;
+};
+using OwnedPartitions = std::vector<OwnedPartition>;  // sorted, each partition once
+
+inline const OwnedPartition* find_partition(const OwnedPartitions& partitions, const TopicPartition& id) {
+  const auto at = std::ranges::lower_bound(partitions, id, {}, &OwnedPartition::id);
+  return at != partitions.end() && at->id == id ? &*at : nullptr;
+}
+
+inline Assignment without_epochs(const OwnedPartitions& partitions) {
+  Assignment out;
+  out.reserve(partitions.size());
+  for (const OwnedPartition& partition : partitions) out.push_back(partition.id);
+  return out;
+}
+
+struct CurrentAssignment {
+  int32_t epoch = 0;
+  int32_t previous_epoch = -1;
+  MemberState state = MemberState::kStable;
+  OwnedPartitions assigned;
+  OwnedPartitions revoking;  // the member owns these until it reports that it has given them up
+  bool operator==(const CurrentAssignment&) const = default;
+
+  // Null if the member does not own it.
+  const OwnedPartition* owned(const TopicPartition& id) const {
+    const OwnedPartition* found = find_partition(assigned, id);
+    return found ? found : find_partition(revoking, id);
+  }
+  Assignment all_owned() const {
+    Assignment out = without_epochs(assigned);
+    for (const OwnedPartition& partition : revoking) out.push_back(partition.id);
+    sort_unique(out);
+    return out;
+  }
+};
+
+struct Member {
+  std::shared_ptr<const MemberMetadata> metadata = std::make_shared<MemberMetadata>();
+  std::shared_ptr<const CurrentAssignment> current = std::make_shared<CurrentAssignment>();
+};
+
+// ---- the lists of topics with partitions that requests, responses and records have
+
+template <class Topic>
+std::vector<Topic> by_topic(const Assignment& partitions) {
+  std::vector<Topic> out;
+  for (const TopicPartition& partition : partitions) {
+    if (out.empty() || out.back().topic_id != partition.topic_id)
+      out.emplace_back().topic_id = partition.topic_id;
+    out.back().partitions.push_back(partition.partition.value);
+  }
+  return out;
+}
+
+template <class Topic>
+Assignment flattened(const std::vector<Topic>& topics) {
+  Assignment out;
+  for (const Topic& topic : topics)
+    for (const int32_t partition : topic.partitions) out.push_back({topic.topic_id, PartitionId(partition)});
+  sort_unique(out);
+  return out;
+}
+
+}  // namespace moldau::consumer

@@ -1,0 +1,155 @@
+#include "coordinator/group/driver/hosted_groups.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/java_text.h"
+#include "ports/self_contained.h"
+
+namespace moldau {
+namespace {
+
+// The logger limits each call site separately. At DEBUG no line is dropped.
+void log_event(io::Logger& logger, const GroupEvent& event) {
+  constexpr std::string_view kComponent = "coordinator";
+  if (logger.enabled(io::Level::kDebug, kComponent)) return logger.info(kComponent, event.text);
+  using enum GroupEvent::Kind;
+  switch (event.kind) {  // NOLINTBEGIN(bugprone-branch-clone): the call sites differ
+    case kRebalanceStarted: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kRebalanceCompleted: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kMembersRemoved: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kDeleted: return logger.limited(io::Level::kInfo, kComponent, event.text);
+    case kExpired: return logger.limited(io::Level::kInfo, kComponent, event.text);
+  }  // NOLINTEND(bugprone-branch-clone)
+}
+
+template <class Value, class Replies>
+void respond_to_parked(ShardOperation& operation, absl::btree_map<CallId, ShardReply<Value>>& parked,
+                       Replies& replies) {
+  for (auto& reply : replies) {
+    auto call = parked.extract(reply.call);
+    ASSERT(!call.empty(), "GS3: one reply for each call");
+    operation.respond<Value>(std::move(call.mapped()), ports::self_contained(std::move(reply.response)));
+  }
+}
+
+}  // namespace
+
+Status HostedGroups::perform(ShardOperation& operation, Effects effects) {
+  std::optional<ErrorCode> first;
+  for (;;) {
+    const ErrorCode stored = operation.append(effects);
+    if (!first) first = stored;
+    if (stored != ErrorCode::kNone && effects.storing && std::holds_alternative<NewGroup>(*effects.storing)) {
+      effects.joins.clear();
+      effects.events.clear();
+    }
+    // A change of membership takes effect even if its record is not stored. A change that is replayed does not.
+    for (GroupEvent& event : effects.events)
+      note_event(event, stored == ErrorCode::kNone || !effects.replay, operation.now().wall_ms);
+    respond_to_parked(operation, joins_, effects.joins);
+    respond_to_parked(operation, syncs_, effects.syncs);
+    if (!effects.storing) break;
+    effects = shard_.stored(*std::exchange(effects.storing, std::nullopt), stored, operation.now());
+    if (stored != ErrorCode::kNone && effects.replay)
+      first.reset();  // other records replace the refused ones
+  }
+  if (*first != ErrorCode::kNone) return fail(storing_error(*first));
+  return {};
+}
+
+void HostedGroups::note_event(GroupEvent& event, bool took_effect, WallMs now) {
+  if (took_effect) log_event(logger_, event);
+  if (!event.group) return;
+  // A write that is not atomic may have removed the group before it failed.
+  if (!shard_.find_any(*event.group)) return rebalances_.forget(*event.group);
+  if (took_effect && event.rebalance)
+    rebalances_.add(*event.group, {now, event.rebalance->epoch, std::move(event.rebalance->cause)});
+}
+
+protocol::DescribeGroupsResponse::DescribedGroup HostedGroups::describe_rebalances(std::string_view group,
+                                                                                   Arena& arena) const {
+  protocol::DescribeGroupsResponse::DescribedGroup out;
+  out.group_id = group;
+  if (!shard_.find_any(group)) out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
+  for (const RebalanceHistory::Entry& entry : rebalances_.of(group))
+    out.rebalances.push_back({entry.at_ms, entry.epoch, arena.keep(entry.reason)});
+  return out;
+}
+
+CallId HostedGroups::park(JoinCallback callback) {
+  joins_.emplace(++last_call_, std::move(callback));
+  return last_call_;
+}
+
+CallId HostedGroups::park(SyncCallback callback) {
+  syncs_.emplace(++last_call_, std::move(callback));
+  return last_call_;
+}
+
+GroupSamples HostedGroups::sample(std::string_view from, size_t max_items) const {
+  GroupSamples samples = sample_groups(shard_, from, max_items);
+  // After __consumer_offsets has grown, a group's former partition still has an outdated copy.
+  std::erase_if(samples.groups, [this](const GroupSample& group) {
+    return coordinator_partition(group.id, identity_.partitions) != identity_.partition.value;
+  });
+  return samples;
+}
+
+void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& change) {
+  shard_.on_image(change.image, *change.delta);
+  if (const size_t groups = shard_.groups().size() + shard_.consumer_groups().all().size(); groups > 0)
+    logger_.info("coordinator", fmt::format("loaded {} groups and {} offsets from {}", groups,
+                                            shard_.offsets().size(), identity_.name));
+  (void)perform(operation, shard_.loaded(operation.now()));
+  note_deleted_topics(*change.delta);
+  // Topics may have been deleted while the partition had no coordinator. The image has seen every topic in the log, because an
+  // earlier coordinator stopped before the change of leadership that this image has.
+  remove_offsets(operation, [&image = *change.image](std::string_view name, const Uuid& id) {
+    return !(id.is_zero() ? image.topic(name) : image.topic(id));
+  });
+}
+
+void HostedGroups::on_image(ShardOperation& operation, const ImageChange& change) {
+  shard_.on_image(change.image, *change.delta);
+  if (!note_deleted_topics(*change.delta)) return;
+  // The id decides where there is one: a previous coordinator may have stored offsets of a new topic with the same name.
+  remove_offsets(operation, [&](std::string_view name, const Uuid& id) {
+    const TopicImage* named = id.is_zero() ? change.delta->before->topic(name) : nullptr;
+    return std::ranges::binary_search(deleted_topics_, named ? named->id : id);
+  });
+}
+
+// False if the change deleted no topic.
+bool HostedGroups::note_deleted_topics(const ClusterDelta& delta) {
+  std::vector<Uuid> deleted;
+  delta.each_topic(TopicChange::Kind::kDeleted,
+                   [&](const Uuid& id, const TopicChange& /*change*/) { deleted.push_back(id); });
+  if (deleted.empty()) return false;
+  deleted_topics_ = std::move(deleted);
+  return true;
+}
+
+// The tombstones may be refused, for example below min.insync.replicas. The offsets must not be served even then, so they are
+// removed from memory. The next load finds them again and writes the tombstones.
+void HostedGroups::remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted) {
+  if (perform(operation, shard_.forget_topics(is_deleted))) return;
+  for (const CoordinatorRecord& tombstone : shard_.forget_topics(is_deleted).records) {
+    const Status replayed = shard_.replay(as_bytes(tombstone.key), std::nullopt, Offset(-1));
+    ASSERT(replayed, "a shard can replay the records that it planned");
+  }
+}
+
+void HostedGroups::on_deadline(ShardOperation& operation) {
+  (void)perform(operation, shard_.expire(operation.now()));
+}
+
+void HostedGroups::on_unloaded() {
+  for (auto& [call, callback] : std::exchange(joins_, {})) callback(fail(ErrorCode::kNotCoordinator));
+  for (auto& [call, callback] : std::exchange(syncs_, {})) callback(fail(ErrorCode::kNotCoordinator));
+}
+
+}  // namespace moldau

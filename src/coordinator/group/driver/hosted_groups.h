@@ -1,0 +1,71 @@
+// HostedGroups: a GroupShard as a shard of the coordinator runtime. It performs the shard's effects (effects.h), and keeps the
+// JoinGroup and SyncGroup requests that wait for a later operation.
+// Owner: the partition's lane.
+#pragma once
+#include <absl/container/btree_map.h>
+
+#include <algorithm>
+
+#include "coordinator/group/group_sample.h"
+#include "coordinator/group/group_shard.h"
+#include "coordinator/group/rebalance_history.h"
+#include "coordinator/runtime/shard.h"
+#include "io/logger.h"
+#include "ports/kept.h"
+
+namespace moldau {
+
+class HostedGroups final : public Shard {
+ public:
+  using JoinCallback = ShardReply<ports::Kept<protocol::JoinGroupResponse>>;
+  using SyncCallback = ShardReply<ports::Kept<protocol::SyncGroupResponse>>;
+
+  static constexpr size_t kMaxRebalanceBytes = 16 << 20;  // of all shards together
+
+  HostedGroups(ShardIdentity identity, const GroupOptions& options, io::Logger& logger)
+      : identity_(std::move(identity)),
+        logger_(logger),
+        shard_(options),
+        rebalances_(kMaxRebalanceBytes / static_cast<size_t>(std::max(identity_.partitions, 1))) {}
+
+  GroupShard& shard() { return shard_; }
+  // Fails with the code for the client if the records could not be appended.
+  Status perform(ShardOperation& operation, Effects effects);
+  // Keeps a callback until an effect has the reply for the returned id.
+  CallId park(JoinCallback callback);
+  CallId park(SyncCallback callback);
+  // The topics of the last change that deleted any, sorted. Request handlers learn of a deletion later than the shard.
+  const std::vector<Uuid>& deleted_topics() const { return deleted_topics_; }
+  GroupSamples sample(std::string_view from, size_t max_items) const;
+  // For a group of either kind. The result has only its id, and its rebalances or GROUP_ID_NOT_FOUND.
+  protocol::DescribeGroupsResponse::DescribedGroup describe_rebalances(std::string_view group,
+                                                                       Arena& arena) const;
+
+  Status replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId producer) override {
+    return shard_.replay(key, value, offset, producer);
+  }
+  void replay_end_transaction(ProducerId producer, bool committed) override {
+    shard_.replay_end_transaction(producer, committed);
+  }
+  void on_loaded(ShardOperation& operation, const ImageChange& change) override;
+  void on_image(ShardOperation& operation, const ImageChange& change) override;
+  std::optional<Instant> next_deadline() const override { return shard_.next_deadline(); }
+  void on_deadline(ShardOperation& operation) override;
+  void on_unloaded() override;
+
+ private:
+  void note_event(GroupEvent& event, bool took_effect, WallMs now);
+  bool note_deleted_topics(const ClusterDelta& delta);
+  void remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted);
+
+  const ShardIdentity identity_;
+  io::Logger& logger_;
+  GroupShard shard_;
+  RebalanceHistory rebalances_;
+  std::vector<Uuid> deleted_topics_;
+  CallId last_call_ = 0;
+  absl::btree_map<CallId, JoinCallback> joins_;  // ordered, so that a simulator seed replays
+  absl::btree_map<CallId, SyncCallback> syncs_;
+};
+
+}  // namespace moldau

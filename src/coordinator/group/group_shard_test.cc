@@ -1,0 +1,90 @@
+// Rules that the scenario files cannot express: topic ids, and options and timeouts at their extremes.
+#include "coordinator/group/group_shard.h"
+
+#include <gtest/gtest.h>
+
+namespace moldau {
+namespace {
+
+constexpr Uuid kOldTopicId{1, 1};
+constexpr Uuid kNewTopicId{2, 2};
+const GroupClient kTestClient{"client", "/127.0.0.1", 9};
+
+protocol::OffsetCommitRequest commit_of(const Uuid& topic_id, int32_t partition) {
+  protocol::OffsetCommitRequest request;
+  request.group_id = "g";
+  request.topics.push_back(
+      {.name = "t", .topic_id = topic_id, .partitions = {{.partition_index = partition}}});
+  return request;
+}
+
+void replay_all(GroupShard& shard, const Effects& effects) {
+  for (const GroupRecord& r : effects.records)
+    ASSERT_TRUE(
+        shard.replay(as_bytes(r.key), r.value ? std::optional(as_bytes(*r.value)) : std::nullopt, Offset(0)));
+}
+
+TEST(GroupShard, DeletingATopicKeepsTheOffsetsOfItsSuccessor) {
+  GroupShard shard({});
+  replay_all(shard, shard.commit(commit_of(kOldTopicId, 0), kTestClient, {}).effects);
+  replay_all(shard, shard.commit(commit_of(kNewTopicId, 1), kTestClient, {}).effects);
+  replay_all(shard, shard.forget_topics([](std::string_view, const Uuid& id) { return id == kOldTopicId; }));
+  EXPECT_EQ(shard.offsets().find("g", "t", 0), nullptr);
+  EXPECT_NE(shard.offsets().find("g", "t", 1), nullptr);
+}
+
+TEST(GroupShard, AnOffsetAfterItsGroupsTombstoneCreatesTheGroupAgain) {
+  GroupShard shard({});
+  const Effects commit = shard.commit(commit_of(kOldTopicId, 0), kTestClient, {}).effects;
+  replay_all(shard, commit);
+  ASSERT_TRUE(shard.replay(as_bytes(group_tombstone("g").key), std::nullopt, Offset(1)));
+  EXPECT_FALSE(shard.find_any("g"));
+  replay_all(shard, commit);
+  EXPECT_TRUE(shard.find_any("g"));
+}
+
+TEST(GroupShard, ACommitThatRacesWithTheDeletionOfItsTopicStoresNothing) {
+  GroupShard shard({});
+  const auto late = shard.commit(commit_of(kOldTopicId, 0), kTestClient, {}, {kOldTopicId});
+  EXPECT_EQ(late.response.topics.at(0).partitions.at(0).error_code, 0);
+  EXPECT_TRUE(late.effects.records.empty());
+  EXPECT_EQ(shard.commit(commit_of(kNewTopicId, 0), kTestClient, {}, {kOldTopicId}).effects.records.size(),
+            1u);
+}
+
+TEST(GroupShard, ANegativeMetadataLimitAllowsOnlyNull) {
+  GroupShard shard({.offset_metadata_max_length = -1});
+  auto request = commit_of(kOldTopicId, 0);
+  const auto error = [&] {
+    return static_cast<ErrorCode>(
+        shard.commit(request, kTestClient, {}).response.topics.at(0).partitions.at(0).error_code);
+  };
+  request.topics[0].partitions[0].committed_metadata = "";
+  EXPECT_EQ(error(), ErrorCode::kOffsetMetadataTooLarge);
+  request.topics[0].partitions[0].committed_metadata.reset();
+  EXPECT_EQ(error(), ErrorCode::kNone);
+}
+
+TEST(GroupShard, ASilentStaticMemberWithoutRebalanceTimeoutCausesNoBusyLoop) {
+  GroupShard shard({.initial_rebalance_delay_ms = 0});
+  protocol::JoinGroupRequest request;
+  request.group_id = "g";
+  request.session_timeout_ms = 60'000;
+  request.rebalance_timeout_ms = 0;
+  request.protocol_type = "other";
+  request.protocols.push_back({.name = "p"});
+  request.group_instance_id = "silent";
+  shard.join(request, kTestClient, 1, {1, 1}, {});
+  request.group_instance_id = "leaving";
+  shard.join(request, kTestClient, 2, {2, 2}, {});
+  while (shard.groups().at("g").is(GroupState::kPreparingRebalance)) shard.expire({});
+  protocol::LeaveGroupRequest leave{.group_id = "g"};
+  leave.members.push_back({.group_instance_id = "leaving"});
+  shard.leave(leave, {});
+  shard.expire({});
+  ASSERT_TRUE(shard.groups().at("g").is(GroupState::kPreparingRebalance));
+  EXPECT_GT(shard.next_deadline(), Instant{});
+}
+
+}  // namespace
+}  // namespace moldau

@@ -1,0 +1,81 @@
+#include "coordinator/group/lag/group_lag.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/assert.h"
+#include "coordinator/group/lag/lag_text.h"
+
+namespace moldau {
+
+GroupLag::GroupLag(Parts parts)
+    : runtime_(parts.runtime),
+      home_(runtime_.control_lane()),
+      groups_(parts.groups),
+      lookup_parts_{home_, parts.partitions, parts.peers, parts.self, std::move(parts.listener)} {}
+
+void GroupLag::collect(io::Lane& from, Done done) {
+  home_.run([this, &from, done = std::move(done)]() mutable {
+    waiting_.emplace_back(&from, std::move(done));
+    if (closed_ || !groups_.image()) return finish({});
+    if (!collection_) sample();
+  });
+}
+
+void GroupLag::close() {
+  ASSERT(home_.inside(), "GroupLag belongs to the control lane");
+  closed_ = true;
+  finish({});
+}
+
+void GroupLag::sample() {
+  collection_ = std::make_unique<Collection>();
+  collection_->sampling_timer = home_.after(kStepTimeout, [this] { resolve(); });
+  groups_.sample(collection_->sampling.guard([this](std::vector<GroupSample> groups) {
+    std::ranges::move(groups, std::back_inserter(collection_->groups));
+  }),
+                 collection_->sampling.guard([this] { resolve(); }));
+}
+
+void GroupLag::resolve() {
+  collection_->sampling.end();
+  collection_->sampling_timer.cancel();
+  using Resolved = std::pair<std::vector<GroupSample>, QueriesByLeader>;
+  runtime_.pool().call(
+      home_,
+      [groups = std::move(collection_->groups), image = groups_.image()]() mutable {
+        QueriesByLeader queries = resolve_partitions(groups, *image);
+        return Resolved(std::move(groups), std::move(queries));
+      },
+      collection_->lifetime.guard([this, image = groups_.image()](Resolved resolved) {
+        collection_->groups = std::move(resolved.first);
+        collection_->lookup.emplace(lookup_parts_, image, resolved.second, kStepTimeout,
+                                    [this](HighWatermarks found) { render(std::move(found)); });
+      }));
+}
+
+void GroupLag::render(HighWatermarks high_watermarks) {
+  runtime_.pool().call(
+      home_,
+      [groups = std::move(collection_->groups), found = std::move(high_watermarks),
+       image = groups_.image()]() mutable {
+        // ListOffsets uses names. If a topic was deleted meanwhile, the result may be that of a new topic.
+        absl::erase_if(found, [&](const auto& entry) { return !image->topic(entry.first.topic_id); });
+        return lag_text(groups, found, kMaxTextBytes);
+      },
+      collection_->lifetime.guard([this](std::string text) { finish(std::move(text)); }));
+}
+
+void GroupLag::finish(std::string text) {
+  collection_.reset();
+  const auto deliver = [](io::Lane& lane, Done done, std::string result) {
+    lane.post([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
+  };
+  auto waiting = std::exchange(waiting_, {});
+  if (waiting.empty()) return;
+  for (size_t i = 1; i < waiting.size(); ++i) deliver(*waiting[i].first, std::move(waiting[i].second), text);
+  deliver(*waiting[0].first, std::move(waiting[0].second), std::move(text));
+}
+
+}  // namespace moldau

@@ -1,0 +1,68 @@
+// GroupLag: collects the consumer group metrics of the groups that this broker coordinates. It works only during a scrape:
+//
+//   1  The shards copy their groups and committed offsets.
+//   2  The pool lists the partitions by leader.
+//   3  The leaders return their high watermarks. They are read after the offsets, so a fast consumer has no negative lag.
+//   4  The pool writes the text.
+//
+// Steps 1 and 3 have a timeout each. Whatever is missing then is left out; no value of an earlier scrape is used.
+// Owner: the control lane.
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "coordinator/group/driver/group_coordinator.h"
+#include "coordinator/group/lag/high_watermark_lookup.h"
+#include "io/lifetime.h"
+#include "io/runtime.h"
+
+namespace moldau {
+
+class GroupLag {
+ public:
+  static constexpr Duration kStepTimeout = std::chrono::seconds(1);
+  static constexpr size_t kMaxTextBytes = 16 << 20;  // see lag_text()
+
+  struct Parts {
+    io::Runtime& runtime;
+    GroupCoordinator& groups;
+    ports::PartitionsPort& partitions;
+    ports::PeersPort& peers;
+    BrokerId self;
+    std::string listener;  // inter.broker.listener.name
+  };
+  using Done = std::move_only_function<void(std::string)>;
+
+  explicit GroupLag(Parts parts);
+
+  // Calls `done` on `from` with Prometheus text, in a later task. Calls that overlap share one collection.
+  void collect(io::Lane& from, Done done);
+  // Ends a collection and all later ones with an empty text.
+  void close();
+
+ private:
+  struct Collection {
+    std::vector<GroupSample> groups;
+    io::Timer sampling_timer;
+    io::Lifetime sampling;  // ends with step 1
+    std::optional<HighWatermarkLookup> lookup;
+    io::Lifetime lifetime;
+  };
+
+  void sample();
+  void resolve();
+  void render(HighWatermarks high_watermarks);
+  void finish(std::string text);
+
+  io::Runtime& runtime_;
+  io::Lane& home_;
+  GroupCoordinator& groups_;
+  const HighWatermarkLookup::Parts lookup_parts_;
+  std::vector<std::pair<io::Lane*, Done>> waiting_;
+  std::unique_ptr<Collection> collection_;
+  bool closed_ = false;
+};
+
+}  // namespace moldau

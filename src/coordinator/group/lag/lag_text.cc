@@ -1,0 +1,168 @@
+#include "coordinator/group/lag/lag_text.h"
+
+#include <absl/container/flat_hash_set.h>
+
+#include <algorithm>
+#include <optional>
+#include <tuple>
+
+#include "base/escape.h"
+#include "metrics/prometheus_text.h"
+
+namespace moldau {
+namespace {
+
+using metrics::PrometheusText;
+using Figure = std::optional<int64_t>;  // nullopt: unknown
+
+// The longest metric name, the label names, a partition index and a value.
+constexpr size_t kMaxFixedBytesPerSeries = 105;
+
+struct GroupRow {
+  const GroupSample* group;
+  std::string label;
+  bool with_sums = false;
+  bool with_partitions = false;
+};
+
+// Prometheus rejects a whole scrape for invalid UTF-8, so such ids are escaped. If that makes two labels equal, the group that
+// really has this id keeps it.
+std::vector<GroupRow> rows_by_label(const std::vector<GroupSample>& groups) {
+  std::vector<GroupRow> rows;
+  rows.reserve(groups.size());
+  for (const GroupSample& group : groups) rows.push_back({&group, escape_controls(group.id)});
+  std::ranges::sort(rows, {}, [](const GroupRow& row) {
+    return std::tuple(std::string_view(row.label), row.label != row.group->id,
+                      std::string_view(row.group->id));
+  });
+  const auto repeated = std::ranges::unique(rows, {}, &GroupRow::label);
+  rows.erase(repeated.begin(), repeated.end());
+  return rows;
+}
+
+// Decides which rows fit. Returns the number of series that do not.
+int64_t fit_rows(std::vector<GroupRow>& rows, size_t max_bytes) {
+  struct Size {
+    size_t series = 0, bytes = 0;
+  };
+  size_t omitted = 0, free_for_sums = max_bytes, free_for_partitions = max_bytes;
+  const auto take = [&omitted](size_t& free_bytes, const Size& size) {
+    const bool fits = size.bytes <= free_bytes;
+    if (fits)
+      free_bytes -= size.bytes;
+    else
+      omitted += size.series;
+    return fits;
+  };
+  for (GroupRow& row : rows) {
+    const auto escapes = std::ranges::count_if(row.label, [](char c) { return c == '"' || c == '\\'; });
+    const size_t line = kMaxFixedBytesPerSeries + row.label.size() + static_cast<size_t>(escapes);
+    Size sums{1, line}, partitions;
+    for (const GroupSample::Topic& topic : row.group->topics) {
+      sums.series += 2;
+      sums.bytes += 2 * (line + topic.name.size());
+      partitions.series += 2 * topic.offsets.size();
+      partitions.bytes += 2 * topic.offsets.size() * (line + topic.name.size());
+    }
+    row.with_sums = take(free_for_sums, sums);
+    row.with_partitions = take(free_for_partitions, partitions);
+  }
+  return static_cast<int64_t>(omitted);
+}
+
+// Writes the family `name` by partition and `name`_sum by topic. Returns the number of series whose value is unknown.
+template <class FigureOf>
+int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, const std::string& name,
+                      const std::string& help, FigureOf figure_of) {
+  int64_t unknown = 0;
+  out.family(name, "gauge", help);
+  for (const GroupRow& row : rows) {
+    if (!row.with_partitions) continue;
+    for (const GroupSample::Topic& topic : row.group->topics) {
+      for (const GroupSample::Committed& committed : topic.offsets) {
+        if (const Figure figure = figure_of(topic, committed))
+          out.sample()
+              .label("consumergroup", row.label)
+              .label("partition", int64_t{committed.partition.value})
+              .label("topic", topic.name)
+              .value(*figure);
+        else
+          ++unknown;
+      }
+    }
+  }
+  out.family(name + "_sum", "gauge", help + ", summed over the partitions of a topic");
+  for (const GroupRow& row : rows) {
+    if (!row.with_sums) continue;
+    for (const GroupSample::Topic& topic : row.group->topics) {
+      int64_t sum = 0;
+      const bool known = std::ranges::all_of(topic.offsets, [&](const GroupSample::Committed& committed) {
+        const Figure figure = figure_of(topic, committed);
+        return figure && !__builtin_add_overflow(sum, *figure, &sum);  // a client may commit any number
+      });
+      if (known)
+        out.sample().label("consumergroup", row.label).label("topic", topic.name).value(sum);
+      else
+        ++unknown;
+    }
+  }
+  return unknown;
+}
+
+}  // namespace
+
+QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const ClusterImage& image) {
+  absl::flat_hash_set<TopicPartition> existing;
+  QueriesByLeader queries;
+  const auto add = [&](const TopicImage& topic, PartitionId partition) {
+    const TopicPartition id{topic.id, partition};
+    if (existing.contains(id)) return true;
+    const PartitionRegistration* state = topic.partition(partition);
+    if (!state) return false;
+    existing.insert(id);
+    if (state->has_leader())
+      queries[state->leader].push_back({.partition = id, .current_leader_epoch = state->leader_epoch});
+    return true;
+  };
+  for (GroupSample& group : groups) {
+    for (GroupSample::Topic& topic : group.topics) {
+      const TopicImage* known = topic.id.is_zero() ? image.topic(topic.name) : image.topic(topic.id);
+      if (known) topic.id = known->id;
+      std::erase_if(topic.offsets, [&](const GroupSample::Committed& committed) {
+        return !known || !add(*known, committed.partition);
+      });
+    }
+    std::erase_if(group.topics, [](const GroupSample::Topic& topic) { return topic.offsets.empty(); });
+  }
+  for (auto& [leader, of_leader] : queries) std::ranges::sort(of_leader, {}, &ports::OffsetQuery::partition);
+  return queries;
+}
+
+std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermarks& high_watermarks,
+                     size_t max_bytes) {
+  std::vector<GroupRow> rows = rows_by_label(groups);
+  const int64_t too_large = fit_rows(rows, max_bytes);
+  PrometheusText out(4 << 10);
+  out.family("kafka_consumergroup_members", "gauge", "Members of a consumer group");
+  for (const GroupRow& row : rows)
+    if (row.with_sums) out.sample().label("consumergroup", row.label).value(row.group->members);
+  int64_t unknown =
+      write_figures(out, rows, "kafka_consumergroup_current_offset", "Committed offset of a consumer group",
+                    [](const GroupSample::Topic& /*topic*/, const GroupSample::Committed& committed) {
+                      return Figure(committed.offset.value);
+                    });
+  unknown +=
+      write_figures(out, rows, "kafka_consumergroup_lag", "High watermark minus the committed offset",
+                    [&](const GroupSample::Topic& topic, const GroupSample::Committed& committed) -> Figure {
+                      const auto end = high_watermarks.find(TopicPartition{topic.id, committed.partition});
+                      if (end == high_watermarks.end()) return std::nullopt;
+                      return end->second.value - committed.offset.value;
+                    });
+  out.family("moldau_consumergroup_omitted_series", "gauge",
+             "Consumer group series that this scrape leaves out");
+  out.sample().label("reason", "size_limit").value(too_large);
+  out.sample().label("reason", "unknown_value").value(unknown);
+  return out.take();
+}
+
+}  // namespace moldau

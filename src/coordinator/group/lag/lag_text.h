@@ -1,0 +1,20 @@
+// The consumer group metrics of /metrics, under kafka_exporter's names and labels. Functions of values, for the pool.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "coordinator/group/group_sample.h"
+#include "coordinator/group/lag/high_watermark_lookup.h"
+
+namespace moldau {
+
+// Removes the offsets of partitions that `image` does not have, and sets the ids of the remaining topics. Returns one query for
+// each remaining partition that has a leader, however many groups consume it.
+QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const ClusterImage& image);
+
+// A lag without a high watermark is left out, and so is the sum that it belongs to.
+// The series of partitions take at most `max_bytes`, and so do the others. A group's series of either kind fit whole or are left out.
+std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermarks& high_watermarks,
+                     size_t max_bytes);
+
+}  // namespace moldau

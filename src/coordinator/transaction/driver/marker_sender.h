@@ -1,0 +1,36 @@
+// MarkerSender: gets the markers of decided transactions into their partitions, with WriteTxnMarkers. It retries each partition
+// until its leader acknowledges the marker, the topic is deleted, or the shard that sent it is unloaded.
+// Owner: one lane.
+#pragma once
+#include "coordinator/transaction/driver/leader_channel.h"
+
+namespace moldau {
+
+struct PendingMarker {
+  struct Transaction {
+    TransactionMarker marker;
+    io::Lifetime::Watch sender;
+    size_t missing = 0;  // partitions
+    io::Task done;
+  };
+  std::shared_ptr<Transaction> transaction;
+  NamedPartition partition;
+  int failures = 0;
+};
+
+class MarkerSender final : public LeaderChannel<PendingMarker> {
+ public:
+  explicit MarkerSender(const ChannelParts& parts);
+
+  // `done` runs once all partitions have the marker, unless `sender` ends first. Without partitions it runs at once.
+  void deliver(const TransactionMarker& marker, const std::vector<NamedPartition>& partitions,
+               io::Lifetime::Watch sender, io::Task done);
+
+ private:
+  std::expected<ItemDestination, ErrorCode> destination_of(const PendingMarker& item) const override;
+  std::vector<PendingMarker> take(std::deque<PendingMarker>& queue) const override;
+  void send(ports::Peer* peer, const std::vector<PendingMarker>& items, ports::ErrorsDone done) override;
+  void on_result(PendingMarker item, ErrorCode error) override;
+};
+
+}  // namespace moldau
