@@ -9,7 +9,7 @@
 #include "cmd/read_node_options.h"
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
-#include "metadata/driver/stored_metadata.h"
+#include "raft/metadata/stored_metadata.h"
 #include "server/listener_tls.h"
 
 namespace moldau::cmd {

@@ -16,7 +16,7 @@
 #include "config/resolution.h"
 #include "config/secrets.h"
 #include "config/value.h"
-#include "metadata/driver/suggested_command.h"
+#include "raft/metadata/suggested_command.h"
 #include "security/sasl/driver/jvm_settings.h"
 #include "server/security_options.h"
 

@@ -11,7 +11,7 @@
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
 #include "io/posix/posix_sources.h"
-#include "metadata/driver/suggested_command.h"
+#include "raft/metadata/suggested_command.h"
 #include "server/format/format_storage.h"
 #include "server/format/release_levels.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "metadata/driver/suggested_command.h"
+#include "raft/metadata/suggested_command.h"
 
 namespace moldau::server {
 namespace {

@@ -14,7 +14,7 @@
 #include <functional>
 #include <string>
 
-#include "metadata/driver/metadata_follower.h"
+#include "raft/metadata/metadata_follower.h"
 #include "server/storage.h"
 
 namespace moldau::server {

@@ -9,8 +9,8 @@
 #include "controller/client/active_controller.h"
 #include "controller/driver/controller.h"
 #include "controller/driver/controller_registrar.h"
-#include "metadata/driver/metadata_follower.h"
 #include "net/peers/peers.h"
+#include "raft/metadata/metadata_follower.h"
 #include "server/storage.h"
 
 namespace moldau::server {

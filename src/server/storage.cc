@@ -7,9 +7,9 @@
 #include <tuple>
 
 #include "io/ip_address.h"
-#include "metadata/driver/stored_metadata.h"
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_directory.h"
+#include "raft/metadata/stored_metadata.h"
 #include "server/storage_tiered.h"
 
 namespace moldau::server {

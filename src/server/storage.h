@@ -5,8 +5,8 @@
 
 #include "io/runtime.h"
 #include "log/log_directory.h"
-#include "metadata/driver/node_identity.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/metadata/node_identity.h"
 #include "server/node_options.h"
 
 namespace moldau::server {

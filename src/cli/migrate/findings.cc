@@ -9,8 +9,8 @@
 #include "config/keys.h"
 #include "config/resolution.h"
 #include "config/value.h"
-#include "metadata/driver/suggested_command.h"
 #include "metadata/features.h"
+#include "raft/metadata/suggested_command.h"
 
 namespace moldau::cli {
 namespace {

@@ -30,11 +30,11 @@
 #include "controller/status/controller_status.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metadata/driver/metadata_follower.h"
 #include "metadata/record_buffer.h"
 #include "metrics/election_counts.h"
 #include "ports/controller.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/metadata/metadata_follower.h"
 
 namespace moldau {
 

@@ -5,9 +5,9 @@
 #include "controller/state/controller_options.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metadata/driver/image_subscriber.h"
 #include "ports/controller.h"
 #include "raft/driver/raft_listener.h"
+#include "raft/metadata/image_subscriber.h"
 
 namespace moldau {
 

@@ -13,8 +13,8 @@
 #include "controller/status/controller_status.h"
 #include "controller/status/observed_state.h"
 #include "io/runtime.h"
-#include "metadata/driver/metadata_follower.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/metadata/metadata_follower.h"
 
 namespace moldau {
 

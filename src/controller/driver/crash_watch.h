@@ -8,8 +8,8 @@
 #include "controller/liveness/crash_detector.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metadata/driver/image_subscriber.h"
 #include "ports/controller.h"
+#include "raft/metadata/image_subscriber.h"
 
 namespace moldau {
 

@@ -1,5 +1,5 @@
 // BrokerLifecycle: what a broker says to the controller, and when: registration, heartbeats, controlled shutdown. Pure;
-// owner: the driver's lane. metadata/driver/broker_lifecycle_driver sends what comes out.
+// owner: the driver's lane. raft/metadata/broker_lifecycle_driver sends what comes out.
 //
 //   state                          leaves when
 //   NOT_RUNNING                    start

@@ -8,10 +8,10 @@
 #include "config/value.h"
 #include "log/log_directory.h"
 #include "log/state/checkpoint_files.h"
-#include "metadata/driver/node_identity.h"
 #include "metadata/features.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
+#include "raft/metadata/node_identity.h"
 #include "server/format/scram_argument.h"
 #include "server/storage.h"
 

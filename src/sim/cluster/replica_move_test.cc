@@ -6,12 +6,12 @@
 
 #include "io/lifetime.h"
 #include "log/state/checkpoint_files.h"
-#include "metadata/driver/metadata_follower.h"
 #include "protocol/messages/alter_replica_log_dirs.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_topics.h"
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/produce.h"
+#include "raft/metadata/metadata_follower.h"
 #include "record/batch_builder.h"
 #include "replication/partition/partitions.h"
 #include "sim/cluster/kafka_connection.h"

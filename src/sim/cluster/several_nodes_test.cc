@@ -3,12 +3,12 @@
 
 #include <array>
 
-#include "metadata/driver/metadata_follower.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/metadata.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/metadata/metadata_follower.h"
 #include "security/tls/test_certificates.h"
 #include "sim/cluster/kafka_connection.h"
 #include "sim/cluster/node_process.h"

@@ -7,9 +7,9 @@
 #include <set>
 
 #include "log/state/checkpoint_files.h"
-#include "metadata/driver/metadata_follower.h"
 #include "protocol/messages/update_features.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/metadata/metadata_follower.h"
 #include "server/format/format_storage.h"
 #include "sim/cluster/kafka_connection.h"
 #include "sim/cluster/node_process.h"

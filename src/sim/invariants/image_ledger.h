@@ -3,7 +3,7 @@
 #include <map>
 #include <optional>
 
-#include "metadata/driver/metadata_follower.h"
+#include "raft/metadata/metadata_follower.h"
 #include "sim/invariants/invariant_report.h"
 
 namespace moldau::sim {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "controller/driver/controller.h"
-#include "metadata/driver/broker_lifecycle_driver.h"
-#include "metadata/driver/node_identity.h"
-#include "metadata/driver/snapshot_maker.h"
+#include "raft/metadata/broker_lifecycle_driver.h"
+#include "raft/metadata/node_identity.h"
+#include "raft/metadata/snapshot_maker.h"
 #include "sim/sim_world.h"
 
 namespace moldau::test {

@@ -8,8 +8,8 @@
 #include "coordinator/group/driver/hosted_groups.h"
 #include "coordinator/runtime/coordinator_runtime.h"
 #include "io/runtime.h"
-#include "metadata/driver/image_subscriber.h"
 #include "ports/groups.h"
+#include "raft/metadata/image_subscriber.h"
 
 namespace moldau {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "metadata/driver/lane_images.h"
 #include "metadata/image_replay.h"
+#include "raft/metadata/lane_images.h"
 #include "replication/driver/alter_partition_sender.h"
 #include "replication/driver/assignment.h"
 #include "replication/driver/image_brokers.h"
@@ -163,16 +163,16 @@ class ReplicaNode : public sim::Process {
                                fetch,
                                home()});
     for (size_t i = 0; i < partitions_->lanes(); ++i) set_up(partitions_->lane(i));
-    assignment_ = std::make_unique<Assignment>(
-        Assignment::Parts{home(),
-                          runtime_.logger(),
-                          runtime_.random(),
-                          *directories_,
-                          *partitions_,
-                          self_,
-                          [this](const ClusterImage& image, std::string_view topic) { return options_of(image, topic); },
-                          [](size_t, const Error& error) { ADD_FAILURE() << error.message; },
-                          {fetchers_.get(), "PLAINTEXT"}});
+    assignment_ = std::make_unique<Assignment>(Assignment::Parts{
+        home(),
+        runtime_.logger(),
+        runtime_.random(),
+        *directories_,
+        *partitions_,
+        self_,
+        [this](const ClusterImage& image, std::string_view topic) { return options_of(image, topic); },
+        [](size_t, const Error& error) { ADD_FAILURE() << error.message; },
+        {fetchers_.get(), "PLAINTEXT"}});
     server_ = std::make_unique<ReplicaServer>(home(), *partitions_, images_);
     if (!changes_.empty()) apply_next();
   }

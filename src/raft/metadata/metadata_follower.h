@@ -16,10 +16,10 @@
 
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metadata/driver/image_subscriber.h"
-#include "metadata/driver/lane_images.h"
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_listener.h"
+#include "raft/metadata/image_subscriber.h"
+#include "raft/metadata/lane_images.h"
 
 namespace moldau {
 

@@ -1,4 +1,4 @@
-#include "metadata/driver/lane_images.h"
+#include "raft/metadata/lane_images.h"
 
 #include "base/assert.h"
 #include "io/fan_out.h"

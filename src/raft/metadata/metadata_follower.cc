@@ -1,4 +1,4 @@
-#include "metadata/driver/metadata_follower.h"
+#include "raft/metadata/metadata_follower.h"
 
 namespace moldau {
 

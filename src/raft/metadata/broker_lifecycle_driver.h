@@ -6,9 +6,9 @@
 
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metadata/driver/metadata_follower.h"
 #include "metadata/lifecycle/broker_lifecycle.h"
 #include "ports/controller.h"
+#include "raft/metadata/metadata_follower.h"
 
 namespace moldau {
 

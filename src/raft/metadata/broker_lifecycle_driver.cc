@@ -1,8 +1,8 @@
-#include "metadata/driver/broker_lifecycle_driver.h"
+#include "raft/metadata/broker_lifecycle_driver.h"
 
 #include "base/assert.h"
-#include "metadata/driver/suggested_command.h"
 #include "metadata/registration_refusals.h"
+#include "raft/metadata/suggested_command.h"
 
 namespace moldau {
 namespace {

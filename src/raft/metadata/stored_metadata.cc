@@ -1,4 +1,4 @@
-#include "metadata/driver/stored_metadata.h"
+#include "raft/metadata/stored_metadata.h"
 
 #include <algorithm>
 #include <map>

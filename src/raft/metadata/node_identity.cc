@@ -1,4 +1,4 @@
-#include "metadata/driver/node_identity.h"
+#include "raft/metadata/node_identity.h"
 
 #include <fmt/format.h>
 
@@ -9,11 +9,11 @@
 #include "log/log_directory.h"
 #include "log/state/checkpoint_files.h"
 #include "metadata/bootstrap_records.h"
-#include "metadata/driver/stored_metadata.h"
-#include "metadata/driver/suggested_command.h"
 #include "raft/driver/batch_contents.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/snapshot_store.h"
+#include "raft/metadata/stored_metadata.h"
+#include "raft/metadata/suggested_command.h"
 
 namespace moldau {
 namespace {
@@ -25,7 +25,7 @@ struct Directory {
   std::optional<MetaProperties> properties;  // nullopt: new
 };
 
-std::unexpected<Error> storage_error(io::IoError error) {
+std::unexpected<Error> identity_error(io::IoError error) {
   return std::unexpected(std::move(error).to_error());
 }
 
@@ -108,13 +108,13 @@ bool is_of_a_running_quorum(const io::DirectoryEntry& entry) {
 // A directory without meta.properties must be without data too: we don't adopt what we don't know.
 Status check_new(io::FileSystem& files, const std::string& path, const IdentityOptions& node) {
   auto entries = files.list(path);
-  if (!entries) return storage_error(std::move(entries).error());
+  if (!entries) return identity_error(std::move(entries).error());
   for (const io::DirectoryEntry& entry : *entries) {
     if (!entry.is_directory || !parse_partition_directory_name(entry.name)) continue;
     if (entry.name == "__cluster_metadata-0") {
       // What a formatting that was cut off has left: then there is no log yet.
       auto inside = files.list(path + "/" + entry.name);
-      if (!inside) return storage_error(std::move(inside).error());
+      if (!inside) return identity_error(std::move(inside).error());
       if (std::ranges::none_of(*inside, &is_of_a_running_quorum)) continue;
     }
     return invalid_config(
@@ -134,15 +134,15 @@ std::string parent_of(const std::string& path) {
 // the next start would miss it.
 Status make_directory(io::FileSystem& files, const std::string& path) {
   auto exists = files.exists(path);
-  if (!exists) return storage_error(std::move(exists).error());
+  if (!exists) return identity_error(std::move(exists).error());
   const std::string parent = parent_of(path);
   if (!*exists) {
     TRY(make_directory(files, parent));
-    if (auto made = files.create_directories(path); !made) return storage_error(std::move(made).error());
+    if (auto made = files.create_directories(path); !made) return identity_error(std::move(made).error());
   }
   auto synced = files.sync_dir(parent);
   if (!synced && !(*exists && synced.error().kind == io::IoError::Kind::kDenied))
-    return storage_error(std::move(synced).error());
+    return identity_error(std::move(synced).error());
   return {};
 }
 
@@ -194,7 +194,7 @@ Status write_properties(io::FileSystem& files, const Directory& directory) {
   if (auto done = files.replace(properties_path(directory.path),
                                 as_bytes(format_meta_properties(*directory.properties)));
       !done)
-    return storage_error(std::move(done).error());
+    return identity_error(std::move(done).error());
   return {};
 }
 
@@ -214,7 +214,7 @@ Status write_bootstrap_checkpoint(io::FileSystem& files, const std::string& meta
 Result<RecordBuffer> read_checkpoint(io::FileSystem& files, const std::string& path) {
   RecordBuffer records;
   auto exists = files.exists(path);
-  if (!exists) return storage_error(std::move(exists).error());
+  if (!exists) return identity_error(std::move(exists).error());
   if (!*exists) return records;
   TRY_ASSIGN(const std::unique_ptr<SnapshotReader> reader, SnapshotReader::open(files, path));
   BatchVisitor visitor;
@@ -238,7 +238,7 @@ Result<std::optional<MetaProperties>> load_meta_properties(io::FileSystem& files
   const std::string file = properties_path(directory);
   const auto text = files.read_whole(file);
   if (!text && text.error().kind == io::IoError::Kind::kNotFound) return std::nullopt;
-  if (!text) return storage_error(text.error());
+  if (!text) return identity_error(text.error());
   const auto properties = parse_meta_properties(*text);
   const std::string version = legible(*text, "version");
   const auto other_version = [&](std::string_view way_out) {

@@ -1,4 +1,4 @@
-#include "metadata/driver/node_identity.h"
+#include "raft/metadata/node_identity.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "metadata/driver/snapshot_maker.h"
+#include "raft/metadata/snapshot_maker.h"
 
 #include <algorithm>
 

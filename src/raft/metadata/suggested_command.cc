@@ -1,4 +1,4 @@
-#include "metadata/driver/suggested_command.h"
+#include "raft/metadata/suggested_command.h"
 
 #include <algorithm>
 #include <cctype>

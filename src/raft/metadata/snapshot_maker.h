@@ -10,8 +10,8 @@
 
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metadata/driver/metadata_follower.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/metadata/metadata_follower.h"
 
 namespace moldau {
 
