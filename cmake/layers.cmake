@@ -26,7 +26,7 @@ function(moldau_target_name folder out)
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login health server server/format cli/client cli/balance cli/consumer cli/context cli/usage cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/gate console console/assets console/clients console/clients/posix cmd)
+set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login health server server/format client cli/balance cli/consumer cli/context cli/usage cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/gate console console/assets console/clients console/clients/posix cmd)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
 set(PARSING_FOLDERS security/sasl/mechanisms base json protocol record log/state log/cleaner)

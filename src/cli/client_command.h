@@ -11,8 +11,8 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "cli/client/wire.h"
 #include "cli/context/context_file.h"
+#include "client/wire.h"
 #include "config/properties.h"
 
 namespace moldau::cli {

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <map>
 
-#include "cli/client/topics.h"
 #include "cli/commands.h"
+#include "client/topics.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/describe_quorum.h"
 

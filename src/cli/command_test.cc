@@ -5,8 +5,8 @@
 #include <map>
 #include <sstream>
 
-#include "cli/client/socket_wire.h"
 #include "cli/client_command.h"
+#include "client/socket_wire.h"
 #include "sim/cluster/node_process.h"
 #include "sim/sim_world.h"
 

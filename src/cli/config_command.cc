@@ -2,9 +2,9 @@
 
 #include <CLI/CLI.hpp>
 
-#include "cli/client/config_keys.h"
-#include "cli/client/configs.h"
 #include "cli/commands.h"
+#include "client/config_keys.h"
+#include "client/configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::cli {

@@ -6,14 +6,14 @@
 #include <ostream>
 
 #include "base/escape.h"
-#include "cli/client/reader.h"
-#include "cli/client/record_text.h"
 #include "cli/commands.h"
 #include "cli/consumer/group_consumer.h"
 #include "cli/consumer/record_format.h"
 #include "cli/group_reset.h"
 #include "cli/times.h"
 #include "cli/usage/suggestion.h"
+#include "client/reader.h"
+#include "client/record_text.h"
 
 namespace moldau::cli {
 namespace {

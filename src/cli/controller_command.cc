@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <ostream>
 
-#include "cli/client/active_controller.h"
 #include "cli/commands.h"
 #include "cli/times.h"
 #include "cli/watch.h"
+#include "client/active_controller.h"
 #include "json/json.h"
 #include "metadata/topic_names.h"
 

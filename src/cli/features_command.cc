@@ -6,9 +6,9 @@
 #include <charconv>
 #include <ostream>
 
-#include "cli/client/configs.h"
 #include "cli/commands.h"
 #include "cli/usage/suggestion.h"
+#include "client/configs.h"
 #include "metadata/features.h"
 #include "protocol/messages/update_features.h"
 

@@ -3,11 +3,11 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
-#include "cli/client/groups.h"
-#include "cli/client/topics.h"
 #include "cli/commands.h"
 #include "cli/group_reset.h"
 #include "cli/usage/suggestion.h"
+#include "client/groups.h"
+#include "client/topics.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/offset_delete.h"
 

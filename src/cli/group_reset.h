@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/groups.h"
-#include "cli/client/topics.h"
 #include "cli/command_line.h"
+#include "client/groups.h"
+#include "client/topics.h"
 
 namespace moldau::cli {
 

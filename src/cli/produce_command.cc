@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/utf8.h"
-#include "cli/client/configs.h"
-#include "cli/client/sender.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
 #include "cli/usage/suggestion.h"
+#include "client/configs.h"
+#include "client/sender.h"
 #include "config/value.h"
 
 namespace moldau::cli {

@@ -6,14 +6,14 @@
 #include <ostream>
 
 #include "base/text_decoder.h"
-#include "cli/client/reassignments.h"
-#include "cli/client/throttles.h"
-#include "cli/client/transfer.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
 #include "cli/reassign_plan.h"
 #include "cli/reassign_progress.h"
 #include "cli/watch.h"
+#include "client/reassignments.h"
+#include "client/throttles.h"
+#include "client/transfer.h"
 
 namespace moldau::cli {
 namespace {

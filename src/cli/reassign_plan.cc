@@ -7,7 +7,7 @@
 #include <tuple>
 
 #include "cli/balance/balance.h"
-#include "cli/client/json_input.h"
+#include "client/json_input.h"
 
 namespace moldau::cli {
 namespace {

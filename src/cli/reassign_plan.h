@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/client/log_dir_moves.h"
-#include "cli/client/reassignments.h"
-#include "cli/client/topics.h"
+#include "client/log_dir_moves.h"
+#include "client/reassignments.h"
+#include "client/topics.h"
 
 namespace moldau::cli {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/client/throttles.h"
+#include "client/throttles.h"
 
 #include <map>
 

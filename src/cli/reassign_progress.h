@@ -4,9 +4,9 @@
 #include <optional>
 #include <vector>
 
-#include "cli/client/reassignments.h"
 #include "cli/reassign_plan.h"
 #include "cli/session.h"
+#include "client/reassignments.h"
 
 namespace moldau::cli {
 

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/time.h"
-#include "cli/client/cluster.h"
 #include "cli/report.h"
+#include "client/cluster.h"
 
 namespace moldau::cli {
 

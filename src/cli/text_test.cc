@@ -3,9 +3,9 @@
 #include <sstream>
 
 #include "base/utf8.h"
-#include "cli/client/record_text.h"
 #include "cli/report.h"
 #include "cli/times.h"
+#include "client/record_text.h"
 #include "record/batch_builder.h"
 #include "record/record_reader.h"
 

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <charconv>
 
-#include "cli/client/config_keys.h"
-#include "cli/client/configs.h"
-#include "cli/client/replica_lag.h"
-#include "cli/client/topics.h"
 #include "cli/commands.h"
+#include "client/config_keys.h"
+#include "client/configs.h"
+#include "client/replica_lag.h"
+#include "client/topics.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"

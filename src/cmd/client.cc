@@ -4,8 +4,8 @@
 
 #include <iostream>
 
-#include "cli/client/socket_wire.h"
 #include "cli/shell/context_store.h"
+#include "client/socket_wire.h"
 #include "cmd/read_file.h"
 #include "cmd/stop_signal.h"
 #include "cmd/version.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/client/cluster.h"
+#include "client/cluster.h"
 #include "sim/sim_world.h"
 
 namespace moldau::console {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/client/groups.h"
+#include "client/groups.h"
 
 namespace moldau::cli {
 

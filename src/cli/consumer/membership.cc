@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/client/topics.h"
+#include "client/topics.h"
 #include "protocol/data/consumer_protocol_assignment.h"
 #include "protocol/data/consumer_protocol_subscription.h"
 #include "protocol/frame.h"

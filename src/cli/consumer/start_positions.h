@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "cli/client/reader.h"
+#include "client/reader.h"
 
 namespace moldau::cli {
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <set>
 
-#include "cli/client/configs.h"
-#include "cli/client/groups.h"
-#include "cli/client/topics.h"
+#include "client/configs.h"
+#include "client/groups.h"
+#include "client/topics.h"
 #include "config/keys.h"
 #include "config/value.h"
 #include "protocol/messages/list_config_resources.h"

@@ -1,10 +1,10 @@
 // The pure parts of the operator's commands.
 #include <gtest/gtest.h>
 
-#include "cli/client/throttles.h"
 #include "cli/operate/drain_step.h"
 #include "cli/operate/election_scope.h"
 #include "cli/operate/voter_change.h"
+#include "client/throttles.h"
 #include "health/test_clusters.h"
 
 namespace moldau::cli {

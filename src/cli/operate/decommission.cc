@@ -4,10 +4,10 @@
 
 #include <utility>
 
-#include "cli/client/throttles.h"
-#include "cli/client/transfer.h"
 #include "cli/operate/drain_step.h"
 #include "cli/operate/survey.h"
+#include "client/throttles.h"
+#include "client/transfer.h"
 #include "protocol/messages/unregister_broker.h"
 
 namespace moldau::cli {

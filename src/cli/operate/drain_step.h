@@ -3,8 +3,8 @@
 #pragma once
 #include <vector>
 
-#include "cli/client/reassignments.h"
 #include "cli/reassign_plan.h"
+#include "client/reassignments.h"
 #include "health/cluster_state.h"
 
 namespace moldau::cli {

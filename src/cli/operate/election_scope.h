@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/topics.h"
+#include "client/topics.h"
 #include "protocol/messages/elect_leaders.h"
 
 namespace moldau::cli {

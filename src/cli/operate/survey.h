@@ -6,7 +6,7 @@
 #pragma once
 #include <set>
 
-#include "cli/client/cluster.h"
+#include "client/cluster.h"
 #include "health/cluster_state.h"
 
 namespace moldau::cli {

@@ -9,11 +9,11 @@
 #include <thread>
 
 #include "base/escape.h"
-#include "cli/client/wait_notices.h"
 #include "cli/command_line.h"
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
 #include "cli/playground/supervisor.h"
+#include "client/wait_notices.h"
 
 namespace moldau::cli::playground {
 namespace {

@@ -10,10 +10,10 @@
 #include <cmath>
 #include <ostream>
 
-#include "cli/client/configs.h"
 #include "cli/command_line.h"
 #include "cli/usage/sizes.h"
 #include "cli/usage/suggestion.h"
+#include "client/configs.h"
 #include "io/ip_address.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/describe_client_quotas.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "cli/client/groups.h"
+#include "client/groups.h"
 
 namespace moldau::cli {
 

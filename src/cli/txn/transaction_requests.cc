@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <tuple>
 
-#include "cli/client/topics.h"
 #include "cli/usage/suggestion.h"
+#include "client/topics.h"
 #include "protocol/messages/describe_producers.h"
 #include "protocol/messages/describe_transactions.h"
 #include "protocol/messages/find_coordinator.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/cluster.h"
 #include "cli/txn/hanging.h"
+#include "client/cluster.h"
 
 namespace moldau::protocol {
 struct DescribeTransactionsResponse;

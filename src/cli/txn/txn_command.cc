@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <ostream>
 
-#include "cli/client/topics.h"
 #include "cli/command_line.h"
 #include "cli/txn/transaction_requests.h"
+#include "client/topics.h"
 
 namespace moldau::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/topics.h"
+#include "client/topics.h"
 #include "console/api/warnings.h"
 
 namespace moldau::console {

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "cli/client/cluster.h"
+#include "client/cluster.h"
 #include "json/json.h"
 
 namespace moldau {

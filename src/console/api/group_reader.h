@@ -3,7 +3,7 @@
 #include <map>
 #include <string>
 
-#include "cli/client/groups.h"
+#include "client/groups.h"
 #include "console/api/broker_requests.h"
 #include "console/api/call.h"
 

@@ -5,8 +5,8 @@
 #include <span>
 #include <vector>
 
-#include "cli/client/groups.h"
-#include "cli/client/reassignments.h"
+#include "client/groups.h"
+#include "client/reassignments.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
 

@@ -6,7 +6,7 @@
 #include <deque>
 #include <limits>
 
-#include "cli/client/aborted_filter.h"
+#include "client/aborted_filter.h"
 #include "console/api/record_page.h"
 #include "record/batch_walk.h"
 #include "record/record_reader.h"

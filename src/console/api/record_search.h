@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/topics.h"
+#include "client/topics.h"
 #include "console/api/warnings.h"
 #include "json/json.h"
 #include "protocol/messages/fetch.h"

@@ -6,7 +6,7 @@
 #include <map>
 #include <unordered_map>
 
-#include "cli/client/sender.h"
+#include "client/sender.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/record_search.h"

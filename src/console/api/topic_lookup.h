@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/client/topics.h"
+#include "client/topics.h"
 #include "console/api/call.h"
 
 namespace moldau::console {

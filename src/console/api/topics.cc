@@ -1,4 +1,4 @@
-#include "cli/client/topics.h"
+#include "client/topics.h"
 
 #include <fmt/format.h>
 
@@ -8,8 +8,8 @@
 #include <tuple>
 #include <unordered_map>
 
-#include "cli/client/configs.h"
-#include "cli/client/replica_lag.h"
+#include "client/configs.h"
+#include "client/replica_lag.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"

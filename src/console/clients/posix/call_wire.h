@@ -14,7 +14,7 @@
 #include <set>
 #include <string>
 
-#include "cli/client/wire.h"
+#include "client/wire.h"
 
 namespace moldau::console {
 

@@ -4,7 +4,7 @@
 
 #include <deque>
 
-#include "cli/client/cluster.h"
+#include "client/cluster.h"
 
 namespace moldau::console {
 namespace {

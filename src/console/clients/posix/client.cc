@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "cli/client/cluster.h"
+#include "client/cluster.h"
 #include "console/clients/posix/call_wire.h"
 #include "net/client/sasl_client_session.h"
 #include "security/sasl/driver/login.h"

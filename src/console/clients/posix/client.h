@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "cli/client/socket_wire.h"
+#include "client/socket_wire.h"
 #include "console/clients/clients.h"
 #include "console/clients/posix/client_runtime.h"
 #include "console/clients/posix/posix_clients.h"

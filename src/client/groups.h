@@ -1,0 +1,108 @@
+// Consumer groups: what their coordinators know.
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/cluster.h"
+
+namespace moldau::protocol {
+struct ConsumerGroupDescribeResponse;
+struct DescribeGroupsResponse;
+struct ListGroupsResponse;
+struct OffsetCommitRequest;
+struct OffsetCommitResponse;
+struct OffsetFetchRequest;
+struct OffsetFetchResponse;
+}  // namespace moldau::protocol
+
+namespace moldau::cli {
+
+struct GroupMember {
+  std::string id, client_id, host;
+  std::optional<std::string> instance_id;
+  std::map<std::string, std::vector<int32_t>> assignment;  // partitions by topic
+};
+
+struct GroupInfo {
+  std::string name, type, state, assignor;
+  BrokerId coordinator = kNoBroker;
+  std::vector<GroupMember> members;
+
+  bool is_active() const { return !members.empty() || (state != "Empty" && state != "Dead"); }
+};
+
+// Groups of both protocols. A group that isn't there: GROUP_ID_NOT_FOUND.
+Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name);
+
+// The groups of a response, by id, without their coordinator.
+using DescribedGroups = std::map<std::string, Result<GroupInfo>>;
+DescribedGroups read_groups(const protocol::ConsumerGroupDescribeResponse& response);
+DescribedGroups read_groups(const protocol::DescribeGroupsResponse& response);
+
+struct ListedGroup {
+  std::string name, type, protocol, state;
+  BrokerId coordinator = kNoBroker;
+};
+// Of all brokers, by name. `failures`: brokers that didn't answer.
+Result<std::vector<ListedGroup>> list_groups(Cluster& cluster, std::vector<Error>& failures);
+void add_listed_groups(const protocol::ListGroupsResponse& response, BrokerId coordinator,
+                       std::vector<ListedGroup>& groups);
+
+struct TopicPartitionName {
+  std::string topic;
+  int32_t partition = 0;
+  auto operator<=>(const TopicPartitionName&) const = default;
+};
+
+// Everything that the group has committed.
+Result<std::map<TopicPartitionName, int64_t>> committed_offsets(Cluster& cluster, const std::string& group);
+// Its request, which points into `group`, and the reading of the response.
+inline constexpr protocol::VersionRange kOffsetFetchVersions{2, 9};  // 10 names topics by id
+protocol::OffsetFetchRequest offset_fetch_request(const std::string& group);
+Result<std::map<TopicPartitionName, int64_t>> read_committed_offsets(
+    const std::string& group, const protocol::OffsetFetchResponse& response);
+
+// A partition that is assigned to a member of a group, or for which the group has committed.
+struct GroupPartition {
+  std::optional<int64_t> committed;
+  std::optional<size_t> member;  // an index into GroupInfo::members
+};
+std::map<TopicPartitionName, GroupPartition> partitions_of_group(
+    const GroupInfo& group, const std::map<TopicPartitionName, int64_t>& committed);
+// Never negative, although a group can commit an offset beyond the end.
+std::optional<int64_t> consumer_lag(std::optional<int64_t> committed, std::optional<int64_t> end);
+
+// As nobody's member: the group has to be empty. One error a partition at most, in the order of the map.
+Status commit_offsets(Cluster& cluster, const std::string& group,
+                      const std::map<TopicPartitionName, int64_t>& offsets);
+
+inline constexpr protocol::VersionRange kOffsetCommitVersions{2, 9};  // 10 names topics by id
+// The request points into both arguments.
+protocol::OffsetCommitRequest commit_request(const std::string& group,
+                                             const std::map<TopicPartitionName, int64_t>& offsets);
+ErrorCode first_commit_error(const protocol::OffsetCommitResponse& response);
+
+// Decodes a consumer's subscription or assignment. A newer version starts with the fields of the newest known one.
+template <class Message>
+bool decode_consumer_protocol(Bytes bytes, Message& message) {
+  protocol::Decoder in(bytes);
+  const int16_t version = in.i16();
+  return in.ok() && version >= 0 && protocol::decode(in, std::min(version, Message::kVersions.last), message);
+}
+
+// Asks a group's coordinator, also while it moves or loads. `error_of(response)` is the answer's code.
+template <protocol::Message Request, class ErrorOf>
+Result<Reply<typename Request::Response>> ask_coordinator(
+    Cluster& cluster, const std::string& group, const Request& request, ErrorOf error_of,
+    protocol::VersionRange versions = Request::kVersions) {
+  for (Retry retry(cluster);;) {
+    TRY_ASSIGN(const BrokerId coordinator, cluster.coordinator(group));
+    const Cluster::Ask<Request> ask{coordinator, request};
+    auto reply = std::move(cluster.ask_each(std::span(&ask, 1), versions).front());
+    if (!reply || !retry.again(error_of(reply->message), "the coordinator of group " + group)) return reply;
+  }
+}
+
+}  // namespace moldau::cli

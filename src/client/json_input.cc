@@ -1,0 +1,36 @@
+#include "client/json_input.h"
+
+#include "config/value.h"
+
+namespace moldau::cli {
+namespace {
+
+bool has_trailing_comma(std::string_view text) {
+  for (size_t comma = text.find(','); comma != text.npos; comma = text.find(',', comma + 1)) {
+    const size_t next = text.find_first_not_of(" \t\r\n", comma + 1);
+    if (next == text.npos || text[next] == '}' || text[next] == ']') return true;
+  }
+  return false;
+}
+
+std::string_view likely_json_mistake(std::string_view text) {
+  if (text.empty()) return "the text is empty";
+  if (text.starts_with("```")) return "remove the Markdown fence";
+  if (text.starts_with('#') || text.starts_with('/')) return "JSON has no comments";
+  if (text.starts_with('[')) return "an object is expected, not an array";
+  if (text == "{") return "an object must be on one line; jq -c does that";
+  if (has_trailing_comma(text)) return "JSON allows no comma after the last element";
+  return {};
+}
+
+}  // namespace
+
+Result<json::Value> parse_json_input(std::string_view text) {
+  auto json = json::parse(text);
+  if (json) return json;
+  const std::string_view mistake = likely_json_mistake(config::trim(text));
+  if (!mistake.empty()) json.error().message += " (" + std::string(mistake) + ")";
+  return json;
+}
+
+}  // namespace moldau::cli
