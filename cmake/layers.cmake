@@ -9,7 +9,7 @@ endforeach()
 
 # What each folder links beside the other folders.
 set(EXTERNAL_base isal absl::hash absl::flat_hash_map fmt::fmt)
-set(EXTERNAL_json ${STATIC_boost_json})
+set(EXTERNAL_base_json ${STATIC_boost_json})
 set(EXTERNAL_io_posix Threads::Threads Boost::headers)
 set(EXTERNAL_io_process Threads::Threads)
 set(EXTERNAL_security_tls ${STATIC_ssl} ${STATIC_crypto} ${STATIC_re2})  # static: a node without TLS then touches few of their pages
@@ -26,10 +26,10 @@ function(moldau_target_name folder out)
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login health server server/format client cli/balance cli/consumer cli/context cli/usage cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/gate console console/assets console/clients console/clients/posix cmd)
+set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login admin/health server server/format client cli/balance cli/consumer cli/context cli/usage cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/gate console console/assets console/clients console/clients/posix cmd)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS security/sasl/mechanisms base json protocol record log/state log/cleaner)
+set(PARSING_FOLDERS security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 # Most tests link sim, and its subfolders need the whole server. The console's assets change with every edit of a page.
 set(UNMERGED_FOLDERS sim console/assets cmd)
@@ -134,7 +134,7 @@ set(TEST_SOURCES_raft quorum_world.cc)
 
 # Tests and fuzzers may use more than their folder may: the simulator's file system, for example.
 set(TEST_USES_protocol zstd)
-set(TEST_USES_record moldau_json crypto)
+set(TEST_USES_record moldau_base_json crypto)
 set(TEST_USES_io_process moldau_io_posix)
 set(TEST_USES_security_tls moldau_sim)
 set(TEST_USES_log moldau_sim)

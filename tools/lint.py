@@ -71,9 +71,9 @@ def check_includes(path, table, findings):
                 findings.append(f"{where}: {folder} is pure and may not include {system}")
         if system and system.startswith("<boost/asio") and folder != "io/posix":
             findings.append(f"{where}: {system}: only io/posix knows Asio; others use io/")
-        for library, owner in (("<boost/beast", "http"), ("<boost/json", "json")):
+        for library, owner in (("<boost/beast", "http"), ("<boost/json", "base/json")):
             if system and system.startswith(library) and folder != owner and not outside:
-                findings.append(f"{where}: {system}: use {owner}/{owner}.h")
+                findings.append(f"{where}: {system}: use the headers of {owner}/")
         if system and path.suffix == ".h" and HIDDEN.match(system) and not outside and folder != "io/posix":
             findings.append(f"{where}: {system} in a header; keep it in the .cc file")
 

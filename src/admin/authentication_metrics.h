@@ -1,7 +1,7 @@
 // The counters of SASL exchanges, with the names of Kafka's socket-server-metrics, and the expiry of certificates.
 #pragma once
 #include "admin/node_sample.h"
-#include "metrics/prometheus_text.h"
+#include "base/metrics/prometheus_text.h"
 
 namespace moldau::admin {
 

@@ -2,11 +2,11 @@
 
 #include <charconv>
 
+#include "admin/health/verdict.h"
 #include "admin/image_state.h"
 #include "admin/responses.h"
 #include "base/assert.h"
-#include "health/verdict.h"
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::admin {
 namespace {

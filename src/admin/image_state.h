@@ -1,6 +1,6 @@
 // What the health rules need of a cluster, read from this node's image. Pure.
 #pragma once
-#include "health/cluster_state.h"
+#include "admin/health/cluster_state.h"
 #include "metadata/cluster_image.h"
 
 namespace moldau::admin {

@@ -11,8 +11,8 @@
 #include "admin/request_times.h"
 #include "admin/topic_metrics.h"
 #include "admin/transaction_metrics.h"
+#include "base/metrics/prometheus_text.h"
 #include "io/transport.h"
-#include "metrics/prometheus_text.h"
 #include "protocol/api_info.h"
 
 namespace moldau::admin {

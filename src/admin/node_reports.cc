@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/json/json.h"
 #include "io/fan_out.h"
-#include "json/json.h"
 
 namespace moldau::admin {
 namespace {

@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "admin/health_probes.h"
+#include "base/metrics/histogram.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
-#include "metrics/histogram.h"
 #include "ports/reports.h"
 
 namespace moldau::admin {

@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
+#include "base/metrics/authentication_counts.h"
+#include "base/metrics/election_counts.h"
+#include "base/metrics/raft_sample.h"
+#include "base/metrics/request_metrics.h"
+#include "base/metrics/throttle_counts.h"
+#include "base/metrics/traffic.h"
+#include "base/metrics/transaction_counts.h"
 #include "metadata/cluster_image.h"
-#include "metrics/authentication_counts.h"
-#include "metrics/election_counts.h"
-#include "metrics/raft_sample.h"
-#include "metrics/request_metrics.h"
-#include "metrics/throttle_counts.h"
-#include "metrics/traffic.h"
-#include "metrics/transaction_counts.h"
 
 namespace moldau::admin {
 

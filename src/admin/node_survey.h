@@ -10,7 +10,7 @@
 #include <memory>
 #include <optional>
 
-#include "health/cluster_state.h"
+#include "admin/health/cluster_state.h"
 #include "io/lifetime.h"
 #include "metadata/cluster_image.h"
 #include "ports/peer.h"

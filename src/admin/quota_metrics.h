@@ -1,7 +1,7 @@
 // The metrics of client quotas and connection rates.
 #pragma once
-#include "metrics/prometheus_text.h"
-#include "metrics/throttle_counts.h"
+#include "base/metrics/prometheus_text.h"
+#include "base/metrics/throttle_counts.h"
 
 namespace moldau::admin {
 

@@ -1,7 +1,7 @@
 // The summaries of request times in /metrics: the total and its phases, under the names of Kafka's RequestMetrics.
 #pragma once
 #include "admin/request_window.h"
-#include "metrics/prometheus_text.h"
+#include "base/metrics/prometheus_text.h"
 
 namespace moldau::admin {
 

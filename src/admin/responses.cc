@@ -1,6 +1,6 @@
 #include "admin/responses.h"
 
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::admin {
 

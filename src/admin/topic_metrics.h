@@ -2,7 +2,7 @@
 // their state what it leads (the active controller: also what nobody leads), so that sums over nodes are right.
 #pragma once
 #include "admin/node_sample.h"
-#include "metrics/prometheus_text.h"
+#include "base/metrics/prometheus_text.h"
 
 namespace moldau::admin {
 

@@ -1,7 +1,7 @@
 // The metrics of the transaction coordinator, and of open transactions in this broker's partitions.
 #pragma once
 #include "admin/node_sample.h"
-#include "metrics/prometheus_text.h"
+#include "base/metrics/prometheus_text.h"
 
 namespace moldau::admin {
 

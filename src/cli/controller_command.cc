@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <ostream>
 
+#include "base/json/json.h"
 #include "cli/commands.h"
 #include "cli/times.h"
 #include "cli/watch.h"
 #include "client/active_controller.h"
-#include "json/json.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::cli {

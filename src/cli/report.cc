@@ -6,7 +6,7 @@
 #include <ostream>
 
 #include "base/escape.h"
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::cli {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 #include <string_view>
 
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::cli {
 

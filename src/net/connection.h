@@ -28,9 +28,9 @@
 #include <optional>
 
 #include "api/exchange.h"
+#include "base/metrics/request_metrics.h"
 #include "io/blocking_pool.h"
 #include "io/logger.h"
-#include "metrics/request_metrics.h"
 #include "net/connection_limits.h"
 #include "net/frame_reader.h"
 #include "net/memory_budget.h"

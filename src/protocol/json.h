@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "base/arena.h"
+#include "base/json/json.h"
 #include "base/result.h"
-#include "json/json.h"
 #include "protocol/message.h"
 
 namespace moldau::protocol {

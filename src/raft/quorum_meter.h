@@ -4,8 +4,8 @@
 #include <deque>
 #include <optional>
 
+#include "base/metrics/raft_sample.h"
 #include "base/time.h"
-#include "metrics/raft_sample.h"
 #include "raft/quorum.h"
 
 namespace moldau {

@@ -9,9 +9,9 @@
 #include "admin/process_sample.h"
 #include "admin/responses.h"
 #include "api/authorization.h"
+#include "base/metrics/prometheus_text.h"
 #include "io/fan_out.h"
 #include "io/stall_watch.h"
-#include "metrics/prometheus_text.h"
 
 namespace moldau::server {
 namespace {

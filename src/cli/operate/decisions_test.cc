@@ -1,11 +1,11 @@
 // The pure parts of the operator's commands.
 #include <gtest/gtest.h>
 
+#include "admin/health/test_clusters.h"
 #include "cli/operate/drain_step.h"
 #include "cli/operate/election_scope.h"
 #include "cli/operate/voter_change.h"
 #include "client/throttles.h"
-#include "health/test_clusters.h"
 
 namespace moldau::cli {
 namespace {

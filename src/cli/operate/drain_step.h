@@ -3,9 +3,9 @@
 #pragma once
 #include <vector>
 
+#include "admin/health/cluster_state.h"
 #include "cli/reassign_plan.h"
 #include "client/reassignments.h"
-#include "health/cluster_state.h"
 
 namespace moldau::cli {
 

@@ -4,8 +4,8 @@
 
 #include <ostream>
 
+#include "admin/health/verdict.h"
 #include "cli/operate/survey.h"
-#include "health/verdict.h"
 
 namespace moldau::cli {
 namespace {

@@ -1,13 +1,13 @@
 // Reads the current state of a cluster without trusting a broker that may be cut off.
 //
 // All brokers are sent DescribeQuorum, which they forward to the active controller. Further requests show who follows that
-// controller (health/quorum_view.h). Metadata is then read from a broker that does. A silent node costs a quarter of the cluster's
+// controller (admin/health/quorum_view.h). Metadata is then read from a broker that does. A silent node costs a quarter of the cluster's
 // timeout at each of these steps.
 #pragma once
 #include <set>
 
+#include "admin/health/cluster_state.h"
 #include "client/cluster.h"
-#include "health/cluster_state.h"
 
 namespace moldau::cli {
 

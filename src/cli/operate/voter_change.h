@@ -2,8 +2,8 @@
 #pragma once
 #include <optional>
 
+#include "admin/health/quorum_view.h"
 #include "base/result.h"
-#include "health/quorum_view.h"
 
 namespace moldau::cli {
 

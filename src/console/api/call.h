@@ -7,8 +7,8 @@
 #include <map>
 #include <string>
 
+#include "base/json/json.h"
 #include "client/cluster.h"
-#include "json/json.h"
 
 namespace moldau {
 class ClusterImage;

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "base/json/json.h"
 #include "console/api/warnings.h"
-#include "json/json.h"
 #include "record/record.h"
 
 namespace moldau::console {

@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
+#include "base/json/json.h"
 #include "client/topics.h"
 #include "console/api/warnings.h"
-#include "json/json.h"
 #include "protocol/messages/fetch.h"
 
 namespace moldau::console {

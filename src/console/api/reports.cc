@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
+#include "admin/health/quorum_view.h"
+#include "admin/health/verdict.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
-#include "health/quorum_view.h"
-#include "health/verdict.h"
 #include "metadata/cluster_image.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/describe_cluster.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::console {
 

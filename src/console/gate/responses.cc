@@ -1,6 +1,6 @@
 #include "console/gate/responses.h"
 
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::console {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/json/json.h"
 #include "base/result.h"
-#include "json/json.h"
 
 namespace moldau::console {
 

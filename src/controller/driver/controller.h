@@ -26,12 +26,12 @@
 #include <optional>
 #include <string_view>
 
+#include "base/metrics/election_counts.h"
 #include "controller/state/controller_options.h"
 #include "controller/status/controller_status.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/record_buffer.h"
-#include "metrics/election_counts.h"
 #include "ports/controller.h"
 #include "raft/driver/raft_driver.h"
 #include "raft/metadata/metadata_follower.h"

@@ -1,9 +1,9 @@
 #include <gtest/gtest.h>
 
+#include "base/json/json.h"
 #include "controller/reassignment_planner.h"
 #include "controller/status/controller_status.h"
 #include "controller/testdata/large_cluster.h"
-#include "json/json.h"
 
 namespace moldau {
 namespace {

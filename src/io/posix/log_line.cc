@@ -6,7 +6,7 @@
 #include <ctime>
 
 #include "base/escape.h"
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::io {
 namespace {

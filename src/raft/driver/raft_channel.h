@@ -2,8 +2,8 @@
 #pragma once
 #include <memory>
 
+#include "base/metrics/raft_sample.h"
 #include "io/lane.h"
-#include "metrics/raft_sample.h"
 #include "ports/peer.h"
 
 namespace moldau {

@@ -22,9 +22,9 @@
 #include <string>
 #include <vector>
 
+#include "base/metrics/traffic.h"
 #include "log/owner/log_owner.h"
 #include "log/state/producer_refusals.h"
-#include "metrics/traffic.h"
 #include "ports/partitions.h"
 #include "record/produce_validator.h"
 #include "replication/follower.h"

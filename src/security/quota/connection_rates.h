@@ -17,7 +17,7 @@
 #include <string>
 #include <string_view>
 
-#include "metrics/throttle_counts.h"
+#include "base/metrics/throttle_counts.h"
 #include "security/quota/buckets.h"
 #include "security/quota/meters.h"
 

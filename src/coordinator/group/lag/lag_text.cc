@@ -7,7 +7,7 @@
 #include <tuple>
 
 #include "base/escape.h"
-#include "metrics/prometheus_text.h"
+#include "base/metrics/prometheus_text.h"
 
 namespace moldau {
 namespace {

@@ -19,13 +19,13 @@
 #include <vector>
 
 #include "base/assert.h"
+#include "base/metrics/transaction_counts.h"
 #include "coordinator/transaction/connection_slots.h"
 #include "io/lifetime.h"
 #include "io/logger.h"
 #include "metadata/cluster_image.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
-#include "metrics/transaction_counts.h"
 #include "ports/peer.h"
 #include "ports/transactions.h"
 

@@ -4,9 +4,9 @@
 #include <mutex>
 #include <utility>
 
+#include "base/json/json.h"
 #include "base/text_decoder.h"
 #include "config/value.h"
-#include "json/json.h"
 #include "security/sasl/driver/gssapi.h"
 #include "security/sasl/driver/nonce.h"
 #include "security/sasl/driver/url_reader.h"

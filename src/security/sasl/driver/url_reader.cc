@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/escape.h"
+#include "base/json/json.h"
 #include "base/quote.h"
 #include "http/http.h"
-#include "json/json.h"
 #include "security/tls/transport.h"
 
 namespace moldau::sasl {

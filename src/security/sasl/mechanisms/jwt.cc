@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/json/json.h"
 #include "base/quote.h"
 #include "base/text_decoder.h"
 #include "base/utf8.h"
 #include "config/value.h"
-#include "json/json.h"
 #include "security/sasl/mechanisms/signing_key.h"
 #include "security/sasl/mechanisms/text.h"
 

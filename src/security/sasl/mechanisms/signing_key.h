@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "json/json.h"
+#include "base/json/json.h"
 
 namespace moldau::sasl {
 

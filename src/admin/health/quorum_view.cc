@@ -1,4 +1,4 @@
-#include "health/quorum_view.h"
+#include "admin/health/quorum_view.h"
 
 #include <fmt/format.h>
 

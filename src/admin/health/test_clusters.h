@@ -1,6 +1,6 @@
 // For tests: small surveyed clusters.
 #pragma once
-#include "health/cluster_state.h"
+#include "admin/health/cluster_state.h"
 
 namespace moldau::health::testing {
 

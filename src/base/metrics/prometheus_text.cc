@@ -1,4 +1,4 @@
-#include "metrics/prometheus_text.h"
+#include "base/metrics/prometheus_text.h"
 
 #include <charconv>
 #include <cmath>

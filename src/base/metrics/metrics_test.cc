@@ -2,9 +2,9 @@
 
 #include <cmath>
 
-#include "metrics/prometheus_text.h"
-#include "metrics/request_metrics.h"
-#include "metrics/traffic.h"
+#include "base/metrics/prometheus_text.h"
+#include "base/metrics/request_metrics.h"
+#include "base/metrics/traffic.h"
 
 namespace moldau::metrics {
 namespace {

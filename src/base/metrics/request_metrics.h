@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "metrics/histogram.h"
+#include "base/metrics/histogram.h"
 
 namespace moldau::metrics {
 

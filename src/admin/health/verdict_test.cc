@@ -1,8 +1,8 @@
-#include "health/verdict.h"
+#include "admin/health/verdict.h"
 
 #include <gtest/gtest.h>
 
-#include "health/test_clusters.h"
+#include "admin/health/test_clusters.h"
 
 namespace moldau::health {
 namespace {

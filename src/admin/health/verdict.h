@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/health/cluster_state.h"
 #include "base/result.h"
-#include "health/cluster_state.h"
 
 namespace moldau::health {
 

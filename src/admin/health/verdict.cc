@@ -1,4 +1,4 @@
-#include "health/verdict.h"
+#include "admin/health/verdict.h"
 
 #include <fmt/format.h>
 

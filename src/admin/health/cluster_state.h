@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "health/quorum_view.h"
+#include "admin/health/quorum_view.h"
 
 namespace moldau::health {
 
