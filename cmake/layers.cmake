@@ -3,12 +3,12 @@
 # A folder that doesn't exist yet, or that has only headers, becomes an interface library.
 
 # Static where the distribution has such a build.
-foreach(name boost_json ssl crypto re2 cjose jansson)
+foreach(name boost_json boost_url ssl crypto re2 cjose jansson)
   find_library(STATIC_${name} NAMES lib${name}.a ${name} REQUIRED)
 endforeach()
 
 # What each folder links beside the other folders.
-set(EXTERNAL_base isal absl::hash absl::flat_hash_map fmt::fmt)
+set(EXTERNAL_base isal absl::strings absl::hash absl::flat_hash_map fmt::fmt)
 set(EXTERNAL_base_json ${STATIC_boost_json})
 set(EXTERNAL_io_posix Threads::Threads Boost::headers)
 set(EXTERNAL_io_process Threads::Threads)
@@ -19,14 +19,16 @@ set(EXTERNAL_security_sasl_mechanisms ${STATIC_cjose} ${STATIC_jansson} ${STATIC
 set(EXTERNAL_security_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded when it is needed
 set(EXTERNAL_coordinator_group_consumer ${STATIC_re2})  # xxHash is used as a header
 set(EXTERNAL_coordinator_transaction_driver ${STATIC_re2})
-set(EXTERNAL_console_api absl::strings)
+set(EXTERNAL_http ${STATIC_boost_url})
 
 function(moldau_target_name folder out)
   string(REPLACE "/" "_" name ${folder})
   set(${out} ${name} PARENT_SCOPE)
 endfunction()
 
-set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login admin/health server server/format client cli/balance cli/consumer cli/context cli/usage cli/shell cli cli/operate cli/txn cli/security cli/quota cli/migrate cli/playground console/api console/gate console console/assets console/clients console/clients/posix cmd)
+# With their subfolders.
+set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login admin/health server client cli console cmd)
+list(JOIN COLD_FOLDERS "|" cold_pattern)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
 set(PARSING_FOLDERS security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
@@ -49,7 +51,7 @@ function(moldau_library folder target sources uses)
   endif()
 
   set(kind hot)
-  if(folder IN_LIST COLD_FOLDERS)
+  if(folder MATCHES "^(${cold_pattern})(/|$)")
     set(kind cold)
   endif()
   set(library ${target})
