@@ -35,6 +35,7 @@ bool Leader::change(Term term, Instant now) {
       // The controller's response didn't say whether the change completed a reassignment.
       term_.reassigning = term.reassigning;
       term_.adding = std::move(term.adding);
+      term_.removing = std::move(term.removing);
     }
     return raise_high_watermark(now);
   }
@@ -291,11 +292,16 @@ Leader::AnswerEffect Leader::on_answer(uint64_t number, const IsrAnswer& answer,
 bool Leader::wants_no_slack(Instant now) const {
   if (rules_.quorum_required_acks == 0 || rules_.shutting_down || term_.hand_over) return true;
   if (!term_.reassigning) return false;
-  return term_.adding.empty() || std::ranges::any_of(term_.adding, [&](BrokerId id) {
-           const FollowerState* added = find(id);
-           return in_isr(id) || (added && added->verified && !lists(term_.offline, id) &&
-                                 added->is_caught_up(log_end_, now, rules_.max_lag));
-         });
+  bool can_complete = true;
+  for (const BrokerId id : term_.adding) {
+    if (in_isr(id)) return true;  // a cancellation must leave replicas that have everything
+    const FollowerState* added = find(id);
+    const bool caught_up = added && added->verified && !lists(term_.offline, id) &&
+                           added->is_caught_up(log_end_, now, rules_.max_lag);
+    if (caught_up && term_.isr.size() < needed()) return true;  // writes resume when it joins
+    can_complete = can_complete && (caught_up || lists(term_.removing, id));
+  }
+  return can_complete;
 }
 
 // Below k no proposal with slack is possible, so followers join one by one as they do without quorum.required.acks.

@@ -19,7 +19,7 @@ struct LeaderTerm {
   std::vector<BrokerId> other_members = {};  // outside the ISR; empty without slack
   bool hand_over = false;
   bool reassigning = false;
-  std::vector<BrokerId> adding = {};
+  std::vector<BrokerId> adding = {}, removing = {};
   // Replicas that the controller would not add to the ISR: their broker is not active, or their log directory is offline.
   // This can change without a new partition epoch.
   std::vector<BrokerId> offline = {};

@@ -92,6 +92,22 @@ TEST_F(QuorumLeader, KeepsItsSlackUntilAnAddedReplicaHasCaughtUp) {
   EXPECT_EQ(review(), Proposal({1, 2, 3, 4}, 0));
 }
 
+TEST_F(QuorumLeader, KeepsItsSlackWhileAnAddedReplicaIsDownUnlessAnotherIsNeeded) {
+  LeaderTerm waits = term({1, 2, 3, 4, 5}, {1, 2, 3}, 1), below_k = term({1, 2, 3, 4, 5}, {1}, 1, {2, 3});
+  waits.reassigning = below_k.reassigning = true;
+  waits.adding = below_k.adding = ids({4, 5});
+  LeaderTerm redirected = waits;
+  redirected.removing = ids({5});
+  const auto proposal = [this](const LeaderTerm& with, const Ids& running) {
+    lead(with);
+    fetch_all(running, 10);
+    return review();
+  };
+  EXPECT_EQ(proposal(waits, {2, 3, 4}), std::nullopt);
+  EXPECT_EQ(proposal(below_k, {4}), Proposal({1, 4}, 0));
+  EXPECT_EQ(proposal(redirected, {2, 3, 4}), Proposal({1, 2, 3, 4}, 0));
+}
+
 // ---- the high watermark
 
 TEST_F(QuorumLeader, S54_S59_commits_what_k_replicas_have) {

@@ -57,7 +57,8 @@ inline Leader::Term term_of(const PartitionRegistration& partition) {
                     .slack = partition.slack,
                     .hand_over = partition.hand_over,
                     .reassigning = partition.is_reassigning(),
-                    .adding = broker_ids(partition.adding_replicas)};
+                    .adding = broker_ids(partition.adding_replicas),
+                    .removing = broker_ids(partition.removing_replicas)};
   if (partition.slack == 0) return term;
   term.other_members = broker_ids(partition.elr);
   for (const int32_t id : partition.last_known_elr.raw()) term.other_members.emplace_back(id);
