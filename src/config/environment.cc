@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/text_decoder.h"
 #include "config/value.h"
 
@@ -27,8 +28,7 @@ std::string key_of(std::string_view name) {
   for (size_t at = 0; at < name.size();) {
     const size_t row = std::min(name.find_first_not_of('_', at), name.size()) - at;
     if (row == 0) {
-      const char c = name[at++];
-      key += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+      key += absl::ascii_tolower(name[at++]);
       continue;
     }
     const size_t take = std::min<size_t>(row, 3);

@@ -1,5 +1,6 @@
 #include "metadata/image_replay.h"
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "metadata/delta_recorder.h"
 #include "metadata/record_applier.h"
@@ -11,9 +12,8 @@ namespace {
 std::string upper_name(std::string_view name) {
   std::string upper;
   for (const char c : name) {
-    const bool begins = c >= 'A' && c <= 'Z';
-    if (begins && !upper.empty()) upper += '_';
-    upper += begins ? c : static_cast<char>(c - 'a' + 'A');
+    if (absl::ascii_isupper(c) && !upper.empty()) upper += '_';
+    upper += absl::ascii_toupper(c);
   }
   return upper;
 }

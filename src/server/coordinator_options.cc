@@ -1,18 +1,12 @@
 #include "server/coordinator_options.h"
 
 #include <algorithm>
-#include <cctype>
 
+#include "base/ascii.h"
 #include "config/value.h"
 
 namespace moldau::server {
 namespace {
-
-std::string in_lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
 
 consumer::Options consumer_options(const NodeOptions& options) {
   const auto number = [&](const std::string& key) {
@@ -22,7 +16,7 @@ consumer::Options consumer_options(const NodeOptions& options) {
     return consumer::BoundedMs{number(key), number("min." + key), number("max." + key)};
   };
   consumer::Options out;
-  const std::string protocols = in_lower_case(options.text("group.coordinator.rebalance.protocols"));
+  const std::string protocols = lower_case(options.text("group.coordinator.rebalance.protocols"));
   out.enabled = std::ranges::count(config::split_list(protocols), std::string_view("consumer")) > 0;
   out.broker = options.node_id;
   out.session_timeout = bounded("session.timeout.ms");
@@ -30,7 +24,7 @@ consumer::Options consumer_options(const NodeOptions& options) {
   out.assignment_interval = bounded("assignment.interval.ms");
   out.max_size = number("max.size");
   out.regex_refresh_interval_ms = number("regex.refresh.interval.ms");
-  const std::string policy = in_lower_case(config::trim(options.text("group.consumer.migration.policy")));
+  const std::string policy = lower_case(config::trim(options.text("group.consumer.migration.policy")));
   out.upgrade = policy == "upgrade" || policy == "bidirectional";
   out.downgrade = policy == "downgrade" || policy == "bidirectional";
   const std::string names = options.text("group.consumer.assignors");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "config/value.h"
 
 namespace moldau::server {
@@ -13,13 +14,6 @@ constexpr std::string_view kProtocolNames[] = {"PLAINTEXT", "SSL", "SASL_PLAINTE
 
 std::unexpected<Error> refuse(std::string_view key, std::string_view value, std::string_view reason) {
   return fail(ErrorCode::kInvalidConfig, fmt::format("{}={}: {}", key, value, reason));
-}
-
-std::string upper(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
 }
 
 bool is_ipv6(const std::string& host) {
@@ -75,12 +69,12 @@ Result<ProtocolMap> parse_protocol_map(std::string_view text) {
   for (std::string_view entry : config::split_list(text)) {
     const size_t colon = entry.rfind(':');
     if (colon == entry.npos) return refuse(kKey, entry, "must be of the form NAME:PROTOCOL");
-    const std::string protocol = upper(config::trim(entry.substr(colon + 1)));
+    const std::string protocol = upper_case(config::trim(entry.substr(colon + 1)));
     const auto at = std::ranges::find(kProtocolNames, protocol);
     if (at == std::end(kProtocolNames)) {
       return refuse(kKey, entry, "the protocol must be one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL");
     }
-    out[upper(config::trim(entry.substr(0, colon)))] =
+    out[upper_case(config::trim(entry.substr(0, colon)))] =
         static_cast<SecurityProtocol>(at - std::begin(kProtocolNames));
   }
   return out;
@@ -95,7 +89,7 @@ Result<std::vector<Listener>> parse_listeners(std::string_view key, std::string_
       return refuse(key, entry, "must be of the form NAME://host:port, as in PLAINTEXT://localhost:9092");
     }
     Listener listener;
-    listener.name = upper(entry.substr(0, slashes));
+    listener.name = upper_case(entry.substr(0, slashes));
     TRY_ASSIGN(listener.address, parse_address(key, entry, entry.substr(slashes + 3)));
     const auto protocol = map.find(listener.name);
     if (protocol == map.end()) {

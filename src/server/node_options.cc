@@ -6,6 +6,7 @@
 #include <functional>
 #include <iterator>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "config/broker_rules.h"
 #include "config/keys.h"
@@ -30,12 +31,6 @@ std::vector<std::string> strings(std::string_view list) {
   std::vector<std::string> out;
   for (std::string_view entry : config::split_list(list)) out.emplace_back(entry);
   return out;
-}
-
-std::string upper(std::string text) {
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return text;
 }
 
 // Keys with a listener's name in front: listener.name.<name>.<key>.
@@ -125,8 +120,8 @@ Status check_listener_keys(NodeOptions& options) {
     const config::Key* key = rest == name ? nullptr : config::find_broker_key(name);
     if (!key) continue;
     const std::string listener = name.substr(kNameBegin, name.size() - rest.size() - 1 - kNameBegin);
-    const bool exists = contains(options.listeners, upper(listener), &Listener::name) ||
-                        contains(options.controller_listener_names, upper(listener));
+    const bool exists = contains(options.listeners, upper_case(listener), &Listener::name) ||
+                        contains(options.controller_listener_names, upper_case(listener));
     if (!exists || std::ranges::any_of(listener, [](unsigned char c) { return std::isupper(c) != 0; })) {
       options.warnings.push_back(
           fmt::format("the key {} has no effect: {} is not the lower-case name of a listener of this node",
@@ -152,7 +147,7 @@ std::unexpected<Error> missing_key(const NodeOptions& options, std::string_view 
   std::string message = fmt::format("{} is missing. {}", key, advice);
   for (const auto& [name, value] : options.given)
     if (!config::find_broker_key(name) &&
-        (suggestion_for(name) == key || upper(name).ends_with(upper(std::string(key)))))
+        (suggestion_for(name) == key || upper_case(name).ends_with(upper_case(std::string(key)))))
       message += fmt::format(" The key {} is not known; did you mean {}?", name, key);
   return invalid_config(std::move(message));
 }
@@ -263,11 +258,11 @@ Status check_advertised(const NodeOptions& options) {
 Status read_listeners(NodeOptions& options) {
   TRY_ASSIGN(const ProtocolMap map_given, parse_protocol_map(options.text("listener.security.protocol.map")));
   options.controller_listener_names = strings(options.text("controller.listener.names"));
-  for (std::string& name : options.controller_listener_names) name = upper(name);
+  for (std::string& name : options.controller_listener_names) name = upper_case(name);
   ProtocolMap map = map_given;
   // As in Kafka, controller listeners are plain text by default, unless another listener is secured.
   const auto is_secured = [&](std::string_view entry) {
-    const auto known = map.find(upper(std::string(entry.substr(0, entry.find("://")))));
+    const auto known = map.find(upper_case(std::string(entry.substr(0, entry.find("://")))));
     return known != map.end() && known->second != SecurityProtocol::kPlaintext;
   };
   if (!options.is_set("listener.security.protocol.map") &&
@@ -334,7 +329,7 @@ Status read_listeners(NodeOptions& options) {
 Status read_inter_broker_listener(NodeOptions& options) {
   if (!options.is_broker) return {};
   options.inter_broker_listener_name = options.is_set("inter.broker.listener.name")
-                                           ? upper(options.text("inter.broker.listener.name"))
+                                           ? upper_case(options.text("inter.broker.listener.name"))
                                            : options.text("security.inter.broker.protocol");
   if (!contains(options.advertised, options.inter_broker_listener_name, &Listener::name)) {
     return invalid_config(fmt::format("inter.broker.listener.name={} is not among the advertised listeners.",
@@ -394,7 +389,7 @@ Status check_console_hosts(NodeOptions& options) {
 
 // A node that is only a controller does not know the brokers' listeners yet.
 Status check_console_listener(NodeOptions& options) {
-  const std::string given = options.text("moldau.console.listener.name"), name = upper(given);
+  const std::string given = options.text("moldau.console.listener.name"), name = upper_case(given);
   if (name.empty()) return {};
   if (contains(options.controller_listener_names, name))
     return invalid_config(fmt::format(

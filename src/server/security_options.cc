@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
+#include "base/ascii.h"
 #include "config/keys.h"
 #include "config/value.h"
 #include "security/sasl/mechanisms/settings.h"
@@ -67,9 +67,7 @@ Status check_inter_broker_protocol(const NodeOptions& options, const ListenerSec
 
 std::string ListenerSecurity::prefix() const {
   if (name.empty()) return std::string(kAdminPrefix);
-  std::string lower = name;
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return "listener.name." + lower + ".";
+  return "listener.name." + lower_case(name) + ".";
 }
 
 std::string ListenerSecurity::text() const {

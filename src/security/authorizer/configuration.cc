@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <ranges>
 
+#include "base/ascii.h"
 #include "base/quote.h"
 #include "config/value.h"
 
@@ -21,13 +21,6 @@ constexpr std::string_view kEarlyStartKey = "early.start.listeners";
 std::string_view value_of(const config::Properties& given, std::string_view key) {
   const auto found = given.find(key);
   return found == given.end() ? std::string_view() : found->second;
-}
-
-std::string in_upper_case(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
 }
 
 }  // namespace
@@ -51,7 +44,7 @@ std::optional<Configuration> read_configuration(const config::Properties& given,
   if (!given.contains(kEarlyStartKey))
     out.early_start_listeners.insert(controller_listeners.begin(), controller_listeners.end());
   for (const std::string_view name : config::split_list(value_of(given, kEarlyStartKey)))
-    if (!name.empty()) out.early_start_listeners.insert(in_upper_case(name));
+    if (!name.empty()) out.early_start_listeners.insert(upper_case(name));
   return out;
 }
 
@@ -74,7 +67,7 @@ Status check_configuration(const config::Properties& given, const NodeListeners&
     if (!user.starts_with("User:"))
       warnings.push_back(fmt::format(
           "{} has {}, which matches nobody: a principal starts with User:", kSuperUsersKey, quote(user)));
-    else if (in_upper_case(user).contains(",USER:") || in_upper_case(user).contains(" USER:"))
+    else if (upper_case(user).contains(",USER:") || upper_case(user).contains(" USER:"))
       warnings.push_back(fmt::format("{} has {} as one principal: separate principals with semicolons",
                                      kSuperUsersKey, quote(user)));
   }

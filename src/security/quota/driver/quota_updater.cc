@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <limits>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "config/value.h"
 #include "io/ip_address.h"
@@ -36,9 +36,8 @@ double connection_rate(std::string_view text) {
       std::max<int64_t>(config::parse_integer(config::trim(text)).value_or(kNoConnectionRate), 0));
 }
 
-std::string listener_rate_key(std::string listener) {
-  for (char& c : listener) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return fmt::format("listener.name.{}.{}", listener, ConnectionRates::kKey);
+std::string listener_rate_key(std::string_view listener) {
+  return fmt::format("listener.name.{}.{}", lower_case(listener), ConnectionRates::kKey);
 }
 
 }  // namespace
