@@ -18,12 +18,9 @@ class Arena {
 
   std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
   Bytes keep_bytes(std::string bytes) { return as_bytes(texts_.emplace_back(std::move(bytes))); }
-  // What the other one keeps is kept here from now on.
-  void adopt(Arena other) { adopted_.push_back(std::move(other)); }
 
  private:
   std::deque<std::string> texts_;  // elements never move
-  std::vector<Arena> adopted_;
 };
 
 }  // namespace moldau

@@ -26,10 +26,4 @@ Status RecordBuffer::check_encoded() const {
   return {};
 }
 
-void RecordBuffer::shrink_to(size_t size) {
-  if (size >= ends_.size()) return;
-  ends_.resize(size);
-  bytes_.resize(size ? ends_.back() : 0);
-}
-
 }  // namespace moldau

@@ -30,8 +30,6 @@ class RecordBuffer {
     return as_bytes(bytes_).subspan(begin, ends_[i] - begin);
   }
   void clear() { bytes_.clear(), ends_.clear(); }
-  // Drops what was added since the buffer had this size.
-  void shrink_to(size_t size);
 
  private:
   void add(const protocol::MessageInfo& info, const void* record, int16_t version);
