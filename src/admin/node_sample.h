@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "base/metrics/authentication_counts.h"
-#include "base/metrics/election_counts.h"
-#include "base/metrics/raft_sample.h"
-#include "base/metrics/request_metrics.h"
-#include "base/metrics/throttle_counts.h"
-#include "base/metrics/traffic.h"
-#include "base/metrics/transaction_counts.h"
+#include "controller/status/election_counts.h"
+#include "coordinator/transaction/transaction_counts.h"
 #include "metadata/cluster_image.h"
+#include "net/authentication_counts.h"
+#include "net/request_metrics.h"
+#include "ports/traffic.h"
+#include "raft/raft_metrics.h"
+#include "security/quota/quota_metrics.h"
 
 namespace moldau::admin {
 

@@ -1,7 +1,7 @@
 // The metrics of client quotas and connection rates.
 #pragma once
 #include "base/metrics/prometheus_text.h"
-#include "base/metrics/throttle_counts.h"
+#include "security/quota/quota_metrics.h"
 
 namespace moldau::admin {
 

@@ -1,7 +1,7 @@
 // The metrics of the metadata quorum, under the names that Strimzi's JMX exporter rules give them.
 #pragma once
 #include "base/metrics/prometheus_text.h"
-#include "base/metrics/raft_sample.h"
+#include "raft/raft_metrics.h"
 
 namespace moldau::admin {
 

@@ -28,12 +28,12 @@
 #include <optional>
 
 #include "api/exchange.h"
-#include "base/metrics/request_metrics.h"
 #include "io/blocking_pool.h"
 #include "io/logger.h"
 #include "net/connection_limits.h"
 #include "net/frame_reader.h"
 #include "net/memory_budget.h"
+#include "net/request_metrics.h"
 #include "net/response_budget.h"
 #include "net/sasl_session.h"
 

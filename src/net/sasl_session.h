@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "api/exchange.h"
-#include "base/metrics/authentication_counts.h"
 #include "io/lifetime.h"
+#include "net/authentication_counts.h"
 #include "net/sasl_step_queue.h"
 #include "security/sasl/mechanism.h"
 

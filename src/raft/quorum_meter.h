@@ -4,9 +4,9 @@
 #include <deque>
 #include <optional>
 
-#include "base/metrics/raft_sample.h"
 #include "base/time.h"
 #include "raft/quorum.h"
+#include "raft/raft_metrics.h"
 
 namespace moldau {
 

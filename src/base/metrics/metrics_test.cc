@@ -3,8 +3,8 @@
 #include <cmath>
 
 #include "base/metrics/prometheus_text.h"
-#include "base/metrics/request_metrics.h"
-#include "base/metrics/traffic.h"
+#include "net/request_metrics.h"
+#include "ports/traffic.h"
 
 namespace moldau::metrics {
 namespace {

@@ -26,9 +26,9 @@
 #include <optional>
 #include <string_view>
 
-#include "base/metrics/election_counts.h"
 #include "controller/state/controller_options.h"
 #include "controller/status/controller_status.h"
+#include "controller/status/election_counts.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/record_buffer.h"

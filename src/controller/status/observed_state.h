@@ -1,9 +1,9 @@
 // ObservedState: the derived state of the controller, and what it remembers for whoever watches it: the last transitions, the
 // operations that run, and the vacancies. Pure. Owner: the controller's lane.
 #pragma once
-#include "base/metrics/election_counts.h"
 #include "controller/election/unclean_notice.h"
 #include "controller/state/derived_state.h"
+#include "controller/status/election_counts.h"
 #include "controller/status/running_operations.h"
 #include "controller/status/transition_ring.h"
 #include "controller/status/vacancies.h"

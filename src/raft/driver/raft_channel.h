@@ -2,9 +2,9 @@
 #pragma once
 #include <memory>
 
-#include "base/metrics/raft_sample.h"
 #include "io/lane.h"
 #include "ports/peer.h"
+#include "raft/raft_metrics.h"
 
 namespace moldau {
 

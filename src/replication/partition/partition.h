@@ -22,10 +22,10 @@
 #include <string>
 #include <vector>
 
-#include "base/metrics/traffic.h"
 #include "log/owner/log_owner.h"
 #include "log/state/producer_refusals.h"
 #include "ports/partitions.h"
+#include "ports/traffic.h"
 #include "record/produce_validator.h"
 #include "replication/follower.h"
 #include "replication/leader.h"

@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-#include "base/metrics/traffic.h"
 #include "base/transaction.h"
 #include "io/blocking_pool.h"
 #include "log/log.h"
+#include "ports/traffic.h"
 #include "replication/broker_view.h"
 #include "replication/leader.h"
 #include "replication/partition/delayed_removals.h"

@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
-#include "base/metrics/throttle_counts.h"
 #include "security/quota/buckets.h"
 #include "security/quota/meters.h"
+#include "security/quota/quota_metrics.h"
 #include "security/quota/rules.h"
 
 namespace moldau::quota {

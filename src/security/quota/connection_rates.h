@@ -17,9 +17,9 @@
 #include <string>
 #include <string_view>
 
-#include "base/metrics/throttle_counts.h"
 #include "security/quota/buckets.h"
 #include "security/quota/meters.h"
+#include "security/quota/quota_metrics.h"
 
 namespace moldau::quota {
 

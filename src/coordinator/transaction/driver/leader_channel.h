@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "base/metrics/transaction_counts.h"
 #include "coordinator/transaction/connection_slots.h"
+#include "coordinator/transaction/transaction_counts.h"
 #include "io/lifetime.h"
 #include "io/logger.h"
 #include "metadata/cluster_image.h"

@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
-#include "base/metrics/throttle_counts.h"
 #include "config/resolution.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/client_quotas.h"
+#include "security/quota/quota_metrics.h"
 
 namespace moldau::quota {
 
