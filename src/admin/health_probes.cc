@@ -58,15 +58,15 @@ void HealthProbes::stop() {
   next_.clear();
 }
 
-void HealthProbes::health(HttpHandler::Done done) {
+void HealthProbes::health(http::Handler::Done done) {
   enqueue({std::nullopt, std::move(done)});
 }
 
-void HealthProbes::safe_to_stop(std::string_view query, HttpHandler::Done done) {
+void HealthProbes::safe_to_stop(std::string_view query, http::Handler::Done done) {
   int32_t node = node_.value;
   // A misspelled parameter must not return the verdict for this node.
   if (!query.empty()) {
-    const std::string_view text = query_value(query, "broker");
+    const std::string_view text = http::query_value(query, "broker");
     const auto end = std::from_chars(text.data(), text.data() + text.size(), node);
     if (end.ec != std::errc() || end.ptr != text.data() + text.size() || node < 0)
       return done(error_response(400, "give a node id, as in ?broker=1, or no query for this node"));

@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "admin/http_server.h"
 #include "admin/node_survey.h"
+#include "http/server/handler.h"
 #include "io/blocking_pool.h"
 
 namespace moldau::admin {
@@ -27,13 +27,13 @@ class HealthProbes {
   void start(NodeSurvey::Sources sources) { sources_.emplace(std::move(sources)); }
   void stop();
 
-  void health(HttpHandler::Done done);
-  void safe_to_stop(std::string_view query, HttpHandler::Done done);
+  void health(http::Handler::Done done);
+  void safe_to_stop(std::string_view query, http::Handler::Done done);
 
  private:
   struct Request {
     std::optional<int32_t> stopping;  // none: /health
-    HttpHandler::Done done;
+    http::Handler::Done done;
   };
 
   void enqueue(Request request);

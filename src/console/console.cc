@@ -107,14 +107,14 @@ void Console::close() {
 
 // ---- admission
 
-std::optional<http::Response> Console::check(const admin::HttpRequest& request) {
+std::optional<http::Response> Console::check(const http::Request& request) {
   ASSERT(lane_.inside());
   Admission admission = admit(request);
   if (admission) return std::nullopt;
   return std::move(admission.error());
 }
 
-Console::Admission Console::admit(const admin::HttpRequest& request) {
+Console::Admission Console::admit(const http::Request& request) {
   const http::RequestHead& head = request.head;
   const bool is_api = head.path.starts_with("/api/");
   if (const Status host = check_host(head, options_.guards); !host)
@@ -138,7 +138,7 @@ Console::Admission Console::admit(const admin::HttpRequest& request) {
   return route ? admit_call(request, *route) : Admitted{};
 }
 
-Console::Admission Console::admit_call(const admin::HttpRequest& request, const Route& route) {
+Console::Admission Console::admit_call(const http::Request& request, const Route& route) {
   auto view = view_();
   if (!view) return std::unexpected(api_error(503, view.error()));
   const bool needs_login = view->target.needs_login;
@@ -166,7 +166,7 @@ Console::Admission Console::admit_call(const admin::HttpRequest& request, const 
 
 // ---- serving
 
-void Console::handle(admin::HttpRequest request, Done done) {
+void Console::handle(http::Request request, Done done) {
   ASSERT(lane_.inside());
   Admission admitted = admit(request);
   if (!admitted) return done(std::move(admitted.error()));
@@ -204,7 +204,7 @@ void Console::serve_asset(const http::RequestHead& head, Done done) {
       }));
 }
 
-void Console::run_handler(admin::HttpRequest request, Admitted admitted, Done done) {
+void Console::run_handler(http::Request request, Admitted admitted, Done done) {
   auto parameters = read_parameters(*admitted.route, request.head.path, request.head.query);
   if (!parameters) return done(api_error(parameters.error()));
   auto work = [handler = admitted.route->handler, image = std::move(admitted.view.image),

@@ -12,11 +12,11 @@
 #include <span>
 #include <string>
 
-#include "admin/http_application.h"
 #include "console/clients/clients.h"
 #include "console/gate/guards.h"
 #include "console/gate/router.h"
 #include "console/gate/sessions.h"
+#include "http/server/handler.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 
@@ -33,7 +33,7 @@ struct ClusterView {
   Target target;
 };
 
-class Console final : public admin::HttpApplication {
+class Console final : public http::Handler {
  public:
   static constexpr size_t kMaxLoginBytes = 8 << 10;
   static constexpr size_t kMaxLogins =
@@ -46,8 +46,8 @@ class Console final : public admin::HttpApplication {
           ViewSource view);
 
   bool serves(std::string_view path) const override;
-  std::optional<http::Response> check(const admin::HttpRequest& request) override;
-  void handle(admin::HttpRequest request, Done done) override;
+  std::optional<http::Response> check(const http::Request& request) override;
+  void handle(http::Request request, Done done) override;
   http::Response refusal(int status, std::string message) const override;
   void close() override;
 
@@ -55,10 +55,10 @@ class Console final : public admin::HttpApplication {
   struct Admitted;
   using Admission = std::expected<Admitted, http::Response>;
 
-  Admission admit(const admin::HttpRequest& request);
-  Admission admit_call(const admin::HttpRequest& request, const Route& route);
+  Admission admit(const http::Request& request);
+  Admission admit_call(const http::Request& request, const Route& route);
   void serve_asset(const http::RequestHead& head, Done done);
-  void run_handler(admin::HttpRequest request, Admitted admitted, Done done);
+  void run_handler(http::Request request, Admitted admitted, Done done);
   http::Response describe_session(const Admitted& admitted) const;
   void log_in(const std::string& body, Target target, Done done);
   Result<std::string> start_session(const Identity& identity);

@@ -61,7 +61,7 @@ class ConsoleTest : public ::testing::Test {
         "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n";
     response_ = {.status = 0};
     on_lane([&] {
-      admin::HttpRequest request{http::parse_request_head(text, 1000).value().value(), peer_, {}};
+      http::Request request{http::parse_request_head(text, 1000).value().value(), peer_, {}};
       if (auto refused = console_->check(request)) {
         response_ = std::move(*refused);
         return;

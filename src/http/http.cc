@@ -41,6 +41,15 @@ std::string lower_case(std::string_view text) {
   return lower;
 }
 
+std::string_view query_value(std::string_view query, std::string_view key) {
+  while (!query.empty()) {
+    const std::string_view pair = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(query.size(), pair.size() + 1));
+    if (pair.starts_with(key) && pair.substr(key.size()).starts_with('=')) return pair.substr(key.size() + 1);
+  }
+  return {};
+}
+
 Result<std::string> percent_decode(std::string_view text) {
   std::string decoded;
   for (size_t mark = text.find('%'); mark != text.npos; mark = text.find('%')) {

@@ -43,6 +43,9 @@ Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uin
 // The status line and the headers, up to the body. A response with 405 allows GET and HEAD, unless it has an Allow header.
 std::string format_response_head(const Response& response, bool keep_alive);
 
+// The value of `key` in a query, not decoded: topic names and numbers need no escapes. Empty if it is missing.
+std::string_view query_value(std::string_view query, std::string_view key);
+
 // INVALID_REQUEST: a % is not followed by two hexadecimal digits.
 Result<std::string> percent_decode(std::string_view text);
 

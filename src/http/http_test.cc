@@ -1,4 +1,4 @@
-// The server's side is tested with its connections, in admin/http_server_test.cc.
+// The server's side is tested with its connections, in http/server/server_test.cc.
 #include "http/http.h"
 
 #include <gtest/gtest.h>

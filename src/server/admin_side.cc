@@ -38,9 +38,11 @@ AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, const Nod
       security_(security),
       start_time_s_(static_cast<double>(runtime.clock().wall_ms()) / 1000),
       sampled_at_(runtime.clock().now()),
-      server_(home_, *this, descriptors),
+      server_(home_, {.max_connections = std::min(descriptors, http::ServerOptions().max_connections)}),
       probes_(home_, runtime.pool(), options.node_id,
-              static_cast<int32_t>(options.integer("min.insync.replicas"))) {}
+              static_cast<int32_t>(options.integer("min.insync.replicas"))) {
+  server_.add(*this, http::Traffic::kMonitoring);
+}
 
 AdminSide::~AdminSide() = default;
 
@@ -99,9 +101,9 @@ void AdminSide::close() {
   if (console_) console_->close();
 }
 
-void AdminSide::serve_console(admin::HttpApplication& console) {
+void AdminSide::serve_console(http::Handler& console) {
   console_ = &console;
-  server_.set_application(console);
+  server_.add(console, http::Traffic::kApplication);
 }
 
 Result<std::shared_ptr<const ClusterImage>> AdminSide::image() const {
@@ -112,7 +114,8 @@ Result<std::shared_ptr<const ClusterImage>> AdminSide::image() const {
   return parts_->images.shared(home_);
 }
 
-void AdminSide::get(std::string_view path, std::string_view query, Done done) {
+void AdminSide::handle(http::Request request, Done done) {
+  const std::string_view path = request.head.path, query = request.head.query;
   ASSERT(home_.inside());
   if (path == "/metrics") return scrape(std::move(done));
   if (path == "/ready") return answer_ready(std::move(done));
@@ -173,8 +176,8 @@ void AdminSide::answer_controller(Done done) {
 
 void AdminSide::answer_partition(std::string_view query, Done done) {
   if (!parts_) return done(admin::error_response(503, "the node is starting"));
-  const std::string_view topic = admin::query_value(query, "topic"),
-                         number = admin::query_value(query, "partition");
+  const std::string_view topic = http::query_value(query, "topic"),
+                         number = http::query_value(query, "partition");
   PartitionId partition;
   const auto end = std::from_chars(number.data(), number.data() + number.size(), partition.value);
   if (topic.empty() || end.ec != std::errc() || end.ptr != number.data() + number.size())

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "admin/health_probes.h"
-#include "admin/http_server.h"
 #include "admin/node_sample.h"
 #include "admin/request_window.h"
 #include "controller/driver/controller.h"
+#include "http/server/server.h"
 #include "ports/quorum.h"
 #include "raft/metadata/metadata_follower.h"
 #include "security/tls/handshake_probe.h"
@@ -23,7 +23,7 @@
 
 namespace moldau::server {
 
-class AdminSide final : public admin::HttpHandler {
+class AdminSide final : public http::Handler {
  public:
   static constexpr size_t kSlice = 256;  // partitions that a lane looks at before others get their turn
 
@@ -49,13 +49,13 @@ class AdminSide final : public admin::HttpHandler {
   std::optional<io::Endpoint> bound() const { return bound_; }
   // Until then: what the start waits for, as a part of a sentence.
   void say_while_starting(std::function<std::string()> what) { starting_ = std::move(what); }
-  void serve_console(admin::HttpApplication& console);
+  void serve_console(http::Handler& console);
   Result<std::shared_ptr<const ClusterImage>> image() const;  // the error says why the node is not ready
   void serve(Parts parts);                                    // the node is running
   void begin_shutdown() { shutting_down_ = true; }
   void close();
 
-  void get(std::string_view path, std::string_view query, Done done) override;
+  void handle(http::Request request, Done done) override;
 
  private:
   struct Collection;
@@ -84,8 +84,8 @@ class AdminSide final : public admin::HttpHandler {
   Instant sampled_at_;  // the pool's while it renders, as the next two
   double cpu_seconds_ = 0;
   admin::RequestWindow requests_;
-  admin::HttpServer server_;
-  admin::HttpApplication* console_ = nullptr;
+  http::Server server_;
+  http::Handler* console_ = nullptr;
   std::optional<io::Endpoint> bound_;
   std::function<std::string()> starting_;
   std::optional<Parts> parts_;

@@ -362,7 +362,7 @@ int Node::busy_with_logs(const NodeOptions& options) {
 Node::Node(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)
     : core_(std::make_shared<Core>(runtime, std::move(options), open_files, std::move(events))) {}
 Node::~Node() = default;
-void Node::serve_console(admin::HttpApplication& console) {
+void Node::serve_console(http::Handler& console) {
   core_->admin_side().serve_console(console);
 }
 Result<std::shared_ptr<const ClusterImage>> Node::image() const {

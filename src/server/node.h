@@ -22,8 +22,8 @@ class Partitions;
 class RaftDriver;
 }  // namespace moldau
 
-namespace moldau::admin {
-class HttpApplication;
+namespace moldau::http {
+class Handler;
 }
 
 namespace moldau::server {
@@ -52,7 +52,7 @@ class Node {
   ~Node();
 
   // Before start(). The node closes `console` when it stops.
-  void serve_console(admin::HttpApplication& console);
+  void serve_console(http::Handler& console);
   void start();
   void stop();  // a controlled shutdown; also while it still starts
 

@@ -1,4 +1,4 @@
-#include "admin/http_server.h"
+#include "http/server/server.h"
 
 #include <fmt/format.h>
 
@@ -9,34 +9,21 @@
 
 #include "base/assert.h"
 
-namespace moldau::admin {
+namespace moldau::http {
 namespace {
 
 // Closing a socket with unread bytes resets the connection, and the client may lose the response. So a refused body is discarded.
-constexpr uint64_t kMaxDiscardedBytes = 4 * HttpServer::kMaxBodyBytes;
+constexpr uint64_t kMaxDiscardedBodies = 4;  // of max_body_bytes
 constexpr Duration kDiscardTimeout = std::chrono::seconds(5);
 constexpr size_t kMaxReadsInOneTurn = 64;
 
-http::Response refusal(int status, std::string sentence) {
-  return {status, "text/plain; charset=utf-8", std::move(sentence) + "\n"};
-}
-
 }  // namespace
 
-std::string_view query_value(std::string_view query, std::string_view key) {
-  while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(query.size(), pair.size() + 1));
-    if (pair.starts_with(key) && pair.substr(key.size()).starts_with('=')) return pair.substr(key.size() + 1);
-  }
-  return {};
-}
-
 // One at a time: the next request is read when the answer to the one before has left.
-class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
+class Server::Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(HttpServer& server, std::unique_ptr<io::Socket> socket)
-      : server_(server), socket_(std::move(socket)) {}
+  Connection(Server& server, std::unique_ptr<io::Socket> socket)
+      : server_(server), options_(server.options_), socket_(std::move(socket)) {}
 
   void await_request();
   bool is_busy() const { return busy_; }
@@ -50,23 +37,26 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void read();
   bool take_input();    // false: more bytes are needed
   bool take_request();  // false: more bytes are needed
-  void handle(const http::RequestHead& request);
-  void begin_application_request(http::RequestHead head);
-  std::optional<http::Response> check_body_size(const http::RequestHead& head) const;
+  void dispatch(Request request);
+  void handle_monitoring_request(Request request);
+  void begin_application_request(Request request);
+  std::optional<Response> check_body_size(const RequestHead& head) const;
   bool take_body();
   void release_body();
   void end_application_request();
-  void answer(http::Response answer, bool keep, bool with_body);
+  void answer(Response answer, bool keep, bool with_body);
   void send(std::string head, std::string body);
   void write();
-  void restart_timer(Duration timeout = kMostIdle);
+  void restart_timer(Duration timeout);
 
-  HttpServer& server_;
+  Server& server_;
+  const ServerOptions& options_;
+  Handler* handler_ = nullptr;  // of the current request
   std::unique_ptr<io::Socket> socket_;
   io::Timer timer_;
   std::string in_, head_, body_;
-  std::optional<HttpRequest> receiving_;  // its body is incomplete
-  size_t reserved_bytes_ = 0;             // of buffered_bytes_
+  std::optional<Request> receiving_;  // its body is incomplete
+  size_t reserved_bytes_ = 0;         // of buffered_bytes_
   uint64_t to_discard_ = 0;
   bool in_application_ = false;  // counted in application_requests_
   size_t sent_ = 0;
@@ -75,7 +65,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   bool busy_ = false;  // a request is being answered
 };
 
-void HttpServer::Connection::close() {
+void Server::Connection::close() {
   if (!socket_) return;
   const auto self = shared_from_this();
   socket_.reset();
@@ -85,21 +75,21 @@ void HttpServer::Connection::close() {
   server_.connections_.erase(place);
 }
 
-void HttpServer::Connection::restart_timer(Duration timeout) {
+void Server::Connection::restart_timer(Duration timeout) {
   timer_ = server_.lane_.after(timeout, [weak = weak_from_this()] {
     if (auto self = weak.lock()) self->close();
   });
 }
 
-void HttpServer::Connection::await_request() {
+void Server::Connection::await_request() {
   if (!socket_) return;
   busy_ = false;
   server_.connections_.splice(server_.connections_.end(), server_.connections_, place);
-  restart_timer(to_discard_ > 0 ? kDiscardTimeout : kMostIdle);
+  restart_timer(to_discard_ > 0 ? kDiscardTimeout : options_.idle_timeout);
   read();
 }
 
-void HttpServer::Connection::read() {
+void Server::Connection::read() {
   ASSERT(server_.lane_.inside());
   const auto read_again = [weak = weak_from_this()] {
     if (auto self = weak.lock()) self->read();
@@ -111,12 +101,13 @@ void HttpServer::Connection::read() {
     const auto count = socket_->read_some(MutableBytes(space));
     if (!count) return close();
     if (*count == 0) return socket_->when_readable(read_again);
-    if (in_.empty() && !receiving_ && to_discard_ == 0) restart_timer();  // a head begins
+    if (in_.empty() && !receiving_ && to_discard_ == 0)
+      restart_timer(options_.idle_timeout);  // a head begins
     in_ += as_text(Bytes(space).first(*count));
   }
 }
 
-bool HttpServer::Connection::take_input() {
+bool Server::Connection::take_input() {
   if (receiving_) return take_body();
   if (to_discard_ == 0) return !in_.empty() && take_request();
   to_discard_ -= std::min<uint64_t>(to_discard_, in_.size());
@@ -125,106 +116,112 @@ bool HttpServer::Connection::take_input() {
   return to_discard_ == 0;
 }
 
-bool HttpServer::Connection::take_request() {
-  auto request = http::parse_request_head(in_, kLongestHead);
-  if (request && !*request) return false;
-  if (!request) {
-    answer(refusal(400, request.error().message), false, true);
-  } else if (server_.application_ && server_.application_->serves((*request)->path)) {
-    in_.erase(0, (*request)->size);
-    begin_application_request(std::move(**request));
-  } else if ((*request)->has_body) {
-    answer(refusal(413, "requests with a body are not supported"), false, true);
-  } else {
-    in_.erase(0, (*request)->size);
-    handle(**request);
-  }
+bool Server::Connection::take_request() {
+  auto head = parse_request_head(in_, options_.max_head_bytes);
+  if (head && !*head) return false;
+  if (head)
+    dispatch({std::move(**head), socket_->peer().host, {}});
+  else
+    answer(text_response(400, head.error().message), false, true);
   return true;
 }
 
-void HttpServer::Connection::handle(const http::RequestHead& request) {
-  const bool keep = request.keep_alive, head = request.method == "HEAD";
-  if (!head && request.method != "GET")
-    return answer(refusal(405, "only GET and HEAD are supported"), keep, true);
-  busy_ = true;
-  server_.handler_.get(request.path, request.query,
-                       [self = shared_from_this(), keep, head](http::Response given) {
-                         if (self->socket_) self->answer(std::move(given), keep, !head);
-                       });
+void Server::Connection::dispatch(Request request) {
+  in_.erase(0, request.head.size);
+  for (const auto& [handler, traffic] : server_.handlers_) {
+    if (!handler->serves(request.head.path)) continue;
+    handler_ = handler;
+    if (traffic == Traffic::kMonitoring) return handle_monitoring_request(std::move(request));
+    return begin_application_request(std::move(request));
+  }
+  answer(text_response(404, "there is no such path"), false, request.head.method != "HEAD");
 }
 
-void HttpServer::Connection::begin_application_request(http::RequestHead head) {
-  HttpRequest request{std::move(head), socket_->peer().host, {}};
-  auto refused = server_.application_->check(request);
+void Server::Connection::handle_monitoring_request(Request request) {
+  const bool keep = request.head.keep_alive, head = request.head.method == "HEAD";
+  if (request.head.has_body)
+    return answer(handler_->refusal(413, "requests with a body are not supported"), false, true);
+  if (!head && request.head.method != "GET")
+    return answer(handler_->refusal(405, "only GET and HEAD are supported"), keep, true);
+  busy_ = true;
+  handler_->handle(std::move(request), [self = shared_from_this(), keep, head](Response given) {
+    if (self->socket_) self->answer(std::move(given), keep, !head);
+  });
+}
+
+void Server::Connection::begin_application_request(Request request) {
+  auto refused = handler_->check(request);
   if (!refused) refused = check_body_size(request.head);
   if (refused) {
     const bool keep =
         request.head.keep_alive && !request.head.has_body && !request.head.header("transfer-encoding");
-    to_discard_ = std::min(request.head.body_size.value_or(kMaxDiscardedBytes), kMaxDiscardedBytes);
+    const uint64_t limit = kMaxDiscardedBodies * options_.max_body_bytes;
+    to_discard_ = std::min(request.head.body_size.value_or(limit), limit);
     return answer(std::move(*refused), keep, request.head.method != "HEAD");
   }
   const size_t size = *request.head.body_size;
-  reserved_bytes_ = size > kSmallBodyBytes ? size : 0;
+  reserved_bytes_ = size > options_.small_body_bytes ? size : 0;
   server_.buffered_bytes_ += reserved_bytes_;
   request.body.reserve(size);
   receiving_ = std::move(request);
   server_.connections_.splice(server_.connections_.end(), server_.connections_, place);
-  restart_timer(kBodyTimeout);
-  if (receiving_->head.expects_continue && in_.size() < size) send(std::string(http::kContinue), {});
+  restart_timer(options_.body_timeout);
+  if (receiving_->head.expects_continue && in_.size() < size) send(std::string(kContinue), {});
 }
 
-std::optional<http::Response> HttpServer::Connection::check_body_size(const http::RequestHead& head) const {
-  const HttpApplication& application = *server_.application_;
+std::optional<Response> Server::Connection::check_body_size(const RequestHead& head) const {
   if (head.header("transfer-encoding"))
-    return application.refusal(400, "Send the body with Content-Length, and without Transfer-Encoding.");
-  if (*head.body_size > kMaxBodyBytes)
-    return application.refusal(413, fmt::format("The body is larger than {} MiB.", kMaxBodyBytes >> 20));
-  if (*head.body_size > kSmallBodyBytes && server_.buffered_bytes_ + *head.body_size > kMaxBufferedBytes)
-    return application.refusal(429, "The node is handling too many large requests. Try again.");
+    return handler_->refusal(400, "Send the body with Content-Length, and without Transfer-Encoding.");
+  if (*head.body_size > options_.max_body_bytes)
+    return handler_->refusal(413, fmt::format("The body is larger than {} MiB.",
+                                              static_cast<double>(options_.max_body_bytes) / (1 << 20)));
+  if (*head.body_size > options_.small_body_bytes &&
+      server_.buffered_bytes_ + *head.body_size > options_.max_buffered_bytes)
+    return handler_->refusal(429, "The node is handling too many large requests. Try again.");
   return std::nullopt;
 }
 
-bool HttpServer::Connection::take_body() {
+bool Server::Connection::take_body() {
   const size_t size = *receiving_->head.body_size;
   const size_t taken = std::min(in_.size(), size - receiving_->body.size());
   receiving_->body.append(in_, 0, taken);
   in_.erase(0, taken);
   if (receiving_->body.size() < size) return false;
 
-  HttpRequest request = *std::exchange(receiving_, std::nullopt);
+  Request request = *std::exchange(receiving_, std::nullopt);
   auto respond = [self = shared_from_this(), keep = request.head.keep_alive,
-                  with_body = request.head.method != "HEAD"](http::Response response) {
+                  with_body = request.head.method != "HEAD"](Response response) {
     self->release_body();
     if (self->socket_) self->answer(std::move(response), keep, with_body);
   };
-  if (server_.application_requests_ >= server_.max_connections_ - server_.max_connections_ / 4) {
-    respond(server_.application_->refusal(429, "The node is handling too many requests. Try again."));
+  if (server_.application_requests_ >= options_.max_connections - options_.max_connections / 4) {
+    respond(handler_->refusal(429, "The node is handling too many requests. Try again."));
     return true;
   }
   busy_ = in_application_ = true;
   ++server_.application_requests_;
-  restart_timer();
-  server_.application_->handle(std::move(request), std::move(respond));
+  restart_timer(options_.idle_timeout);
+  handler_->handle(std::move(request), std::move(respond));
   return true;
 }
 
-void HttpServer::Connection::release_body() {
+void Server::Connection::release_body() {
   server_.buffered_bytes_ -= std::exchange(reserved_bytes_, 0);
 }
 
-void HttpServer::Connection::end_application_request() {
+void Server::Connection::end_application_request() {
   if (std::exchange(in_application_, false)) --server_.application_requests_;
 }
 
-void HttpServer::Connection::answer(http::Response answer, bool keep, bool with_body) {
+void Server::Connection::answer(Response answer, bool keep, bool with_body) {
   keep_ = keep;
-  restart_timer();
-  std::string head = http::format_response_head(answer, keep);
+  restart_timer(options_.idle_timeout);
+  std::string head = format_response_head(answer, keep);
   send(std::move(head), with_body ? std::move(answer.body) : std::string());
   if (socket_ && unsent_bytes() > 0) server_.close_slow_readers(*this);
 }
 
-void HttpServer::Connection::send(std::string head, std::string body) {
+void Server::Connection::send(std::string head, std::string body) {
   busy_ = true;
   head_ = std::move(head);
   body_ = std::move(body);
@@ -232,7 +229,7 @@ void HttpServer::Connection::send(std::string head, std::string body) {
   write();
 }
 
-void HttpServer::Connection::write() {
+void Server::Connection::write() {
   const size_t size = head_.size() + body_.size();
   last_write_ = server_.lane_.clock().now();
   while (socket_ && sent_ < size) {
@@ -262,14 +259,11 @@ void HttpServer::Connection::write() {
   });
 }
 
-HttpServer::HttpServer(io::Lane& lane, HttpHandler& handler, size_t descriptors)
-    : lane_(lane), handler_(handler), max_connections_(std::min(descriptors, kMostConnections)) {}
-
-HttpServer::~HttpServer() {
+Server::~Server() {
   close();
 }
 
-io::IoResult<io::Endpoint> HttpServer::listen(io::Transport& transport, const io::Endpoint& at) {
+io::IoResult<io::Endpoint> Server::listen(io::Transport& transport, const io::Endpoint& at) {
   io::Lane* lane = &lane_;
   auto listener = transport.listen(at, std::span<io::Lane* const>(&lane, 1),
                                    [this](io::Lane&, std::unique_ptr<io::Socket> socket) {
@@ -284,15 +278,15 @@ io::IoResult<io::Endpoint> HttpServer::listen(io::Transport& transport, const io
   return listener_->local();
 }
 
-bool HttpServer::make_room() {
-  if (connections_.size() < max_connections_) return true;
+bool Server::make_room() {
+  if (connections_.size() < options_.max_connections) return true;
   const auto idle = std::ranges::find_if_not(connections_, &Connection::is_busy);
   if (idle == connections_.end()) return false;
   (*idle)->close();
   return true;
 }
 
-void HttpServer::close_slow_readers(const Connection& newest) {
+void Server::close_slow_readers(const Connection& newest) {
   std::vector<std::shared_ptr<Connection>> others;
   size_t total = newest.unsent_bytes();
   for (const auto& connection : connections_) {
@@ -302,13 +296,13 @@ void HttpServer::close_slow_readers(const Connection& newest) {
   }
   std::ranges::stable_sort(others, {}, &Connection::last_write);
   for (const auto& slowest : others) {
-    if (total <= kMaxUnsentBytes) return;
+    if (total <= options_.max_unsent_bytes) return;
     total -= slowest->unsent_bytes();
     slowest->close();
   }
 }
 
-void HttpServer::close() {
+void Server::close() {
   listener_.reset();
   while (!connections_.empty()) {
     const auto last = connections_.back();
@@ -316,4 +310,4 @@ void HttpServer::close() {
   }
 }
 
-}  // namespace moldau::admin
+}  // namespace moldau::http

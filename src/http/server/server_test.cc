@@ -1,4 +1,4 @@
-#include "admin/http_server.h"
+#include "http/server/server.h"
 
 #include <gtest/gtest.h>
 
@@ -8,10 +8,12 @@
 
 #include "sim/sim_world.h"
 
-namespace moldau::admin {
+namespace moldau::http {
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr ServerOptions kDefaults;
 
 void write_all(io::Socket& socket, std::shared_ptr<std::string> text, size_t from) {
   while (from < text->size()) {
@@ -33,34 +35,34 @@ void read_all(io::Socket& socket, std::shared_ptr<std::string> into, std::functi
   }
 }
 
-class EchoPath : public HttpHandler {
+class EchoPath : public Handler {
  public:
-  void get(std::string_view path, std::string_view query, Done done) override {
+  void handle(Request request, Done done) override {
+    const std::string &path = request.head.path, &query = request.head.query;
     if (path == "/later") {
       later = std::move(done);
     } else if (path == "/nothing") {
       done({204, {}, {}});
     } else {
-      done({200, "text/plain", std::string(path) + (query.empty() ? "" : " with ") + std::string(query)});
+      done({200, "text/plain", path + (query.empty() ? "" : " with ") + query});
     }
   }
   Done later;
 };
 
-class EchoBody : public HttpApplication {
+class EchoBody : public Handler {
  public:
   bool serves(std::string_view path) const override { return path.starts_with("/app"); }
-  std::optional<http::Response> check(const HttpRequest& request) override {
+  std::optional<Response> check(const Request& request) override {
     return request.head.path == "/app/refused" ? std::optional(refusal(403, "refused")) : std::nullopt;
   }
-  void handle(HttpRequest request, Done done) override {
+  void handle(Request request, Done done) override {
     if (request.head.path == "/app/later") return later.push_back(std::move(done));
     done({200, "text/plain", request.head.method + " " + request.body, {{"X-Peer", request.peer}}});
   }
-  http::Response refusal(int status, std::string message) const override {
+  Response refusal(int status, std::string message) const override {
     return {status, "text/plain", std::move(message)};
   }
-  void close() override {}
   std::vector<Done> later;
 };
 
@@ -72,8 +74,9 @@ class HttpServerTest : public ::testing::Test {
  protected:
   HttpServerTest() : world_({}), client_(world_.add_node("client")), machine_(world_.add_node("server")) {
     machine_.post([this] {
-      server_.emplace(*machine_.runtime().lanes()[0], handler_);
-      server_->set_application(application_);
+      server_.emplace(*machine_.runtime().lanes()[0], kDefaults);
+      server_->add(handler_, Traffic::kMonitoring);
+      server_->add(application_, Traffic::kApplication);
       ASSERT_TRUE(server_->listen(machine_.runtime().transport(), {"", 80}));
     });
     world_.run_for(1s);
@@ -123,7 +126,7 @@ class HttpServerTest : public ::testing::Test {
   EchoPath handler_;
   EchoBody application_;
   std::vector<std::unique_ptr<io::Socket>> others_;
-  std::optional<HttpServer> server_;
+  std::optional<Server> server_;
   std::unique_ptr<io::Socket> socket_;
   std::shared_ptr<std::string> received_ = std::make_shared<std::string>();
   bool ended_ = false;
@@ -154,7 +157,7 @@ TEST_F(HttpServerTest, AnAnswerMayComeLater) {
 
 TEST_F(HttpServerTest, AClientThatLeavesMeanwhileIsNoTrouble) {
   // More clients than the server has room for: each one is served only if the earlier ones are released.
-  for (size_t n = 0; n <= HttpServer::kMostConnections; ++n) {
+  for (size_t n = 0; n <= kDefaults.max_connections; ++n) {
     ASSERT_EQ(answer("GET /later HTTP/1.1\r\n\r\n"), "");
     ASSERT_TRUE(handler_.later) << "client " << n << " was not served";
     client_.post([this] { socket_.reset(); });
@@ -204,7 +207,7 @@ TEST_F(HttpServerTest, PassesBodiesToTheApplication) {
 
 TEST_F(HttpServerTest, AsksForABodyThatTheClientHoldsBack) {
   const std::string headers = "\r\nExpect: 100-Continue\r\nContent-Length: 2\r\n\r\n";
-  EXPECT_EQ(answer("POST /app HTTP/1.1" + headers), http::kContinue);
+  EXPECT_EQ(answer("POST /app HTTP/1.1" + headers), kContinue);
   EXPECT_TRUE(answer("ab").ends_with("POST ab"));
   EXPECT_EQ(answer("POST /app HTTP/1.0" + headers), "");
   EXPECT_TRUE(answer("cd").ends_with("POST cd"));
@@ -213,7 +216,7 @@ TEST_F(HttpServerTest, AsksForABodyThatTheClientHoldsBack) {
 }
 
 TEST_F(HttpServerTest, UnsentResponsesShareALimit) {
-  constexpr size_t kSize = HttpServer::kMaxUnsentBytes / 2;
+  constexpr size_t kSize = kDefaults.max_unsent_bytes / 2;
   connect_others(3, "GET /app/later HTTP/1.1\r\n\r\n");
   ASSERT_EQ(application_.later.size(), 3u);
   for (auto& respond : application_.later) {
@@ -242,7 +245,7 @@ TEST_F(HttpServerTest, RefusesBeforeTheBodyAndNeverReadsItAsARequest) {
 }
 
 TEST_F(HttpServerTest, RefusesLargeAndChunkedBodies) {
-  EXPECT_TRUE(answer(post_head("/app", HttpServer::kMaxBodyBytes + 1)).starts_with("HTTP/1.1 413"));
+  EXPECT_TRUE(answer(post_head("/app", kDefaults.max_body_bytes + 1)).starts_with("HTTP/1.1 413"));
   world_.run_for(6s);
   EXPECT_TRUE(ended_);
   connect();
@@ -250,12 +253,12 @@ TEST_F(HttpServerTest, RefusesLargeAndChunkedBodies) {
 }
 
 TEST_F(HttpServerTest, LargeBodiesShareALimitUntilTheirDeadline) {
-  connect_others(HttpServer::kMaxBufferedBytes / HttpServer::kMaxBodyBytes,
-                 post_head("/app", HttpServer::kMaxBodyBytes));
+  connect_others(kDefaults.max_buffered_bytes / kDefaults.max_body_bytes,
+                 post_head("/app", kDefaults.max_body_bytes));
   EXPECT_TRUE(answer(post_head("/app", 1) + "x").starts_with("HTTP/1.1 200"));
   const std::string large = post_head("/app", 500'000) + std::string(500'000, 'x');
   EXPECT_TRUE(answer(large).starts_with("HTTP/1.1 429"));
-  world_.run_for(HttpServer::kBodyTimeout);
+  world_.run_for(kDefaults.body_timeout);
   connect();
   EXPECT_TRUE(answer(large).starts_with("HTTP/1.1 200"));
 }
@@ -264,16 +267,16 @@ TEST_F(HttpServerTest, ASlowSenderDoesNotExtendItsDeadline) {
   for (const std::string& start : {std::string("GET /a"), post_head("/app", 1000)}) {
     ended_ = false;
     answer(start);
-    for (Duration passed{}; !ended_ && passed <= HttpServer::kMostIdle; passed += 1s) answer("x");
+    for (Duration passed{}; !ended_ && passed <= kDefaults.idle_timeout; passed += 1s) answer("x");
     EXPECT_TRUE(ended_) << start;
     connect();
   }
 }
 
 TEST_F(HttpServerTest, ANewConnectionReplacesTheLongestIdleOne) {
-  connect_others(HttpServer::kMostConnections - 1, "");
+  connect_others(kDefaults.max_connections - 1, "");
   EXPECT_TRUE(answer("GET /a HTTP/1.1\r\n\r\n").ends_with("/a"));
-  connect_others(HttpServer::kMostConnections - 1, "");
+  connect_others(kDefaults.max_connections - 1, "");
   EXPECT_FALSE(ended_);
   connect_others(1, "");
   EXPECT_TRUE(ended_);
@@ -282,17 +285,29 @@ TEST_F(HttpServerTest, ANewConnectionReplacesTheLongestIdleOne) {
 }
 
 TEST_F(HttpServerTest, TheApplicationLeavesConnectionsForProbes) {
-  connect_others(HttpServer::kMostConnections, "GET /app/later HTTP/1.1\r\n\r\n");
+  connect_others(kDefaults.max_connections, "GET /app/later HTTP/1.1\r\n\r\n");
   EXPECT_EQ(application_.later.size(), 48u);
   connect();
   EXPECT_TRUE(answer("GET /app HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 429"));
   EXPECT_TRUE(answer("GET /a HTTP/1.1\r\n\r\n").ends_with("/a"));
 }
 
+TEST_F(HttpServerTest, UsesItsOptionsAndRefusesPathsWithoutAHandler) {
+  machine_.post([this] {
+    server_.emplace(*machine_.runtime().lanes()[0], ServerOptions{.max_body_bytes = 1 << 19});
+    server_->add(application_, Traffic::kApplication);
+    ASSERT_TRUE(server_->listen(machine_.runtime().transport(), {"", 80}));
+  });
+  connect();
+  EXPECT_TRUE(answer("GET /a HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 404"));
+  connect();
+  EXPECT_TRUE(answer(post_head("/app", 1 << 20)).ends_with("larger than 0.5 MiB."));
+}
+
 TEST_F(HttpServerTest, ClosesWhoIsIdle) {
-  world_.run_for(HttpServer::kMostIdle + 2s);
+  world_.run_for(kDefaults.idle_timeout + 2s);
   EXPECT_TRUE(ended_);
 }
 
 }  // namespace
-}  // namespace moldau::admin
+}  // namespace moldau::http
