@@ -82,7 +82,7 @@ Console::Console(io::Runtime& runtime, ConsoleOptions options, std::span<const R
     : runtime_(runtime),
       lane_(runtime.control_lane()),
       options_(std::move(options)),
-      routes_(routes),
+      router_{"/api/v1", routes},
       clients_(clients),
       view_(std::move(view)) {}
 
@@ -122,9 +122,9 @@ Console::Admission Console::admit(const http::Request& request) {
   if (is_api)
     if (const Status origin = check_origin(head, options_.guards); !origin) return refuse(origin.error());
 
-  const Route* route = find_route(routes_, head.method, head.path);
+  const Route* route = router_.find(head.method, head.path);
   if (!route && !find_asset(head.path)) {
-    if (std::string allowed = allowed_methods(routes_, head.path); !allowed.empty())
+    if (std::string allowed = router_.allowed_methods(head.path); !allowed.empty())
       return refuse_method(std::move(allowed));
     return refuse({ErrorCode::kResourceNotFound,
                    "The console has no such path. /api/v1/openapi.yaml describes its API."});
@@ -205,7 +205,7 @@ void Console::serve_asset(const http::RequestHead& head, Done done) {
 }
 
 void Console::run_handler(http::Request request, Admitted admitted, Done done) {
-  auto parameters = read_parameters(*admitted.route, request.head.path, request.head.query);
+  auto parameters = router_.parameters(*admitted.route, request.head.path, request.head.query);
   if (!parameters) return done(api_error(parameters.error()));
   auto work = [handler = admitted.route->handler, image = std::move(admitted.view.image),
                parameters = std::move(*parameters), body = std::move(request.body),

@@ -14,9 +14,10 @@
 
 #include "console/clients/clients.h"
 #include "console/gate/guards.h"
-#include "console/gate/router.h"
 #include "console/gate/sessions.h"
+#include "console/routes.h"
 #include "http/server/handler.h"
+#include "http/server/router.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 
@@ -68,7 +69,7 @@ class Console final : public http::Handler {
   io::Runtime& runtime_;
   io::Lane& lane_;
   const ConsoleOptions options_;
-  const std::span<const Route> routes_;
+  const http::Router<Route> router_;
   Clients& clients_;
   ViewSource view_;
   Sessions sessions_;

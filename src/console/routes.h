@@ -2,9 +2,17 @@
 #pragma once
 #include <span>
 
-#include "console/gate/router.h"
+#include "base/json/json.h"
 
 namespace moldau::console {
+
+struct Call;
+
+struct Route {
+  std::string_view method, path;                           // see http::Router
+  Result<json::Object> (*handler)(const Call&) = nullptr;  // null for /session, which Console serves itself
+  bool restricted = false;                                 // it reads records or changes the cluster
+};
 
 std::span<const Route> api_routes();
 

@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 
+#include "base/json/json.h"
 #include "console/gate/guards.h"
 #include "console/gate/responses.h"
-#include "console/gate/router.h"
 #include "console/gate/sessions.h"
 
 namespace moldau::console {
@@ -72,26 +72,6 @@ TEST(Responses, ErrorsHaveAStatusAndStayJson) {
             (json::Object{{"error", "\"\xEF\xBF\xBD"}, {"code", "UNKNOWN_TOPIC_OR_PARTITION"}}));
   EXPECT_EQ(http_status(ErrorCode::kInvalidConfig), 400);
   EXPECT_EQ(http_status(ErrorCode::kRequestTimedOut), 503);
-}
-
-constexpr Route kTestRoutes[] = {
-    {"GET", "/t"}, {"GET", "/t/{topic}"}, {"PUT", "/t/{topic}"}, {"GET", "/t/{topic}/c"}};
-
-TEST(Router, MatchesWholeSegments) {
-  EXPECT_EQ(find_route(kTestRoutes, "HEAD", "/api/v1/t"), &kTestRoutes[0]);
-  EXPECT_EQ(find_route(kTestRoutes, "GET", "/api/v1/t/a%2Fc"), &kTestRoutes[1]);
-  EXPECT_EQ(find_route(kTestRoutes, "GET", "/api/v1/t/a/c"), &kTestRoutes[3]);
-  for (const char* path :
-       {"", "/t", "/api/v1", "/api/v1x/t", "/api/v1/t/", "/api/v1/t//c", "/api/v1/t/a/c/d"})
-    EXPECT_EQ(allowed_methods(kTestRoutes, path), "") << path;
-  EXPECT_EQ(allowed_methods(kTestRoutes, "/api/v1/t/a"), "GET, HEAD, PUT");
-}
-
-TEST(Router, DecodesParameters) {
-  EXPECT_EQ(read_parameters(kTestRoutes[3], "/api/v1/t/a+%2F/c", "id=a+b%2B%26=&&x").value(),
-            (std::map<std::string, std::string, std::less<>>{{"topic", "a+/"}, {"id", "a b+&="}, {"x", ""}}));
-  for (const char* query : {"a=%", "a=1&a=2", "topic=b"})
-    EXPECT_FALSE(read_parameters(kTestRoutes[1], "/api/v1/t/a", query)) << query;
 }
 
 TEST(Sessions, EndWhenIdleOrOld) {
