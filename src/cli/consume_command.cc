@@ -11,9 +11,9 @@
 #include "cli/consumer/record_format.h"
 #include "cli/group_reset.h"
 #include "cli/times.h"
-#include "cli/usage/suggestion.h"
 #include "client/reader.h"
 #include "client/record_text.h"
+#include "config/suggestion.h"
 
 namespace moldau::cli {
 namespace {
@@ -45,7 +45,7 @@ Result<StartPoint> parse_from(std::string_view text, WallMs now) {
   return invalid_request(fmt::format(
       "--from {}: must be earliest, latest, an offset, a count such as -10, an age such as -1h30m, "
       "or a time such as 2026-11-30T12:00 or @1764504000000{}",
-      text, did_you_mean(text, {"earliest", "beginning", "latest", "end"})));
+      text, config::did_you_mean(text, {"earliest", "beginning", "latest", "end"})));
 }
 
 // ---- how to print
@@ -63,7 +63,7 @@ Result<std::vector<std::string>> parse_fields(const std::string& text) {
           ErrorCode::kInvalidRequest,
           fmt::format(
               "--fields {}: must be a list of topic, partition, offset, timestamp, key, headers, value{}",
-              text, did_you_mean(out.back(), Words(std::begin(kFields), std::end(kFields)))));
+              text, config::did_you_mean(out.back(), config::Words(std::begin(kFields), std::end(kFields)))));
   }
   return out;
 }

@@ -7,8 +7,8 @@
 #include <ostream>
 
 #include "cli/commands.h"
-#include "cli/usage/suggestion.h"
 #include "client/configs.h"
+#include "config/suggestion.h"
 #include "metadata/features.h"
 #include "protocol/messages/update_features.h"
 
@@ -96,12 +96,12 @@ struct Wish {
 Status warn_of_unknown_features(Session& session, const std::vector<Change>& changes) {
   TRY_ASSIGN(const io::Endpoint at, session.cluster.reachable());
   TRY_ASSIGN(const BrokerVersions* versions, session.cluster.versions_of(at));
-  Words known;
+  config::Words known;
   for (const auto& supported : versions->message.supported_features) known.emplace_back(supported.name);
   for (const Change& change : changes)
     if (std::ranges::find(known, std::string_view(change.name)) == known.end())
-      session.warn(
-          fmt::format("the broker lists no feature {}{}", change.name, did_you_mean(change.name, known)));
+      session.warn(fmt::format("the broker lists no feature {}{}", change.name,
+                               config::did_you_mean(change.name, known)));
   return {};
 }
 

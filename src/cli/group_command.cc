@@ -5,9 +5,9 @@
 
 #include "cli/commands.h"
 #include "cli/group_reset.h"
-#include "cli/usage/suggestion.h"
 #include "client/groups.h"
 #include "client/topics.h"
+#include "config/suggestion.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/offset_delete.h"
 
@@ -26,10 +26,11 @@ bool same_word(std::string_view a, std::string_view b) {
 }
 
 // Only a warning, because a newer broker may have more states and types.
-void check_filter(Session& session, std::string_view option, std::string_view value, const Words& known) {
+void check_filter(Session& session, std::string_view option, std::string_view value,
+                  const config::Words& known) {
   if (!value.empty() &&
       std::ranges::none_of(known, [value](std::string_view word) { return same_word(word, value); }))
-    session.warn(unknown_choice(option, value, known));
+    session.warn(config::unknown_choice(option, value, known));
 }
 
 Status list(Session& session, const ListOptions& options) {

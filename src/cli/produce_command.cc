@@ -7,9 +7,9 @@
 #include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
-#include "cli/usage/suggestion.h"
 #include "client/configs.h"
 #include "client/sender.h"
+#include "config/suggestion.h"
 #include "config/value.h"
 
 namespace moldau::cli {
@@ -50,8 +50,9 @@ Result<SenderOptions> sender_options(const ProduceOptions& options) {
   if (options.quorum_required_acks > 0) out.acks = options.quorum_required_acks;
   const auto codec = parse_codec(options.compression);
   if (!codec)
-    return fail(ErrorCode::kInvalidRequest, unknown_choice("--compression", options.compression,
-                                                           {"none", "gzip", "snappy", "lz4", "zstd"}));
+    return fail(ErrorCode::kInvalidRequest,
+                config::unknown_choice("--compression", options.compression,
+                                       {"none", "gzip", "snappy", "lz4", "zstd"}));
   out.codec = *codec;
   return out;
 }

@@ -7,7 +7,7 @@
 
 #include "base/escape.h"
 #include "cli/line_reader.h"
-#include "cli/usage/suggestion.h"
+#include "config/suggestion.h"
 #include "config/value.h"
 #include "protocol/any_message.h"
 #include "protocol/codec.h"
@@ -147,7 +147,7 @@ int list(const std::string& kind, std::ostream& out) {
 bool resolve(Options& options, std::ostream& err) {
   options.info = find_message(options.kind, options.name);
   if (!options.info) {
-    Words known;
+    config::Words known;
     for (const MessageInfo* info : protocol::all_messages()) {
       std::string_view name = info->name;
       if (lower(name).ends_with(options.kind) && !lower(options.name).ends_with(options.kind))
@@ -155,7 +155,7 @@ bool resolve(Options& options, std::ostream& err) {
       if (kind_name(info->kind) == options.kind) known.push_back(name);
     }
     err << "unknown " << options.kind << " " << escape_controls(options.name) << "; `moldau protocol list "
-        << options.kind << "` prints the names" << did_you_mean(options.name, known) << '\n';
+        << options.kind << "` prints the names" << config::did_you_mean(options.name, known) << '\n';
     return false;
   }
   if (options.info->versions.contains(options.version)) return true;

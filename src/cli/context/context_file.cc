@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/text_decoder.h"
-#include "cli/usage/suggestion.h"
 #include "config/properties.h"
+#include "config/suggestion.h"
 #include "config/value.h"
 
 namespace moldau::cli {
@@ -144,10 +144,10 @@ std::vector<Context> ContextFile::contexts() const {
 Result<Context> ContextFile::find(std::string_view name) const {
   for (const Section& section : sections_)
     if (section.context.name == name) return section.context;
-  Words known;
+  config::Words known;
   for (const Section& section : sections_) known.emplace_back(section.context.name);
   return invalid_config(fmt::format("context '{}' does not exist; `moldau context list` lists them{}", name,
-                                    did_you_mean(name, known)));
+                                    config::did_you_mean(name, known)));
 }
 
 Status ContextFile::add(const Context& context) {

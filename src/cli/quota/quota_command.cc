@@ -12,8 +12,8 @@
 
 #include "cli/command_line.h"
 #include "cli/usage/sizes.h"
-#include "cli/usage/suggestion.h"
 #include "client/configs.h"
+#include "config/suggestion.h"
 #include "io/ip_address.h"
 #include "protocol/messages/alter_client_quotas.h"
 #include "protocol/messages/describe_client_quotas.h"
@@ -56,7 +56,7 @@ Status check_key(const QuotaEntity& entity, std::string_view key) {
   if (std::ranges::find(keys, key) != keys.end()) return {};
   return invalid_request(fmt::format("{} is not a quota of {}; use {}{}", key, entity_text(entity),
                                      fmt::join(keys, ", "),
-                                     did_you_mean(key, Words(keys.begin(), keys.end()))));
+                                     config::did_you_mean(key, config::Words(keys.begin(), keys.end()))));
 }
 
 // The entities that have all parts of `filter`.

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <set>
 
-#include "cli/usage/suggestion.h"
+#include "config/suggestion.h"
 #include "config/value.h"
 
 namespace moldau::cli {
@@ -118,7 +118,8 @@ Result<OperationNames> selected_operations(const AclSelection& s, int8_t resourc
       return invalid_request(fmt::format(
           "--operation {}: a resource of type {} has the operations ALL, {}{}", given,
           acl_name(AclField::kResourceType, resource_type), fmt::join(possible, ", "),
-          number == kAclUnknown ? did_you_mean(given, Words(possible.begin(), possible.end())) : ""));
+          number == kAclUnknown ? config::did_you_mean(given, config::Words(possible.begin(), possible.end()))
+                                : ""));
     names.insert(name);
   }
   return names;

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <tuple>
 
-#include "cli/usage/suggestion.h"
 #include "client/topics.h"
+#include "config/suggestion.h"
 #include "protocol/messages/describe_producers.h"
 #include "protocol/messages/describe_transactions.h"
 #include "protocol/messages/find_coordinator.h"
@@ -95,9 +95,9 @@ Result<std::vector<ListedTransaction>> list_once(Cluster& cluster, const Transac
       return invalid_request(fmt::format(
           "{} is not a transaction state. Examples are Empty, Ongoing, PrepareCommit and CompleteAbort{}",
           response.unknown_state_filters.front(),
-          did_you_mean(response.unknown_state_filters.front(),
-                       {"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit",
-                        "CompleteAbort", "PrepareEpochFence", "Dead"})));
+          config::did_you_mean(response.unknown_state_filters.front(),
+                               {"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit",
+                                "CompleteAbort", "PrepareEpochFence", "Dead"})));
     if (response.error_code != 0)
       failures.push_back(answer_error(fmt::format("broker {}", asks[i].broker.value), response.error_code));
     for (const auto& found : response.transaction_states)

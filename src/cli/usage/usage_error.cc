@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/usage/suggestion.h"
+#include "config/suggestion.h"
 
 namespace moldau::cli {
 namespace {
@@ -21,16 +21,16 @@ std::string explain_conversion(const CommandSyntax& command, std::string_view as
 }  // namespace
 
 std::string explain_unknown_word(const CommandSyntax& command, std::string_view word) {
-  Words known;
+  config::Words known;
   for (const CommandSyntax& sub : command.subcommands) known.emplace_back(sub.name);
   if (word.size() > 1 && word.starts_with('-')) {
     word = word.substr(0, word.find('='));  // the value may be a secret
     for (const CommandSyntax::Option& option : command.options)
       known.insert(known.end(), option.names.begin(), option.names.end());
-    return fmt::format("unknown option {}{}", word, did_you_mean(word, known));
+    return fmt::format("unknown option {}{}", word, config::did_you_mean(word, known));
   }
   if (known.empty()) return fmt::format("unexpected argument {}", word);
-  const std::string suggestion = did_you_mean(word, known);
+  const std::string suggestion = config::did_you_mean(word, known);
   return fmt::format(
       "unknown command {}{}", word,
       suggestion.empty() ? fmt::format("; the commands are {}", fmt::join(known, ", ")) : suggestion);
@@ -50,7 +50,7 @@ std::string explain_parser_error(const CommandSyntax& command, std::string_view 
   if (end == std::string_view::npos) return std::string(message);
   const std::string_view value = problem.substr(0, end);
   if (!option->choices.empty())
-    return unknown_choice(name, value, Words(option->choices.begin(), option->choices.end()));
+    return config::unknown_choice(name, value, config::Words(option->choices.begin(), option->choices.end()));
   constexpr std::string_view kPrefix = "Value ";
   if (option->range.empty() || !value.starts_with(kPrefix)) return std::string(message);
   return fmt::format("{} {}: must be a number, {}", name, value.substr(kPrefix.size()), option->range);

@@ -5,7 +5,7 @@
 #include "cli/usage/aliases.h"
 #include "cli/usage/help_text.h"
 #include "cli/usage/sizes.h"
-#include "cli/usage/suggestion.h"
+#include "config/suggestion.h"
 
 namespace moldau::cli {
 namespace {
@@ -72,13 +72,13 @@ TEST(HelpText, WrapsDescriptionsAndEndsWithCommonOptions) {
 }
 
 TEST(Suggestion, NamesOnlyANearWord) {
-  const Words known = {"create", "describe", "list", "-p", "--dry-run"};
-  EXPECT_EQ(nearest_word("craete", known), "create");
-  EXPECT_EQ(nearest_word("DESC", known), "describe");
-  EXPECT_EQ(nearest_word("--list", known), "list");
-  EXPECT_EQ(nearest_word("-dryrun", known), "--dry-run");
+  const config::Words known = {"create", "describe", "list", "-p", "--dry-run"};
+  EXPECT_EQ(config::nearest_word("craete", known), "create");
+  EXPECT_EQ(config::nearest_word("DESC", known), "describe");
+  EXPECT_EQ(config::nearest_word("--list", known), "list");
+  EXPECT_EQ(config::nearest_word("-dryrun", known), "--dry-run");
   for (const char* far : {"", "--", "-x", "pop", "frobnicate"})
-    EXPECT_EQ(nearest_word(far, known), "") << far;
+    EXPECT_EQ(config::nearest_word(far, known), "") << far;
 }
 
 TEST(Sizes, HaveDecimalAndBinaryUnits) {

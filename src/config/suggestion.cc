@@ -1,4 +1,4 @@
-#include "cli/usage/suggestion.h"
+#include "config/suggestion.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 
 #include "config/keys.h"
 
-namespace moldau::cli {
+namespace moldau::config {
 namespace {
 
 constexpr size_t kMinTypedSize = 3;  // a shorter word is near every other short one
@@ -25,7 +25,7 @@ std::string_view nearest_word(std::string_view typed, const Words& known) {
   const std::string word = comparable(typed);
   if (word.size() < kMinTypedSize) return {};
   std::vector<std::string> names(known.size());
-  std::vector<config::Key> keys;
+  std::vector<Key> keys;
   for (size_t i = 0; i < known.size(); ++i) {
     names[i] = comparable(known[i]);
     // Two edits turn most short words into each other, so these must also start or end alike.
@@ -33,7 +33,7 @@ std::string_view nearest_word(std::string_view typed, const Words& known) {
         word.size() > kMaxShortSize || names[i].starts_with(word.front()) || names[i].ends_with(word);
     if (names[i].size() > 1 && plausible) keys.push_back({.name = names[i]});
   }
-  const std::string_view misspelled = config::nearest(keys, word);
+  const std::string_view misspelled = nearest(keys, word);
   for (size_t i = 0; i < known.size(); ++i) {
     const bool overlaps =
         names[i].size() >= kMinTypedSize && (names[i].contains(word) || word.starts_with(names[i]));
@@ -56,4 +56,4 @@ std::string unknown_choice(std::string_view option, std::string_view typed, cons
   return fmt::format("{} {}: must be {}{}", option, typed, listed, did_you_mean(typed, choices));
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::config

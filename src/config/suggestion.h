@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-namespace moldau::cli {
+namespace moldau::config {
 
 using Words = std::vector<std::string_view>;
 
@@ -17,4 +17,4 @@ std::string did_you_mean(std::string_view typed, const Words& known);
 // "--format jsno: must be table or json; did you mean json?"
 std::string unknown_choice(std::string_view option, std::string_view typed, const Words& choices);
 
-}  // namespace moldau::cli
+}  // namespace moldau::config
