@@ -9,7 +9,7 @@
 #include "base/escape.h"
 #include "cli/commands.h"
 #include "cli/endpoints.h"
-#include "client/wait_notices.h"
+#include "cli/wait_notices.h"
 #include "config/value.h"
 
 namespace moldau::cli {

@@ -253,4 +253,12 @@ const CommandLine::Chosen* CommandLine::parse(std::span<const std::string> args,
   return ended ? nullptr : &chosen_;
 }
 
+Result<std::pair<std::string_view, std::string_view>> split_pair(std::string_view option,
+                                                                 std::string_view text) {
+  const size_t equals = text.find('=');
+  if (equals == 0 || equals == text.npos)
+    return fail(ErrorCode::kInvalidRequest, fmt::format("{} {}: must be key=value", option, text));
+  return std::pair(text.substr(0, equals), text.substr(equals + 1));
+}
+
 }  // namespace moldau::cli

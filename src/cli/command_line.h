@@ -31,6 +31,10 @@ CLI::Option* accept_duration(CLI::Option* option, int64_t unit_ms);
 // An option for a positive number of bytes, or a size such as 50MB.
 void add_size_option(CLI::App& app, const std::string& name, int64_t& bytes, const std::string& description);
 
+// "key=value". Error: a sentence with the option's name.
+Result<std::pair<std::string_view, std::string_view>> split_pair(std::string_view option,
+                                                                 std::string_view text);
+
 // An action that needs no cluster. Returns the exit code.
 using LocalAction = std::function<int(Format format, std::ostream& out, std::ostream& err)>;
 

@@ -3,8 +3,8 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/commands.h"
-#include "client/config_keys.h"
-#include "client/configs.h"
+#include "client/admin/config_keys.h"
+#include "client/admin/configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::cli {

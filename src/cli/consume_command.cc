@@ -7,10 +7,10 @@
 
 #include "base/escape.h"
 #include "cli/commands.h"
-#include "cli/consumer/group_consumer.h"
-#include "cli/consumer/record_format.h"
 #include "cli/group_reset.h"
+#include "cli/record_format.h"
 #include "cli/times.h"
+#include "client/consumer/group_consumer.h"
 #include "client/reader.h"
 #include "client/record_text.h"
 #include "config/suggestion.h"

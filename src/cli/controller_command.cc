@@ -8,7 +8,7 @@
 #include "cli/commands.h"
 #include "cli/times.h"
 #include "cli/watch.h"
-#include "client/active_controller.h"
+#include "client/admin/active_controller.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::cli {

@@ -7,7 +7,6 @@
 #include <ostream>
 
 #include "cli/commands.h"
-#include "client/configs.h"
 #include "config/suggestion.h"
 #include "metadata/features.h"
 #include "protocol/messages/update_features.h"

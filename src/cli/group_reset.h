@@ -1,8 +1,6 @@
 // `moldau group reset-offsets`: where a group is to go on reading.
 #pragma once
 #include <map>
-#include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -13,25 +11,6 @@
 namespace moldau::cli {
 
 void add_reset_offsets(CommandLine& line);
-
-enum class ResetTo { kLogStart, kLogEnd, kOffset, kShift, kTime };
-struct ResetTarget {
-  ResetTo to = ResetTo::kShift;
-  int64_t value = 0;  // the offset, the distance or the time
-};
-
-struct PlannedOffset {
-  TopicPartitionName name;
-  std::optional<int64_t> before;
-  int64_t after = 0, end = 0;
-};
-
-// The offsets that plan_reset() needs: the same number of queries for each partition, in the order of `names`.
-std::vector<OffsetQuery> reset_queries(std::span<const TopicPartitionName> names, ResetTarget target);
-// `found`: the results of reset_queries(). The new offsets are within the logs. Fails if a query has failed. Pure.
-Result<std::vector<PlannedOffset>> plan_reset(std::span<const TopicPartitionName> names, ResetTarget target,
-                                              const std::map<TopicPartitionName, int64_t>& committed,
-                                              std::span<const FoundOffset> found);
 
 // The partitions that texts like `orders` or `orders:0,1` name. They exist.
 Result<std::map<TopicPartitionName, PartitionInfo>> named_partitions(Cluster& cluster,

@@ -7,7 +7,6 @@
 #include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
-#include "client/configs.h"
 #include "client/sender.h"
 #include "config/suggestion.h"
 #include "config/value.h"

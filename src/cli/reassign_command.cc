@@ -8,12 +8,12 @@
 #include "base/text_decoder.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
-#include "cli/reassign_plan.h"
 #include "cli/reassign_progress.h"
 #include "cli/watch.h"
-#include "client/reassignments.h"
-#include "client/throttles.h"
-#include "client/transfer.h"
+#include "client/admin/reassign_plan.h"
+#include "client/admin/reassignments.h"
+#include "client/admin/throttles.h"
+#include "client/admin/transfer.h"
 
 namespace moldau::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <optional>
 #include <vector>
 
-#include "cli/reassign_plan.h"
 #include "cli/session.h"
-#include "client/reassignments.h"
+#include "client/admin/reassign_plan.h"
+#include "client/admin/reassignments.h"
 
 namespace moldau::cli {
 

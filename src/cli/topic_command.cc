@@ -5,9 +5,9 @@
 #include <charconv>
 
 #include "cli/commands.h"
-#include "client/config_keys.h"
-#include "client/configs.h"
-#include "client/replica_lag.h"
+#include "client/admin/config_keys.h"
+#include "client/admin/configs.h"
+#include "client/admin/replica_lag.h"
 #include "client/topics.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/create_partitions.h"

@@ -1,6 +1,6 @@
 // Wire: how a command reaches nodes: whole frames go out, whole frames come back, and the caller waits; or a page of their
 // admin port. The only part
-// of cli/ that knows sockets is behind it, so that everything above is plain code that asks and gets an answer.
+// of client/ that knows sockets is behind it, so that everything above is plain code that asks and gets an answer.
 #pragma once
 #include <functional>
 #include <string>

@@ -1,7 +1,7 @@
 #include "cmd/console_clients.h"
 
+#include "client/pool/posix/posix_clients.h"
 #include "cmd/version.h"
-#include "console/clients/posix/posix_clients.h"
 #include "server/security_options.h"
 
 namespace moldau::cmd {

@@ -3,7 +3,7 @@
 #include <functional>
 #include <memory>
 
-#include "console/clients/clients.h"
+#include "client/pool/clients.h"
 #include "server/node.h"
 
 namespace moldau::cmd {

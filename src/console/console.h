@@ -12,7 +12,7 @@
 #include <span>
 #include <string>
 
-#include "console/clients/clients.h"
+#include "client/pool/clients.h"
 #include "console/gate/guards.h"
 #include "console/gate/sessions.h"
 #include "console/routes.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "client/configs.h"
+#include "client/admin/configs.h"
 #include "client/groups.h"
 #include "client/topics.h"
 #include "config/keys.h"

@@ -5,7 +5,7 @@
 #include "cli/operate/drain_step.h"
 #include "cli/operate/election_scope.h"
 #include "cli/operate/voter_change.h"
-#include "client/throttles.h"
+#include "client/admin/throttles.h"
 
 namespace moldau::cli {
 namespace {

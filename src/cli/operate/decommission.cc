@@ -6,8 +6,8 @@
 
 #include "cli/operate/drain_step.h"
 #include "cli/operate/survey.h"
-#include "client/throttles.h"
-#include "client/transfer.h"
+#include "client/admin/throttles.h"
+#include "client/admin/transfer.h"
 #include "protocol/messages/unregister_broker.h"
 
 namespace moldau::cli {

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "admin/health/cluster_state.h"
-#include "cli/reassign_plan.h"
-#include "client/reassignments.h"
+#include "client/admin/reassign_plan.h"
+#include "client/admin/reassignments.h"
 
 namespace moldau::cli {
 

@@ -4,7 +4,7 @@
 
 #include <tuple>
 
-#include "client/configs.h"
+#include "client/admin/configs.h"
 #include "config/value.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/describe_acls.h"

@@ -13,7 +13,7 @@
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
 #include "cli/playground/supervisor.h"
-#include "client/wait_notices.h"
+#include "cli/wait_notices.h"
 
 namespace moldau::cli::playground {
 namespace {

@@ -12,7 +12,6 @@
 
 #include "cli/command_line.h"
 #include "cli/usage/sizes.h"
-#include "client/configs.h"
 #include "config/suggestion.h"
 #include "io/ip_address.h"
 #include "protocol/messages/alter_client_quotas.h"

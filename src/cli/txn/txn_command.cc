@@ -7,7 +7,7 @@
 #include <ostream>
 
 #include "cli/command_line.h"
-#include "cli/txn/transaction_requests.h"
+#include "client/admin/transaction_requests.h"
 #include "client/topics.h"
 
 namespace moldau::cli {

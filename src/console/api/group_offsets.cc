@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/group_reset.h"
+#include "client/admin/offset_reset.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"

@@ -5,8 +5,8 @@
 #include <span>
 #include <vector>
 
+#include "client/admin/reassignments.h"
 #include "client/groups.h"
-#include "client/reassignments.h"
 #include "console/api/input.h"
 #include "console/api/warnings.h"
 

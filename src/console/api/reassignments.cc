@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "cli/reassign_plan.h"
-#include "client/throttles.h"
+#include "client/admin/reassign_plan.h"
+#include "client/admin/throttles.h"
 #include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"

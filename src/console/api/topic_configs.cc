@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "client/configs.h"
+#include "client/admin/configs.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"

@@ -8,8 +8,8 @@
 #include <tuple>
 #include <unordered_map>
 
-#include "client/configs.h"
-#include "client/replica_lag.h"
+#include "client/admin/configs.h"
+#include "client/admin/replica_lag.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "cli/txn/transaction_requests.h"
+#include "client/admin/transaction_requests.h"
 #include "console/api/broker_requests.h"
 #include "console/api/handlers.h"
 #include "metadata/topic_names.h"

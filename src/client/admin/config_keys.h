@@ -1,0 +1,17 @@
+// What this release knows about a configuration key that a user has typed.
+#pragma once
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "client/admin/configs.h"
+
+namespace moldau::cli {
+
+// A warning with the nearest known key. It is no error, because plugins and newer brokers have keys of their own.
+std::optional<std::string> unknown_key_warning(ConfigKind kind, std::string_view key);
+
+// True for passwords, and for unknown keys.
+bool may_be_secret(ConfigKind kind, std::string_view key);
+
+}  // namespace moldau::cli

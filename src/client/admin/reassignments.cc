@@ -1,0 +1,131 @@
+#include "client/admin/reassignments.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "protocol/messages/alter_partition_reassignments.h"
+#include "protocol/messages/describe_log_dirs.h"
+#include "protocol/messages/list_partition_reassignments.h"
+
+namespace moldau::cli {
+namespace {
+
+using Sizes = protocol::DescribeLogDirsRequest;
+
+void take_sizes(const protocol::DescribeLogDirsResponse& answer, int32_t broker, ReplicaSizes& sizes) {
+  for (const auto& directory : answer.results)
+    for (const auto& topic : directory.topics)
+      for (const auto& p : topic.partitions)
+        if (!p.is_future_key)
+          sizes[{std::string(topic.name), p.partition_index, broker}] = {p.partition_size, p.offset_lag};
+}
+
+}  // namespace
+
+Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster) {
+  protocol::ListPartitionReassignmentsRequest request;
+  request.timeout_ms = cluster.timeout_ms();
+  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  return read_reassignments(reply.message);
+}
+
+Result<std::vector<Reassignment>> read_reassignments(
+    const protocol::ListPartitionReassignmentsResponse& response) {
+  if (response.error_code != 0)
+    return std::unexpected(answer_error("reassignments", response.error_code, response.error_message));
+  std::vector<Reassignment> out;
+  for (const auto& topic : response.topics)
+    for (const auto& p : topic.partitions)
+      out.push_back(
+          {std::string(topic.name), p.partition_index, p.replicas, p.adding_replicas, p.removing_replicas});
+  std::ranges::sort(out, {}, [](const Reassignment& r) { return std::tie(r.topic, r.partition); });
+  return out;
+}
+
+Result<std::vector<ReassignmentAnswer>> alter_reassignments(Cluster& cluster,
+                                                            std::span<const ReassignmentWish> wishes,
+                                                            bool allow_replication_factor_change) {
+  protocol::AlterPartitionReassignmentsRequest request;
+  request.timeout_ms = cluster.timeout_ms();
+  request.allow_replication_factor_change = allow_replication_factor_change;
+  std::map<std::pair<std::string_view, int32_t>, size_t> places;
+  std::map<std::string_view, size_t> topic_places;
+  for (size_t i = 0; i < wishes.size(); ++i) {
+    const ReassignmentWish& wish = wishes[i];
+    const auto [topic, is_new] = topic_places.try_emplace(wish.topic, request.topics.size());
+    if (is_new) request.topics.push_back({wish.topic, {}});
+    request.topics[topic->second].partitions.push_back({wish.partition, wish.replicas});
+    places[{wish.topic, wish.partition}] = i;
+  }
+  TRY_ASSIGN(const auto reply, cluster.ask(request));
+  if (reply->error_code != 0)
+    return std::unexpected(answer_error("reassignments", reply->error_code, reply->error_message));
+  std::vector<ReassignmentAnswer> out(wishes.size(),
+                                      {ErrorCode::kUnknownServerError, "the response lacks this partition"});
+  for (const auto& topic : reply->responses) {
+    for (const auto& p : topic.partitions) {
+      const auto place = places.find({topic.name, p.partition_index});
+      if (place == places.end()) continue;
+      const auto error = static_cast<ErrorCode>(p.error_code);
+      out[place->second] = {error, {}};
+      if (error != ErrorCode::kNone)
+        out[place->second].message =
+            answer_error(fmt::format("{}-{}", topic.name, p.partition_index), p.error_code, p.error_message)
+                .message;
+    }
+  }
+  return out;
+}
+
+Result<ReplicaSizes> replica_sizes(Cluster& cluster, std::span<const Reassignment> of,
+                                   std::set<BrokerId>& unresponsive) {
+  TRY(cluster.learn_brokers());
+  std::map<int32_t, Sizes> requests;  // by broker
+  for (const Reassignment& r : of) {
+    for (int32_t broker : r.replicas) {
+      if (!cluster.brokers().contains(BrokerId(broker)) || unresponsive.contains(BrokerId(broker))) continue;
+      auto& topics = *requests[broker].topics;
+      if (topics.empty() || topics.back().topic != r.topic) topics.push_back({r.topic, {}});
+      topics.back().partitions.push_back(r.partition);
+    }
+  }
+  std::vector<Cluster::Ask<Sizes>> asks;
+  for (const auto& [broker, request] : requests) asks.push_back({BrokerId(broker), request});
+  ReplicaSizes sizes;
+  auto answers =
+      cluster.ask_each(std::span<const Cluster::Ask<Sizes>>(asks), Sizes::kVersions, cluster.short_timeout());
+  for (size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i])
+      take_sizes(answers[i]->message, asks[i].broker.value, sizes);
+    else
+      unresponsive.insert(asks[i].broker);
+  }
+  return sizes;
+}
+
+// What is in the ISR is complete, however its segments lie.
+std::optional<CopyProgress> copy_progress(const Reassignment& r, const PartitionInfo* p,
+                                          const ReplicaSizes& sizes) {
+  const auto leader = p ? sizes.find({r.topic, r.partition, p->leader.value}) : sizes.end();
+  if (leader == sizes.end()) return std::nullopt;
+  CopyProgress progress;
+  for (int32_t id : r.adding) {
+    const int64_t all = leader->second.bytes;
+    const auto replica = sizes.find({r.topic, r.partition, id});
+    const bool in_sync = std::ranges::find(p->isr, id) != p->isr.end();
+    progress.total_bytes += all;
+    progress.copied_bytes += in_sync                  ? all
+                             : replica == sizes.end() ? 0
+                                                      : std::min(all, replica->second.bytes);
+  }
+  return progress;
+}
+
+const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
+                                    int32_t index) {
+  const auto at = std::ranges::lower_bound(topics, topic, {}, &TopicInfo::name);
+  return at == topics.end() || at->name != topic ? nullptr : at->partition(index);
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,13 @@
+// One line of progress for commands that wait for reassignments.
+#pragma once
+#include <span>
+#include <string>
+
+#include "client/admin/reassignments.h"
+
+namespace moldau::cli {
+
+// "3 partitions are moving (orders-0 to broker 4, ...), 12.5 MB left to copy". The size is left out if no broker reports one.
+std::string transfer_summary(Cluster& cluster, std::span<const Reassignment> running);
+
+}  // namespace moldau::cli

@@ -1,0 +1,59 @@
+#include "client/consumer/start_positions.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace moldau::cli {
+namespace {
+
+int64_t first_offset(const StartPoint& from, int64_t start, int64_t end, int64_t at_time) {
+  switch (from.kind) {
+    case StartPoint::Kind::kEarliest: return start;
+    case StartPoint::Kind::kLatest: return end;
+    case StartPoint::Kind::kOffset: return from.number;
+    case StartPoint::Kind::kBeforeEnd: return std::max(start, end + from.number);
+    case StartPoint::Kind::kTime: return at_time < 0 ? end : at_time;
+  }
+  return start;
+}
+
+}  // namespace
+
+Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitionName>& partitions,
+                                  const ReadRange& range,
+                                  const std::map<TopicPartitionName, int64_t>& committed,
+                                  const std::function<void(const std::string&)>& warn) {
+  const bool by_time = range.from.kind == StartPoint::Kind::kTime;
+  const size_t stride = by_time ? 3 : 2;
+  Positions positions;
+  std::vector<OffsetQuery> queries;
+  for (const TopicPartitionName& name : partitions) {
+    if (const auto at = committed.find(name); at != committed.end()) {
+      positions[name].next = at->second;
+      if (!range.stop_at_end) continue;
+    }
+    queries.push_back({name.topic, name.partition, kEarliest});
+    queries.push_back({name.topic, name.partition, kLatest});
+    if (by_time) queries.push_back({name.topic, name.partition, range.from.number});
+  }
+  TRY_ASSIGN(const auto found, find_offsets(cluster, queries, range.reader.read_committed));
+  for (size_t i = 0; i < found.size(); ++i)
+    if (found[i].error != ErrorCode::kNone)
+      return std::unexpected(answer_error(fmt::format("{}-{}", queries[i].topic, queries[i].partition),
+                                          static_cast<int16_t>(found[i].error)));
+  for (size_t i = 0; i < found.size(); i += stride) {
+    const TopicPartitionName name{queries[i].topic, queries[i].partition};
+    const int64_t end = found[i + 1].offset;
+    const int64_t first = first_offset(range.from, found[i].offset, end, by_time ? found[i + 2].offset : -1);
+    Reader::Position& position = positions.try_emplace(name, Reader::Position{first}).first->second;
+    if (!range.stop_at_end) continue;
+    position.stop = end;
+    if (position.next > end)
+      warn(fmt::format("{}-{}: offset {} is beyond the end offset {}", name.topic, name.partition,
+                       position.next, end));
+  }
+  return positions;
+}
+
+}  // namespace moldau::cli
