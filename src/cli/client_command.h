@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "cli/client_names.h"
 #include "cli/context/context_file.h"
 #include "client/wire.h"
 #include "config/properties.h"

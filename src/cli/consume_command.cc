@@ -99,7 +99,7 @@ void print_field(Session& session, std::string_view field, const std::string& to
 }
 
 // The function that prints one record.
-Result<Reader::Each> record_printer(Session& session, const ConsumeOptions& options) {
+Result<client::Reader::Each> record_printer(Session& session, const ConsumeOptions& options) {
   TRY_ASSIGN(auto fields, parse_fields(options.fields));
   std::optional<RecordFormat> format;
   if (options.format_string) {
@@ -151,7 +151,7 @@ Result<std::vector<std::string>> selected_partitions(const ConsumeOptions& optio
 
 Status consume(Session& session, const ConsumeOptions& options) {
   Cluster& cluster = session.cluster;
-  TRY_ASSIGN(const Reader::Each print_record, record_printer(session, options));
+  TRY_ASSIGN(const client::Reader::Each print_record, record_printer(session, options));
   ReadRange range{.stop_at_end = options.exit_at_end, .reader = {options.isolation == "read_committed"}};
   // An idle fetch must return before the client's own timeout.
   range.reader.max_wait_ms = std::min(range.reader.max_wait_ms, cluster.timeout_ms() / 2);
@@ -171,9 +171,11 @@ Status consume(Session& session, const ConsumeOptions& options) {
   std::set<TopicPartitionName> partitions;
   for (const auto& [name, info] : named) partitions.insert(name);
   TRY_ASSIGN(Positions positions, start_positions(cluster, partitions, range, {}, warn));
-  Reader reader(cluster, range.reader, std::move(positions));
+  client::Reader reader(cluster, range.reader, std::move(positions));
   bool wants_more = true;
-  const Reader::Each each = [&](const auto&... record) { return wants_more = print_record(record...); };
+  const client::Reader::Each each = [&](const auto&... record) {
+    return wants_more = print_record(record...);
+  };
   while (wants_more && !reader.finished() && flush()) TRY(reader.poll(each, warn));
   return {};
 }

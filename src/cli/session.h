@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/time.h"
+#include "cli/client_names.h"
 #include "cli/report.h"
-#include "client/cluster.h"
 
 namespace moldau::cli {
 

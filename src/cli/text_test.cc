@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include "base/utf8.h"
+#include "cli/client_names.h"
 #include "cli/report.h"
 #include "cli/times.h"
 #include "client/record_text.h"

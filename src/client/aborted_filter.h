@@ -7,7 +7,7 @@
 #include "protocol/messages/fetch.h"
 #include "record/record_reader.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 class AbortedFilter {
  public:
@@ -43,4 +43,4 @@ class AbortedFilter {
   std::set<int64_t> aborted_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -12,7 +12,7 @@
 #include "security/sasl/driver/login.h"
 #include "security/tls/transport.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // The protocol's name in upper case.
@@ -92,4 +92,4 @@ Result<ClientSecurity> ClientSecurity::load(io::Runtime& runtime, const config::
   return security;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

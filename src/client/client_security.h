@@ -7,7 +7,7 @@
 #include "config/properties.h"
 #include "io/runtime.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 class ClientSecurity {
  public:
@@ -30,4 +30,4 @@ class ClientSecurity {
   io::Transport* admin_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

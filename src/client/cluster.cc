@@ -8,7 +8,7 @@
 #include "protocol/frame.h"
 #include "protocol/messages/find_coordinator.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using protocol::ApiInfo;
@@ -333,4 +333,4 @@ Error answer_error(std::string_view subject, int16_t code, const std::optional<s
   return {error, std::move(text)};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

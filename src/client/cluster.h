@@ -17,7 +17,7 @@
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/metadata.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct ClusterOptions {
   std::vector<io::Endpoint> bootstrap;
@@ -174,4 +174,4 @@ class Retry {
 Error answer_error(std::string_view subject, int16_t code,
                    const std::optional<std::string_view>& message = {});
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -12,7 +12,7 @@
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/offset_fetch.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 std::optional<std::string> text(const std::optional<std::string_view>& from) {
@@ -240,4 +240,4 @@ Status commit_offsets(Cluster& cluster, const std::string& group,
   return std::unexpected(answer_error(fmt::format("group {}", group), static_cast<int16_t>(error)));
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -17,7 +17,7 @@ struct OffsetFetchRequest;
 struct OffsetFetchResponse;
 }  // namespace moldau::protocol
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct GroupMember {
   std::string id, client_id, host;
@@ -105,4 +105,4 @@ Result<Reply<typename Request::Response>> ask_coordinator(
   }
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

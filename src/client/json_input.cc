@@ -2,7 +2,7 @@
 
 #include "config/value.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 bool has_trailing_comma(std::string_view text) {
@@ -33,4 +33,4 @@ Result<json::Value> parse_json_input(std::string_view text) {
   return json;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

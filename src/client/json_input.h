@@ -4,9 +4,9 @@
 
 #include "base/json/json.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 // As json::parse(), but the error also names a common mistake that the text seems to have.
 Result<json::Value> parse_json_input(std::string_view text);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 
 #include <array>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 PageFetch::PageFetch(io::Endpoint at, const std::string& target)
     : at_(std::move(at)), request_(http::format_get(at_.text(), target)) {}
@@ -68,4 +68,4 @@ void PageFetch::take() {
   socket_.reset();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

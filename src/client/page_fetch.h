@@ -8,7 +8,7 @@
 #include "client/wire.h"
 #include "io/lane.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 class PageFetch : public std::enable_shared_from_this<PageFetch> {
  public:
@@ -34,4 +34,4 @@ class PageFetch : public std::enable_shared_from_this<PageFetch> {
   std::optional<io::IoResult<http::Response>> result_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -8,7 +8,7 @@
 #include "protocol/messages/fetch.h"
 #include "record/batch_walk.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr protocol::VersionRange kFetch{4, 12};  // 13 names topics by id
@@ -181,4 +181,4 @@ Status Reader::take_partition(const TopicPartitionName& name, const Data& data, 
   return {};
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

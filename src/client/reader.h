@@ -12,7 +12,7 @@
 #include "protocol/messages/fetch.h"
 #include "record/record_reader.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct ReaderOptions {
   bool read_committed = false;
@@ -61,4 +61,4 @@ class Reader {
   bool stopped_ = false;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

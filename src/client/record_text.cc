@@ -8,7 +8,7 @@
 #include "client/json_input.h"
 #include "protocol/base64.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 void add_bytes(json::Object& out, std::string_view name, const std::optional<Bytes>& bytes) {
@@ -111,4 +111,4 @@ int32_t partition_of_key(std::string_view key, int32_t partitions) {
   return static_cast<int32_t>(hash & 0x7fffffffu) % partitions;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

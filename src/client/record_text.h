@@ -15,7 +15,7 @@
 #include "base/time.h"
 #include "record/record.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 std::string record_json(std::string_view topic, int32_t partition, const RecordView& record);
 
@@ -32,4 +32,4 @@ Result<RecordToSend> parse_record(std::string_view json);
 // The partition that Kafka's own clients choose for a key.
 int32_t partition_of_key(std::string_view key, int32_t partitions);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

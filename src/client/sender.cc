@@ -7,7 +7,7 @@
 #include "protocol/messages/init_producer_id.h"
 #include "protocol/messages/produce.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr protocol::VersionRange kProduce{3, 12};  // 13 names topics by id
@@ -176,4 +176,4 @@ void Sender::acknowledged(std::map<int32_t, Batch>& batches, int32_t partition, 
   batches.erase(at);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

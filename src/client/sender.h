@@ -11,7 +11,7 @@
 #include "record/batch_builder.h"
 #include "record/compressor.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct SenderOptions {
   int16_t acks = -1;
@@ -63,4 +63,4 @@ class Sender {
   Compressor compressor_;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -7,7 +7,7 @@
 
 #include "client/page_fetch.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 // A connection that is open, or on its way.
 struct SocketWire::Link {
@@ -155,4 +155,4 @@ std::vector<io::IoResult<Buffer>> SocketWire::exchange(std::vector<Outgoing> bat
   return results;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -10,7 +10,7 @@
 #include "client/wire.h"
 #include "net/client/client_connection.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 class SocketWire final : public Wire {
  public:
@@ -50,4 +50,4 @@ class SocketWire final : public Wire {
   std::map<std::string, std::shared_ptr<Link>> links_;  // by endpoint
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

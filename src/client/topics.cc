@@ -9,7 +9,7 @@
 
 #include "protocol/messages/list_offsets.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 PartitionInfo partition_info(const protocol::MetadataResponse::MetadataResponsePartition& from) {
@@ -258,4 +258,4 @@ Result<std::vector<FoundOffset>> find_offsets_once(Cluster& cluster, std::span<c
   return std::move(search).found();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

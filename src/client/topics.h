@@ -10,7 +10,7 @@
 #include "base/uuid.h"
 #include "client/cluster.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct PartitionInfo {
   int32_t index = 0;
@@ -73,4 +73,4 @@ Result<std::vector<FoundOffset>> find_offsets_quickly(Cluster& cluster, std::spa
 Result<std::vector<FoundOffset>> find_offsets_once(Cluster& cluster, std::span<const OffsetQuery> queries,
                                                    std::set<BrokerId>& unresponsive);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

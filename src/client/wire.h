@@ -10,7 +10,7 @@
 #include "http/http.h"
 #include "io/transport.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 // A command reports a wait that lasts this long.
 inline constexpr Duration kNoticeableWait = std::chrono::milliseconds(1500);
@@ -44,4 +44,4 @@ class Wire {
   virtual Instant now() const = 0;
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -15,11 +15,11 @@
 namespace moldau::cmd {
 namespace {
 
-Result<cli::ClientSecurity> load_client_security(io::Runtime& runtime, const config::Properties& given) {
+Result<client::ClientSecurity> load_client_security(io::Runtime& runtime, const config::Properties& given) {
   std::vector<std::string_view> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
   TRY_ASSIGN(const auto resolved, config::resolve_providers(given, {environment, real_path, read_file}));
-  auto security = cli::ClientSecurity::load(runtime, resolved.properties);
+  auto security = client::ClientSecurity::load(runtime, resolved.properties);
   if (security) return security;
   std::string message = config::hide_provided_values(security.error().message, resolved.provided);
   for (const std::string& warning : resolved.warnings) message += "; note: " + warning;
@@ -42,9 +42,9 @@ int run_client(const cli::ClientCommand& command, std::span<const std::string> a
     return *runtime;
   };
   const cli::Surroundings surroundings{
-      .connect = [&world](const config::Properties& properties) -> Result<std::unique_ptr<cli::Wire>> {
-        TRY_ASSIGN(cli::ClientSecurity security, load_client_security(world(), properties));
-        return std::make_unique<cli::SocketWire>(
+      .connect = [&world](const config::Properties& properties) -> Result<std::unique_ptr<client::Wire>> {
+        TRY_ASSIGN(client::ClientSecurity security, load_client_security(world(), properties));
+        return std::make_unique<client::SocketWire>(
             world(), std::move(security),
             [&world](const std::function<bool()>& done) { world().run_until(done); });
       },

@@ -21,10 +21,10 @@ std::optional<io::Endpoint> local_address_of(const server::Node& node, std::stri
   return std::nullopt;
 }
 
-Result<console::ClientSettings> console_settings(const server::Node& node, const console::Target& target) {
-  console::ClientSettings settings{.local_address = local_address_of(node, target.listener),
-                                   .descriptors = node.options().descriptor_limit / kConsoleDescriptorDivisor,
-                                   .software_version = std::string(kVersion)};
+Result<client::ClientSettings> console_settings(const server::Node& node, const client::Target& target) {
+  client::ClientSettings settings{.local_address = local_address_of(node, target.listener),
+                                  .descriptors = node.options().descriptor_limit / kConsoleDescriptorDivisor,
+                                  .software_version = std::string(kVersion)};
   if (!target.uses_tls) return settings;
   const server::ListenerSecurity listener{target.listener, target.needs_login
                                                                ? server::SecurityProtocol::kSaslSsl
@@ -39,11 +39,11 @@ Result<console::ClientSettings> console_settings(const server::Node& node, const
 
 }  // namespace
 
-std::unique_ptr<console::Clients> make_console_clients(io::Runtime& runtime,
-                                                       std::function<const server::Node&()> node) {
-  return console::make_posix_clients(
+std::unique_ptr<client::Clients> make_console_clients(io::Runtime& runtime,
+                                                      std::function<const server::Node&()> node) {
+  return client::make_posix_clients(
       runtime.control_lane(),
-      [node = std::move(node)](const console::Target& target) { return console_settings(node(), target); });
+      [node = std::move(node)](const client::Target& target) { return console_settings(node(), target); });
 }
 
 }  // namespace moldau::cmd

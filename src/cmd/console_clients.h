@@ -9,7 +9,7 @@
 namespace moldau::cmd {
 
 // Makes no thread and opens nothing. `node` is first called with the first call of the console, on the control lane.
-std::unique_ptr<console::Clients> make_console_clients(io::Runtime& runtime,
-                                                       std::function<const server::Node&()> node);
+std::unique_ptr<client::Clients> make_console_clients(io::Runtime& runtime,
+                                                      std::function<const server::Node&()> node);
 
 }  // namespace moldau::cmd

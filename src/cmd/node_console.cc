@@ -40,7 +40,7 @@ Result<console::ClusterView> cluster_view(const server::Node& node) {
   const bool has_authorizer =
       authorizer::read_configuration(options.given, options.controller_listener_names).has_value();
   TRY_ASSIGN(auto target,
-             console::choose_target(
+             client::choose_target(
                  *image, {options.node_id, listener, options.inter_broker_listener_name, has_authorizer}));
   return console::ClusterView{std::move(image), std::move(target)};
 }

@@ -12,7 +12,7 @@ class NodeConsole {
   NodeConsole(io::Runtime& runtime, server::Node& node);
 
  private:
-  std::unique_ptr<console::Clients> clients_;
+  std::unique_ptr<client::Clients> clients_;
   console::Console console_;
 };
 

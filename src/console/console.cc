@@ -209,7 +209,7 @@ void Console::run_handler(http::Request request, Admitted admitted, Done done) {
   if (!parameters) return done(api_error(parameters.error()));
   auto work = [handler = admitted.route->handler, image = std::move(admitted.view.image),
                parameters = std::move(*parameters), body = std::move(request.body),
-               now = lane_.clock().wall_ms()](cli::Cluster& cluster) -> Result<std::string> {
+               now = lane_.clock().wall_ms()](client::Cluster& cluster) -> Result<std::string> {
     TRY_ASSIGN(json::Value parsed, parse_body(body));
     TRY_ASSIGN(json::Object result, handler(Call{cluster, *image, parameters, std::move(parsed), now}));
     return json::serialize(json::Value(std::move(result)));

@@ -23,6 +23,8 @@
 
 namespace moldau::console {
 
+using client::Clients, client::Identity, client::Target;
+
 struct ConsoleOptions {
   BrokerId node_id;
   std::string version;

@@ -2,8 +2,8 @@
 #pragma once
 #include <functional>
 
+#include "cli/client_names.h"
 #include "cli/migrate/facts.h"
-#include "client/cluster.h"
 #include "config/properties.h"
 
 namespace moldau::cli {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "admin/health/cluster_state.h"
+#include "cli/client_names.h"
 #include "client/admin/reassign_plan.h"
 #include "client/admin/reassignments.h"
 

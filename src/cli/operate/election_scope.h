@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/client_names.h"
 #include "client/topics.h"
 #include "protocol/messages/elect_leaders.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "admin/health/cluster_state.h"
-#include "client/cluster.h"
+#include "cli/client_names.h"
 
 namespace moldau::cli {
 

@@ -7,7 +7,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/describe_quorum.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr uint16_t kDefaultAdminPort = 9404;
@@ -85,4 +85,4 @@ AdminPort find_admin_port(Cluster& cluster, const ActiveController& controller) 
   return admin;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

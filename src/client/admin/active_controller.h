@@ -5,7 +5,7 @@
 
 #include "client/cluster.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct ActiveController {
   int32_t id = -1;
@@ -26,4 +26,4 @@ struct AdminPort {
 // A broker reports its setting. For a node that is only a controller, the default port is assumed.
 AdminPort find_admin_port(Cluster& cluster, const ActiveController& controller);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 
 #include "config/keys.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 std::span<const config::Key> keys_of_kind(ConfigKind kind) {
@@ -64,4 +64,4 @@ bool may_be_secret(ConfigKind kind, std::string_view key) {
   return known == nullptr || known->type == config::Type::kPassword;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -6,7 +6,7 @@
 
 #include "client/admin/configs.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 // A warning with the nearest known key. It is no error, because plugins and newer brokers have keys of their own.
 std::optional<std::string> unknown_key_warning(ConfigKind kind, std::string_view key);
@@ -14,4 +14,4 @@ std::optional<std::string> unknown_key_warning(ConfigKind kind, std::string_view
 // True for passwords, and for unknown keys.
 bool may_be_secret(ConfigKind kind, std::string_view key);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -9,7 +9,7 @@
 #include "config/value.h"
 #include "protocol/messages/describe_configs.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using Ask = Cluster::Ask<protocol::DescribeConfigsRequest>;
@@ -113,4 +113,4 @@ std::optional<int64_t> quorum_required_acks(const ResourceConfigs& configs) {
   return std::max(k, integer_config(configs, "min.insync.replicas"));
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

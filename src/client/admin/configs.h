@@ -10,7 +10,7 @@
 #include "client/cluster.h"
 #include "config/source.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 enum class ConfigKind : int8_t {
   kTopic = 2,
@@ -64,4 +64,4 @@ std::optional<int64_t> quorum_required_acks(const ResourceConfigs& configs);
 // The broker that must be asked about a resource; nullopt: any. Error: the name is no number.
 Result<std::optional<BrokerId>> broker_of(const ConfigResource& resource);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

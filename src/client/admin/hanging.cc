@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 int64_t idle_ms(const OpenTransaction& open, WallMs now) {
   return now - std::max<WallMs>(open.last_timestamp, 0);
@@ -29,4 +29,4 @@ int32_t abort_coordinator_epoch(const OpenTransaction& open) {
   return std::max(open.coordinator_epoch, 0);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

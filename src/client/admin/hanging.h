@@ -8,7 +8,7 @@
 #include "base/time.h"
 #include "client/groups.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 // A transaction as one partition knows it: records without a marker after them.
 struct OpenTransaction {
@@ -48,4 +48,4 @@ std::vector<OpenTransaction> still_open(std::vector<OpenTransaction> earlier,
 // The coordinator epoch for an abort marker. It must not fence the real coordinator, so it is the lowest valid one.
 int32_t abort_coordinator_epoch(const OpenTransaction& open);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 OpenTransaction open_at(int32_t partition, int64_t producer_id, int64_t start_offset) {
@@ -44,4 +44,4 @@ TEST(HangingTest, AnAbortKeepsTheCoordinatorEpochOrUsesZero) {
 }
 
 }  // namespace
-}  // namespace moldau::cli
+}  // namespace moldau::client

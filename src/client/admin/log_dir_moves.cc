@@ -8,7 +8,7 @@
 #include "protocol/messages/alter_replica_log_dirs.h"
 #include "protocol/messages/describe_log_dirs.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using AlterLogDirs = protocol::AlterReplicaLogDirsRequest;
@@ -107,4 +107,4 @@ Result<std::vector<Error>> alter_log_dirs(Cluster& cluster, std::map<ReplicaId, 
   return refused;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

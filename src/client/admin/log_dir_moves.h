@@ -7,7 +7,7 @@
 
 #include "client/cluster.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using ReplicaId = std::tuple<std::string, int32_t, int32_t>;  // topic, partition, broker
 
@@ -24,4 +24,4 @@ Result<std::map<ReplicaId, ReplicaLocation>> replica_locations(Cluster& cluster)
 // create. Returns an error for each replica that was refused.
 Result<std::vector<Error>> alter_log_dirs(Cluster& cluster, std::map<ReplicaId, std::string> paths);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

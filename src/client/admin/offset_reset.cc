@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // Never beyond what is there: the consumer would only be sent back. `found`: one partition's results of reset_queries().
@@ -56,4 +56,4 @@ Result<std::vector<PlannedOffset>> plan_reset(std::span<const TopicPartitionName
   return plans;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -8,7 +8,7 @@
 #include "client/groups.h"
 #include "client/topics.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 enum class ResetTo { kLogStart, kLogEnd, kOffset, kShift, kTime };
 struct ResetTarget {
@@ -29,4 +29,4 @@ Result<std::vector<PlannedOffset>> plan_reset(std::span<const TopicPartitionName
                                               const std::map<TopicPartitionName, int64_t>& committed,
                                               std::span<const FoundOffset> found);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // In a log from offset 10 to 50.
@@ -55,4 +55,4 @@ TEST(GroupLag, CoversAssignedAndCommittedPartitionsAndIsNeverNegative) {
 }
 
 }  // namespace
-}  // namespace moldau::cli
+}  // namespace moldau::client

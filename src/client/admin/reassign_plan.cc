@@ -9,7 +9,7 @@
 #include "client/balance/balance.h"
 #include "client/json_input.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 std::unexpected<Error> bad(const std::string& why) {
@@ -241,4 +241,4 @@ Result<BalancedPlan> plan_balanced_moves(const std::vector<TopicInfo>& topics,
   return plan;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

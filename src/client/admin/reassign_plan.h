@@ -11,7 +11,7 @@
 #include "client/admin/reassignments.h"
 #include "client/topics.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct Move {
   std::string topic;
@@ -54,4 +54,4 @@ struct BalancedPlan {
 Result<BalancedPlan> plan_balanced_moves(const std::vector<TopicInfo>& topics,
                                          const std::vector<Broker>& brokers, const MoveWish& wish);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

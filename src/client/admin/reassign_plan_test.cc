@@ -6,7 +6,7 @@
 
 #include <map>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using Replicas = std::vector<int32_t>;
@@ -151,4 +151,4 @@ TEST(ReassignPlan, LowestThrottleRateComparesNumbers) {
 }
 
 }  // namespace
-}  // namespace moldau::cli
+}  // namespace moldau::client

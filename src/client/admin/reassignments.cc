@@ -8,7 +8,7 @@
 #include "protocol/messages/describe_log_dirs.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using Sizes = protocol::DescribeLogDirsRequest;
@@ -128,4 +128,4 @@ const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::s
   return at == topics.end() || at->name != topic ? nullptr : at->partition(index);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

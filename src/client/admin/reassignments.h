@@ -14,7 +14,7 @@ namespace moldau::protocol {
 struct ListPartitionReassignmentsResponse;
 }  // namespace moldau::protocol
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct Reassignment {
   std::string topic;
@@ -62,4 +62,4 @@ std::optional<CopyProgress> copy_progress(const Reassignment& reassignment, cons
 const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
                                     int32_t index);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -6,7 +6,7 @@
 
 #include "protocol/messages/list_offsets.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr int32_t kDebuggingReplicaId = -2;
@@ -88,4 +88,4 @@ ReplicaLags find_replica_lags(Cluster& cluster, std::span<const TopicInfo* const
   return lags;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -7,7 +7,7 @@
 
 #include "client/topics.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 // A replica that lags, or whose log end is unknown. If the leader's log end is unknown, every replica.
 struct LaggingReplica {
@@ -30,4 +30,4 @@ struct ReplicaLags {
 // the cluster's timeout: 1 s by default.
 ReplicaLags find_replica_lags(Cluster& cluster, std::span<const TopicInfo* const> topics);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

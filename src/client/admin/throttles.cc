@@ -9,7 +9,7 @@
 #include "protocol/messages/describe_configs.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using ThrottleRequest = protocol::IncrementalAlterConfigsRequest;
@@ -259,4 +259,4 @@ Result<bool> remove_throttles(Cluster& cluster) {
   return true;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

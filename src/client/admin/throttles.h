@@ -8,7 +8,7 @@
 
 #include "client/admin/reassignments.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct ThrottlePlan {
   struct Replicas {
@@ -54,4 +54,4 @@ Result<bool> remove_throttles(Cluster& cluster);
 inline constexpr std::string_view kThrottleRemains =
     "other reassignments are running, so the throttle stays; `moldau reassign wait` removes it after them";
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -13,7 +13,7 @@
 #include "protocol/messages/list_transactions.h"
 #include "protocol/messages/write_txn_markers.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr size_t kMaxPartitionsPerRequest = 500;
@@ -288,4 +288,4 @@ Status write_abort_marker(Cluster& cluster, const OpenTransaction& open) {
   }
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

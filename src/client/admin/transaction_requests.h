@@ -12,7 +12,7 @@ namespace moldau::protocol {
 struct DescribeTransactionsResponse;
 }  // namespace moldau::protocol
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct TransactionFilter {
   std::vector<std::string> states;
@@ -52,4 +52,4 @@ Status write_abort_marker(Cluster& cluster, const OpenTransaction& open);
 
 std::string partition_text(const TopicPartitionName& partition);  // orders-3
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

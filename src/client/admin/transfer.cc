@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace moldau::cli {
+namespace moldau::client {
 
 std::string transfer_summary(Cluster& cluster, std::span<const Reassignment> running) {
   std::string line =
@@ -33,4 +33,4 @@ std::string transfer_summary(Cluster& cluster, std::span<const Reassignment> run
   return fmt::format("{}, {:.1f} MB left to copy", line, left / 1e6);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

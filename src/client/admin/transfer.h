@@ -5,9 +5,9 @@
 
 #include "client/admin/reassignments.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 // "3 partitions are moving (orders-0 to broker 4, ...), 12.5 MB left to copy". The size is left out if no broker reports one.
 std::string transfer_summary(Cluster& cluster, std::span<const Reassignment> running);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using Counts = std::map<int32_t, int64_t>;  // by broker
@@ -178,4 +178,4 @@ std::vector<BalancedPartition> balance(std::vector<BalancedPartition> partitions
   return partitions;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

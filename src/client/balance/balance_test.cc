@@ -6,7 +6,7 @@
 #include <random>
 #include <set>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 using Partitions = std::vector<BalancedPartition>;
@@ -108,4 +108,4 @@ TEST(Balance, PartitionsWithAPlaceholderOrAnUnusableBrokerStay) {
 }
 
 }  // namespace
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 std::vector<size_t> subscribers_of(const std::string& topic, std::span<const Subscription> members) {
@@ -100,4 +100,4 @@ MemberAssignments assign_partitions(std::string_view assignor, std::span<const S
   return assign_cooperatively(members, counts);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -10,7 +10,7 @@
 
 #include "client/groups.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 inline constexpr std::array<std::string_view, 3> kAssignors = {"range", "roundrobin", "cooperative-sticky"};
 
@@ -28,4 +28,4 @@ using MemberAssignments = std::vector<std::set<TopicPartitionName>>;
 MemberAssignments assign_partitions(std::string_view assignor, std::span<const Subscription> members,
                                     const PartitionCounts& counts);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

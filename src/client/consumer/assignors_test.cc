@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 std::string assignment_text(std::string_view assignor, const std::vector<Subscription>& members,
@@ -35,4 +35,4 @@ TEST(Assignors, CooperativeIgnoresStaleClaims) {
 }
 
 }  // namespace
-}  // namespace moldau::cli
+}  // namespace moldau::client

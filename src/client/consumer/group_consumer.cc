@@ -4,7 +4,7 @@
 
 #include "client/consumer/membership.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 constexpr Duration kHeartbeatInterval = std::chrono::seconds(1);  // also the interval of commits
@@ -140,4 +140,4 @@ Status consume_in_group(Cluster& cluster, const std::string& group, const std::v
   return GroupConsumer(cluster, group, topics, range, sink).run();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -9,7 +9,7 @@
 
 #include "client/consumer/start_positions.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct RecordSink {
   Reader::Each write;                            // false: enough records
@@ -23,4 +23,4 @@ struct RecordSink {
 Status consume_in_group(Cluster& cluster, const std::string& group, const std::vector<std::string>& topics,
                         const ReadRange& range, const RecordSink& sink);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

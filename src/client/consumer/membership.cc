@@ -15,7 +15,7 @@
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/sync_group.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // The defaults of Kafka's consumer.
@@ -224,4 +224,4 @@ Status Membership::leave() {
   return check(error == ErrorCode::kUnknownMemberId ? ErrorCode::kNone : error);
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

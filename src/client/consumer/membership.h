@@ -16,7 +16,7 @@ namespace moldau::protocol {
 struct JoinGroupResponse;
 }
 
-namespace moldau::cli {
+namespace moldau::client {
 
 using PartitionOffsets = std::map<TopicPartitionName, int64_t>;
 
@@ -58,4 +58,4 @@ class Membership {
   Instant counted_at_{};
 };
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 int64_t first_offset(const StartPoint& from, int64_t start, int64_t end, int64_t at_time) {
@@ -56,4 +56,4 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
   return positions;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

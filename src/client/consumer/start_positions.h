@@ -7,7 +7,7 @@
 
 #include "client/reader.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct StartPoint {
   enum class Kind : uint8_t { kEarliest, kLatest, kOffset, kBeforeEnd, kTime };
@@ -29,4 +29,4 @@ Result<Positions> start_positions(Cluster& cluster, const std::set<TopicPartitio
                                   const std::map<TopicPartitionName, int64_t>& committed,
                                   const std::function<void(const std::string&)>& warn);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -17,11 +17,9 @@
 #include "base/result.h"
 #include "client/pool/target.h"
 
-namespace moldau::cli {
-class Cluster;
-}
+namespace moldau::client {
 
-namespace moldau::console {
+class Cluster;
 
 // Credentials that a broker has accepted.
 struct Identity {
@@ -35,7 +33,7 @@ struct Identity {
 class Clients {
  public:
   // Runs, and may be destroyed, on another thread. It returns the body of the response.
-  using Work = std::move_only_function<Result<std::string>(cli::Cluster&)>;
+  using Work = std::move_only_function<Result<std::string>(Cluster&)>;
   using Done = std::move_only_function<void(Result<std::string>)>;
   using LoggedIn = std::move_only_function<void(Result<Identity>)>;
 
@@ -51,4 +49,4 @@ class Clients {
   virtual void close() = 0;
 };
 
-}  // namespace moldau::console
+}  // namespace moldau::client

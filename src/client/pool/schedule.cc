@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 constexpr size_t kDescriptorsOfPoller = 3;
@@ -134,4 +134,4 @@ std::optional<Instant> Schedule::next_expiry() const {
   return next == Instant::max() ? std::nullopt : std::optional(next);
 }
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -16,7 +16,7 @@
 #include "base/time.h"
 #include "client/pool/clients.h"
 
-namespace moldau::console {
+namespace moldau::client {
 
 struct ClientKey {
   std::string listener;
@@ -85,4 +85,4 @@ class Schedule {
   std::vector<Call> waiting_;
 };
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 using std::chrono::seconds;
@@ -126,4 +126,4 @@ TEST_F(ScheduleTest, AClosingClientStillCountsAgainstTheDescriptors) {
 }
 
 }  // namespace
-}  // namespace moldau::console
+}  // namespace moldau::client

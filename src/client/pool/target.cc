@@ -8,7 +8,7 @@
 #include "config/value.h"
 #include "metadata/cluster_image.h"
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 // Kafka's ids of the security protocols.
@@ -105,4 +105,4 @@ Result<Target> choose_target(const ClusterImage& image, const TargetOptions& opt
   return target;
 }
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -20,7 +20,7 @@ namespace moldau {
 class ClusterImage;
 }
 
-namespace moldau::console {
+namespace moldau::client {
 
 struct Target {
   std::string listener;
@@ -43,4 +43,4 @@ struct TargetOptions {
 // Errors: BROKER_NOT_AVAILABLE if no broker has registered, LISTENER_NOT_FOUND if none has the named listener or T2 applies.
 Result<Target> choose_target(const ClusterImage& image, const TargetOptions& options);
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -4,7 +4,7 @@
 
 #include "metadata/image_replay.h"
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 constexpr int16_t kPlaintext = 0, kSsl = 1, kSaslPlaintext = 2, kSaslSsl = 3;
@@ -87,4 +87,4 @@ TEST_F(TargetTest, ThisNodeComesFirstAndFencedBrokersLast) {
 }
 
 }  // namespace
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -14,18 +14,18 @@ namespace moldau::console {
 
 class BrokerRequests {
  public:
-  explicit BrokerRequests(cli::Cluster& cluster) : cluster_(cluster) {}
+  explicit BrokerRequests(client::Cluster& cluster) : cluster_(cluster) {}
 
   // Sends all at once. The result lacks the brokers that did not respond, or that lack the API in these versions.
   template <class Request>
-  std::map<BrokerId, cli::Reply<typename Request::Response>> send(
+  std::map<BrokerId, client::Reply<typename Request::Response>> send(
       std::map<BrokerId, Request> requests, protocol::VersionRange versions = Request::kVersions) {
-    std::vector<cli::Cluster::Ask<Request>> asks;
+    std::vector<client::Cluster::Ask<Request>> asks;
     for (auto& [broker, request] : requests)
       if (!unresponsive_.contains(broker)) asks.push_back({broker, std::move(request)});
-    std::map<BrokerId, cli::Reply<typename Request::Response>> replies;
+    std::map<BrokerId, client::Reply<typename Request::Response>> replies;
     if (asks.empty()) return replies;
-    auto results = cluster_.ask_each(std::span<const cli::Cluster::Ask<Request>>(asks), versions,
+    auto results = cluster_.ask_each(std::span<const client::Cluster::Ask<Request>>(asks), versions,
                                      cluster_.short_timeout());
     for (size_t i = 0; i < results.size(); ++i) {
       if (results[i])
@@ -39,7 +39,7 @@ class BrokerRequests {
   // Sends `request` to the leaders of a coordinators' topic, or to all brokers if the user may not describe that topic.
   // `listed`: what the coordinators keep, such as "groups", for the warnings.
   template <class Request>
-  Result<std::map<BrokerId, cli::Reply<typename Request::Response>>> list_at_coordinators(
+  Result<std::map<BrokerId, client::Reply<typename Request::Response>>> list_at_coordinators(
       std::string_view topic, const Request& request, std::string_view listed, Warnings& warnings) {
     TRY_ASSIGN(const std::set<BrokerId> ids, coordinators(topic, listed, warnings));
     std::map<BrokerId, Request> requests;
@@ -55,14 +55,14 @@ class BrokerRequests {
   // The warning for a coordinator that responded with an error.
   static std::string incomplete_list(BrokerId broker, ErrorCode error, std::string_view listed);
 
-  cli::Cluster& cluster() { return cluster_; }
+  client::Cluster& cluster() { return cluster_; }
   std::set<BrokerId>& unresponsive() { return unresponsive_; }
 
  private:
   Result<std::set<BrokerId>> coordinators(std::string_view topic, std::string_view listed,
                                           Warnings& warnings);
 
-  cli::Cluster& cluster_;
+  client::Cluster& cluster_;
   std::set<BrokerId> unresponsive_;
 };
 

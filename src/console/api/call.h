@@ -19,7 +19,7 @@ namespace moldau::console {
 using Parameters = std::map<std::string, std::string, std::less<>>;
 
 struct Call {
-  cli::Cluster& cluster;
+  client::Cluster& cluster;
   const ClusterImage&
       image;  // this node's, only to find out what other nodes support and which requests are needless
   Parameters parameters;  // of the path and the query, decoded

@@ -43,7 +43,7 @@ json::Object quorum_to_json(const QuorumPartition& quorum) {
           {"members", std::move(members)}};
 }
 
-json::Value quorum_or_warning(cli::Cluster& cluster, Warnings& warnings) {
+json::Value quorum_or_warning(client::Cluster& cluster, Warnings& warnings) {
   protocol::DescribeQuorumRequest request;
   request.topics.push_back({kClusterMetadataTopic, {{0}}});
   const auto reply = ask_controller_briefly(cluster, request);
@@ -68,11 +68,11 @@ json::Value quorum_or_warning(cli::Cluster& cluster, Warnings& warnings) {
 
 Result<json::Object> get_cluster(const Call& call) {
   TRY_ASSIGN(const Registrations registered, describe_registrations(call.cluster));
-  TRY_ASSIGN(const auto topics, cli::all_topics(call.cluster));
+  TRY_ASSIGN(const auto topics, client::all_topics(call.cluster));
   std::map<int32_t, int64_t> replicas, leaders;
   int64_t partitions = 0;
-  for (const cli::TopicInfo& topic : topics) {
-    for (const cli::PartitionInfo& partition : topic.partitions) {
+  for (const client::TopicInfo& topic : topics) {
+    for (const client::PartitionInfo& partition : topic.partitions) {
       ++partitions;
       ++leaders[partition.leader.value];
       for (const int32_t replica : partition.replicas) ++replicas[replica];
@@ -89,7 +89,7 @@ Result<json::Object> get_cluster(const Call& call) {
   json::Value quorum = quorum_or_warning(call.cluster, warnings);
   return json::Object{{"cluster_id", registered.cluster_id},
                       {"brokers", std::move(brokers)},
-                      {"topics", std::ranges::count(topics, false, &cli::TopicInfo::internal)},
+                      {"topics", std::ranges::count(topics, false, &client::TopicInfo::internal)},
                       {"partitions", partitions},
                       {"quorum", std::move(quorum)},
                       {"warnings", warnings.to_json()}};

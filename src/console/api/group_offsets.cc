@@ -13,37 +13,37 @@
 namespace moldau::console {
 namespace {
 
-Result<cli::ResetTarget> parse_reset_target(const Fields& body) {
+Result<client::ResetTarget> parse_reset_target(const Fields& body) {
   TRY_ASSIGN(const std::string to, body.text("to"));
   if (to == "earliest" || to == "latest") {
     if (body.find("value")) return invalid_request(fmt::format("\"{}\" takes no value.", to));
-    return cli::ResetTarget{to == "earliest" ? cli::ResetTo::kLogStart : cli::ResetTo::kLogEnd};
+    return client::ResetTarget{to == "earliest" ? client::ResetTo::kLogStart : client::ResetTo::kLogEnd};
   }
   if (to != "offset" && to != "time" && to != "shift")
     return invalid_request("to must be earliest, latest, offset, time or shift.");
   using Limits = std::numeric_limits<int64_t>;
   TRY_ASSIGN(const int64_t value, body.integer("value", {to == "shift" ? Limits::min() : 0, Limits::max()}));
-  if (to == "shift") return cli::ResetTarget{cli::ResetTo::kShift, value};
-  return cli::ResetTarget{to == "time" ? cli::ResetTo::kTime : cli::ResetTo::kOffset, value};
+  if (to == "shift") return client::ResetTarget{client::ResetTo::kShift, value};
+  return client::ResetTarget{to == "time" ? client::ResetTo::kTime : client::ResetTo::kOffset, value};
 }
 
 // All partitions of `topic`, or else those of `committed` that still exist.
-Result<std::vector<cli::TopicPartitionName>> partitions_to_reset(
-    cli::Cluster& cluster, const std::optional<std::string>& topic,
-    const std::map<cli::TopicPartitionName, int64_t>& committed) {
+Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
+    client::Cluster& cluster, const std::optional<std::string>& topic,
+    const std::map<client::TopicPartitionName, int64_t>& committed) {
   std::vector<std::string> topic_names;
   if (topic)
     topic_names.push_back(*topic);
   else
     for (const auto& [name, offset] : committed)
       if (topic_names.empty() || topic_names.back() != name.topic) topic_names.push_back(name.topic);
-  TRY_ASSIGN(const auto topics, cli::named_topics(cluster, topic_names));
-  std::vector<cli::TopicPartitionName> names;
-  for (const cli::TopicInfo& info : topics) {
+  TRY_ASSIGN(const auto topics, client::named_topics(cluster, topic_names));
+  std::vector<client::TopicPartitionName> names;
+  for (const client::TopicInfo& info : topics) {
     if (topic && info.error != ErrorCode::kNone)
       return std::unexpected(topic_error("describe", info.name, info.error));
-    for (const cli::PartitionInfo& partition : info.partitions) {
-      cli::TopicPartitionName name{info.name, partition.index};
+    for (const client::PartitionInfo& partition : info.partitions) {
+      client::TopicPartitionName name{info.name, partition.index};
       if (!topic && !committed.contains(name)) continue;
       // Leaving it out would make a reset look complete that is not.
       if (!partition.has_leader())
@@ -61,24 +61,24 @@ Result<std::vector<cli::TopicPartitionName>> partitions_to_reset(
 Result<json::Object> preview_offsets(const Call& call) {
   TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
   TRY_ASSIGN(const Fields body, Fields::of(call.body, {"to", "value", "topic"}));
-  TRY_ASSIGN(const cli::ResetTarget target, parse_reset_target(body));
+  TRY_ASSIGN(const client::ResetTarget target, parse_reset_target(body));
   TRY_ASSIGN(const auto topic, body.optional_text("topic"));
   if (topic) TRY(validate_topic_name(*topic));
   Warnings about_members;
   BrokerRequests brokers(call.cluster);
-  TRY_ASSIGN(const cli::GroupInfo group, read_existing_group(call, brokers, id, about_members));
+  TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   TRY_ASSIGN(const auto committed, read_group_offsets(brokers, group));
   TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, committed));
   std::set<BrokerId> unresponsive;
   TRY_ASSIGN(const auto found,
-             cli::find_offsets_once(call.cluster, cli::reset_queries(names, target), unresponsive));
+             client::find_offsets_once(call.cluster, client::reset_queries(names, target), unresponsive));
   if (!unresponsive.empty())
     return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("Broker {} did not respond, so the new offsets cannot be computed.",
                             unresponsive.begin()->value));
-  TRY_ASSIGN(const auto plans, cli::plan_reset(names, target, committed, found));
+  TRY_ASSIGN(const auto plans, client::plan_reset(names, target, committed, found));
   json::Array offsets;
-  for (const cli::PlannedOffset& plan : plans)
+  for (const client::PlannedOffset& plan : plans)
     offsets.push_back(json::Object{{"topic", plan.name.topic},
                                    {"partition", plan.name.partition},
                                    {"committed", json::or_null(plan.before)},
@@ -94,18 +94,19 @@ Result<json::Object> commit_offsets(const Call& call) {
   // The commit would create a group that does not exist.
   Warnings about_members;
   BrokerRequests brokers(call.cluster);
-  TRY_ASSIGN(const cli::GroupInfo group, read_existing_group(call, brokers, id, about_members));
+  TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   if (group.is_active()) return group_has_members();
 
-  using Ask = cli::Cluster::Ask<protocol::OffsetCommitRequest>;
-  const Ask ask{group.coordinator, cli::commit_request(id, offsets)};
-  const auto reply = std::move(call.cluster.ask_each(std::span(&ask, 1), cli::kOffsetCommitVersions).front());
+  using Ask = client::Cluster::Ask<protocol::OffsetCommitRequest>;
+  const Ask ask{group.coordinator, client::commit_request(id, offsets)};
+  const auto reply =
+      std::move(call.cluster.ask_each(std::span(&ask, 1), client::kOffsetCommitVersions).front());
   if (!reply)
     return fail(
         reply.error().code,
         fmt::format("Broker {}, the group's coordinator, did not respond. The offsets may have been changed.",
                     group.coordinator.value));
-  std::map<cli::TopicPartitionName, ErrorCode> results;
+  std::map<client::TopicPartitionName, ErrorCode> results;
   for (const auto& topic : (*reply)->topics)
     for (const auto& partition : topic.partitions)
       results[{std::string(topic.name), partition.partition_index}] =

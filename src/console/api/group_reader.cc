@@ -16,7 +16,7 @@ namespace moldau::console {
 namespace {
 
 template <class Request>
-Result<cli::Reply<typename Request::Response>> send_to_group_coordinator(
+Result<client::Reply<typename Request::Response>> send_to_group_coordinator(
     BrokerRequests& brokers, BrokerId coordinator, Request request,
     protocol::VersionRange versions = Request::kVersions) {
   auto replies = brokers.send(std::map<BrokerId, Request>{{coordinator, std::move(request)}}, versions);
@@ -30,31 +30,31 @@ Result<cli::Reply<typename Request::Response>> send_to_group_coordinator(
 }
 
 template <class Request>
-Result<cli::GroupInfo> describe_one_group(BrokerRequests& brokers, BrokerId coordinator,
-                                          const std::string& id) {
+Result<client::GroupInfo> describe_one_group(BrokerRequests& brokers, BrokerId coordinator,
+                                             const std::string& id) {
   TRY_ASSIGN(const auto reply, send_to_group_coordinator(brokers, coordinator, Request{{id}}));
-  cli::DescribedGroups groups = cli::read_groups(reply.message);
+  client::DescribedGroups groups = client::read_groups(reply.message);
   if (groups.empty()) return group_failure(id, ErrorCode::kGroupIdNotFound);
-  Result<cli::GroupInfo>& group = groups.begin()->second;
+  Result<client::GroupInfo>& group = groups.begin()->second;
   if (!group) return group_failure(id, group.error().code);
   group->coordinator = coordinator;
   return std::move(group);
 }
 
 // ListGroups has the state, and needs no right on topics.
-Result<cli::GroupInfo> group_without_members(BrokerRequests& brokers, BrokerId coordinator,
-                                             const std::string& id) {
+Result<client::GroupInfo> group_without_members(BrokerRequests& brokers, BrokerId coordinator,
+                                                const std::string& id) {
   TRY_ASSIGN(const auto reply,
              send_to_group_coordinator(brokers, coordinator,
                                        protocol::ListGroupsRequest{.types_filter = {"consumer"}}));
   for (const auto& group : reply->groups)
     if (group.group_id == id)
-      return cli::GroupInfo{id, "consumer", std::string(group.group_state), {}, coordinator, {}};
+      return client::GroupInfo{id, "consumer", std::string(group.group_state), {}, coordinator, {}};
   return group_failure(id, ErrorCode::kNotCoordinator);
 }
 
-Result<cli::GroupInfo> read_group_once(const Call& call, BrokerRequests& brokers, const std::string& id,
-                                       Warnings& warnings) {
+Result<client::GroupInfo> read_group_once(const Call& call, BrokerRequests& brokers, const std::string& id,
+                                          Warnings& warnings) {
   TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, id));
   auto group = describe_one_group<protocol::ConsumerGroupDescribeRequest>(brokers, coordinator, id);
   switch (group ? ErrorCode::kNone : group.error().code) {
@@ -70,7 +70,7 @@ Result<cli::GroupInfo> read_group_once(const Call& call, BrokerRequests& brokers
 }
 
 // There is no group yet. Any broker can tell whether the user may know that.
-std::unexpected<Error> no_groups_yet(cli::Cluster& cluster, const std::string& id) {
+std::unexpected<Error> no_groups_yet(client::Cluster& cluster, const std::string& id) {
   const auto reply = cluster.ask(protocol::DescribeGroupsRequest{{id}});
   if (!reply) return std::unexpected(reply.error());
   const bool forbidden = std::ranges::any_of((*reply)->groups, [](const auto& group) {
@@ -103,27 +103,27 @@ Result<BrokerId> find_group_coordinator(const Call& call, const std::string& id)
   return BrokerId(reply->node_id);
 }
 
-Result<cli::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers, const std::string& id,
-                                           Warnings& warnings) {
-  for (cli::Retry retry(call.cluster, call.cluster.short_timeout());;) {
+Result<client::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers,
+                                              const std::string& id, Warnings& warnings) {
+  for (client::Retry retry(call.cluster, call.cluster.short_timeout());;) {
     auto group = read_group_once(call, brokers, id, warnings);
     if (group || !retry.again(group.error().code)) return group;
   }
 }
 
-Result<std::map<cli::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
-                                                                      const cli::GroupInfo& group) {
+Result<std::map<client::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
+                                                                         const client::GroupInfo& group) {
   TRY_ASSIGN(const auto reply,
-             send_to_group_coordinator(brokers, group.coordinator, cli::offset_fetch_request(group.name),
-                                       cli::kOffsetFetchVersions));
-  return cli::read_committed_offsets(group.name, reply.message);
+             send_to_group_coordinator(brokers, group.coordinator, client::offset_fetch_request(group.name),
+                                       client::kOffsetFetchVersions));
+  return client::read_committed_offsets(group.name, reply.message);
 }
 
 void read_end_offsets(BrokerRequests& brokers, EndOffsets& ends, Warnings& warnings) {
-  std::vector<cli::OffsetQuery> queries;
+  std::vector<client::OffsetQuery> queries;
   for (const auto& [topic, partitions] : ends)
-    for (const auto& [index, end] : partitions) queries.push_back({topic, index, cli::kLatest});
-  const auto found = cli::find_offsets_once(brokers.cluster(), queries, brokers.unresponsive());
+    for (const auto& [index, end] : partitions) queries.push_back({topic, index, client::kLatest});
+  const auto found = client::find_offsets_once(brokers.cluster(), queries, brokers.unresponsive());
   if (!found) return warnings.add("The end offsets are missing: " + found.error().message);
   auto next = found->begin();
   for (auto& [topic, partitions] : ends) {

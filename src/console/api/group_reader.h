@@ -17,12 +17,12 @@ Result<BrokerId> find_group_coordinator(const Call& call, const std::string& id)
 
 // Waits for a coordinator that moves or loads. GROUP_ID_NOT_FOUND if there is no such group.
 // Without the right to describe all topics of a group of the consumer protocol, the result has no members, and a warning.
-Result<cli::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers, const std::string& id,
-                                           Warnings& warnings);
+Result<client::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers,
+                                              const std::string& id, Warnings& warnings);
 
 // Those of the topics that the user may describe.
-Result<std::map<cli::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
-                                                                      const cli::GroupInfo& group);
+Result<std::map<client::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
+                                                                         const client::GroupInfo& group);
 
 // High watermarks by topic and partition.
 using EndOffsets = std::map<std::string, std::map<int32_t, std::optional<int64_t>>, std::less<>>;

@@ -19,7 +19,7 @@ constexpr size_t kGroupsPerOffsetFetch = 50;
 constexpr size_t kMaxOffsetsPerPage = 200'000;   // no further groups are fetched after this many
 constexpr size_t kMaxAssignmentBytes = 8 << 20;  // of one group's rows of assigned partitions
 constexpr size_t kAssignmentRowBytes = 100;      // without the topic's name
-constexpr protocol::VersionRange kBatchedOffsetFetch{8, cli::kOffsetFetchVersions.last};
+constexpr protocol::VersionRange kBatchedOffsetFetch{8, client::kOffsetFetchVersions.last};
 
 void add_known_lag(std::optional<int64_t>& sum, std::optional<int64_t> lag) {
   if (lag) sum = sum.value_or(0) + *lag;
@@ -28,14 +28,14 @@ void add_known_lag(std::optional<int64_t>& sum, std::optional<int64_t> lag) {
 // The members and the lag of the groups of one page, with a few requests to each coordinator.
 class GroupPage {
  public:
-  GroupPage(BrokerRequests& brokers, std::span<const cli::ListedGroup> groups, Warnings& warnings)
+  GroupPage(BrokerRequests& brokers, std::span<const client::ListedGroup> groups, Warnings& warnings)
       : brokers_(brokers), groups_(groups), warnings_(warnings) {}
 
   json::Array read() {
     count_members();
     sum_lags();
     json::Array rows;
-    for (const cli::ListedGroup& group : groups_)
+    for (const client::ListedGroup& group : groups_)
       rows.push_back(json::Object{{"id", group.name},
                                   {"type", type_of(group)},
                                   {"state", group.state},
@@ -47,14 +47,14 @@ class GroupPage {
 
  private:
   // Older brokers list no type. Apache Kafka's brokers write it with a capital letter.
-  static std::string type_of(const cli::ListedGroup& group) {
+  static std::string type_of(const client::ListedGroup& group) {
     return group.type.empty() ? "classic" : absl::AsciiStrToLower(group.type);
   }
 
   void count_members() {
     std::map<BrokerId, protocol::DescribeGroupsRequest> classic;
     std::map<BrokerId, protocol::ConsumerGroupDescribeRequest> consumer;
-    for (const cli::ListedGroup& group : groups_) {
+    for (const client::ListedGroup& group : groups_) {
       if (group.state == "Empty")
         members_[group.name] = 0;
       else if (type_of(group) == "classic")
@@ -82,8 +82,8 @@ class GroupPage {
   }
 
   // Also names their partitions in `ends`.
-  std::vector<cli::Reply<protocol::OffsetFetchResponse>> fetch_offsets(EndOffsets& ends) {
-    std::vector<cli::Reply<protocol::OffsetFetchResponse>> all;
+  std::vector<client::Reply<protocol::OffsetFetchResponse>> fetch_offsets(EndOffsets& ends) {
+    std::vector<client::Reply<protocol::OffsetFetchResponse>> all;
     size_t offsets = 0;
     for (auto rest = groups_; !rest.empty();) {
       if (offsets > kMaxOffsetsPerPage) {
@@ -94,7 +94,7 @@ class GroupPage {
       const auto batch = rest.first(std::min(rest.size(), kGroupsPerOffsetFetch));
       rest = rest.subspan(batch.size());
       std::map<BrokerId, protocol::OffsetFetchRequest> requests;
-      for (const cli::ListedGroup& group : batch)
+      for (const client::ListedGroup& group : batch)
         requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
       for (auto& [broker, reply] : brokers_.send(std::move(requests), kBatchedOffsetFetch)) {
         offsets += name_partitions(reply.message, ends);
@@ -128,23 +128,23 @@ class GroupPage {
           auto& partitions = ends[std::string(topic.name)];
           for (const auto& p : topic.partitions)
             if (p.error_code == 0 && p.committed_offset >= 0)
-              add_known_lag(sum, cli::consumer_lag(p.committed_offset, partitions[p.partition_index]));
+              add_known_lag(sum, client::consumer_lag(p.committed_offset, partitions[p.partition_index]));
         }
       }
     }
   }
 
   BrokerRequests& brokers_;
-  std::span<const cli::ListedGroup> groups_;
+  std::span<const client::ListedGroup> groups_;
   Warnings& warnings_;
   std::map<std::string, std::optional<int64_t>> members_, lags_;  // by group id
 };
 
 // A classic group's leader can assign any names and numbers. Each partition becomes a row with a copy of its topic's name,
 // so an assignment of 1 MB could take gigabytes.
-void drop_excess_assignments(cli::GroupInfo& group, Warnings& warnings) {
+void drop_excess_assignments(client::GroupInfo& group, Warnings& warnings) {
   size_t left = kMaxAssignmentBytes;
-  for (cli::GroupMember& member : group.members) {
+  for (client::GroupMember& member : group.members) {
     const size_t dropped = std::erase_if(member.assignment, [&](const auto& topic) {
       const size_t bytes = (topic.first.size() + kAssignmentRowBytes) * topic.second.size();
       if (bytes > left) return true;
@@ -155,9 +155,9 @@ void drop_excess_assignments(cli::GroupInfo& group, Warnings& warnings) {
   }
 }
 
-json::Array group_members_json(const cli::GroupInfo& group) {
+json::Array group_members_json(const client::GroupInfo& group) {
   json::Array members;
-  for (const cli::GroupMember& member : group.members) {
+  for (const client::GroupMember& member : group.members) {
     json::Array assignment;
     for (auto [topic, partitions] : member.assignment) {
       std::ranges::sort(partitions);
@@ -186,13 +186,13 @@ Result<json::Object> list_groups(const Call& call) {
   TRY_ASSIGN(
       const auto replies,
       brokers.list_at_coordinators(kConsumerOffsetsTopic, protocol::ListGroupsRequest{}, "groups", warnings));
-  std::vector<cli::ListedGroup> groups;
-  for (const auto& [broker, reply] : replies) cli::add_listed_groups(reply.message, broker, groups);
-  std::erase_if(groups,
-                [&](const cli::ListedGroup& group) { return !contains_ignoring_case(group.name, search); });
-  std::ranges::sort(groups, {}, &cli::ListedGroup::name);
+  std::vector<client::ListedGroup> groups;
+  for (const auto& [broker, reply] : replies) client::add_listed_groups(reply.message, broker, groups);
+  std::erase_if(
+      groups, [&](const client::ListedGroup& group) { return !contains_ignoring_case(group.name, search); });
+  std::ranges::sort(groups, {}, &client::ListedGroup::name);
   // While a coordinator moves, two brokers can list a group.
-  const auto repeated = std::ranges::unique(groups, {}, &cli::ListedGroup::name);
+  const auto repeated = std::ranges::unique(groups, {}, &client::ListedGroup::name);
   groups.erase(repeated.begin(), repeated.end());
   json::Array rows = GroupPage(brokers, page.of(groups), warnings).read();
   return json::Object{
@@ -203,11 +203,11 @@ Result<json::Object> get_group(const Call& call) {
   TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
   Warnings warnings;
   BrokerRequests brokers(call.cluster);
-  TRY_ASSIGN(cli::GroupInfo group, read_existing_group(call, brokers, id, warnings));
-  std::ranges::sort(group.members, {}, &cli::GroupMember::id);  // the same order in each response
+  TRY_ASSIGN(client::GroupInfo group, read_existing_group(call, brokers, id, warnings));
+  std::ranges::sort(group.members, {}, &client::GroupMember::id);  // the same order in each response
   drop_excess_assignments(group, warnings);
   TRY_ASSIGN(const auto committed, read_group_offsets(brokers, group));
-  const auto partitions = cli::partitions_of_group(group, committed);
+  const auto partitions = client::partitions_of_group(group, committed);
   EndOffsets ends;
   for (const auto& [name, partition] : partitions) ends[name.topic].try_emplace(name.partition);
   read_end_offsets(brokers, ends, warnings);
@@ -216,7 +216,7 @@ Result<json::Object> get_group(const Call& call) {
   std::optional<int64_t> total;
   for (const auto& [name, partition] : partitions) {
     const std::optional<int64_t> end = ends[name.topic][name.partition];
-    const std::optional<int64_t> lag = cli::consumer_lag(partition.committed, end);
+    const std::optional<int64_t> lag = client::consumer_lag(partition.committed, end);
     add_known_lag(total, lag);
     offsets.push_back(json::Object{{"topic", name.topic},
                                    {"partition", name.partition},

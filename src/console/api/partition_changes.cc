@@ -18,7 +18,7 @@ Status for_each_listed_partition(const Fields& body, std::string_view list,
                                  std::initializer_list<std::string_view> known, const Take& take) {
   TRY_ASSIGN(const auto elements, body.array(list));
   if (elements.empty()) return invalid_request(fmt::format("{} must name at least one partition.", list));
-  std::set<cli::TopicPartitionName> seen;
+  std::set<client::TopicPartitionName> seen;
   for (const json::Value& element : elements) {
     TRY_ASSIGN(const Fields fields, Fields::of(element, known));
     TRY_ASSIGN(std::string topic, fields.text("topic"));
@@ -32,10 +32,10 @@ Status for_each_listed_partition(const Fields& body, std::string_view list,
 }
 
 // "orders-0 to orders-7, payments-2". `names` is sorted.
-std::string partition_ranges(std::span<const cli::TopicPartitionName> names) {
+std::string partition_ranges(std::span<const client::TopicPartitionName> names) {
   std::vector<std::string> ranges;
   while (!names.empty() && ranges.size() < kMaxNamedRanges) {
-    const cli::TopicPartitionName& first = names.front();
+    const client::TopicPartitionName& first = names.front();
     size_t count = 1;
     while (count < names.size() && names[count].topic == first.topic &&
            names[count].partition - 1 == names[count - 1].partition)
@@ -59,9 +59,9 @@ std::string commit_refusal(ErrorCode error) {
 
 }  // namespace
 
-Result<std::map<cli::TopicPartitionName, int64_t>> parse_new_offsets(const Fields& body) {
-  std::map<cli::TopicPartitionName, int64_t> offsets;
-  const auto take = [&](const cli::TopicPartitionName& name, const Fields& fields) -> Status {
+Result<std::map<client::TopicPartitionName, int64_t>> parse_new_offsets(const Fields& body) {
+  std::map<client::TopicPartitionName, int64_t> offsets;
+  const auto take = [&](const client::TopicPartitionName& name, const Fields& fields) -> Status {
     TRY_ASSIGN(offsets[name], fields.integer("offset", {0, std::numeric_limits<int64_t>::max()}));
     return {};
   };
@@ -69,9 +69,9 @@ Result<std::map<cli::TopicPartitionName, int64_t>> parse_new_offsets(const Field
   return offsets;
 }
 
-Result<std::vector<cli::ReassignmentWish>> parse_new_reassignments(const Fields& body) {
-  std::vector<cli::ReassignmentWish> targets;
-  const auto take = [&](const cli::TopicPartitionName& name, const Fields& fields) -> Status {
+Result<std::vector<client::ReassignmentWish>> parse_new_reassignments(const Fields& body) {
+  std::vector<client::ReassignmentWish> targets;
+  const auto take = [&](const client::TopicPartitionName& name, const Fields& fields) -> Status {
     const std::string subject = fmt::format("{}-{}: replicas", name.topic, name.partition);
     for (const json::Value& id : json::elements(fields.find("replicas")))
       if (json::as_integer<int32_t>(&id).value_or(0) < 0)
@@ -85,9 +85,9 @@ Result<std::vector<cli::ReassignmentWish>> parse_new_reassignments(const Fields&
   return targets;
 }
 
-Result<std::vector<cli::ReassignmentWish>> parse_cancellations(const Fields& body) {
-  std::vector<cli::ReassignmentWish> cancellations;
-  const auto take = [&](const cli::TopicPartitionName& name, const Fields&) -> Status {
+Result<std::vector<client::ReassignmentWish>> parse_cancellations(const Fields& body) {
+  std::vector<client::ReassignmentWish> cancellations;
+  const auto take = [&](const client::TopicPartitionName& name, const Fields&) -> Status {
     cancellations.push_back({name.topic, name.partition, std::nullopt});
     return {};
   };
@@ -109,9 +109,9 @@ std::unexpected<Error> group_has_members() {
               "The group has members. Stop its consumers, and try again when the group is empty.");
 }
 
-Status commit_outcome(const std::map<cli::TopicPartitionName, ErrorCode>& results) {
-  std::vector<cli::TopicPartitionName> changed;
-  std::map<ErrorCode, std::vector<cli::TopicPartitionName>> refused;
+Status commit_outcome(const std::map<client::TopicPartitionName, ErrorCode>& results) {
+  std::vector<client::TopicPartitionName> changed;
+  std::map<ErrorCode, std::vector<client::TopicPartitionName>> refused;
   for (const auto& [name, error] : results)
     (error == ErrorCode::kNone ? changed : refused[error]).push_back(name);
   if (refused.empty()) return {};
@@ -129,10 +129,10 @@ Status commit_outcome(const std::map<cli::TopicPartitionName, ErrorCode>& result
   return fail(refused.begin()->first, std::move(message));
 }
 
-Result<Warnings> reassignment_outcome(std::span<const cli::ReassignmentAnswer> results) {
+Result<Warnings> reassignment_outcome(std::span<const client::ReassignmentAnswer> results) {
   Warnings warnings;
   size_t refused = 0;
-  for (const cli::ReassignmentAnswer& result : results) {
+  for (const client::ReassignmentAnswer& result : results) {
     if (result.error == ErrorCode::kNone) continue;
     ++refused;
     warnings.add(result.message);

@@ -26,7 +26,7 @@ TEST(PartitionChanges, MovesNeedDistinctPartitionsAndBrokers) {
 }
 
 TEST(PartitionChanges, PartlyFailedCommitNamesTheChangedPartitions) {
-  std::map<cli::TopicPartitionName, ErrorCode> results;
+  std::map<client::TopicPartitionName, ErrorCode> results;
   for (const int32_t index : {0, 1, 2, 4}) results[{"a", index}] = ErrorCode::kNone;
   EXPECT_TRUE(commit_outcome(results));
   results[{"a", 5}] = ErrorCode::kUnknownTopicOrPartition;
@@ -37,7 +37,7 @@ TEST(PartitionChanges, PartlyFailedCommitNamesTheChangedPartitions) {
 }
 
 TEST(PartitionChanges, CommitMessageIsBounded) {
-  std::map<cli::TopicPartitionName, ErrorCode> results;
+  std::map<client::TopicPartitionName, ErrorCode> results;
   for (int32_t index = 0; index < 1000; ++index)
     results[{"a", 2 * index}] = ErrorCode::kTopicAuthorizationFailed;
   EXPECT_TRUE(
@@ -50,7 +50,7 @@ TEST(PartitionChanges, CommitAfterAMemberJoinedIsNonEmptyGroup) {
 }
 
 TEST(PartitionChanges, ReassignmentsFailOnlyIfAllAreRefused) {
-  std::vector<cli::ReassignmentAnswer> results(2, {ErrorCode::kInvalidReplicaAssignment, "t-0: no."});
+  std::vector<client::ReassignmentAnswer> results(2, {ErrorCode::kInvalidReplicaAssignment, "t-0: no."});
   EXPECT_EQ(reassignment_outcome(results).error().message, "All 2 partitions were refused. t-0: no.");
   results.emplace_back();
   EXPECT_EQ(json::serialize(reassignment_outcome(results).value().to_json()), R"(["t-0: no."])");

@@ -16,21 +16,21 @@ namespace {
 constexpr size_t kMaxListedReassignments = 500;
 
 // Without an active controller, a broker holds the request for longer than a page can wait.
-Result<std::vector<cli::Reassignment>> running_reassignments_briefly(cli::Cluster& cluster) {
+Result<std::vector<client::Reassignment>> running_reassignments_briefly(client::Cluster& cluster) {
   using Request = protocol::ListPartitionReassignmentsRequest;
   TRY(cluster.learn_brokers());
   const auto replies =
       BrokerRequests(cluster).send(std::map<BrokerId, Request>{{responsive_broker(cluster), {}}});
   if (replies.empty()) return fail(ErrorCode::kRequestTimedOut, "The controller did not respond.");
-  auto running = cli::read_reassignments(replies.begin()->second.message);
+  auto running = client::read_reassignments(replies.begin()->second.message);
   if (!running && running.error().code == ErrorCode::kClusterAuthorizationFailed)
     running.error().message = "You may not list reassignments. That needs the right Describe on the cluster.";
   return running;
 }
 
-json::Object reassignment_json(const cli::Reassignment& r, const cli::PartitionInfo* partition,
-                               const cli::ReplicaSizes& sizes, const std::set<BrokerId>& unresponsive) {
-  const auto progress = cli::copy_progress(r, partition, sizes);
+json::Object reassignment_json(const client::Reassignment& r, const client::PartitionInfo* partition,
+                               const client::ReplicaSizes& sizes, const std::set<BrokerId>& unresponsive) {
+  const auto progress = client::copy_progress(r, partition, sizes);
   const bool copied_is_known = progress && std::ranges::none_of(r.adding, [&](int32_t id) {
                                  const bool is_silent = unresponsive.contains(BrokerId(id)) ||
                                                         std::ranges::count(partition->offline, id) > 0;
@@ -47,23 +47,23 @@ json::Object reassignment_json(const cli::Reassignment& r, const cli::PartitionI
 }
 
 // `running` is sorted.
-Result<json::Array> reassignment_rows(cli::Cluster& cluster, std::span<const cli::Reassignment> running,
+Result<json::Array> reassignment_rows(client::Cluster& cluster, std::span<const client::Reassignment> running,
                                       std::set<BrokerId>& unresponsive) {
   json::Array rows;
   if (running.empty()) return rows;
   std::vector<std::string> names;
-  for (const cli::Reassignment& r : running)
+  for (const client::Reassignment& r : running)
     if (names.empty() || names.back() != r.topic) names.push_back(r.topic);
-  TRY_ASSIGN(const auto topics, cli::named_topics(cluster, names));
-  TRY_ASSIGN(const auto sizes, cli::replica_sizes(cluster, running, unresponsive));
-  for (const cli::Reassignment& r : running)
+  TRY_ASSIGN(const auto topics, client::named_topics(cluster, names));
+  TRY_ASSIGN(const auto sizes, client::replica_sizes(cluster, running, unresponsive));
+  for (const client::Reassignment& r : running)
     rows.push_back(
-        reassignment_json(r, cli::find_partition(topics, r.topic, r.partition), sizes, unresponsive));
+        reassignment_json(r, client::find_partition(topics, r.topic, r.partition), sizes, unresponsive));
   return rows;
 }
 
-Result<cli::MoveWish> parse_plan_request(const Fields& body) {
-  cli::MoveWish wish;
+Result<client::MoveWish> parse_plan_request(const Fields& body) {
+  client::MoveWish wish;
   TRY_ASSIGN(wish.topics, body.texts("topics"));
   if (body.find("topics") && wish.topics.empty())
     return invalid_request("topics must name at least one topic. Leave it out to plan all topics.");
@@ -77,12 +77,13 @@ Result<cli::MoveWish> parse_plan_request(const Fields& body) {
 }
 
 // Cluster::brokers() also has those that were fenced since an earlier request.
-Result<std::vector<cli::Broker>> brokers_to_plan_with(cli::Cluster& cluster, const std::set<int32_t>& named) {
+Result<std::vector<client::Broker>> brokers_to_plan_with(client::Cluster& cluster,
+                                                         const std::set<int32_t>& named) {
   TRY_ASSIGN(const auto reply, cluster.metadata({}));
-  std::vector<cli::Broker> brokers;
+  std::vector<client::Broker> brokers;
   for (const auto& broker : reply->brokers) brokers.push_back(cluster.brokers().at(BrokerId(broker.node_id)));
   for (const int32_t id : named)
-    if (std::ranges::find(brokers, BrokerId(id), &cli::Broker::id) == brokers.end())
+    if (std::ranges::find(brokers, BrokerId(id), &client::Broker::id) == brokers.end())
       return invalid_request(fmt::format("Broker {} is unknown or fenced.", id));
   return brokers;
 }
@@ -93,10 +94,10 @@ bool may_have_started(ErrorCode error) {
          error == ErrorCode::kNetworkException || error == ErrorCode::kNotController;
 }
 
-std::unexpected<Error> without_new_throttle(cli::Cluster& cluster, const cli::FormerThrottles& former,
+std::unexpected<Error> without_new_throttle(client::Cluster& cluster, const client::FormerThrottles& former,
                                             Error error) {
   // A user who may not set the throttle may not restore it either. Then nothing has changed.
-  const Status restored = cli::restore_throttles(cluster, former);
+  const Status restored = client::restore_throttles(cluster, former);
   if (!restored && (is_retriable(restored.error().code) || may_have_started(restored.error().code)))
     error.message += " The throttle may still be set.";
   return std::unexpected(std::move(error));
@@ -110,50 +111,51 @@ Result<json::Object> list_reassignments(const Call& call) {
   std::set<BrokerId> unresponsive;
   const auto shown = std::span(running).first(std::min(running.size(), kMaxListedReassignments));
   TRY_ASSIGN(json::Array rows, reassignment_rows(call.cluster, shown, unresponsive));
-  const auto rates = cli::read_throttle_rates(call.cluster, nullptr, unresponsive);
+  const auto rates = client::read_throttle_rates(call.cluster, nullptr, unresponsive);
   if (!rates && rates.error().code != ErrorCode::kClusterAuthorizationFailed)
     warnings.add("The throttle is missing: " + rates.error().message);
   if (rates || !running.empty())
     warnings.add_unresponsive(unresponsive, running.empty() ? "throttles" : "sizes and throttles");
-  return json::Object{{"total", running.size()},
-                      {"reassignments", std::move(rows)},
-                      {"throttle", json::or_null(rates ? cli::lowest_throttle_rate(*rates) : std::nullopt)},
-                      {"warnings", warnings.to_json()}};
+  return json::Object{
+      {"total", running.size()},
+      {"reassignments", std::move(rows)},
+      {"throttle", json::or_null(rates ? client::lowest_throttle_rate(*rates) : std::nullopt)},
+      {"warnings", warnings.to_json()}};
 }
 
 Result<json::Object> plan_reassignments(const Call& call) {
   TRY_ASSIGN(const Fields body,
              Fields::of(call.body, {"topics", "brokers", "replication_factor", "balance"}));
-  TRY_ASSIGN(cli::MoveWish wish, parse_plan_request(body));
+  TRY_ASSIGN(client::MoveWish wish, parse_plan_request(body));
   TRY_ASSIGN(const bool balance, body.flag("balance"));
   TRY_ASSIGN(const auto running, running_reassignments_briefly(call.cluster));
-  TRY_ASSIGN(const auto topics, cli::all_topics(call.cluster));  // also for the load of the brokers
+  TRY_ASSIGN(const auto topics, client::all_topics(call.cluster));  // also for the load of the brokers
   for (const std::string& name : wish.topics)
-    if (!std::ranges::binary_search(topics, name, {}, &cli::TopicInfo::name))
+    if (!std::ranges::binary_search(topics, name, {}, &client::TopicInfo::name))
       return fail(ErrorCode::kUnknownTopicOrPartition,
                   fmt::format("The topic \"{}\" does not exist, or you may not describe it.", name));
   TRY_ASSIGN(const auto brokers, brokers_to_plan_with(call.cluster, wish.to));
   if (wish.to.empty())
-    for (const cli::Broker& broker : brokers) wish.to.insert(broker.id.value);
+    for (const client::Broker& broker : brokers) wish.to.insert(broker.id.value);
 
-  std::vector<cli::TopicInfo> targets = topics;
-  cli::apply_targets(running, targets);
-  std::vector<cli::Move> moves;
+  std::vector<client::TopicInfo> targets = topics;
+  client::apply_targets(running, targets);
+  std::vector<client::Move> moves;
   if (balance) {
     // No partition is pinned, because each replica outside `wish.to` moves.
-    TRY_ASSIGN(cli::BalancedPlan plan, cli::plan_balanced_moves(targets, brokers, wish));
+    TRY_ASSIGN(client::BalancedPlan plan, client::plan_balanced_moves(targets, brokers, wish));
     moves = std::move(plan.moves);
   } else {
-    TRY_ASSIGN(moves, cli::plan_moves(targets, brokers, wish));
+    TRY_ASSIGN(moves, client::plan_moves(targets, brokers, wish));
   }
   Warnings warnings;
   if (!running.empty()) warnings.add("Reassignments are running. The plan starts from their targets.");
   json::Array rows;
-  for (const cli::Move& move : moves)
+  for (const client::Move& move : moves)
     rows.push_back(json::Object{
         {"topic", move.topic},
         {"partition", move.partition},
-        {"current", json::array_of(cli::find_partition(topics, move.topic, move.partition)->replicas)},
+        {"current", json::array_of(client::find_partition(topics, move.topic, move.partition)->replicas)},
         {"replicas", json::array_of(move.replicas)}});
   return json::Object{{"moves", std::move(rows)}, {"warnings", warnings.to_json()}};
 }
@@ -162,15 +164,15 @@ Result<json::Object> start_reassignments(const Call& call) {
   TRY_ASSIGN(const Fields body, Fields::of(call.body, {"moves", "throttle"}));
   TRY_ASSIGN(const auto targets, parse_new_reassignments(body));
   TRY_ASSIGN(const auto rate, body.optional_integer("throttle", {1, std::numeric_limits<int64_t>::max()}));
-  cli::FormerThrottles former;
+  client::FormerThrottles former;
   if (rate) {
-    if (Status set = cli::set_throttles(call.cluster, targets, *rate, &former); !set) {
+    if (Status set = client::set_throttles(call.cluster, targets, *rate, &former); !set) {
       set.error().message = fmt::format("Nothing was started, because the throttle could not be set ({}).",
                                         set.error().message);
       return without_new_throttle(call.cluster, former, std::move(set.error()));
     }
   }
-  const auto results = cli::alter_reassignments(call.cluster, targets, true);
+  const auto results = client::alter_reassignments(call.cluster, targets, true);
   if (!results && may_have_started(results.error().code))
     return fail(results.error().code,
                 fmt::format("The controller did not respond. The reassignments may have started{}.",
@@ -183,7 +185,7 @@ Result<json::Object> start_reassignments(const Call& call) {
 Result<json::Object> cancel_reassignments(const Call& call) {
   TRY_ASSIGN(const Fields body, Fields::of(call.body, {"partitions"}));
   TRY_ASSIGN(const auto cancellations, parse_cancellations(body));
-  TRY_ASSIGN(const auto results, cli::alter_reassignments(call.cluster, cancellations, true));
+  TRY_ASSIGN(const auto results, client::alter_reassignments(call.cluster, cancellations, true));
   TRY_ASSIGN(const Warnings warnings, reassignment_outcome(results));
   return warnings.done();
 }
@@ -191,12 +193,12 @@ Result<json::Object> cancel_reassignments(const Call& call) {
 Result<json::Object> remove_throttle(const Call& call) {
   // Fails early, and before anything is changed, if a broker is stalled or the user lacks the right.
   std::set<BrokerId> unresponsive;
-  TRY(cli::read_throttle_rates(call.cluster, nullptr, unresponsive));
+  TRY(client::read_throttle_rates(call.cluster, nullptr, unresponsive));
   if (!unresponsive.empty())
     return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("Broker {} did not respond, so the throttle was not removed.",
                             unresponsive.begin()->value));
-  TRY_ASSIGN(const bool removed, cli::remove_throttles(call.cluster));
+  TRY_ASSIGN(const bool removed, client::remove_throttles(call.cluster));
   if (!removed)
     return fail(
         ErrorCode::kReassignmentInProgress,

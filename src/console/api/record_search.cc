@@ -119,7 +119,7 @@ class RecordSearch {
     return found;
   }
 
-  std::vector<cli::FoundOffset> offsets_of(const Cursors& cursors, int64_t timestamp) {
+  std::vector<client::FoundOffset> offsets_of(const Cursors& cursors, int64_t timestamp) {
     if (cursors.empty()) return {};
     std::vector<int32_t> partitions;
     partitions.reserve(cursors.size());
@@ -140,19 +140,20 @@ class RecordSearch {
   void find_starts() {
     cursors_.reserve(query_.partitions.size());
     for (const int32_t partition : query_.partitions) cursors_.push_back(first_cursor(partition));
-    look_up(open_cursors([](const Cursor&) { return true; }), cli::kLatest, [&](Cursor& cursor, int64_t end) {
-      cursor.end = end;
-      if (cursor.next == kNewestPosition)
-        cursor.next = std::max<int64_t>(end - static_cast<int64_t>(query_.limit), 0);
-      if (query_.start == Start::kOffset) cursor.next = std::min(cursor.next, end);
-    });
+    look_up(open_cursors([](const Cursor&) { return true; }), client::kLatest,
+            [&](Cursor& cursor, int64_t end) {
+              cursor.end = end;
+              if (cursor.next == kNewestPosition)
+                cursor.next = std::max<int64_t>(end - static_cast<int64_t>(query_.limit), 0);
+              if (query_.start == Start::kOffset) cursor.next = std::min(cursor.next, end);
+            });
     // The positions of one series of calls have one time. Any other waits for the next call.
     if (const Cursors timed = open_cursors([](const Cursor& c) { return c.next < 0; }); !timed.empty()) {
       const int64_t position = timed.front()->next;
       look_up(open_cursors([&](const Cursor& c) { return c.next == position; }), -2 - position,
               [](Cursor& cursor, int64_t offset) { cursor.next = offset < 0 ? *cursor.end : offset; });
     }
-    look_up(open_cursors([](const Cursor& c) { return c.next >= 0 && c.next < *c.end; }), cli::kEarliest,
+    look_up(open_cursors([](const Cursor& c) { return c.next >= 0 && c.next < *c.end; }), client::kEarliest,
             [&](Cursor& cursor, int64_t start) { move_to_log_start(cursor, start); });
   }
 
@@ -271,7 +272,7 @@ class RecordSearch {
   }
 
   void handle_out_of_range(const Cursors& cursors) {
-    look_up(cursors, cli::kEarliest, [&](Cursor& cursor, int64_t start) {
+    look_up(cursors, client::kEarliest, [&](Cursor& cursor, int64_t start) {
       if (cursor.next < start) {
         move_to_log_start(cursor, start);
         queue_.push_back(&cursor);
@@ -289,7 +290,7 @@ class RecordSearch {
   // ---- Reading
 
   void read_batches(Cursor& cursor, const Data& data, Bytes batches) {
-    cli::AbortedFilter aborted(data);
+    client::AbortedFilter aborted(data);
     while (cursor.next < *cursor.end && wants_more(cursor) && !(limits_apply_ && is_out_of_work())) {
       const NextBatch batch = next_batch(batches);
       if (batch.what == BatchFound::kCorrupt) return give_up(cursor, ErrorCode::kCorruptMessage);

@@ -67,7 +67,8 @@ class RecordSource {
 
   virtual ~RecordSource() = default;
   // As ListOffsets, in the order of `partitions`.
-  virtual std::vector<cli::FoundOffset> offsets(std::span<const int32_t> partitions, int64_t timestamp) = 0;
+  virtual std::vector<client::FoundOffset> offsets(std::span<const int32_t> partitions,
+                                                   int64_t timestamp) = 0;
   // As Fetch, in the order of `parts`. The records stay valid until the next fetch.
   virtual std::vector<Data> fetch(std::span<const Part> parts, int32_t max_bytes, Duration max_wait) = 0;
   virtual Instant now() const = 0;

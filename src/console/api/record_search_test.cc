@@ -40,14 +40,14 @@ class SearchedTopic final : public RecordSource {
  public:
   explicit SearchedTopic(size_t partitions) : logs(partitions) {}
 
-  std::vector<cli::FoundOffset> offsets(std::span<const int32_t> partitions, int64_t timestamp) override {
+  std::vector<client::FoundOffset> offsets(std::span<const int32_t> partitions, int64_t timestamp) override {
     ++requests;
-    std::vector<cli::FoundOffset> found;
+    std::vector<client::FoundOffset> found;
     for (const int32_t partition : partitions) {
       const SearchedLog& log = logs.at(static_cast<size_t>(partition));
-      cli::FoundOffset& one = found.emplace_back(cli::FoundOffset{log.error});
-      if (timestamp == cli::kLatest) one.offset = log.end;
-      if (timestamp == cli::kEarliest) one.offset = log.start;
+      client::FoundOffset& one = found.emplace_back(client::FoundOffset{log.error});
+      if (timestamp == client::kLatest) one.offset = log.end;
+      if (timestamp == client::kEarliest) one.offset = log.start;
       for (const std::string& batch : log.batches) {
         const BatchHeader header(as_bytes(batch).data());
         one.timestamp = std::max(one.timestamp, header.max_timestamp());

@@ -21,7 +21,7 @@ constexpr int64_t kMaxRecordQueryTime = std::numeric_limits<int64_t>::max() - 2;
 // From version 11 a broker may refer the client to a follower.
 constexpr protocol::VersionRange kLeaderFetchVersions{4, 10};
 
-Status check_partition_exists(const cli::TopicInfo& topic, int64_t partition) {
+Status check_partition_exists(const client::TopicInfo& topic, int64_t partition) {
   if (topic.partition(static_cast<int32_t>(partition))) return {};
   return fail(ErrorCode::kUnknownTopicOrPartition,
               fmt::format("Topic {} has no partition {}.", topic.name, partition));
@@ -32,11 +32,11 @@ Status check_partition_exists(const cli::TopicInfo& topic, int64_t partition) {
 // Waits for each leader at most once.
 class LeaderRecordSource final : public RecordSource {
  public:
-  LeaderRecordSource(cli::Cluster& cluster, const cli::TopicInfo& topic, bool read_committed)
+  LeaderRecordSource(client::Cluster& cluster, const client::TopicInfo& topic, bool read_committed)
       : cluster_(cluster), topic_(topic), read_committed_(read_committed) {}
 
-  std::vector<cli::FoundOffset> offsets(std::span<const int32_t> indexes, int64_t timestamp) override {
-    std::vector<const cli::PartitionInfo*> partitions;
+  std::vector<client::FoundOffset> offsets(std::span<const int32_t> indexes, int64_t timestamp) override {
+    std::vector<const client::PartitionInfo*> partitions;
     partitions.reserve(indexes.size());
     for (const int32_t index : indexes) partitions.push_back(topic_.partition(index));
     if (timestamp != kMaxTimestampQuery)
@@ -79,7 +79,7 @@ class LeaderRecordSource final : public RecordSource {
   Instant now() const override { return cluster_.wire().now(); }
 
  private:
-  using FetchRequest = cli::Cluster::Ask<protocol::FetchRequest>;
+  using FetchRequest = client::Cluster::Ask<protocol::FetchRequest>;
 
   std::vector<FetchRequest> requests_for(std::span<const Part> parts, int32_t max_bytes,
                                          Duration max_wait) const {
@@ -102,11 +102,11 @@ class LeaderRecordSource final : public RecordSource {
     return requests;
   }
 
-  cli::Cluster& cluster_;
-  const cli::TopicInfo& topic_;
+  client::Cluster& cluster_;
+  const client::TopicInfo& topic_;
   bool read_committed_;
   std::set<BrokerId> unresponsive_;
-  std::vector<Result<cli::Reply<protocol::FetchResponse>>> replies_;  // hold the records of the last fetch
+  std::vector<Result<client::Reply<protocol::FetchResponse>>> replies_;  // hold the records of the last fetch
 };
 
 Status read_record_positions(const Fields& fields, RecordQuery& query) {
@@ -163,9 +163,9 @@ Result<std::optional<std::string>> data_from_json(const json::Value* data, std::
   return bytes;
 }
 
-Result<cli::RecordToSend> record_from_json(const json::Value& body) {
+Result<client::RecordToSend> record_from_json(const json::Value& body) {
   TRY_ASSIGN(const Fields fields, Fields::of(body, {"partition", "key", "value", "headers"}));
-  cli::RecordToSend record;
+  client::RecordToSend record;
   TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
   if (partition) record.partition = static_cast<int32_t>(*partition);
   TRY_ASSIGN(record.key, data_from_json(fields.find("key"), "key"));
@@ -181,11 +181,11 @@ Result<cli::RecordToSend> record_from_json(const json::Value& body) {
 }
 
 // A record without a key goes to a partition that has a leader, if there is one.
-int32_t partition_for_record(const cli::TopicInfo& topic, const cli::RecordToSend& record,
+int32_t partition_for_record(const client::TopicInfo& topic, const client::RecordToSend& record,
                              int32_t preferred) {
   if (record.partition) return *record.partition;
   if (record.key || topic.partition(preferred)->has_leader()) return preferred;
-  const auto led = std::ranges::find_if(topic.partitions, &cli::PartitionInfo::has_leader);
+  const auto led = std::ranges::find_if(topic.partitions, &client::PartitionInfo::has_leader);
   return led == topic.partitions.end() ? preferred : led->index;
 }
 
@@ -215,13 +215,13 @@ Result<json::Object> read_records(const Call& call) {
   if (limit) query.limit = static_cast<size_t>(*limit);
   query.rotation = static_cast<size_t>(call.now) * 2654435761U >> 8;  // differs widely between calls
 
-  TRY_ASSIGN(const cli::TopicInfo topic, topic_of_call(call));
+  TRY_ASSIGN(const client::TopicInfo topic, topic_of_call(call));
   const bool is_other_topic =
       query.start == RecordQuery::Start::kPositions && topic_id && *topic_id != topic.id.text();
   if (is_other_topic) query.positions.clear();
   for (const auto& [index, offset] : query.positions) TRY(check_partition_exists(topic, index));
   if (partition) TRY(check_partition_exists(topic, *partition));
-  for (const cli::PartitionInfo& one : topic.partitions)
+  for (const client::PartitionInfo& one : topic.partitions)
     if (!partition || one.index == *partition) query.partitions.push_back(one.index);
   LeaderRecordSource source(call.cluster, topic, query.read_committed);
   auto page = search_records(source, query);
@@ -234,10 +234,10 @@ Result<json::Object> read_records(const Call& call) {
 }
 
 Result<json::Object> produce_record(const Call& call) {
-  TRY_ASSIGN(const cli::RecordToSend record, record_from_json(call.body));
-  TRY_ASSIGN(const cli::TopicInfo topic, topic_of_call(call));
+  TRY_ASSIGN(const client::RecordToSend record, record_from_json(call.body));
+  TRY_ASSIGN(const client::TopicInfo topic, topic_of_call(call));
   TRY(check_partition_exists(topic, record.partition.value_or(0)));
-  cli::Sender sender(call.cluster, topic, {});
+  client::Sender sender(call.cluster, topic, {});
   const int32_t partition = partition_for_record(topic, record, sender.choose_partition(record));
   if (!topic.partition(partition)->has_leader())
     return fail(ErrorCode::kLeaderNotAvailable,

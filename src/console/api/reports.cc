@@ -51,10 +51,10 @@ Result<json::Object> parse_report(Bytes report) {
 }
 
 template <class Request>
-Result<cli::Reply<typename Request::Response>> request_report(
-    cli::Cluster& cluster, BrokerId broker, Request request, Duration limit,
+Result<client::Reply<typename Request::Response>> request_report(
+    client::Cluster& cluster, BrokerId broker, Request request, Duration limit,
     protocol::VersionRange versions = Request::kVersions) {
-  const cli::Cluster::Ask<Request> ask{broker, std::move(request)};
+  const client::Cluster::Ask<Request> ask{broker, std::move(request)};
   return std::move(cluster.ask_each(std::span(&ask, 1), versions, limit).front());
 }
 
@@ -78,8 +78,8 @@ protocol::DescribeClusterRequest broker_report_request(ReportKind kind) {
 }
 
 // Each error but a denial is BROKER_NOT_AVAILABLE.
-Result<json::Object> read_broker_report(BrokerId broker,
-                                        const Result<cli::Reply<protocol::DescribeClusterResponse>>& reply) {
+Result<json::Object> read_broker_report(
+    BrokerId broker, const Result<client::Reply<protocol::DescribeClusterResponse>>& reply) {
   if (!reply)
     return fail(ErrorCode::kBrokerNotAvailable, fmt::format("Broker {} did not respond.", broker.value));
   const auto code = static_cast<ErrorCode>((*reply)->error_code);
@@ -128,7 +128,7 @@ Status check_controller_reports(const ClusterImage& image, BrokerId id, std::str
 }
 
 // NOT_CONTROLLER: try again. BROKER_NOT_AVAILABLE: try again at another broker.
-Result<cli::Reply<protocol::DescribeQuorumResponse>> request_from_controller(
+Result<client::Reply<protocol::DescribeQuorumResponse>> request_from_controller(
     const Call& call, BrokerId broker, const protocol::DescribeQuorumRequest& request, Instant deadline) {
   const Duration left = deadline - call.cluster.wire().now();
   if (left <= Duration::zero()) return fail(ErrorCode::kNotController);
@@ -172,7 +172,7 @@ Result<json::Object> request_controller_report(const Call& call,
   // Any broker forwards the request without reading it, so the others serve if none has reports.
   std::ranges::stable_partition(brokers, [&](BrokerId id) { return broker_reports(call.image, id); });
   const Instant deadline = call.cluster.wire().now() + kControllerReportTimeout;
-  cli::Retry retry(call.cluster, kControllerReportTimeout);
+  client::Retry retry(call.cluster, kControllerReportTimeout);
   for (size_t next = 0;;) {
     auto report = try_controller_report(call, brokers[next], request, subject, deadline);
     if (report) return report;
@@ -230,7 +230,7 @@ Result<json::Object> get_health(const Call& call) {
 }
 
 Result<json::Object> get_traffic(const Call& call) {
-  using Ask = cli::Cluster::Ask<protocol::DescribeClusterRequest>;
+  using Ask = client::Cluster::Ask<protocol::DescribeClusterRequest>;
   TRY_ASSIGN(std::vector<BrokerId> brokers, report_brokers(call));
   std::ranges::sort(brokers);
   Warnings warnings;
@@ -274,7 +274,7 @@ Result<json::Object> get_partition_history(const Call& call) {
 
 Result<json::Object> get_rebalances(const Call& call) {
   TRY_ASSIGN(const std::string group, text_parameter(call, "id"));
-  for (cli::Retry retry(call.cluster, call.cluster.short_timeout());;) {
+  for (client::Retry retry(call.cluster, call.cluster.short_timeout());;) {
     auto report = try_rebalance_report(call, group);
     if (report || !retry.again(report.error().code)) return report;
   }

@@ -49,7 +49,7 @@ Result<json::Object> create_topic(const Call& call) {
   TRY(add_new_topic_configs(fields.find("configs"), topic));
   TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("create", name, reply->topics));
-  cli::wait_until_shown(call.cluster, std::span(&name, 1), [](const cli::TopicInfo& shown) {
+  client::wait_until_shown(call.cluster, std::span(&name, 1), [](const client::TopicInfo& shown) {
     return shown.error != ErrorCode::kUnknownTopicOrPartition;
   });
   return Warnings().done();
@@ -66,8 +66,8 @@ Result<json::Object> delete_topic(const Call& call) {
   request.topic_names.emplace_back(name);
   TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("delete", name, reply->responses));
-  cli::wait_until_shown(call.cluster, std::span(&name, 1),
-                        [](const cli::TopicInfo& shown) { return shown.error != ErrorCode::kNone; });
+  client::wait_until_shown(call.cluster, std::span(&name, 1),
+                           [](const client::TopicInfo& shown) { return shown.error != ErrorCode::kNone; });
   return Warnings().done();
 }
 
@@ -83,7 +83,7 @@ Result<json::Object> add_partitions(const Call& call) {
   request.topics.push_back({name, static_cast<int32_t>(count), std::nullopt});
   TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("add partitions to", name, reply->results));
-  cli::wait_until_shown(call.cluster, std::span(&name, 1), [&](const cli::TopicInfo& shown) {
+  client::wait_until_shown(call.cluster, std::span(&name, 1), [&](const client::TopicInfo& shown) {
     return std::cmp_greater_equal(shown.partitions.size(), count);
   });
   return Warnings().done();

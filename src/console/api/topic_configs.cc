@@ -12,42 +12,43 @@ namespace {
 
 constexpr int8_t kSetTopicKey = 0, kDeleteTopicKey = 1;  // operations of IncrementalAlterConfigs
 
-Result<std::vector<cli::ConfigEntry>> topic_config_entries(cli::Cluster& cluster, const std::string& topic,
-                                                           bool details) {
-  const cli::ConfigResource resource{cli::ConfigKind::kTopic, topic};
-  TRY_ASSIGN(auto described, cli::describe_configs(cluster, std::span(&resource, 1), {.details = details}));
+Result<std::vector<client::ConfigEntry>> topic_config_entries(client::Cluster& cluster,
+                                                              const std::string& topic, bool details) {
+  const client::ConfigResource resource{client::ConfigKind::kTopic, topic};
+  TRY_ASSIGN(auto described,
+             client::describe_configs(cluster, std::span(&resource, 1), {.details = details}));
   if (const auto& error = described.front().error)
     return std::unexpected(topic_error("read the configuration of", topic, error->code));
   return std::move(described.front().entries);
 }
 
-json::Object config_entry_to_json(const cli::ConfigEntry& entry) {
+json::Object config_entry_to_json(const client::ConfigEntry& entry) {
   json::Array synonyms;
-  for (const cli::ConfigSynonym& synonym : entry.synonyms)
+  for (const client::ConfigSynonym& synonym : entry.synonyms)
     synonyms.push_back(json::Object{{"name", synonym.name},
                                     {"value", json::or_null(synonym.value)},
-                                    {"source", cli::source_name(synonym.source)}});
+                                    {"source", client::source_name(synonym.source)}});
   return {{"name", entry.name},
           {"value", json::or_null(entry.value)},
-          {"source", cli::source_name(entry.source)},
+          {"source", client::source_name(entry.source)},
           {"sensitive", entry.sensitive},
           {"read_only", entry.read_only},
           {"documentation", json::or_null(entry.documentation)},
           {"synonyms", std::move(synonyms)}};
 }
 
-std::optional<std::string_view> own_topic_value(const std::vector<cli::ConfigEntry>& entries,
+std::optional<std::string_view> own_topic_value(const std::vector<client::ConfigEntry>& entries,
                                                 std::string_view key) {
-  const auto entry = std::ranges::find(entries, key, &cli::ConfigEntry::name);
+  const auto entry = std::ranges::find(entries, key, &client::ConfigEntry::name);
   if (entry == entries.end() || entry->source != config::Source::kTopic) return std::nullopt;
   return entry->value;
 }
 
 // A broker may spell a value differently than the request, so any change of a key counts.
-void wait_until_configs_shown(cli::Cluster& cluster, const std::string& topic,
+void wait_until_configs_shown(client::Cluster& cluster, const std::string& topic,
                               const std::vector<ConfigValue>& changes,
-                              const std::vector<cli::ConfigEntry>& before) {
-  for (cli::Retry retry(cluster, kBrokerWait);;) {
+                              const std::vector<client::ConfigEntry>& before) {
+  for (client::Retry retry(cluster, kBrokerWait);;) {
     const auto now = topic_config_entries(cluster, topic, false);
     const auto is_shown = [&](const ConfigValue& change) {
       const auto value = own_topic_value(*now, change.key);
@@ -63,7 +64,7 @@ Result<json::Object> get_topic_configs(const Call& call) {
   TRY_ASSIGN(const std::string topic, topic_parameter(call));
   TRY_ASSIGN(const auto entries, topic_config_entries(call.cluster, topic, true));
   json::Array configs;
-  for (const cli::ConfigEntry& entry : entries) configs.push_back(config_entry_to_json(entry));
+  for (const client::ConfigEntry& entry : entries) configs.push_back(config_entry_to_json(entry));
   return json::Object{{"configs", std::move(configs)}};
 }
 
@@ -76,7 +77,7 @@ Result<json::Object> alter_topic_configs(const Call& call) {
   if (changes.empty()) return invalid_request("configs has no key.");
   protocol::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
-  resource.resource_type = static_cast<int8_t>(cli::ConfigKind::kTopic);
+  resource.resource_type = static_cast<int8_t>(client::ConfigKind::kTopic);
   resource.resource_name = topic;
   for (const ConfigValue& change : changes)
     resource.configs.push_back({change.key, change.value ? kSetTopicKey : kDeleteTopicKey, change.value});

@@ -40,9 +40,9 @@ Result<std::string> topic_parameter(const Call& call) {
   return name;
 }
 
-Result<cli::TopicInfo> topic_of_call(const Call& call) {
+Result<client::TopicInfo> topic_of_call(const Call& call) {
   TRY_ASSIGN(const std::string name, topic_parameter(call));
-  TRY_ASSIGN(auto found, cli::named_topics(call.cluster, std::span(&name, 1)));
+  TRY_ASSIGN(auto found, client::named_topics(call.cluster, std::span(&name, 1)));
   const ErrorCode error = found.empty() ? ErrorCode::kUnknownServerError : found.front().error;
   if (error != ErrorCode::kNone) return std::unexpected(topic_error("describe", name, error));
   return std::move(found.front());
@@ -52,13 +52,13 @@ json::Object RegisteredBroker::to_json() const {
   return {{"id", id}, {"host", host}, {"port", port}, {"rack", json::or_null(rack)}, {"fenced", fenced}};
 }
 
-Result<Registrations> describe_registrations(cli::Cluster& cluster) {
+Result<Registrations> describe_registrations(client::Cluster& cluster) {
   protocol::DescribeClusterRequest request;
   request.include_fenced_brokers = true;
   TRY_ASSIGN(const auto reply, cluster.ask(request));
   if (reply->error_code != 0)
     return std::unexpected(
-        cli::answer_error("Could not list the brokers", reply->error_code, reply->error_message));
+        client::answer_error("Could not list the brokers", reply->error_code, reply->error_message));
   Registrations all{std::string(reply->cluster_id), {}};
   for (const auto& broker : reply->brokers)
     all.brokers.push_back({broker.broker_id, std::string(broker.host), broker.port,
@@ -67,22 +67,22 @@ Result<Registrations> describe_registrations(cli::Cluster& cluster) {
   return all;
 }
 
-BrokerId responsive_broker(cli::Cluster& cluster) {
+BrokerId responsive_broker(client::Cluster& cluster) {
   if (const auto address = cluster.reachable())
     for (const auto& [id, broker] : cluster.brokers())
       if (broker.address == *address) return id;
   return cluster.controller();  // in Metadata, a random broker
 }
 
-std::vector<cli::FoundOffset> leader_offsets(cli::Cluster& cluster, const LeaderQuery& query,
-                                             std::span<const cli::PartitionInfo* const> partitions,
-                                             std::set<BrokerId>& unresponsive) {
-  using OffsetsRequest = cli::Cluster::Ask<protocol::ListOffsetsRequest>;
-  std::vector<cli::FoundOffset> found(partitions.size(), {.error = ErrorCode::kBrokerNotAvailable});
+std::vector<client::FoundOffset> leader_offsets(client::Cluster& cluster, const LeaderQuery& query,
+                                                std::span<const client::PartitionInfo* const> partitions,
+                                                std::set<BrokerId>& unresponsive) {
+  using OffsetsRequest = client::Cluster::Ask<protocol::ListOffsetsRequest>;
+  std::vector<client::FoundOffset> found(partitions.size(), {.error = ErrorCode::kBrokerNotAvailable});
   std::map<BrokerId, std::vector<protocol::ListOffsetsRequest::ListOffsetsPartition>> by_leader;
   std::unordered_map<int32_t, size_t> places;
   for (size_t i = 0; i < partitions.size(); ++i) {
-    const cli::PartitionInfo& partition = *partitions[i];
+    const client::PartitionInfo& partition = *partitions[i];
     if (!partition.has_leader()) {
       found[i].error = ErrorCode::kLeaderNotAvailable;
     } else if (!unresponsive.contains(partition.leader)) {

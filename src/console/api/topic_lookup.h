@@ -22,8 +22,8 @@ Error topic_error(std::string_view action, std::string_view topic, ErrorCode cod
 
 // Sends a request that changes a topic.
 template <protocol::Message Request>
-Result<cli::Reply<typename Request::Response>> request_topic_change(cli::Cluster& cluster,
-                                                                    const Request& request) {
+Result<client::Reply<typename Request::Response>> request_topic_change(client::Cluster& cluster,
+                                                                       const Request& request) {
   auto reply = cluster.ask(request);
   if (!reply && reply.error().code == ErrorCode::kRequestTimedOut)
     reply.error().message = "The cluster did not confirm the change in time. It may still take effect.";
@@ -48,7 +48,7 @@ Result<std::vector<ConfigValue>> config_values(const json::Value& configs);
 // The parameter `topic`, if it is a legal name.
 Result<std::string> topic_parameter(const Call& call);
 // The topic that the parameter names.
-Result<cli::TopicInfo> topic_of_call(const Call& call);
+Result<client::TopicInfo> topic_of_call(const Call& call);
 
 struct RegisteredBroker {
   int32_t id = 0;
@@ -63,16 +63,16 @@ struct Registrations {
   std::string cluster_id;
   std::vector<RegisteredBroker> brokers;  // by id
 };
-Result<Registrations> describe_registrations(cli::Cluster& cluster);
+Result<Registrations> describe_registrations(client::Cluster& cluster);
 
 // The broker that has responded to the cluster's last Metadata request, if its id is known. Otherwise any unfenced one.
-BrokerId responsive_broker(cli::Cluster& cluster);
+BrokerId responsive_broker(client::Cluster& cluster);
 
 // For a request that brokers forward. Without an active controller they would hold it for a minute.
 template <protocol::Message Request>
-Result<cli::Reply<typename Request::Response>> ask_controller_briefly(cli::Cluster& cluster,
-                                                                      Request request) {
-  const cli::Cluster::Ask<Request> ask{responsive_broker(cluster), std::move(request)};
+Result<client::Reply<typename Request::Response>> ask_controller_briefly(client::Cluster& cluster,
+                                                                         Request request) {
+  const client::Cluster::Ask<Request> ask{responsive_broker(cluster), std::move(request)};
   return std::move(cluster.ask_each(std::span(&ask, 1), Request::kVersions, kBrokerWait).front());
 }
 
@@ -80,12 +80,12 @@ Result<cli::Reply<typename Request::Response>> ask_controller_briefly(cli::Clust
 // `unresponsive`, and adds those that do not respond within `wait`. The results are in the order of `partitions`.
 struct LeaderQuery {
   std::string_view topic;
-  int64_t timestamp = cli::kLatest;
+  int64_t timestamp = client::kLatest;
   bool read_committed = false;
   Duration wait = kBrokerWait;
 };
-std::vector<cli::FoundOffset> leader_offsets(cli::Cluster& cluster, const LeaderQuery& query,
-                                             std::span<const cli::PartitionInfo* const> partitions,
-                                             std::set<BrokerId>& unresponsive);
+std::vector<client::FoundOffset> leader_offsets(client::Cluster& cluster, const LeaderQuery& query,
+                                                std::span<const client::PartitionInfo* const> partitions,
+                                                std::set<BrokerId>& unresponsive);
 
 }  // namespace moldau::console

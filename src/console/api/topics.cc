@@ -27,18 +27,18 @@ bool has_replica(const std::vector<int32_t>& replicas, int32_t id) {
   return std::ranges::find(replicas, id) != replicas.end();
 }
 
-int64_t count_placeholders(const cli::PartitionInfo& partition) {
+int64_t count_placeholders(const client::PartitionInfo& partition) {
   return std::ranges::count_if(partition.replicas, [](int32_t id) { return id < 0; });
 }
 
-bool has_broker_outside_isr(const cli::PartitionInfo& partition) {
+bool has_broker_outside_isr(const client::PartitionInfo& partition) {
   return std::ranges::any_of(partition.replicas,
                              [&](int32_t id) { return id >= 0 && !has_replica(partition.isr, id); });
 }
 
 // A copy without the replicas that are offline, so that no request waits for a fenced broker.
-cli::TopicInfo without_offline_replicas(cli::TopicInfo topic) {
-  for (cli::PartitionInfo& partition : topic.partitions)
+client::TopicInfo without_offline_replicas(client::TopicInfo topic) {
+  for (client::PartitionInfo& partition : topic.partitions)
     std::erase_if(partition.replicas, [&](int32_t id) { return has_replica(partition.offline, id); });
   return topic;
 }
@@ -48,7 +48,7 @@ cli::TopicInfo without_offline_replicas(cli::TopicInfo topic) {
 // The size of each partition: its leader's, or else that of the largest replica that was reported.
 class TopicSizes {
  public:
-  explicit TopicSizes(const std::vector<cli::TopicInfo>& topics) : topics_(topics) {
+  explicit TopicSizes(const std::vector<client::TopicInfo>& topics) : topics_(topics) {
     places_.reserve(topics.size());
     first_.reserve(topics.size() + 1);
     first_.push_back(0);
@@ -62,9 +62,9 @@ class TopicSizes {
   void add(BrokerId broker, const protocol::DescribeLogDirsResponse::DescribeLogDirsTopic& reported) {
     const auto place = places_.find(reported.name);
     if (place == places_.end()) return;
-    const cli::TopicInfo& topic = topics_[place->second];
+    const client::TopicInfo& topic = topics_[place->second];
     for (const auto& replica : reported.partitions) {
-      const cli::PartitionInfo* partition = topic.partition(replica.partition_index);
+      const client::PartitionInfo* partition = topic.partition(replica.partition_index);
       if (!partition || replica.is_future_key) continue;
       auto& size = sizes_[first_[place->second] + static_cast<size_t>(partition - topic.partitions.data())];
       size = std::max(size, Size{partition->leader == broker, replica.partition_size});
@@ -88,18 +88,18 @@ class TopicSizes {
     auto operator<=>(const Size&) const = default;
   };
 
-  const std::vector<cli::TopicInfo>& topics_;
+  const std::vector<client::TopicInfo>& topics_;
   std::unordered_map<std::string_view, size_t> places_;  // in topics_
   std::vector<size_t> first_;                            // each topic's first entry of sizes_
   std::vector<Size> sizes_;
 };
 
-TopicSizes find_topic_sizes(cli::Cluster& cluster, const std::vector<cli::TopicInfo>& topics,
+TopicSizes find_topic_sizes(client::Cluster& cluster, const std::vector<client::TopicInfo>& topics,
                             Warnings& warnings) {
-  using SizesRequest = cli::Cluster::Ask<protocol::DescribeLogDirsRequest>;
+  using SizesRequest = client::Cluster::Ask<protocol::DescribeLogDirsRequest>;
   std::set<BrokerId> leaders, unresponsive;
-  for (const cli::TopicInfo& topic : topics)
-    for (const cli::PartitionInfo& partition : topic.partitions)
+  for (const client::TopicInfo& topic : topics)
+    for (const client::PartitionInfo& partition : topic.partitions)
       if (partition.has_leader()) leaders.insert(partition.leader);
   std::vector<SizesRequest> requests;
   requests.reserve(leaders.size());
@@ -119,10 +119,10 @@ TopicSizes find_topic_sizes(cli::Cluster& cluster, const std::vector<cli::TopicI
   return sizes;
 }
 
-json::Object topic_summary(const cli::TopicInfo& topic, std::optional<int64_t> size) {
+json::Object topic_summary(const client::TopicInfo& topic, std::optional<int64_t> size) {
   size_t factor = topic.partitions.empty() ? 0 : std::numeric_limits<size_t>::max();
   int64_t offline = 0, under_replicated = 0, placeholders = 0;
-  for (const cli::PartitionInfo& partition : topic.partitions) {
+  for (const client::PartitionInfo& partition : topic.partitions) {
     factor = std::min(factor, partition.replicas.size());
     offline += !partition.has_leader();
     under_replicated += partition.has_leader() && has_broker_outside_isr(partition);
@@ -143,23 +143,23 @@ json::Object topic_summary(const cli::TopicInfo& topic, std::optional<int64_t> s
 // What Metadata does not report about the partitions of a page.
 struct PartitionDetails {
   std::optional<int64_t> start_offset, end_offset;
-  std::vector<cli::LaggingReplica> lagging;
+  std::vector<client::LaggingReplica> lagging;
   std::vector<int32_t> adding, removing;
 };
 using PageDetails = std::map<int32_t, PartitionDetails>;
 
-void find_page_offsets(cli::Cluster& cluster, const cli::TopicInfo& page, PageDetails& details,
+void find_page_offsets(client::Cluster& cluster, const client::TopicInfo& page, PageDetails& details,
                        Warnings& warnings) {
-  const cli::TopicInfo online = without_offline_replicas(page);
-  const cli::TopicInfo* const topics[] = {&online};
-  cli::ReplicaLags lags = cli::find_replica_lags(cluster, topics);
-  for (const cli::LaggingReplica& replica : lags.by_topic.front())
+  const client::TopicInfo online = without_offline_replicas(page);
+  const client::TopicInfo* const topics[] = {&online};
+  client::ReplicaLags lags = client::find_replica_lags(cluster, topics);
+  for (const client::LaggingReplica& replica : lags.by_topic.front())
     details[replica.partition].lagging.push_back(replica);
-  std::vector<const cli::PartitionInfo*> partitions;
+  std::vector<const client::PartitionInfo*> partitions;
   partitions.reserve(page.partitions.size());
-  for (const cli::PartitionInfo& partition : page.partitions) partitions.push_back(&partition);
-  const auto starts = leader_offsets(cluster, {page.name, cli::kEarliest}, partitions, lags.unresponsive);
-  const auto ends = leader_offsets(cluster, {page.name, cli::kLatest}, partitions, lags.unresponsive);
+  for (const client::PartitionInfo& partition : page.partitions) partitions.push_back(&partition);
+  const auto starts = leader_offsets(cluster, {page.name, client::kEarliest}, partitions, lags.unresponsive);
+  const auto ends = leader_offsets(cluster, {page.name, client::kLatest}, partitions, lags.unresponsive);
   for (size_t i = 0; i < partitions.size(); ++i) {
     PartitionDetails& one = details[partitions[i]->index];
     one.start_offset = starts[i].known();
@@ -168,13 +168,13 @@ void find_page_offsets(cli::Cluster& cluster, const cli::TopicInfo& page, PageDe
   warnings.add_unresponsive(lags.unresponsive, "offsets");
 }
 
-void find_page_moves(cli::Cluster& cluster, const cli::TopicInfo& page, PageDetails& details,
+void find_page_moves(client::Cluster& cluster, const client::TopicInfo& page, PageDetails& details,
                      Warnings& warnings) {
   protocol::ListPartitionReassignmentsRequest request;
   request.timeout_ms = static_cast<int32_t>(to_ms(kBrokerWait));
   auto& wanted = request.topics.emplace().emplace_back();
   wanted.name = page.name;
-  for (const cli::PartitionInfo& partition : page.partitions)
+  for (const client::PartitionInfo& partition : page.partitions)
     wanted.partition_indexes.push_back(partition.index);
   const auto reply = ask_controller_briefly(cluster, request);
   const ErrorCode error = reply ? static_cast<ErrorCode>(reply->message.error_code) : reply.error().code;
@@ -189,21 +189,21 @@ void find_page_moves(cli::Cluster& cluster, const cli::TopicInfo& page, PageDeta
   }
 }
 
-std::optional<int64_t> lag_behind_leader(const cli::PartitionInfo& partition, const PartitionDetails& details,
-                                         int32_t replica) {
+std::optional<int64_t> lag_behind_leader(const client::PartitionInfo& partition,
+                                         const PartitionDetails& details, int32_t replica) {
   const auto lagging = [&](BrokerId id) {
-    const auto found = std::ranges::find(details.lagging, id, &cli::LaggingReplica::broker);
+    const auto found = std::ranges::find(details.lagging, id, &client::LaggingReplica::broker);
     return found == details.lagging.end() ? nullptr : &*found;
   };
   // The leader is listed only if its log end is unknown.
   if (!partition.has_leader() || has_replica(partition.offline, partition.leader.value) ||
       lagging(partition.leader) || has_replica(partition.offline, replica))
     return std::nullopt;
-  const cli::LaggingReplica* own = lagging(BrokerId(replica));
+  const client::LaggingReplica* own = lagging(BrokerId(replica));
   return own ? own->lag : 0;
 }
 
-json::Object partition_to_json(const cli::PartitionInfo& partition, const PartitionDetails& details) {
+json::Object partition_to_json(const client::PartitionInfo& partition, const PartitionDetails& details) {
   json::Array replicas;
   for (const int32_t id : partition.replicas) {
     if (id < 0) continue;
@@ -227,7 +227,7 @@ json::Object partition_to_json(const cli::PartitionInfo& partition, const Partit
 // ---- Slow replicas
 
 struct QuorumTopic {
-  cli::TopicInfo info;
+  client::TopicInfo info;
   int64_t required_acks = 0;
 };
 
@@ -240,22 +240,23 @@ Result<std::vector<QuorumTopic>> find_quorum_topics(const Call& call) {
   });
   std::vector<QuorumTopic> found;
   if (names.empty()) return found;
-  TRY_ASSIGN(auto topics, cli::named_topics(call.cluster, names));
-  std::erase_if(topics, [](const cli::TopicInfo& topic) { return topic.error != ErrorCode::kNone; });
-  std::vector<cli::ConfigResource> resources;
+  TRY_ASSIGN(auto topics, client::named_topics(call.cluster, names));
+  std::erase_if(topics, [](const client::TopicInfo& topic) { return topic.error != ErrorCode::kNone; });
+  std::vector<client::ConfigResource> resources;
   resources.reserve(topics.size());
-  for (const cli::TopicInfo& topic : topics) resources.push_back({cli::ConfigKind::kTopic, topic.name});
-  const cli::ConfigSelection keys{std::vector<std::string_view>{kQuorumRequiredAcks, "min.insync.replicas"}};
-  TRY_ASSIGN(const auto configs, cli::describe_configs(call.cluster, resources, keys));
+  for (const client::TopicInfo& topic : topics) resources.push_back({client::ConfigKind::kTopic, topic.name});
+  const client::ConfigSelection keys{
+      std::vector<std::string_view>{kQuorumRequiredAcks, "min.insync.replicas"}};
+  TRY_ASSIGN(const auto configs, client::describe_configs(call.cluster, resources, keys));
   for (size_t i = 0; i < topics.size(); ++i)
-    if (const auto required = cli::quorum_required_acks(configs[i]))
+    if (const auto required = client::quorum_required_acks(configs[i]))
       found.push_back({std::move(topics[i]), *required});
   return found;
 }
 
 struct SlowReplica {
   const QuorumTopic* topic = nullptr;
-  const cli::PartitionInfo* partition = nullptr;
+  const client::PartitionInfo* partition = nullptr;
   int32_t broker = 0;
   std::optional<int64_t> lag;
 
@@ -273,13 +274,13 @@ struct SlowReplica {
   }
 };
 
-void add_slow_replicas(const QuorumTopic& topic, const std::vector<cli::LaggingReplica>& lagging,
+void add_slow_replicas(const QuorumTopic& topic, const std::vector<client::LaggingReplica>& lagging,
                        std::vector<SlowReplica>& slow) {
-  for (const cli::PartitionInfo& partition : topic.info.partitions)
+  for (const client::PartitionInfo& partition : topic.info.partitions)
     for (const int32_t id : partition.offline)
       if (id >= 0 && id != partition.leader.value) slow.push_back({&topic, &partition, id, std::nullopt});
-  for (const cli::LaggingReplica& replica : lagging) {
-    const cli::PartitionInfo* partition = topic.info.partition(replica.partition);
+  for (const client::LaggingReplica& replica : lagging) {
+    const client::PartitionInfo* partition = topic.info.partition(replica.partition);
     if (replica.broker != partition->leader && replica.lag != 0)
       slow.push_back({&topic, partition, replica.broker.value, replica.lag});
   }
@@ -288,7 +289,7 @@ void add_slow_replicas(const QuorumTopic& topic, const std::vector<cli::LaggingR
 }  // namespace
 
 Result<json::Object> list_topics(const Call& call) {
-  TRY_ASSIGN(const auto topics, cli::all_topics(call.cluster));
+  TRY_ASSIGN(const auto topics, client::all_topics(call.cluster));
   Warnings warnings;
   const TopicSizes sizes = find_topic_sizes(call.cluster, topics, warnings);
   json::Array listed;
@@ -300,11 +301,11 @@ Result<json::Object> list_topics(const Call& call) {
 Result<json::Object> get_topic(const Call& call) {
   TRY_ASSIGN(const Page page, page_parameters(call));
   TRY_ASSIGN(const bool only_problems, flag_parameter(call, "problems"));
-  TRY_ASSIGN(cli::TopicInfo topic, topic_of_call(call));
+  TRY_ASSIGN(client::TopicInfo topic, topic_of_call(call));
   TRY_ASSIGN(const Registrations registered, describe_registrations(call.cluster));
   const size_t partition_count = topic.partitions.size();
   if (only_problems)
-    std::erase_if(topic.partitions, [](const cli::PartitionInfo& partition) {
+    std::erase_if(topic.partitions, [](const client::PartitionInfo& partition) {
       return partition.has_leader() && !partition.under_replicated();
     });
   const size_t matching = topic.partitions.size();
@@ -319,7 +320,7 @@ Result<json::Object> get_topic(const Call& call) {
   }
   json::Array brokers, partitions;
   for (const RegisteredBroker& broker : registered.brokers) brokers.push_back(broker.to_json());
-  for (const cli::PartitionInfo& partition : topic.partitions)
+  for (const client::PartitionInfo& partition : topic.partitions)
     partitions.push_back(partition_to_json(partition, details[partition.index]));
   return json::Object{{"name", topic.name},
                       {"id", topic.id.text()},
@@ -333,8 +334,8 @@ Result<json::Object> get_topic(const Call& call) {
 
 Result<json::Object> list_slow_replicas(const Call& call) {
   TRY_ASSIGN(const auto topics, find_quorum_topics(call));
-  std::vector<cli::TopicInfo> online;
-  std::vector<const cli::TopicInfo*> pointers;
+  std::vector<client::TopicInfo> online;
+  std::vector<const client::TopicInfo*> pointers;
   online.reserve(topics.size());
   pointers.reserve(topics.size());
   size_t partitions = 0;
@@ -342,7 +343,7 @@ Result<json::Object> list_slow_replicas(const Call& call) {
     pointers.push_back(&online.emplace_back(without_offline_replicas(topic.info)));
     partitions += topic.info.partitions.size();
   }
-  const cli::ReplicaLags lags = cli::find_replica_lags(call.cluster, pointers);
+  const client::ReplicaLags lags = client::find_replica_lags(call.cluster, pointers);
   std::vector<SlowReplica> slow;
   for (size_t i = 0; i < topics.size(); ++i) add_slow_replicas(topics[i], lags.by_topic[i], slow);
   const auto worst = std::span(slow).first(std::min(slow.size(), kMaxSlowReplicas));

@@ -14,9 +14,9 @@ namespace {
 constexpr size_t kMaxListedTransactions = 500;
 constexpr size_t kMaxTransactionsPerCoordinator = 10'000;  // that are described to find the oldest
 
-json::Object transaction_json(const cli::TransactionDescription& t, WallMs now) {
+json::Object transaction_json(const client::TransactionDescription& t, WallMs now) {
   std::map<std::string_view, std::vector<int32_t>> by_topic;
-  for (const cli::TopicPartitionName& name : t.partitions) by_topic[name.topic].push_back(name.partition);
+  for (const client::TopicPartitionName& name : t.partitions) by_topic[name.topic].push_back(name.partition);
   json::Array partitions;
   for (const auto& [topic, indexes] : by_topic)
     partitions.push_back(json::Object{{"topic", topic}, {"partitions", json::array_of(indexes)}});
@@ -55,9 +55,9 @@ Result<json::Object> list_transactions(const Call& call) {
   }
   if (not_described > 0) warnings.add("Too many transactions are open, so the oldest ones may be missing.");
 
-  std::vector<cli::TransactionDescription> open;
+  std::vector<client::TransactionDescription> open;
   for (const auto& [broker, reply] : brokers.send(std::move(requests))) {
-    for (auto& transaction : cli::read_transactions(reply.message, broker)) {
+    for (auto& transaction : client::read_transactions(reply.message, broker)) {
       if (transaction && transaction->is_running())  // it may have ended since it was listed
         open.push_back(std::move(*transaction));
       else if (!transaction && is_retriable(transaction.error().code))
@@ -65,7 +65,7 @@ Result<json::Object> list_transactions(const Call& call) {
     }
   }
   warnings.add_unresponsive(brokers.unresponsive(), "transactions");
-  std::ranges::sort(open, {}, [](const cli::TransactionDescription& t) {
+  std::ranges::sort(open, {}, [](const client::TransactionDescription& t) {
     return std::tuple(t.start_time < 0, t.start_time, std::string_view(t.transactional_id));
   });
   json::Array rows;

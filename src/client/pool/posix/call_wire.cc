@@ -5,14 +5,14 @@
 
 #include "net/client/sasl_client_session.h"
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 constexpr Duration kMaxUncheckedPause = std::chrono::milliseconds(100);
 
 }  // namespace
 
-CallWire::CallWire(cli::Wire& below, Instant deadline, std::function<bool()> cancelled)
+CallWire::CallWire(Wire& below, Instant deadline, std::function<bool()> cancelled)
     : below_(below), deadline_(deadline), cancelled_(std::move(cancelled)) {
   below_.cancel_when([this] { return cancelled_() || (handler_cancelled_ && handler_cancelled_()); });
 }
@@ -21,14 +21,14 @@ CallWire::~CallWire() {
   below_.cancel_when(nullptr);
 }
 
-std::vector<io::IoResult<Buffer>> CallWire::exchange(std::vector<cli::Outgoing> batch, Duration limit) {
+std::vector<io::IoResult<Buffer>> CallWire::exchange(std::vector<Outgoing> batch, Duration limit) {
   if (has_ended()) {
     skipped_ += std::min<Duration>(limit, std::chrono::hours(1));
     const io::IoError ended{io::IoError::Kind::kFailed, "The call has run out of time"};
     return std::vector<io::IoResult<Buffer>>(batch.size(), std::unexpected(ended));
   }
   std::vector<io::IoResult<Buffer>> results(batch.size());
-  std::vector<cli::Outgoing> sent;
+  std::vector<Outgoing> sent;
   std::vector<size_t> places;
   for (size_t i = 0; i < batch.size(); ++i) {
     const auto missed = missed_limits_.find(batch[i].to.text());
@@ -45,21 +45,21 @@ std::vector<io::IoResult<Buffer>> CallWire::exchange(std::vector<cli::Outgoing> 
   return results;
 }
 
-std::vector<io::IoResult<Buffer>> CallWire::send(std::vector<cli::Outgoing> batch, Duration limit) {
+std::vector<io::IoResult<Buffer>> CallWire::send(std::vector<Outgoing> batch, Duration limit) {
   const Instant until = below_.now() + std::min(limit, deadline_ - below_.now());
   std::vector<io::Endpoint> endpoints;
   endpoints.reserve(batch.size());
-  std::vector<std::pair<size_t, cli::Outgoing>> first_requests;
-  for (const cli::Outgoing& out : batch) {
+  std::vector<std::pair<size_t, Outgoing>> first_requests;
+  for (const Outgoing& out : batch) {
     if (contacted_.insert(out.to.text()).second)
       first_requests.emplace_back(endpoints.size(),
-                                  cli::Outgoing{out.to, Buffer::copy_of(out.frame), out.answered});
+                                  Outgoing{out.to, Buffer::copy_of(out.frame), out.answered});
     if (out.frame.size() > kMaxKeptRequestBytes) findings_.sent_large_request = true;
     endpoints.push_back(out.to);
   }
   auto results = below_.exchange(std::move(batch), until - below_.now());
 
-  std::vector<cli::Outgoing> again;
+  std::vector<Outgoing> again;
   std::vector<size_t> places;
   for (auto& [place, out] : first_requests) {
     if (results[place] || results[place].error().kind != io::IoError::Kind::kClosed) continue;
@@ -106,4 +106,4 @@ void CallWire::pause(Duration how_long) {
   skipped_ += how_long;
 }
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -3,7 +3,7 @@
 // The call ends at its deadline, when it is cancelled, or when a broker refuses its credentials. From then on exchanges fail
 // and pauses return at once, while now() advances as if they had waited. So every loop with a time limit ends without delay.
 //
-// A kept connection may have been closed by its broker. Each call has a new cli::Cluster, whose first request to a broker is
+// A kept connection may have been closed by its broker. Each call has a new Cluster, whose first request to a broker is
 // ApiVersions. That request is sent again if the connection turns out to be closed, so no change is sent on a stale connection.
 //
 // A broker that has missed a time limit is not waited for again in this call, except with a longer limit.
@@ -16,9 +16,9 @@
 
 #include "client/wire.h"
 
-namespace moldau::console {
+namespace moldau::client {
 
-class CallWire final : public cli::Wire {
+class CallWire final : public Wire {
  public:
   // A connection keeps a buffer as large as its largest request.
   static constexpr size_t kMaxKeptRequestBytes = size_t{256} << 10;
@@ -30,12 +30,12 @@ class CallWire final : public cli::Wire {
     bool sent_large_request = false;
   };
 
-  CallWire(cli::Wire& below, Instant deadline, std::function<bool()> cancelled);
+  CallWire(Wire& below, Instant deadline, std::function<bool()> cancelled);
   ~CallWire() override;
   CallWire(const CallWire&) = delete;
   CallWire& operator=(const CallWire&) = delete;
 
-  std::vector<io::IoResult<Buffer>> exchange(std::vector<cli::Outgoing> batch, Duration limit) override;
+  std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) override;
   void cancel_when(std::function<bool()> cancelled) override { handler_cancelled_ = std::move(cancelled); }
   // Fails: an admin port knows no user, so its pages would bypass the ACLs.
   io::IoResult<http::Response> get(const io::Endpoint& at, const std::string& target,
@@ -50,10 +50,10 @@ class CallWire final : public cli::Wire {
 
  private:
   bool has_ended() const { return is_overdue() || findings_.sasl_failure || cancelled_(); }
-  std::vector<io::IoResult<Buffer>> send(std::vector<cli::Outgoing> batch, Duration limit);
+  std::vector<io::IoResult<Buffer>> send(std::vector<Outgoing> batch, Duration limit);
   void note_failure(const io::Endpoint& at, const io::IoError& error, Duration limit);
 
-  cli::Wire& below_;
+  Wire& below_;
   const Instant deadline_;
   const std::function<bool()> cancelled_;
   std::function<bool()> handler_cancelled_;
@@ -63,4 +63,4 @@ class CallWire final : public cli::Wire {
   Findings findings_;
 };
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -6,14 +6,14 @@
 
 #include "client/cluster.h"
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 using Kind = io::IoError::Kind;
 
 // Each request gets the next of `errors`, or a response if there is none. A timeout takes the whole limit.
-struct ScriptedWire final : cli::Wire {
-  std::vector<io::IoResult<Buffer>> exchange(std::vector<cli::Outgoing> batch, Duration limit) override {
+struct ScriptedWire final : Wire {
+  std::vector<io::IoResult<Buffer>> exchange(std::vector<Outgoing> batch, Duration limit) override {
     std::vector<io::IoResult<Buffer>> results(batch.size());
     for (auto& result : results) {
       ++requests;
@@ -38,7 +38,7 @@ struct ScriptedWire final : cli::Wire {
 class CallWireTest : public testing::Test {
  protected:
   bool send(Duration limit = std::chrono::seconds(8)) {
-    std::vector<cli::Outgoing> batch;
+    std::vector<Outgoing> batch;
     batch.push_back({{"host", 1}, Buffer::copy_of(as_bytes("request"))});
     return wire_.exchange(std::move(batch), limit).front().has_value();
   }
@@ -75,10 +75,10 @@ TEST_F(CallWireTest, OnlyALongerLimitWaitsForASilentBrokerAgain) {
 }
 
 TEST_F(CallWireTest, RetriesOfACancelledCallEndWithoutWaiting) {
-  cli::Cluster cluster(wire_, {});
+  Cluster cluster(wire_, {});
   cancelled_ = true;
   int retries = 0;
-  for (cli::Retry retry(cluster); retry.again(ErrorCode::kNetworkException);) ASSERT_LT(++retries, 100);
+  for (Retry retry(cluster); retry.again(ErrorCode::kNetworkException);) ASSERT_LT(++retries, 100);
   EXPECT_EQ(below_.time, Instant());
 }
 
@@ -95,4 +95,4 @@ TEST_F(CallWireTest, ARefusedPasswordEndsTheCallButATlsFailureDoesNot) {
 }
 
 }  // namespace
-}  // namespace moldau::console
+}  // namespace moldau::client

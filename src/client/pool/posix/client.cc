@@ -10,7 +10,7 @@
 #include "security/sasl/driver/login.h"
 #include "security/tls/transport.h"
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 constexpr Duration kRequestTimeout = std::chrono::seconds(8);
@@ -59,7 +59,7 @@ Result<std::unique_ptr<Client>> Client::make(const CallContext& call,
   if (call.target.own_address && call.settings.local_address)
     own = {*call.target.own_address, *call.settings.local_address};
   TRY_ASSIGN(auto runtime, ClientRuntime::make(std::move(own)));
-  cli::ClientSecurity security(*runtime);
+  ClientSecurity security(*runtime);
   if (call.settings.tls) {
     TRY_ASSIGN(auto transport, make_anonymous_tls(*runtime, call));
     security.add_layer(std::move(transport));
@@ -73,19 +73,19 @@ Result<std::unique_ptr<Client>> Client::make(const CallContext& call,
   return std::make_unique<Client>(std::move(runtime), std::move(security));
 }
 
-Client::Client(std::unique_ptr<ClientRuntime> runtime, cli::ClientSecurity security)
+Client::Client(std::unique_ptr<ClientRuntime> runtime, ClientSecurity security)
     : runtime_(std::move(runtime)),
       wire_(*runtime_, std::move(security),
             [this](const std::function<bool()>& done) { runtime_->run_until(done); }) {}
 
-// Each call has a new cli::Cluster, so it knows no broker, address or version that may have changed.
+// Each call has a new Cluster, so it knows no broker, address or version that may have changed.
 Result<std::string> Client::run(const CallContext& call, Clients::Work work) {
   CallWire wire(wire_, call.deadline, call.cancelled);
-  cli::Cluster cluster(wire, {.bootstrap = call.target.bootstrap,
-                              .timeout = kRequestTimeout,
-                              .software_version = call.settings.software_version,
-                              .client_id = "moldau-console",
-                              .advises_options = false});
+  Cluster cluster(wire, {.bootstrap = call.target.bootstrap,
+                         .timeout = kRequestTimeout,
+                         .software_version = call.settings.software_version,
+                         .client_id = "moldau-console",
+                         .advises_options = false});
   Result<std::string> result = work(cluster);
   const CallWire::Findings& found = wire.findings();
   silent_ = found.silent;
@@ -104,7 +104,7 @@ Result<std::string> Client::run(const CallContext& call, Clients::Work work) {
 
 Result<Identity> find_identity(const CallContext& call, const std::string& user, const std::string& password,
                                std::unique_ptr<Client>& client) {
-  const auto connect = [](cli::Cluster& cluster) -> Result<std::string> {
+  const auto connect = [](Cluster& cluster) -> Result<std::string> {
     TRY(cluster.reachable());
     return {};
   };
@@ -133,4 +133,4 @@ Result<Identity> find_identity(const CallContext& call, const std::string& user,
                   call.target.listener, enabled.value_or("")));
 }
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -10,7 +10,7 @@
 #include "client/pool/posix/posix_clients.h"
 #include "client/socket_wire.h"
 
-namespace moldau::console {
+namespace moldau::client {
 
 struct CallContext {
   Target target;
@@ -24,7 +24,7 @@ class Client {
   // Connects to nothing yet.
   static Result<std::unique_ptr<Client>> make(const CallContext& call,
                                               const std::optional<Identity>& identity);
-  Client(std::unique_ptr<ClientRuntime> runtime, cli::ClientSecurity security);
+  Client(std::unique_ptr<ClientRuntime> runtime, ClientSecurity security);
 
   Result<std::string> run(const CallContext& call, Clients::Work work);
 
@@ -34,7 +34,7 @@ class Client {
 
  private:
   const std::unique_ptr<ClientRuntime> runtime_;
-  cli::SocketWire wire_;
+  SocketWire wire_;
   bool is_reusable_ = true;
   std::set<std::string> silent_;
 };
@@ -43,4 +43,4 @@ class Client {
 Result<Identity> find_identity(const CallContext& call, const std::string& user, const std::string& password,
                                std::unique_ptr<Client>& client);
 
-}  // namespace moldau::console
+}  // namespace moldau::client

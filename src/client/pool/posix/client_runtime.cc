@@ -4,7 +4,7 @@
 
 #include <system_error>
 
-namespace moldau::console {
+namespace moldau::client {
 
 Result<std::unique_ptr<ClientRuntime>> ClientRuntime::make(std::optional<OwnListener> own) {
   // The node's own logger is the only writer of standard output.
@@ -36,4 +36,4 @@ void ClientRuntime::run(io::Lane& back, io::Task work, io::Task done) {
   back.post(std::move(done));
 }
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -10,7 +10,7 @@
 
 #include "io/posix/posix_runtime.h"
 
-namespace moldau::console {
+namespace moldau::client {
 
 struct OwnListener {
   io::Endpoint advertised;
@@ -45,4 +45,4 @@ class ClientRuntime final : public io::Runtime, private io::Transport, private i
   const std::optional<OwnListener> own_;
 };
 
-}  // namespace moldau::console
+}  // namespace moldau::client

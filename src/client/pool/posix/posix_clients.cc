@@ -12,7 +12,7 @@
 #include "io/lifetime.h"
 #include "io/posix/posix_pool.h"
 
-namespace moldau::console {
+namespace moldau::client {
 namespace {
 
 constexpr Duration kCallTimeout = std::chrono::seconds(20);
@@ -210,4 +210,4 @@ std::unique_ptr<Clients> make_posix_clients(io::Lane& control_lane,
   return std::make_unique<PosixClients>(control_lane, std::move(settings));
 }
 
-}  // namespace moldau::console
+}  // namespace moldau::client

@@ -11,7 +11,7 @@
 #include "io/lane.h"
 #include "security/tls/settings.h"
 
-namespace moldau::console {
+namespace moldau::client {
 
 // What the node contributes to the clients of a target.
 struct ClientSettings {
@@ -25,4 +25,4 @@ struct ClientSettings {
 std::unique_ptr<Clients> make_posix_clients(io::Lane& control_lane,
                                             std::function<Result<ClientSettings>(const Target&)> settings);
 
-}  // namespace moldau::console
+}  // namespace moldau::client
