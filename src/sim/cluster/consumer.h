@@ -6,9 +6,9 @@
 
 #include "protocol/messages/fetch.h"
 #include "record/record_reader.h"
-#include "sim/cluster/client_options.h"
+#include "sim/clients/client_options.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/cluster/history.h"
-#include "sim/cluster/kafka_connection.h"
 #include "sim/prng.h"
 
 namespace moldau::sim {

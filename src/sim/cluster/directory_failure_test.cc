@@ -6,7 +6,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/produce.h"
 #include "record/batch_builder.h"
-#include "sim/cluster/kafka_connection.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/cluster/node_process.h"
 
 namespace moldau::sim {

@@ -10,9 +10,9 @@
 
 #include "io/runtime.h"
 #include "protocol/messages/join_group.h"
-#include "sim/cluster/client_options.h"
+#include "sim/clients/client_options.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/cluster/group_history.h"
-#include "sim/cluster/kafka_connection.h"
 #include "sim/prng.h"
 
 namespace moldau::sim {

@@ -6,7 +6,7 @@
 #include "base/endian.h"
 #include "protocol/messages/init_producer_id.h"
 #include "record/batch_builder.h"
-#include "sim/cluster/compression.h"
+#include "sim/clients/compression.h"
 
 namespace moldau::sim {
 

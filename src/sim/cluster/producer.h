@@ -8,9 +8,9 @@
 
 #include "base/ids.h"
 #include "protocol/messages/produce.h"
-#include "sim/cluster/client_options.h"
+#include "sim/clients/client_options.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/cluster/history.h"
-#include "sim/cluster/kafka_connection.h"
 #include "sim/prng.h"
 
 namespace moldau::sim {

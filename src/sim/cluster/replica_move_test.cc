@@ -14,7 +14,7 @@
 #include "raft/metadata/metadata_follower.h"
 #include "record/batch_builder.h"
 #include "replication/partition/partitions.h"
-#include "sim/cluster/kafka_connection.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/cluster/node_process.h"
 
 namespace moldau::sim {

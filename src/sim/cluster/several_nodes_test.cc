@@ -10,7 +10,7 @@
 #include "raft/driver/raft_driver.h"
 #include "raft/metadata/metadata_follower.h"
 #include "security/tls/test_certificates.h"
-#include "sim/cluster/kafka_connection.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/cluster/node_process.h"
 
 namespace moldau::sim {

@@ -6,7 +6,7 @@
 #include <cstdio>
 
 #include "protocol/messages/create_topics.h"
-#include "sim/cluster/compression.h"
+#include "sim/clients/compression.h"
 #include "sim/cluster/consumer.h"
 #include "sim/cluster/group_member.h"
 #include "sim/cluster/node_process.h"

@@ -11,7 +11,7 @@
 #include "raft/driver/raft_driver.h"
 #include "raft/metadata/metadata_follower.h"
 #include "server/format/format_storage.h"
-#include "sim/cluster/kafka_connection.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/cluster/node_process.h"
 #include "sim/prng.h"
 

@@ -4,10 +4,10 @@
 #pragma once
 #include <list>
 
+#include "sim/clients/topic_requests.h"
 #include "sim/compaction/keyed_producer.h"
 #include "sim/compaction/keyed_topic.h"
 #include "sim/invariants/invariant_report.h"
-#include "sim/transactions/topic_requests.h"
 
 namespace moldau::sim {
 

@@ -3,8 +3,8 @@
 // Owner: one lane of a client node.
 #pragma once
 #include "base/transaction.h"
+#include "sim/clients/routing_client.h"
 #include "sim/history/key_ledger.h"
-#include "sim/transactions/routing_client.h"
 
 namespace moldau::sim {
 

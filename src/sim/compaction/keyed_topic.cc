@@ -2,8 +2,8 @@
 
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "sim/clients/topic_requests.h"
 #include "sim/compaction/keyed_producer.h"
-#include "sim/transactions/topic_requests.h"
 
 namespace moldau::sim {
 

@@ -1,7 +1,7 @@
 // KeyedTopic: creates kKeyedTopic, and then keeps changing its cleanup policy, its retention, its k and its replicas.
 // Owner: one lane of a client node.
 #pragma once
-#include "sim/transactions/routing_client.h"
+#include "sim/clients/routing_client.h"
 
 namespace moldau::sim {
 

@@ -6,9 +6,9 @@
 
 #include "base/error_code.h"
 #include "base/uuid.h"
+#include "sim/clients/routing_client.h"
 #include "sim/history/group_ledger.h"
 #include "sim/invariants/invariant_report.h"
-#include "sim/transactions/routing_client.h"
 
 namespace moldau::sim {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "protocol/messages/offset_fetch.h"
-#include "sim/transactions/topic_requests.h"
+#include "sim/clients/topic_requests.h"
 
 namespace moldau::sim {
 

@@ -4,8 +4,8 @@
 // Owner: one lane of a client node.
 #pragma once
 #include "base/transaction.h"
+#include "sim/clients/routing_client.h"
 #include "sim/history/transaction_ledger.h"
-#include "sim/transactions/routing_client.h"
 
 namespace moldau::sim {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "protocol/messages/fetch.h"
+#include "sim/clients/cluster_client.h"
 #include "sim/invariants/fetch_checker.h"
-#include "sim/whole/cluster_client.h"
 #include "sim/whole/cluster_world.h"
 
 namespace moldau::sim {

@@ -2,7 +2,7 @@
 // deletions of records. Its requests may be done, refused or lost: what counts is what the invariants see.
 // Owner: one lane of a client node.
 #pragma once
-#include "sim/whole/cluster_client.h"
+#include "sim/clients/cluster_client.h"
 #include "sim/whole/cluster_plan.h"
 
 namespace moldau::sim {

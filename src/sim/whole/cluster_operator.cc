@@ -6,7 +6,7 @@
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/elect_leaders.h"
 #include "protocol/messages/incremental_alter_configs.h"
-#include "sim/whole/cluster_client.h"
+#include "sim/clients/cluster_client.h"
 
 namespace moldau::sim {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/error_code.h"
-#include "sim/cluster/kafka_connection.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/whole/cluster_world.h"
 
 namespace moldau::sim {

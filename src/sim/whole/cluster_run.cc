@@ -6,6 +6,8 @@
 #include <cstdio>
 
 #include "protocol/messages/create_topics.h"
+#include "sim/clients/cluster_consumer.h"
+#include "sim/clients/cluster_producer.h"
 #include "sim/cluster/group_member.h"
 #include "sim/compaction/compaction_workload.h"
 #include "sim/groups/group_workload.h"
@@ -13,9 +15,7 @@
 #include "sim/transactions/transaction_workload.h"
 #include "sim/whole/checked_fetcher.h"
 #include "sim/whole/cluster_admin.h"
-#include "sim/whole/cluster_consumer.h"
 #include "sim/whole/cluster_faults.h"
-#include "sim/whole/cluster_producer.h"
 #include "sim/whole/stalled_disks.h"
 
 namespace moldau::sim {

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/clients/cluster_producer.h"
 #include "sim/whole/cluster_operator.h"
-#include "sim/whole/cluster_producer.h"
 #include "sim/whole/cluster_world.h"
 
 namespace moldau::sim {

@@ -3,7 +3,7 @@
 #pragma once
 #include "protocol/messages/fetch.h"
 #include "record/record_reader.h"
-#include "sim/whole/cluster_client.h"
+#include "sim/clients/cluster_client.h"
 
 namespace moldau::sim {
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "sim/cluster/kafka_connection.h"
+#include "sim/clients/kafka_connection.h"
 #include "sim/invariants/rare_events.h"
 #include "sim/prng.h"
 

@@ -1,4 +1,4 @@
-#include "sim/cluster/kafka_connection.h"
+#include "sim/clients/kafka_connection.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "sim/whole/cluster_consumer.h"
+#include "sim/clients/cluster_consumer.h"
 
 #include <utility>
 

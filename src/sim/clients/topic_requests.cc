@@ -1,4 +1,4 @@
-#include "sim/transactions/topic_requests.h"
+#include "sim/clients/topic_requests.h"
 
 #include <set>
 

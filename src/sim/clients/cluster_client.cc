@@ -1,11 +1,11 @@
-#include "sim/whole/cluster_client.h"
+#include "sim/clients/cluster_client.h"
 
 #include <fmt/format.h>
 
 #include <utility>
 
 #include "protocol/messages/metadata.h"
-#include "sim/cluster/client_options.h"
+#include "sim/clients/client_options.h"
 
 namespace moldau::sim {
 

@@ -2,7 +2,7 @@
 #pragma once
 #include "protocol/messages/fetch.h"
 #include "record/record_reader.h"
-#include "sim/transactions/routing_client.h"
+#include "sim/clients/routing_client.h"
 
 namespace moldau::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/whole/cluster_producer.h"
+#include "sim/clients/cluster_producer.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@
 #include "base/error_code.h"
 #include "protocol/messages/init_producer_id.h"
 #include "record/batch_builder.h"
-#include "sim/cluster/compression.h"
+#include "sim/clients/compression.h"
 
 namespace moldau::sim {
 

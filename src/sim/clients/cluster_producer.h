@@ -9,7 +9,7 @@
 
 #include "base/ids.h"
 #include "protocol/messages/produce.h"
-#include "sim/whole/cluster_client.h"
+#include "sim/clients/cluster_client.h"
 
 namespace moldau::sim {
 

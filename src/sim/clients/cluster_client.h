@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "sim/cluster/kafka_connection.h"
-#include "sim/whole/client_world.h"
+#include "sim/clients/client_world.h"
+#include "sim/clients/kafka_connection.h"
 
 namespace moldau::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/transactions/routing_client.h"
+#include "sim/clients/routing_client.h"
 
 #include <algorithm>
 
