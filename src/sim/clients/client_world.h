@@ -12,6 +12,9 @@
 
 namespace moldau::sim {
 
+// Runs the world until the condition holds. False if it does not within the caller's time limit.
+using RunUntil = std::function<bool(const std::function<bool()>&)>;
+
 struct PartitionTarget {
   std::string topic;
   int32_t partition = 0;

@@ -8,20 +8,10 @@
 #include <optional>
 #include <string>
 
+#include "sim/clients/client_world.h"
 #include "sim/clients/kafka_connection.h"
-#include "sim/invariants/rare_events.h"
-#include "sim/prng.h"
 
 namespace moldau::sim {
-
-// What the clients share.
-struct ClientMachine {
-  io::Runtime& runtime;
-  io::Lane& lane;
-  Prng& prng;
-  RareEvents& rare;
-  std::vector<io::Endpoint> brokers;
-};
 
 struct Destination {
   enum class Kind : uint8_t { kAnyBroker, kBroker, kGroup, kTransaction, kPartition };
@@ -35,7 +25,7 @@ class RoutingClient {
  public:
   static constexpr Duration kAttemptTimeout = std::chrono::milliseconds(1500);
 
-  explicit RoutingClient(const ClientMachine& world) : world_(world) {}
+  explicit RoutingClient(const ClientWorld& world) : world_(world) {}
   ~RoutingClient();
   RoutingClient(const RoutingClient&) = delete;
   RoutingClient& operator=(const RoutingClient&) = delete;
@@ -81,7 +71,7 @@ class RoutingClient {
   void find_coordinator(const Destination& to, const Located& found);
   const io::Endpoint& any_broker() const;
 
-  const ClientMachine& world_;
+  const ClientWorld& world_;
   std::map<Destination, io::Endpoint> known_;
   std::map<std::string, std::shared_ptr<KafkaConnection>> connections_;  // by host
   std::shared_ptr<char> attempt_;  // callbacks of other attempts do nothing

@@ -6,9 +6,9 @@
 
 namespace moldau::sim {
 
-CompactionWorkload::CompactionWorkload(ClientMachine clients, InvariantReport& report,
+CompactionWorkload::CompactionWorkload(const ClientWorld& clients, InvariantReport& report,
                                        KeyedTopicOptions topic, bool transactions)
-    : clients_(std::move(clients)), report_(report), topic_(clients_, std::move(topic)), reader_(clients_) {
+    : clients_(clients), report_(report), topic_(clients_, std::move(topic)), reader_(clients_) {
   producers_.emplace_back(clients_, ledger_, false);
   if (transactions) producers_.emplace_back(clients_, ledger_, true);
 }

@@ -13,10 +13,7 @@ namespace moldau::sim {
 
 class CompactionWorkload {
  public:
-  // Runs the world until the condition holds. False if it does not within a minute.
-  using RunUntil = std::function<bool(const std::function<bool()>&)>;
-
-  CompactionWorkload(ClientMachine clients, InvariantReport& report, KeyedTopicOptions topic,
+  CompactionWorkload(const ClientWorld& clients, InvariantReport& report, KeyedTopicOptions topic,
                      bool transactions);
 
   void start();
@@ -41,7 +38,7 @@ class CompactionWorkload {
   void on_fetched(const protocol::FetchResponse::PartitionData& fetched);
   void violate(const KeyLedger::Fault& fault);
 
-  const ClientMachine clients_;
+  const ClientWorld& clients_;
   InvariantReport& report_;
   KeyLedger ledger_;
   KeyedTopic topic_;

@@ -10,7 +10,7 @@
 
 namespace moldau::sim {
 
-KeyedProducer::KeyedProducer(const ClientMachine& machine, KeyLedger& ledger, bool transactional)
+KeyedProducer::KeyedProducer(const ClientWorld& machine, KeyLedger& ledger, bool transactional)
     : machine_(machine), ledger_(ledger), client_(machine) {
   if (!transactional) return;
   transactional_id_ = "keyed-producer";

@@ -12,7 +12,7 @@ inline constexpr std::string_view kKeyedTopic = "keyed";  // it has one partitio
 
 class KeyedProducer {
  public:
-  KeyedProducer(const ClientMachine& machine, KeyLedger& ledger, bool transactional);
+  KeyedProducer(const ClientWorld& machine, KeyLedger& ledger, bool transactional);
 
   void start() { init(); }
   void stop() { stopping_ = true; }  // after the current write or transaction
@@ -31,7 +31,7 @@ class KeyedProducer {
   // Without a response or after a retriable error, runs `again`. Otherwise starts again with a new epoch.
   void recover(std::optional<int16_t> error, std::function<void()> again);
 
-  const ClientMachine& machine_;
+  const ClientWorld& machine_;
   KeyLedger& ledger_;
   std::optional<std::string_view> transactional_id_;
   Destination coordinator_;

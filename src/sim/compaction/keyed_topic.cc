@@ -7,7 +7,7 @@
 
 namespace moldau::sim {
 
-KeyedTopic::KeyedTopic(const ClientMachine& machine, KeyedTopicOptions options)
+KeyedTopic::KeyedTopic(const ClientWorld& machine, KeyedTopicOptions options)
     : machine_(machine), options_(std::move(options)), client_(machine) {
   Prng& prng = machine_.prng;
   options_.configs["cleanup.policy"] = "compact";

@@ -14,7 +14,7 @@ struct KeyedTopicOptions {
 
 class KeyedTopic {
  public:
-  KeyedTopic(const ClientMachine& machine, KeyedTopicOptions options);
+  KeyedTopic(const ClientWorld& machine, KeyedTopicOptions options);
 
   void create(const std::function<void()>& done);
   void stop_changing() { changes_.clear(); }
@@ -29,7 +29,7 @@ class KeyedTopic {
   void reassign();
   void alter(std::map<std::string, std::string> configs);
 
-  const ClientMachine& machine_;
+  const ClientWorld& machine_;
   KeyedTopicOptions options_;
   RoutingClient client_;
   std::vector<void (KeyedTopic::*)()> changes_;  // that this seed makes

@@ -68,7 +68,7 @@ std::map<std::string, std::string> assign_partitions(GroupContext& group,
     assigned[member.member_id];
     const auto subscription = decode_embedded<protocol::ConsumerProtocolSubscription>(member.metadata);
     if (!subscription) {
-      group.report.violate("group error", "JoinGroup returned a malformed subscription");
+      group.machine.report.violate("group error", "JoinGroup returned a malformed subscription");
       continue;
     }
     for (const std::string_view name : subscription->topics)

@@ -89,7 +89,8 @@ void ClassicMembership::sync(const Done& done) {
 // Ownership starts anew in each generation: a consumer group lets a removed member join under its old id without telling it.
 void ClassicMembership::take_up(Bytes assignment) {
   const auto assigned = decode_assignment(assignment);
-  if (!assigned) return group_.report.violate("group error", "SyncGroup returned a malformed assignment");
+  if (!assigned)
+    return group_.machine.report.violate("group error", "SyncGroup returned a malformed assignment");
   synced_generation_ = claim_.epoch;
   rejoins_ = !std::ranges::includes(*assigned, owned_);
   if (cooperative_) owned_ = *assigned;

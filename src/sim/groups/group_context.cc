@@ -29,7 +29,7 @@ std::set<GroupPartition> GroupContext::partitions_of(const GroupTopicSet& subscr
 
 void GroupContext::expect_retriable(std::string_view request, ErrorCode error) {
   if (!is_retriable(error))
-    report.violate("group error", fmt::format("{} got {}", request, error_name(error)));
+    machine.report.violate("group error", fmt::format("{} got {}", request, error_name(error)));
 }
 
 }  // namespace moldau::sim

@@ -8,7 +8,6 @@
 #include "base/uuid.h"
 #include "sim/clients/routing_client.h"
 #include "sim/history/group_ledger.h"
-#include "sim/invariants/invariant_report.h"
 
 namespace moldau::sim {
 
@@ -35,8 +34,7 @@ inline std::string_view group_topic_name(int32_t topic) {
 int32_t group_topic_index(std::string_view name);
 
 struct GroupContext {
-  ClientMachine machine;
-  InvariantReport& report;
+  const ClientWorld& machine;
   GroupLedger ledger = {};
   KnownTopics topics = {};
   Destination coordinator = {Destination::Kind::kGroup, std::string(kGroupId)};

@@ -16,10 +16,8 @@ std::map<std::string, std::string> GroupWorkload::broker_configs() {
           {"group.consumer.heartbeat.interval.ms", "500"}};
 }
 
-GroupWorkload::GroupWorkload(ClientMachine clients, InvariantReport& report, Options options)
-    : group_{std::move(clients), report},
-      topics_(group_, std::move(options.topic_configs)),
-      observer_(group_.machine) {
+GroupWorkload::GroupWorkload(const ClientWorld& clients, Options options)
+    : group_{clients}, topics_(group_, std::move(options.topic_configs)), observer_(group_.machine) {
   Prng& prng = group_.machine.prng;
   constexpr std::array<uint64_t, 8> kClassicPercents{0, 0, 0, 40, 60, 70, 80, 100};
   const uint64_t classic_percent = kClassicPercents.at(prng.below(kClassicPercents.size()));
@@ -93,9 +91,9 @@ void GroupWorkload::finish(const RunUntil& run_until) {
   group_.calm = true;
   group_.machine.lane.post([this] { describe(); });
   const bool ended = run_until([this] { return instability_.empty() || !group_.ledger.faults().empty(); });
-  if (!ended && group_.report.clean())
-    group_.report.violate("unstable group", "all has healed, and " + instability_);
-  for (const auto& [rule, text] : group_.ledger.faults()) group_.report.violate(rule, text);
+  if (!ended && group_.machine.report.clean())
+    group_.machine.report.violate("unstable group", "all has healed, and " + instability_);
+  for (const auto& [rule, text] : group_.ledger.faults()) group_.machine.report.violate(rule, text);
 }
 
 }  // namespace moldau::sim

@@ -15,13 +15,11 @@ class GroupWorkload {
     std::map<std::string, std::string> topic_configs;
     bool transactions = false;
   };
-  // Runs the world until the condition holds. False if it does not within a minute.
-  using RunUntil = std::function<bool(const std::function<bool()>&)>;
 
   // What the brokers need for these members' timeouts.
   static std::map<std::string, std::string> broker_configs();
 
-  GroupWorkload(ClientMachine clients, InvariantReport& report, Options options);
+  GroupWorkload(const ClientWorld& clients, Options options);
 
   void start();
   int64_t accepted_commits() const { return group_.accepted_commits; }

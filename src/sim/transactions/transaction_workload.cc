@@ -7,8 +7,8 @@
 
 namespace moldau::sim {
 
-TransactionWorkload::TransactionWorkload(ClientMachine clients, Options options)
-    : clients_(std::move(clients)), options_(std::move(options)), admin_(clients_) {
+TransactionWorkload::TransactionWorkload(const ClientWorld& clients, Options options)
+    : clients_(clients), options_(std::move(options)), admin_(clients_) {
   for (int32_t i = 0; i < kTransactionPartitions; ++i) {
     producers_.emplace_back(clients_, ledger_,
                             TransactionalProducerOptions{i, clients_.prng.chance(60),

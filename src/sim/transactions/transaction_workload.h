@@ -20,10 +20,8 @@ class TransactionWorkload {
     // Otherwise a coordinator could take hours to time out a transaction that its predecessor began.
     bool clocks_agree = true;
   };
-  // Runs the world until the condition holds. False if it does not within a minute.
-  using RunUntil = std::function<bool(const std::function<bool()>&)>;
 
-  TransactionWorkload(ClientMachine clients, Options options);
+  TransactionWorkload(const ClientWorld& clients, Options options);
 
   void start() { create_topic(); }
   const std::list<TransactionalProducer>& producers() const { return producers_; }
@@ -32,7 +30,7 @@ class TransactionWorkload {
 
  private:
   struct Reader {
-    Reader(const ClientMachine& world, int32_t index) : client(world), partition(index) {}
+    Reader(const ClientWorld& world, int32_t index) : client(world), partition(index) {}
     RoutingClient client;
     int32_t partition;
     int64_t position = 0;
@@ -44,7 +42,7 @@ class TransactionWorkload {
   void read(Reader& reader, const protocol::FetchResponse::PartitionData& fetched);
   void watch_offsets();
 
-  const ClientMachine clients_;
+  const ClientWorld& clients_;
   const Options options_;
   TransactionLedger ledger_;
   RoutingClient admin_;

@@ -36,7 +36,7 @@ std::string transactional_batch(ProducerIdAndEpoch producer, int32_t sequence, T
 
 }  // namespace
 
-TransactionalProducer::TransactionalProducer(const ClientMachine& world, TransactionLedger& ledger,
+TransactionalProducer::TransactionalProducer(const ClientWorld& world, TransactionLedger& ledger,
                                              TransactionalProducerOptions options)
     : world_(world),
       ledger_(ledger),

@@ -20,7 +20,7 @@ struct TransactionalProducerOptions {
 
 class TransactionalProducer {
  public:
-  TransactionalProducer(const ClientMachine& world, TransactionLedger& ledger,
+  TransactionalProducer(const ClientWorld& world, TransactionLedger& ledger,
                         TransactionalProducerOptions options);
 
   void start() { init(); }
@@ -47,7 +47,7 @@ class TransactionalProducer {
   void proceed(std::optional<int16_t> error, Step again, Step next);
   void after_batch();
 
-  const ClientMachine& world_;
+  const ClientWorld& world_;
   TransactionLedger& ledger_;
   const TransactionalProducerOptions options_;
   const std::string id_;

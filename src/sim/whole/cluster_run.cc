@@ -94,9 +94,7 @@ class ClusterRun {
   void start_clients();
   void start_fetchers();
   void start_transactions();
-  void finish_transactions();
   void start_groups();
-  void finish_groups();
   void start_compaction();
   void finish_compaction();
   void restart_brokers();
@@ -114,6 +112,7 @@ class ClusterRun {
   ClusterWorld cluster_;
   ClusterFaults faults_;
   ClientWorld clients_;
+  const RunUntil run_until_ = [this](const auto& condition) { return cluster_.until(condition, 60s); };
   std::shared_ptr<ClusterAdmin> admin_;
   std::vector<std::shared_ptr<ClusterProducer>> producers_;
   std::vector<std::shared_ptr<ClusterConsumer>> consumers_;
@@ -213,29 +212,15 @@ void ClusterRun::start_transactions() {
   TransactionWorkload::Options options{static_cast<int16_t>(plan().replicas), plan().topic_configs,
                                        !plan().clock_faults};
   if (plan().quorum_acks) options.topic_configs["quorum.required.acks"] = std::to_string(plan().k);
-  transactions_.emplace(
-      ClientMachine{clients_.runtime, clients_.lane, clients_.prng, clients_.rare, clients_.brokers},
-      std::move(options));
+  transactions_.emplace(clients_, std::move(options));
   cluster_.client().post([this] { transactions_->start(); });
   cluster_.world().run_for(1s);  // for the coordinators' topics
 }
 
-void ClusterRun::finish_transactions() {
-  transactions_->finish(
-      [this](const std::function<bool()>& condition) { return cluster_.until(condition, 60s); },
-      cluster_.report());
-}
-
 void ClusterRun::start_groups() {
-  groups_.emplace(
-      ClientMachine{clients_.runtime, clients_.lane, clients_.prng, clients_.rare, clients_.brokers},
-      cluster_.report(), GroupWorkload::Options{plan().topic_configs, plan().transactions});
+  groups_.emplace(clients_, GroupWorkload::Options{plan().topic_configs, plan().transactions});
   cluster_.client().post([this] { groups_->start(); });
   cluster_.world().run_for(1s);  // for the topics and the first members
-}
-
-void ClusterRun::finish_groups() {
-  groups_->finish([this](const std::function<bool()>& condition) { return cluster_.until(condition, 60s); });
 }
 
 void ClusterRun::start_compaction() {
@@ -243,18 +228,13 @@ void ClusterRun::start_compaction() {
   KeyedTopicOptions topic{.configs = plan().topic_configs, .reassigns = !plan().loses_disks()};
   for (int i = 0; i < plan().brokers; ++i) topic.brokers.push_back(plan().first_broker() + i);
   if (plan().quorum_acks) topic.k = plan().k;
-  compaction_.emplace(
-      ClientMachine{clients_.runtime, clients_.lane, clients_.prng, clients_.rare, clients_.brokers},
-      cluster_.report(), std::move(topic), plan().keyed_transactions);
+  compaction_.emplace(clients_, cluster_.report(), std::move(topic), plan().keyed_transactions);
   cluster_.client().post([this] { compaction_->start(); });
   cluster_.world().run_for(1s);
 }
 
 void ClusterRun::finish_compaction() {
-  const auto run_until = [this](const std::function<bool()>& condition) {
-    return cluster_.until(condition, 60s);
-  };
-  compaction_->stop(run_until);
+  compaction_->stop(run_until_);
   if (!cluster_.report().clean()) return;
   const ClusterInvariants& invariants = cluster_.invariants();
   const PartitionLedger& ledger =
@@ -262,9 +242,9 @@ void ClusterRun::finish_compaction() {
   for (const int32_t broker : ledger.registration()->replicas.to_vector()) {
     const auto& replicas = ledger.replicas();
     const int64_t end = ledger.committed_end();
-    if (run_until(
+    if (run_until_(
             [&] { return replicas.at(BrokerId(broker)).log_end >= end; }))  // otherwise read_all() reports it
-      compaction_->check_replica(run_until, cluster_.by_id(broker)->machine->name(),
+      compaction_->check_replica(run_until_, cluster_.by_id(broker)->machine->name(),
                                  replicas.at(BrokerId(broker)).log_start, end);
   }
 }
@@ -511,8 +491,8 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (cluster_.report().clean()) settle();
     if (cluster_.report().clean() && compaction_) restart_brokers();
     if (cluster_.report().clean() && compaction_) finish_compaction();
-    if (cluster_.report().clean() && transactions_) finish_transactions();
-    if (cluster_.report().clean() && groups_) finish_groups();
+    if (cluster_.report().clean() && transactions_) transactions_->finish(run_until_, cluster_.report());
+    if (cluster_.report().clean() && groups_) groups_->finish(run_until_);
     if (cluster_.report().clean()) read_all();
     if (cluster_.report().clean()) check_history_of_clients();
   }
