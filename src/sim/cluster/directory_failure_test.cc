@@ -6,7 +6,7 @@
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/produce.h"
 #include "record/batch_builder.h"
-#include "sim/clients/kafka_connection.h"
+#include "sim/clients/blocking_call.h"
 #include "sim/cluster/node_process.h"
 
 namespace moldau::sim {
@@ -48,22 +48,10 @@ struct DirectoryFailure : ::testing::Test {
   }
   template <class Request>
   std::optional<Reply<typename Request::Response>> call(const Request& request, int16_t version) {
-    std::optional<Reply<typename Request::Response>> answer;
-    bool done = false;
-    client.post([&] {
-      KafkaConnection::open(client.runtime(), *client.runtime().lanes().front(), {"broker", 9092},
-                            [&](std::shared_ptr<KafkaConnection> connection) {
-                              if (!connection) {
-                                done = true;
-                                return;
-                              }
-                              connection->call(request, version, [&, connection](auto reply) {
-                                answer = std::move(reply), done = true;
-                              });
-                            });
+    return blocking_call(client, {"broker", 9092}, request, version, [this](const auto& done) {
+      EXPECT_TRUE(world.run_until(done, 60s));
+      return done();
     });
-    EXPECT_TRUE(world.run_until([&] { return done; }, 60s));
-    return answer;
   }
   ErrorCode produce(int partition) {
     BatchBuilder builder({});

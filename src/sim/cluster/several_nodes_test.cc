@@ -10,7 +10,7 @@
 #include "raft/driver/raft_driver.h"
 #include "raft/metadata/metadata_follower.h"
 #include "security/tls/test_certificates.h"
-#include "sim/clients/kafka_connection.h"
+#include "sim/clients/blocking_call.h"
 #include "sim/cluster/node_process.h"
 
 namespace moldau::sim {
@@ -47,22 +47,10 @@ class SeveralNodes : public ::testing::TestWithParam<uint64_t> {
   template <class Request>
   std::optional<Reply<typename Request::Response>> call(int id, const Request& request, int16_t version,
                                                         uint16_t port = 9092) {
-    std::optional<Reply<typename Request::Response>> answer;
-    bool done = false;
-    client_.post([&] {
-      KafkaConnection::open(client_.runtime(), *client_.runtime().lanes().front(), {name(id), port},
-                            [&](std::shared_ptr<KafkaConnection> connection) {
-                              if (!connection) {
-                                done = true;
-                                return;
-                              }
-                              connection->call(request, version, [&, connection](auto reply) {
-                                answer = std::move(reply), done = true;
-                              });
-                            });
+    return blocking_call(client_, {name(id), port}, request, version, [this](const auto& done) {
+      EXPECT_TRUE(until(done, 2min));
+      return done();
     });
-    EXPECT_TRUE(until([&] { return done; }, 2min));
-    return answer;
   }
   ErrorCode create(int at, const std::string& topic, int16_t replicas = 1) {
     protocol::CreateTopicsRequest request;

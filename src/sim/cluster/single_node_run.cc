@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "protocol/messages/create_topics.h"
+#include "sim/clients/blocking_call.h"
 #include "sim/clients/compression.h"
 #include "sim/cluster/consumer.h"
 #include "sim/cluster/group_member.h"
@@ -105,31 +106,23 @@ void SingleNodeRun::build() {
 }
 
 bool SingleNodeRun::create_topic() {
-  if (!world_.run_until([this] { return process().is_running(); }, std::chrono::seconds(30))) return false;
-  bool created = false;
-  client_->post([&] {
-    io::Lane& lane = *client_->runtime().lanes().front();
-    KafkaConnection::open(client_->runtime(), lane, {"broker", 9092},
-                          [&](std::shared_ptr<KafkaConnection> connection) {
-                            if (!connection) return;
-                            protocol::CreateTopicsRequest request;
-                            request.timeout_ms = 30000;
-                            auto& topic = request.topics.emplace_back();
-                            topic.name = kTopic;
-                            topic.num_partitions = plan_.partitions;
-                            topic.replication_factor = 1;
-                            for (const auto& [key, value] : plan_.topic_configs)
-                              topic.configs.push_back({key, value});
-                            connection->call(request, 7, [&, connection](auto reply) {
-                              created = reply && reply->message.topics[0].error_code == 0;
-                              if (reply && !created)
-                                violate(fmt::format("the topic wasn't created: {}",
-                                                    reply->message.topics[0].error_message.value_or("")));
-                            });
-                          });
-  });
-  return world_.run_until([&] { return created || !result_.violations.empty(); }, std::chrono::seconds(30)) &&
-         created;
+  const RunUntil run_until = [this](const auto& done) {
+    return world_.run_until(done, std::chrono::seconds(30));
+  };
+  if (!run_until([this] { return process().is_running(); })) return false;
+  protocol::CreateTopicsRequest request;
+  request.timeout_ms = 30000;
+  auto& topic = request.topics.emplace_back();
+  topic.name = kTopic;
+  topic.num_partitions = plan_.partitions;
+  topic.replication_factor = 1;
+  for (const auto& [key, value] : plan_.topic_configs) topic.configs.push_back({key, value});
+  const auto reply = blocking_call(*client_, {"broker", 9092}, request, 7, run_until);
+  if (!reply) return false;
+  const auto& created = reply->message.topics[0];
+  if (created.error_code != 0)
+    violate(fmt::format("the topic wasn't created: {}", created.error_message.value_or("")));
+  return created.error_code == 0;
 }
 
 void SingleNodeRun::start_clients() {

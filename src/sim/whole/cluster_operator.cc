@@ -1,11 +1,11 @@
 #include "sim/whole/cluster_operator.h"
 
 #include <algorithm>
-#include <memory>
 
 #include "protocol/messages/alter_partition_reassignments.h"
 #include "protocol/messages/elect_leaders.h"
 #include "protocol/messages/incremental_alter_configs.h"
+#include "sim/clients/blocking_call.h"
 #include "sim/clients/cluster_client.h"
 
 namespace moldau::sim {
@@ -13,34 +13,12 @@ namespace moldau::sim {
 template <class Request>
 std::optional<Reply<typename Request::Response>> ClusterOperator::call(const Request& request,
                                                                        int16_t version) {
-  using Result = std::optional<Reply<typename Request::Response>>;
-  struct Call {
-    std::shared_ptr<KafkaConnection> connection;
-    Result result;
-    bool done = false;
-  };
   const auto broker = std::ranges::find_if(cluster_.nodes(), [](const ClusterWorld::Node& node) {
     return node.is_broker && !node.ill && node.running() && node.process().is_running();
   });
   if (!to_ && broker == cluster_.nodes().end()) return std::nullopt;
-  const auto state = std::make_shared<Call>();
-  auto on_open = [state, &request, version](const std::shared_ptr<KafkaConnection>& connection) {
-    if (!connection) state->done = true;
-    if (state->done) return;  // `request` may be gone
-    state->connection = connection;
-    state->connection->call(request, version, [state](Result result) {
-      state->result = std::move(result);
-      state->done = true;
-    });
-  };
-  SimNode& client = cluster_.client();
-  client.post([&client, to = to_ ? *to_ : io::Endpoint{broker->machine->name(), 9092}, on_open] {
-    KafkaConnection::open(client.runtime(), *client.runtime().lanes().front(), to, on_open);
-  });
-  cluster_.until([&] { return state->done; }, kClientPatience);
-  state->done = true;
-  if (state->connection) std::exchange(state->connection, nullptr)->close();
-  return std::move(state->result);
+  return blocking_call(cluster_.client(), to_ ? *to_ : io::Endpoint{broker->machine->name(), 9092}, request,
+                       version, [this](const auto& done) { return cluster_.until(done, kClientPatience); });
 }
 
 ErrorCode ClusterOperator::set_config(std::string_view key, std::string_view value) {
