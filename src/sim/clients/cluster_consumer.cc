@@ -14,6 +14,7 @@ constexpr int64_t kLatest = -1, kEarliest = -2;  // ListOffsets's timestamps
 }  // namespace
 
 void ClusterConsumer::on_lost() {
+  session_id_ = session_epoch_ = 0;
   if (const int32_t operation = std::exchange(operation_, 0))
     world_.end(operation, HistoryEvent::Kind::kUnknown);
 }
@@ -32,7 +33,9 @@ void ClusterConsumer::poll() {
                              .committed_only = options_.committed_only});
   protocol::FetchRequest request;
   request.max_wait_ms = 300;
-  request.min_bytes = 1;
+  request.session_id = session_id_;
+  request.session_epoch = options_.uses_session ? session_epoch_ : -1;
+  request.min_bytes = options_.min_bytes;
   request.max_bytes = options_.max_bytes;
   request.isolation_level = options_.committed_only ? 1 : 0;
   auto& topic = request.topics.emplace_back();
@@ -42,14 +45,18 @@ void ClusterConsumer::poll() {
   partition.current_leader_epoch = leader_epoch_;
   partition.fetch_offset = position_;
   partition.partition_max_bytes = options_.max_bytes;
-  call(request, 12, [this](const Reply<protocol::FetchResponse>& reply) {
+  call(request, options_.version, [this](const Reply<protocol::FetchResponse>& reply) {
     if (reply.message.throttle_time_ms > 0 && reply.message.responses.empty()) {
       world_.rare.met("fetch: throttled");
       world_.end(std::exchange(operation_, 0), HistoryEvent::Kind::kUnknown);
       return poll();  // the broker has muted the connection
     }
-    if (reply.message.error_code != 0 || reply.message.responses.empty()) return lose();
-    on_polled(reply.message.responses[0].partitions[0]);
+    const auto& topics = reply.message.responses;
+    if (reply.message.error_code != 0 || (topics.empty() && session_id_ == 0)) return lose();
+    session_id_ = reply.message.session_id;
+    session_epoch_ = session_id_ == 0 ? 0 : session_epoch_ + 1;
+    if (topics.empty()) return on_polled({.high_watermark = end_});  // a session omits an unchanged partition
+    on_polled(topics[0].partitions[0]);
   });
 }
 
@@ -58,7 +65,7 @@ void ClusterConsumer::on_polled(const protocol::FetchResponse::PartitionData& pa
   if (error != ErrorCode::kNone) {
     world_.rare.met("fetch: " + std::string(error_name(error)));
     world_.end(std::exchange(operation_, 0), HistoryEvent::Kind::kUnknown);
-    if (error == ErrorCode::kOffsetOutOfRange) return begin_anew();
+    if (error == ErrorCode::kOffsetOutOfRange && options_.resets_offset) return begin_anew();
     if (!is_retriable(error))
       world_.history.push_back({.kind = HistoryEvent::Kind::kForbidden,
                                 .client = options_.client,

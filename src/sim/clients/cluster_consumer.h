@@ -11,7 +11,11 @@ struct ClusterConsumerOptions {
   int32_t client = 0;
   PartitionTarget target;
   int32_t max_bytes = 10'000;
+  int32_t min_bytes = 1;
+  int16_t version = 12;  // of Fetch, at most 12
   bool committed_only = false;
+  bool uses_session = false;
+  bool resets_offset = true;  // otherwise OFFSET_OUT_OF_RANGE is a forbidden error
 };
 
 class ClusterConsumer final : public ClusterClient {
@@ -38,6 +42,8 @@ class ClusterConsumer final : public ClusterClient {
   ClusterConsumerOptions options_;
   RecordReader reader_;
   int32_t operation_ = 0;  // under way; 0: none
+  int32_t session_id_ = 0;
+  int32_t session_epoch_ = 0;
   int64_t position_ = 0;
   int64_t answers_ = 0;
   int64_t end_ = -1;

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/endian.h"
-#include "base/error_code.h"
 #include "protocol/messages/init_producer_id.h"
 #include "record/batch_builder.h"
 #include "sim/clients/compression.h"
@@ -30,6 +29,12 @@ void ClusterProducer::give_up(const Batch& batch) {
       {.kind = HistoryEvent::Kind::kUnknown, .operation = batch.operation, .attempts = batch.attempts});
 }
 
+// At once: the liveness phase would only miss this producer, and the history not be looked at.
+void ClusterProducer::report_forbidden(ErrorCode error) {
+  world_.report.violate("history: forbidden", "producer " + std::to_string(options_.client) + " is told " +
+                                                  std::string(error_name(error)));
+}
+
 void ClusterProducer::get_producer_id() {
   id_ = kNoProducerId;
   next_sequence_ = batches_of_id_ = 0;
@@ -37,7 +42,10 @@ void ClusterProducer::get_producer_id() {
   request.transactional_id.reset();
   request.transaction_timeout_ms = 60000;
   call(request, 4, [this](const Reply<protocol::InitProducerIdResponse>& reply) {
-    if (reply.message.error_code != 0) return lose();
+    if (const auto error = static_cast<ErrorCode>(reply.message.error_code); error != ErrorCode::kNone) {
+      if (!is_retriable(error)) report_forbidden(error);
+      return lose();
+    }
     id_ = ProducerId(reply.message.producer_id);
     epoch_ = ProducerEpoch(reply.message.producer_epoch);
     pump();
@@ -51,7 +59,7 @@ void ClusterProducer::pump() {
   const size_t limit = is_idempotent() ? static_cast<size_t>(options_.in_flight) : 1;
   while (!stopping_ && !waiting_ && !has_used_up_id() && window_.size() < limit) {
     make_batch();
-    waiting_ = world_.prng.chance(batches_of_id_ == 1 ? 30 : 70);
+    waiting_ = world_.prng.chance(batches_of_id_ == 1 ? 30 : options_.pause_percent);
   }
   if (waiting_) {
     pause_ = world_.lane.after(moment(options_.pause_ms), [weak = weak_from_this()] {
@@ -73,7 +81,9 @@ void ClusterProducer::make_batch() {
     how.producer_epoch = epoch_;
     how.base_sequence = next_sequence_;
   }
-  how.codec = world_.prng.chance(80) ? Codec::kNone : static_cast<Codec>(world_.prng.below(5));
+  how.codec = world_.prng.chance(options_.uncompressed_percent) ? Codec::kNone
+                                                                : static_cast<Codec>(world_.prng.below(5));
+  if (options_.version < 7 && how.codec == Codec::kZstd) how.codec = Codec::kNone;
   how.level = repeatable_level(how.codec);
   BatchBuilder builder(how);
   HistoryEvent sent{.kind = HistoryEvent::Kind::kSend,
@@ -108,9 +118,10 @@ void ClusterProducer::send(Batch& batch) {
   auto& topic = request.topic_data.emplace_back();
   topic.name = options_.target.topic;
   topic.partition_data.push_back({options_.target.partition, protocol::Records(as_bytes(batch.bytes))});
-  call(request, 9, [this, operation = batch.operation](const Reply<protocol::ProduceResponse>& reply) {
-    on_answer(operation, reply.message);
-  });
+  call(request, options_.version,
+       [this, operation = batch.operation](const Reply<protocol::ProduceResponse>& reply) {
+         on_answer(operation, reply.message);
+       });
 }
 
 void ClusterProducer::on_acknowledged(int32_t operation, int64_t offset) {
@@ -143,9 +154,7 @@ void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceRespon
     return lose();
   }
   if (!is_retriable(error) && !follows_failure) {
-    // At once: the liveness phase would only miss this producer, and the history not be looked at.
-    world_.report.violate("history: forbidden", "producer " + std::to_string(options_.client) + " is told " +
-                                                    std::string(error_name(error)));
+    report_forbidden(error);
     stopping_ = true;
     for (const Batch& each : window_) give_up(each);
     window_.clear();

@@ -7,6 +7,7 @@
 #pragma once
 #include <deque>
 
+#include "base/error_code.h"
 #include "base/ids.h"
 #include "protocol/messages/produce.h"
 #include "sim/clients/cluster_client.h"
@@ -19,10 +20,13 @@ struct ClusterProducerOptions {
   int32_t client = 0;
   PartitionTarget target;
   ProducerKind kind = ProducerKind::kIdempotent;
-  int in_flight = 5;           // at most 5
-  int pause_ms = 100;          // at most, before the next batch
-  int batches_per_id = 0;      // an idempotent one then starts again as a new producer; 0: never
-  int large_record_bytes = 0;  // added to the first record of each id
+  int in_flight = 5;                   // at most 5
+  int pause_ms = 100;                  // at most, before the next batch
+  int batches_per_id = 0;              // an idempotent one then starts again as a new producer; 0: never
+  int large_record_bytes = 0;          // added to the first record of each id
+  uint64_t pause_percent = 70;         // of the batches are followed by a pause
+  uint64_t uncompressed_percent = 80;  // the other batches draw their codec
+  int16_t version = 9;                 // of Produce, at most 12
 };
 
 class ClusterProducer final : public ClusterClient {
@@ -59,6 +63,7 @@ class ClusterProducer final : public ClusterClient {
   bool has_used_up_id() const {
     return is_idempotent() && options_.batches_per_id > 0 && batches_of_id_ >= options_.batches_per_id;
   }
+  void report_forbidden(ErrorCode error);
   void give_up(const Batch& batch);  // an operation whose outcome nobody will know
 
   ClusterProducerOptions options_;

@@ -8,10 +8,10 @@
 #include "protocol/messages/create_topics.h"
 #include "sim/clients/blocking_call.h"
 #include "sim/clients/compression.h"
-#include "sim/cluster/consumer.h"
+#include "sim/clients/record_workload.h"
 #include "sim/cluster/group_member.h"
 #include "sim/cluster/node_process.h"
-#include "sim/cluster/producer.h"
+#include "sim/history/history_checker.h"
 
 namespace moldau::sim {
 namespace {
@@ -48,6 +48,10 @@ class SingleNodeRun {
  public:
   explicit SingleNodeRun(const RunOptions& options)
       : options_(options), world_(WorldOptions{.seed = options.seed}), plan_(draw_plan(world_.workload())) {}
+  ~SingleNodeRun() {
+    if (records_) records_->end();
+    world_.crash(*client_, Crash::kProcessKill);
+  }
 
   RunResult run();
 
@@ -63,7 +67,8 @@ class SingleNodeRun {
   void start_node();  // with a disk that works
   void heal();
   void make_progress();
-  bool read_everything();
+  bool run_with_node_until(const std::function<bool()>& done);
+  void check_clients();
   void violate(std::string what) { result_.violations.push_back(std::move(what)); }
 
   RunOptions options_;
@@ -71,9 +76,10 @@ class SingleNodeRun {
   Plan plan_;
   SimNode* node_ = nullptr;
   SimNode* client_ = nullptr;
-  std::vector<std::unique_ptr<History>> histories_;  // by partition
-  std::vector<std::shared_ptr<Producer>> producers_;
-  std::vector<std::shared_ptr<Consumer>> consumers_;
+  InvariantReport report_;
+  RareEvents rare_;
+  std::optional<ClientWorld> clients_;
+  std::optional<RecordWorkload> records_;
   GroupHistory group_;
   std::vector<std::shared_ptr<GroupMember>> members_;
   bool faults_on_ = true;
@@ -129,21 +135,32 @@ void SingleNodeRun::start_clients() {
   Prng& prng = world_.workload();
   io::Runtime& runtime = client_->runtime();
   io::Lane& lane = *runtime.lanes().front();
+  const auto never = [](const auto&...) { return false; };
+  clients_.emplace(ClientWorld{.runtime = runtime,
+                               .lane = lane,
+                               .prng = prng,
+                               .brokers = {{"broker", 9092}},
+                               .report = report_,
+                               .rare = rare_,
+                               .was_well = never,
+                               .has_lost_records = never});
+  records_.emplace(*clients_);
   constexpr int16_t kVersions[] = {3, 7, 8, 9, 12};
   for (int p = 0; p < plan_.partitions; ++p) {
-    histories_.push_back(std::make_unique<History>());
-    const ClientTarget target{{"broker", 9092}, kTopic, p};
-    const int producers = 1 + static_cast<int>(prng.below(2));
-    for (int i = 0; i < producers; ++i) {
-      ProducerOptions options{.target = target, .number = i};
-      options.in_flight = 1 + static_cast<int>(prng.below(5));
-      options.version = kVersions[prng.below(std::size(kVersions))];
-      producers_.push_back(std::make_shared<Producer>(runtime, lane, options, *histories_.back(), prng));
-    }
-    ConsumerOptions options{.target = target};
-    options.max_bytes = 200 + static_cast<int32_t>(prng.below(20'000));
-    options.min_bytes = 1 + static_cast<int32_t>(prng.below(3000));
-    consumers_.push_back(std::make_shared<Consumer>(runtime, lane, options, *histories_.back(), prng));
+    const PartitionTarget target{kTopic, p, p};
+    for (int64_t i = prng.between(1, 2); i > 0; --i)
+      records_->add_producer({.target = target,
+                              .in_flight = static_cast<int>(prng.between(1, 5)),
+                              .pause_ms = 20,
+                              .pause_percent = 10,
+                              .uncompressed_percent = 0,
+                              .version = kVersions[prng.below(std::size(kVersions))]});
+    records_->add_consumer({.target = target,
+                            .max_bytes = 200 + static_cast<int32_t>(prng.below(20'000)),
+                            .min_bytes = 1 + static_cast<int32_t>(prng.below(3000)),
+                            .version = 11,
+                            .uses_session = true,
+                            .resets_offset = false});
   }
   for (int i = 0; i < plan_.members; ++i) {
     GroupMemberOptions options{.target = {{"broker", 9092}, kTopic, 0}, .partitions = plan_.partitions};
@@ -151,8 +168,7 @@ void SingleNodeRun::start_clients() {
     members_.push_back(std::make_shared<GroupMember>(runtime, lane, std::move(options), group_, prng));
   }
   client_->post([this] {
-    for (auto& producer : producers_) producer->start();
-    for (auto& consumer : consumers_) consumer->start();
+    records_->start();
     for (auto& member : members_) member->start();
   });
 }
@@ -238,46 +254,44 @@ void SingleNodeRun::heal() {
   world_.network().heal_all();
 }
 
-// After everything has healed, every producer gets on, and the group commits.
-void SingleNodeRun::make_progress() {
-  std::vector<int64_t> before;
-  for (const auto& producer : producers_) before.push_back(producer->acknowledged_batches());
-  const int64_t commits = group_.commits();
-  const bool all = world_.run_until(
+// A crash at a disk call may still come after the faults have ended.
+bool SingleNodeRun::run_with_node_until(const std::function<bool()>& done) {
+  return world_.run_until(
       [&] {
         start_node();
-        for (size_t i = 0; i < producers_.size(); ++i) {
-          if (producers_[i]->acknowledged_batches() == before[i]) return false;
-        }
-        return members_.empty() || group_.commits() > commits + 5;
+        return done();
       },
       options_.healthy);
+}
+
+// After everything has healed, every producer gets on, and the group commits.
+void SingleNodeRun::make_progress() {
+  const auto& producers = records_->producers();
+  std::vector<int64_t> before;
+  for (const auto& producer : producers) before.push_back(producer->acknowledged());
+  const int64_t commits = group_.commits();
+  const bool all = run_with_node_until([&] {
+    for (size_t i = 0; i < producers.size(); ++i) {
+      if (producers[i]->acknowledged() == before[i]) return false;
+    }
+    return members_.empty() || group_.commits() > commits + 5;
+  });
   if (!all) violate("liveness: after everything had healed, a producer or a group got no acknowledgement");
 }
 
-// Once producers are done: consumers have come to an end that they were told afterwards.
-bool SingleNodeRun::read_everything() {
-  const auto keep_up = [&](auto&& done) {
-    return world_.run_until(
-        [&] {
-          start_node();
-          return done();
-        },
-        options_.healthy);
-  };
-  if (!keep_up([this] { return std::ranges::all_of(producers_, [](const auto& p) { return p->idle(); }); }))
-    return false;
-  std::vector<int64_t> answers;
-  for (const auto& consumer : consumers_) answers.push_back(consumer->answers());
-  return keep_up([&] {
-    for (size_t i = 0; i < consumers_.size(); ++i) {
-      const Consumer& consumer = *consumers_[i];
-      // Two more answers: the first may have been on its way.
-      if (consumer.answers() < answers[i] + 2 || consumer.position() < consumer.high_watermark())
-        return false;
-    }
-    return true;
-  });
+void SingleNodeRun::check_clients() {
+  if (!records_->read_to_end([this](const auto& done) { return run_with_node_until(done); },
+                             [] { return true; }))
+    violate(
+        "liveness: after everything had healed, producers didn't finish or consumers didn't reach the end");
+  for (const auto& violation : group_.violations()) violate(violation);
+  for (const auto& [invariant, text] : report_.violations()) violate(invariant + ": " + text);
+  for (const auto& [reason, text] : check_history(clients_->history)) violate(reason + ": " + text);
+  result_.counters.insert(rare_.counts().begin(), rare_.counts().end());
+  for (const auto& producer : records_->producers())
+    result_.counters["acknowledged"] += producer->acknowledged();
+  result_.counters["commits"] += group_.commits();
+  result_.counters["generations"] += group_.generation();
 }
 
 RunResult SingleNodeRun::run() {
@@ -319,21 +333,7 @@ RunResult SingleNodeRun::run() {
   world_.run_for(std::chrono::seconds(4));  // until pauses and clogs are over
   start_node();
   make_progress();
-  for (auto& producer : producers_) producer->stop_sending();
-  const bool all = read_everything();
-  if (!all)
-    violate(
-        "liveness: after everything had healed, producers didn't finish or consumers didn't reach the end");
-  for (size_t p = 0; p < histories_.size(); ++p) {
-    History& history = *histories_[p];
-    if (all) history.complete(consumers_[p]->position());
-    for (const auto& violation : history.violations())
-      violate(fmt::format("{}-{}: {}", kTopic, p, violation));
-    result_.counters["acknowledged"] += history.acknowledged_count();
-  }
-  for (const auto& violation : group_.violations()) violate(violation);
-  result_.counters["commits"] += group_.commits();
-  result_.counters["generations"] += group_.generation();
+  check_clients();
   result_.trace_hash = world_.trace().hash();
   return std::move(result_);
 }

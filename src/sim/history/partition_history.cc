@@ -17,6 +17,9 @@ void PartitionHistory::sent(SentBatch& batch) {
 }
 
 void PartitionHistory::acked(SentBatch& batch, int64_t offset) {
+  if (batch.outcome == SentBatch::Outcome::kAcked && batch.offset != offset && batch.once())
+    faults_.add("duplicate", fmt::format("{}: value {} was acknowledged at {} and at {}", where(),
+                                         batch.values.front(), batch.offset, offset));
   batch.outcome = SentBatch::Outcome::kAcked;
   batch.offset = offset;
   if (batch.acks == 0) return;

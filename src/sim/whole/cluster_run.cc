@@ -6,8 +6,7 @@
 #include <cstdio>
 
 #include "protocol/messages/create_topics.h"
-#include "sim/clients/cluster_consumer.h"
-#include "sim/clients/cluster_producer.h"
+#include "sim/clients/record_workload.h"
 #include "sim/cluster/group_member.h"
 #include "sim/compaction/compaction_workload.h"
 #include "sim/groups/group_workload.h"
@@ -67,8 +66,7 @@ class ClusterRun {
   }
   ~ClusterRun() {
     if (admin_) admin_->end();
-    for (const auto& producer : producers_) producer->end();
-    for (const auto& consumer : consumers_) consumer->end();
+    records_.end();
     for (const auto& fetcher : fetchers_) fetcher->end();
     for (const auto& member : members_) member->end();
     transactions_.reset();
@@ -90,7 +88,7 @@ class ClusterRun {
     cluster_.report().violate(invariant, std::move(text));
   }
   bool begin();
-  void add_producers(const PartitionTarget& target, int32_t& client);
+  void add_producers(const PartitionTarget& target);
   void start_clients();
   void start_fetchers();
   void start_transactions();
@@ -114,8 +112,7 @@ class ClusterRun {
   ClientWorld clients_;
   const RunUntil run_until_ = [this](const auto& condition) { return cluster_.until(condition, 60s); };
   std::shared_ptr<ClusterAdmin> admin_;
-  std::vector<std::shared_ptr<ClusterProducer>> producers_;
-  std::vector<std::shared_ptr<ClusterConsumer>> consumers_;
+  RecordWorkload records_{clients_};
   std::vector<std::shared_ptr<CheckedFetcher>> fetchers_;
   GroupHistory group_;
   std::vector<std::shared_ptr<GroupMember>> members_;
@@ -139,20 +136,17 @@ bool ClusterRun::begin() {
   return created;
 }
 
-void ClusterRun::add_producers(const PartitionTarget& target, int32_t& client) {
+void ClusterRun::add_producers(const PartitionTarget& target) {
   if (plan().each_producer_kind) {
     for (const ProducerKind kind :
          {ProducerKind::kIdempotent, ProducerKind::kPlain, ProducerKind::kLeaderOnly})
-      producers_.push_back(std::make_shared<ClusterProducer>(
-          clients_,
-          ClusterProducerOptions{
-              .client = client++, .target = target, .kind = kind, .pause_ms = plan().producer_pause_ms}));
+      records_.add_producer({.target = target, .kind = kind, .pause_ms = plan().producer_pause_ms});
     return;
   }
   Prng& prng = clients_.prng;
   const int producers = 1 + static_cast<int>(prng.below(static_cast<uint64_t>(plan().producers)));
   for (int i = 0; i < producers; ++i) {
-    ClusterProducerOptions options{.client = client++, .target = target};
+    ClusterProducerOptions options{.target = target};
     const uint64_t kind = prng.below(10);
     if (kind >= 7) options.kind = kind == 9 ? ProducerKind::kLeaderOnly : ProducerKind::kPlain;
     options.in_flight = 1 + static_cast<int>(prng.below(5));
@@ -161,21 +155,21 @@ void ClusterRun::add_producers(const PartitionTarget& target, int32_t& client) {
       options.batches_per_id = static_cast<int>(prng.between(2, 8));
       options.large_record_bytes = plan().large_record_bytes;
     }
-    producers_.push_back(std::make_shared<ClusterProducer>(clients_, options));
+    records_.add_producer(options);
   }
 }
 
 void ClusterRun::start_clients() {
   Prng& prng = clients_.prng;
-  int32_t client = 1, number = 0;
+  int32_t number = 0;
   for (int t = 0; t < plan().topics; ++t) {
     for (int p = 0; p < plan().partitions; ++p) {
       const PartitionTarget target{ClusterAdmin::topic(t), p, number++};
-      add_producers(target, client);
-      ClusterConsumerOptions options{.client = client++, .target = target};
+      add_producers(target);
+      ClusterConsumerOptions options{.target = target};
       options.max_bytes = 200 + static_cast<int32_t>(prng.below(20'000));
       options.committed_only = prng.chance(50);
-      consumers_.push_back(std::make_shared<ClusterConsumer>(clients_, options));
+      records_.add_consumer(options);
     }
   }
   group_.allow_deposed_coordinators();
@@ -188,12 +182,11 @@ void ClusterRun::start_clients() {
   }
   cluster_.client().post([this] {
     for (auto& member : members_) member->start();
-    for (auto& producer : producers_) producer->start();
-    for (auto& consumer : consumers_) consumer->start();
+    records_.start();
     if (plan().tiny_limit_percent == 100) admin_->create_one_more(5);  // so that the limits split some work
     admin_->begin_to_disturb([this](int32_t partition) {
       int64_t least = INT64_MAX;
-      for (const auto& consumer : consumers_)
+      for (const auto& consumer : records_.consumers())
         if (consumer->options().target.number == partition) least = std::min(least, consumer->position());
       return least;
     });
@@ -336,10 +329,10 @@ std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
   const auto add = [&](std::string client, int64_t more, auto count) {
     goals.push_back({std::move(client), [count, goal = count() + more] { return count() >= goal; }});
   };
-  for (const auto& producer : producers_)
+  for (const auto& producer : records_.producers())
     add(fmt::format("producer {}", producer->options().client), 3,
         [&producer] { return producer->acknowledged(); });
-  for (const auto& consumer : consumers_)
+  for (const auto& consumer : records_.consumers())
     add(fmt::format("consumer {}", consumer->options().client), 3,
         [&consumer] { return consumer->answers(); });
   add("the administrator", 1, [this] { return admin_->topics_created(); });
@@ -417,32 +410,11 @@ void ClusterRun::settle() {
 }
 
 void ClusterRun::read_all() {
-  for (auto& producer : producers_) producer->stop_sending();
-  bool done = cluster_.until(
-      [this] { return std::ranges::all_of(producers_, [](const auto& p) { return p->idle(); }); }, 60s);
-  std::vector<int64_t> answers;
-  for (const auto& consumer : consumers_) answers.push_back(consumer->answers());
-  done = done && cluster_.until(
-                     [&] {
-                       if (!cluster_.is_settled()) return false;
-                       for (size_t i = 0; i < consumers_.size(); ++i) {
-                         const ClusterConsumer& consumer = *consumers_[i];
-                         // Two more answers: the first may have been on its way.
-                         if (consumer.answers() < answers[i] + 2 || consumer.position() < consumer.log_end())
-                           return false;
-                       }
-                       return true;
-                     },
-                     60s);
-  if (!done) {
+  if (!records_.read_to_end(run_until_, [this] { return cluster_.is_settled(); })) {
     if (cluster_.report().clean())
       violate("liveness", "all has healed, and producers or consumers don't finish");
     return;
   }
-  for (const auto& consumer : consumers_)
-    clients_.history.push_back({.kind = HistoryEvent::Kind::kEnd,
-                                .partition = consumer->options().target.number,
-                                .offset = consumer->position()});
   std::string unequal;
   const auto equal = [&] {
     unequal.clear();
@@ -468,7 +440,7 @@ void ClusterRun::check_history_of_clients() {
   if (healed != history.end())
     history.erase(healed);  // I17 and the liveness phase look at that, with their bounds
   // The invariant "best log" has checked these losses, and the partition's ledger all else.
-  for (const auto& consumer : consumers_)
+  for (const auto& consumer : records_.consumers())
     if (const PartitionTarget& target = consumer->options().target; clients_.has_lost_records(target))
       remove_partition(history, target.number);
   for (const HistoryFault& fault : check_history(history)) violate("history: " + fault.reason, fault.text);
@@ -481,7 +453,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (plan().groups) start_groups();
     if (plan().compaction) start_compaction();
     if (script) {
-      script(cluster_, producers_);
+      script(cluster_, records_.producers());
     } else {
       start_fetchers();
       if (plan().disk_stalls) stall_disks();
@@ -497,7 +469,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (cluster_.report().clean()) check_history_of_clients();
   }
   int64_t acknowledged = 0;
-  for (const auto& producer : producers_) acknowledged += producer->acknowledged();
+  for (const auto& producer : records_.producers()) acknowledged += producer->acknowledged();
   cluster_.rare().met("batches acknowledged", acknowledged);
   ClusterRunResult result;
   result.trace_hash = cluster_.world().trace().hash();
