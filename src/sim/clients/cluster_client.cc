@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "protocol/messages/metadata.h"
-#include "sim/clients/client_options.h"
 
 namespace moldau::sim {
 
@@ -16,8 +15,9 @@ void ClusterClient::unanswered(const io::Endpoint& at, std::string_view request)
 }
 
 void ClusterClient::begin() {
-  open(another_than(at_, world_.brokers, world_.prng),
-       leader_of() ? &ClusterClient::ask_for_leader : &ClusterClient::ready);
+  size_t index = world_.prng.below(world_.brokers.size());
+  if (world_.brokers[index] == at_) index = (index + 1) % world_.brokers.size();  // the last one has failed
+  open(world_.brokers[index], leader_of() ? &ClusterClient::ask_for_leader : &ClusterClient::ready);
 }
 
 void ClusterClient::open(const io::Endpoint& to, void (ClusterClient::*next)()) {

@@ -9,8 +9,8 @@
 #include "sim/clients/blocking_call.h"
 #include "sim/clients/compression.h"
 #include "sim/clients/record_workload.h"
-#include "sim/cluster/group_member.h"
 #include "sim/cluster/node_process.h"
+#include "sim/groups/steady_group.h"
 #include "sim/history/history_checker.h"
 
 namespace moldau::sim {
@@ -50,6 +50,7 @@ class SingleNodeRun {
       : options_(options), world_(WorldOptions{.seed = options.seed}), plan_(draw_plan(world_.workload())) {}
   ~SingleNodeRun() {
     if (records_) records_->end();
+    steady_group_.reset();
     world_.crash(*client_, Crash::kProcessKill);
   }
 
@@ -80,8 +81,7 @@ class SingleNodeRun {
   RareEvents rare_;
   std::optional<ClientWorld> clients_;
   std::optional<RecordWorkload> records_;
-  GroupHistory group_;
-  std::vector<std::shared_ptr<GroupMember>> members_;
+  std::optional<SteadyGroup> steady_group_;
   bool faults_on_ = true;
   bool sync_failed_ = false;  // since the node was started
   RunResult result_;
@@ -162,14 +162,10 @@ void SingleNodeRun::start_clients() {
                             .uses_session = true,
                             .resets_offset = false});
   }
-  for (int i = 0; i < plan_.members; ++i) {
-    GroupMemberOptions options{.target = {{"broker", 9092}, kTopic, 0}, .partitions = plan_.partitions};
-    if (prng.chance(30)) options.instance = fmt::format("instance-{}", i);
-    members_.push_back(std::make_shared<GroupMember>(runtime, lane, std::move(options), group_, prng));
-  }
+  steady_group_.emplace(*clients_, KnownTopic{.name = kTopic, .partitions = plan_.partitions}, plan_.members);
   client_->post([this] {
     records_->start();
-    for (auto& member : members_) member->start();
+    steady_group_->start();
   });
 }
 
@@ -269,12 +265,12 @@ void SingleNodeRun::make_progress() {
   const auto& producers = records_->producers();
   std::vector<int64_t> before;
   for (const auto& producer : producers) before.push_back(producer->acknowledged());
-  const int64_t commits = group_.commits();
+  const int64_t commits = steady_group_->commits();
   const bool all = run_with_node_until([&] {
     for (size_t i = 0; i < producers.size(); ++i) {
       if (producers[i]->acknowledged() == before[i]) return false;
     }
-    return members_.empty() || group_.commits() > commits + 5;
+    return plan_.members == 0 || steady_group_->commits() > commits + 5;
   });
   if (!all) violate("liveness: after everything had healed, a producer or a group got no acknowledgement");
 }
@@ -284,14 +280,14 @@ void SingleNodeRun::check_clients() {
                              [] { return true; }))
     violate(
         "liveness: after everything had healed, producers didn't finish or consumers didn't reach the end");
-  for (const auto& violation : group_.violations()) violate(violation);
+  steady_group_->report_faults();
   for (const auto& [invariant, text] : report_.violations()) violate(invariant + ": " + text);
   for (const auto& [reason, text] : check_history(clients_->history)) violate(reason + ": " + text);
   result_.counters.insert(rare_.counts().begin(), rare_.counts().end());
   for (const auto& producer : records_->producers())
     result_.counters["acknowledged"] += producer->acknowledged();
-  result_.counters["commits"] += group_.commits();
-  result_.counters["generations"] += group_.generation();
+  result_.counters["commits"] += steady_group_->commits();
+  result_.counters["generations"] += steady_group_->generation();
 }
 
 RunResult SingleNodeRun::run() {

@@ -25,38 +25,39 @@ std::optional<Message> decode_embedded(Bytes bytes) {
 }
 
 template <class Topic>
-void add_by_topic(const std::set<GroupPartition>& partitions, std::vector<Topic>& topics) {
+void add_by_topic(const GroupContext& group, const std::set<GroupPartition>& partitions,
+                  std::vector<Topic>& topics) {
   for (const GroupPartition& partition : partitions) {
-    const std::string_view name = group_topic_name(partition.topic);
+    const std::string_view name = group.topic_name(partition.topic);
     if (topics.empty() || topics.back().topic != name) topics.push_back({name, {}});
     topics.back().partitions.push_back(partition.index);
   }
 }
 
 template <class Topic>
-std::set<GroupPartition> partitions_in(const std::vector<Topic>& topics) {
+std::set<GroupPartition> partitions_in(const GroupContext& group, const std::vector<Topic>& topics) {
   std::set<GroupPartition> partitions;
   for (const Topic& topic : topics)
-    for (const int32_t index : topic.partitions) partitions.insert({group_topic_index(topic.topic), index});
+    for (const int32_t index : topic.partitions) partitions.insert({group.topic_index(topic.topic), index});
   return partitions;
 }
 
 }  // namespace
 
-std::string encode_subscription(const GroupTopicSet& topics, const std::set<GroupPartition>& owned,
-                                int32_t generation) {
+std::string encode_subscription(const GroupContext& group, const GroupTopicSet& topics,
+                                const std::set<GroupPartition>& owned, int32_t generation) {
   protocol::ConsumerProtocolSubscription subscription;
-  for (const int32_t topic : topics) subscription.topics.push_back(group_topic_name(topic));
-  add_by_topic(owned, subscription.owned_partitions);
+  for (const int32_t topic : topics) subscription.topics.push_back(group.topic_name(topic));
+  add_by_topic(group, owned, subscription.owned_partitions);
   subscription.generation_id = generation;
   return encode_embedded(subscription);
 }
 
-std::optional<std::set<GroupPartition>> decode_assignment(Bytes bytes) {
+std::optional<std::set<GroupPartition>> decode_assignment(const GroupContext& group, Bytes bytes) {
   if (bytes.empty()) return std::set<GroupPartition>();
   const auto assignment = decode_embedded<protocol::ConsumerProtocolAssignment>(bytes);
   if (!assignment) return std::nullopt;
-  return partitions_in(assignment->assigned_partitions);
+  return partitions_in(group, assignment->assigned_partitions);
 }
 
 std::map<std::string, std::string> assign_partitions(GroupContext& group,
@@ -72,8 +73,8 @@ std::map<std::string, std::string> assign_partitions(GroupContext& group,
       continue;
     }
     for (const std::string_view name : subscription->topics)
-      subscribers[group_topic_index(name)].insert(member.member_id);
-    for (const GroupPartition& partition : partitions_in(subscription->owned_partitions))
+      subscribers[group.topic_index(name)].insert(member.member_id);
+    for (const GroupPartition& partition : partitions_in(group, subscription->owned_partitions))
       owners[partition].insert(member.member_id);
   }
   for (const auto& [topic, members] : subscribers) {
@@ -85,7 +86,7 @@ std::map<std::string, std::string> assign_partitions(GroupContext& group,
   std::map<std::string, std::string> encoded;
   for (const auto& [member, partitions] : assigned) {
     protocol::ConsumerProtocolAssignment assignment;
-    add_by_topic(partitions, assignment.assigned_partitions);
+    add_by_topic(group, partitions, assignment.assigned_partitions);
     encoded.emplace(member, encode_embedded(assignment));
   }
   return encoded;

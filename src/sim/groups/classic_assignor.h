@@ -5,11 +5,11 @@
 
 namespace moldau::sim {
 
-std::string encode_subscription(const GroupTopicSet& topics, const std::set<GroupPartition>& owned,
-                                int32_t generation);
+std::string encode_subscription(const GroupContext& group, const GroupTopicSet& topics,
+                                const std::set<GroupPartition>& owned, int32_t generation);
 
 // Nullopt if the bytes are malformed. No bytes are an empty assignment.
-std::optional<std::set<GroupPartition>> decode_assignment(Bytes bytes);
+std::optional<std::set<GroupPartition>> decode_assignment(const GroupContext& group, Bytes bytes);
 
 // The encoded assignment of each member id. Partitions go to their topic's subscribers in turn. One that another member reports as
 // owned goes to nobody, until that member has revoked it and joined again (KIP-429).

@@ -10,7 +10,9 @@
 namespace moldau::sim {
 namespace {
 
-constexpr Duration kRebalancePatience = std::chrono::milliseconds(kGroupRebalanceTimeoutMs + 2000);
+Duration rebalance_patience(const GroupContext& group) {
+  return from_ms(group.rebalance_timeout_ms + 2000);
+}
 
 }  // namespace
 
@@ -30,7 +32,7 @@ bool ClassicMembership::must_join() const {
 
 void ClassicMembership::poll(const Done& done) {
   if (must_join()) return join(done);
-  const protocol::HeartbeatRequest request{kGroupId, claim_.epoch, claim_.id, claim_.instance_id};
+  const protocol::HeartbeatRequest request{group_.id, claim_.epoch, claim_.id, claim_.instance_id};
   client_.send(group_.coordinator, request, 4, [this, done](const protocol::HeartbeatResponse* response) {
     error_in(response) == ErrorCode::kNone ? done() : on_error("Heartbeat", error_in(response), done);
   });
@@ -41,28 +43,30 @@ void ClassicMembership::join(const Done& done) {
   claim_.holdings.clear();
   joined_with_ = group_.topics;
   may_have_inherited_ = claim_.instance_id && synced_generation_ == -1;
-  metadata_ = encode_subscription(subscription_, owned_, synced_generation_);
+  metadata_ = encode_subscription(group_, subscription_, owned_, synced_generation_);
   protocol::JoinGroupRequest request;
-  request.group_id = kGroupId;
-  request.session_timeout_ms = kGroupSessionTimeoutMs;
-  request.rebalance_timeout_ms = kGroupRebalanceTimeoutMs;
+  request.group_id = group_.id;
+  request.session_timeout_ms = group_.session_timeout_ms;
+  request.rebalance_timeout_ms = group_.rebalance_timeout_ms;
   request.member_id = claim_.id;
   request.group_instance_id = claim_.instance_id;
   request.protocol_type = "consumer";
   request.protocols.push_back({protocol_name(), as_bytes(metadata_)});
-  const auto on_joined = [this, done](const protocol::JoinGroupResponse* response) {
+  const int32_t stored = group_.ledger.stored_generation();
+  const auto on_joined = [this, done, stored](const protocol::JoinGroupResponse* response) {
     const ErrorCode error = error_in(response);
     if (error != ErrorCode::kNone && error != ErrorCode::kMemberIdRequired)
       return on_error("JoinGroup", error, done);
     claim_.id = response->member_id;
     if (error == ErrorCode::kMemberIdRequired) return join(done);
     claim_.epoch = response->generation_id;
+    if (group_.has_one_coordinator()) group_.ledger.on_joined(claim_.epoch, stored);
     note_kind_of_group(*response);
     assignments_.clear();
     if (!response->skip_assignment) assignments_ = assign_partitions(group_, *response);
     sync(done);
   };
-  client_.send(group_.coordinator, request, 9, on_joined, kRebalancePatience);
+  client_.send(group_.coordinator, request, 9, on_joined, rebalance_patience(group_));
 }
 
 void ClassicMembership::note_kind_of_group(const protocol::JoinGroupResponse& joined) {
@@ -74,7 +78,7 @@ void ClassicMembership::note_kind_of_group(const protocol::JoinGroupResponse& jo
 }
 
 void ClassicMembership::sync(const Done& done) {
-  protocol::SyncGroupRequest request{kGroupId,   claim_.epoch,    claim_.id, claim_.instance_id,
+  protocol::SyncGroupRequest request{group_.id,  claim_.epoch,    claim_.id, claim_.instance_id,
                                      "consumer", protocol_name(), {}};
   for (const auto& [member, assignment] : assignments_)
     request.assignments.push_back({member, as_bytes(assignment)});
@@ -83,15 +87,16 @@ void ClassicMembership::sync(const Done& done) {
     take_up(response->assignment);
     done();
   };
-  client_.send(group_.coordinator, request, 5, on_synced, kRebalancePatience);
+  client_.send(group_.coordinator, request, 5, on_synced, rebalance_patience(group_));
 }
 
 // Ownership starts anew in each generation: a consumer group lets a removed member join under its old id without telling it.
 void ClassicMembership::take_up(Bytes assignment) {
-  const auto assigned = decode_assignment(assignment);
+  const auto assigned = decode_assignment(group_, assignment);
   if (!assigned)
     return group_.machine.report.violate("group error", "SyncGroup returned a malformed assignment");
   synced_generation_ = claim_.epoch;
+  group_.ledger.on_synced(claim_.epoch);
   rejoins_ = !std::ranges::includes(*assigned, owned_);
   if (cooperative_) owned_ = *assigned;
   for (const GroupPartition& partition : *assigned)
@@ -111,14 +116,17 @@ void ClassicMembership::on_error(std::string_view request, ErrorCode error, cons
       synced_generation_ = -1;
       [[fallthrough]];
     case ErrorCode::kRebalanceInProgress: rejoins_ = true; return done();
-    default: group_.expect_retriable(request, error); return client_.back_off(done);
+    default:
+      rejoins_ |= group_.steady;
+      group_.expect_retriable(request, error);
+      return client_.back_off(done);
   }
 }
 
 void ClassicMembership::leave(const Done& done) {
   if (claim_.id.empty()) return done();
   protocol::LeaveGroupRequest request;
-  request.group_id = kGroupId;
+  request.group_id = group_.id;
   request.members.push_back({claim_.id, claim_.instance_id, std::nullopt});
   client_.send(group_.coordinator, request, 5,
                [this, done](const protocol::LeaveGroupResponse* /*response*/) { client_.back_off(done); });

@@ -46,7 +46,7 @@ void ConsumerMembership::reconcile() {
 
 ConsumerMembership::Request ConsumerMembership::identified_request(int32_t epoch) const {
   Request request;
-  request.group_id = kGroupId;
+  request.group_id = group_.id;
   request.member_id = claim_.id;
   request.member_epoch = epoch;
   request.instance_id = claim_.instance_id;
@@ -56,10 +56,10 @@ ConsumerMembership::Request ConsumerMembership::identified_request(int32_t epoch
 ConsumerMembership::Request ConsumerMembership::heartbeat() const {
   Request request = identified_request(claim_.epoch);
   if (sends_all_) {
-    request.rebalance_timeout_ms = kGroupRebalanceTimeoutMs;
+    request.rebalance_timeout_ms = group_.rebalance_timeout_ms;
     request.server_assignor = assignor_;
     auto& names = request.subscribed_topic_names.emplace();
-    for (const int32_t topic : subscription_) names.push_back(group_topic_name(topic));
+    for (const int32_t topic : subscription_) names.push_back(group_.topic_name(topic));
     request.subscribed_topic_regex = !by_regex_ ? "" : names.size() == 1 ? names[0] : "events-\\d+";
     if (by_regex_) names.clear();
   }

@@ -37,7 +37,7 @@ void GroupConsumer::step() {
   }
   if (group_.calm || prng.chance(94)) return commit_and_poll();
   switch (prng.below(6)) {
-    case 0: return client_.pause(int64_t{2} * kGroupSessionTimeoutMs, [this] { commit_and_poll(); });
+    case 0: return client_.pause(int64_t{2} * group_.session_timeout_ms, [this] { commit_and_poll(); });
     case 1: return restart_later();
     default: return membership_->leave([this] { client_.pause(1, [this] { restart_later(); }); });
   }

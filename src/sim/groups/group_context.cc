@@ -8,13 +8,14 @@
 
 namespace moldau::sim {
 
-int32_t group_topic_index(std::string_view name) {
-  const auto at = std::ranges::find(kGroupTopics, name);
-  ASSERT(at != kGroupTopics.end(), "members subscribe to no other topic");
-  return static_cast<int32_t>(at - kGroupTopics.begin());
+int32_t GroupContext::topic_index(std::string_view name) const {
+  const auto at = std::ranges::find(topics, name, &KnownTopic::name);
+  ASSERT(at != topics.end(), "members subscribe to no other topic");
+  return static_cast<int32_t>(at - topics.begin());
 }
 
 GroupTopicSet GroupContext::draw_subscription() {
+  if (topics.size() == 1) return {0};
   if (machine.prng.chance(70)) return {0, 1};
   return {machine.prng.chance(70) ? 0 : 1};
 }
@@ -28,8 +29,16 @@ std::set<GroupPartition> GroupContext::partitions_of(const GroupTopicSet& subscr
 }
 
 void GroupContext::expect_retriable(std::string_view request, ErrorCode error) {
-  if (!is_retriable(error))
+  const bool is_usual = error == ErrorCode::kNetworkException || error == ErrorCode::kNotCoordinator ||
+                        error == ErrorCode::kCoordinatorNotAvailable ||
+                        error == ErrorCode::kCoordinatorLoadInProgress ||
+                        error == ErrorCode::kUnknownTopicOrPartition;
+  if (steady ? !is_usual : !is_retriable(error))
     machine.report.violate("group error", fmt::format("{} got {}", request, error_name(error)));
+}
+
+void GroupContext::report_ledger_faults() const {
+  for (const auto& [rule, text] : ledger.faults()) machine.report.violate(rule, text);
 }
 
 }  // namespace moldau::sim

@@ -1,7 +1,6 @@
 // GroupContext: what the simulated members of one group share.
 // Owner: one lane of a client node.
 #pragma once
-#include <array>
 #include <set>
 
 #include "base/error_code.h"
@@ -11,46 +10,47 @@
 
 namespace moldau::sim {
 
-inline constexpr std::string_view kGroupId = "consumers";
-inline constexpr std::array<std::string_view, 2> kGroupTopics{"events-0", "events-1"};
 inline constexpr int32_t kGroupSessionTimeoutMs = 3000;
-inline constexpr int32_t kGroupRebalanceTimeoutMs = 2500;
 
-using GroupTopicSet = std::set<int32_t>;  // indexes of kGroupTopics
+using GroupTopicSet = std::set<int32_t>;  // indexes of GroupContext::topics
 
 // The clients' metadata of a topic. It has no partitions until they have seen it.
 struct KnownTopic {
-  Uuid id;
+  std::string name;
+  Uuid id = {};
   int32_t partitions = 0;
   bool operator==(const KnownTopic&) const = default;
 };
-using KnownTopics = std::array<KnownTopic, kGroupTopics.size()>;
-
-inline std::string_view group_topic_name(int32_t topic) {
-  return kGroupTopics.at(static_cast<size_t>(topic));
-}
-
-// The name must be one of kGroupTopics.
-int32_t group_topic_index(std::string_view name);
+using KnownTopics = std::vector<KnownTopic>;
 
 struct GroupContext {
   const ClientWorld& machine;
+  std::string id;
+  KnownTopics topics;
+  int32_t session_timeout_ms = kGroupSessionTimeoutMs;
+  int32_t rebalance_timeout_ms = 2500;
+  bool steady = false;  // see steady_group.h
   GroupLedger ledger = {};
-  KnownTopics topics = {};
-  Destination coordinator = {Destination::Kind::kGroup, std::string(kGroupId)};
+  Destination coordinator = {Destination::Kind::kGroup, id};
   int64_t accepted_commits = 0;
   bool calm = false;  // members no longer leave, crash, stall or change their subscriptions
 
+  std::string_view topic_name(int32_t topic) const { return topics.at(static_cast<size_t>(topic)).name; }
+  // The name must be in `topics`.
+  int32_t topic_index(std::string_view name) const;
+  // With several brokers, a deposed coordinator may respond from its old state.
+  bool has_one_coordinator() const { return machine.brokers.size() == 1; }
   GroupTopicSet draw_subscription();
   std::set<GroupPartition> partitions_of(const GroupTopicSet& subscription) const;
   // For an error that the caller does not handle. It is a violation unless a retry may help.
   void expect_retriable(std::string_view request, ErrorCode error);
+  void report_ledger_faults() const;
 };
 
-// A request without a response counts as timed out.
+// A request without a response counts as a network error.
 template <class Response>
 ErrorCode error_in(const Response* response) {
-  return response ? static_cast<ErrorCode>(response->error_code) : ErrorCode::kRequestTimedOut;
+  return response ? static_cast<ErrorCode>(response->error_code) : ErrorCode::kNetworkException;
 }
 
 }  // namespace moldau::sim

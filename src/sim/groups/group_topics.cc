@@ -36,13 +36,13 @@ void GroupTopics::request_change() {
   if (group_.topics.at(static_cast<size_t>(change.topic)).partitions > 0) {
     protocol::CreatePartitionsRequest request;
     request.timeout_ms = 1000;
-    request.topics.push_back({group_topic_name(change.topic), change.partitions, std::nullopt});
+    request.topics.push_back({group_.topic_name(change.topic), change.partitions, std::nullopt});
     return client_.send({}, request, 3, look);
   }
   protocol::CreateTopicsRequest request;
   request.timeout_ms = 1000;
   auto& topic = request.topics.emplace_back();
-  topic.name = group_topic_name(change.topic);
+  topic.name = group_.topic_name(change.topic);
   topic.num_partitions = change.partitions;
   topic.replication_factor = 3;
   for (const auto& [key, value] : configs_) topic.configs.push_back({key, value});
@@ -52,12 +52,14 @@ void GroupTopics::request_change() {
 void GroupTopics::look_at_topic() {
   protocol::MetadataRequest request;
   request.allow_auto_topic_creation = false;
-  request.topics.emplace().emplace_back().name = group_topic_name(changes_.front().topic);
+  request.topics.emplace().emplace_back().name = group_.topic_name(changes_.front().topic);
   client_.send({}, request, 12, [this](const protocol::MetadataResponse* response) {
     const Change change = changes_.front();
     if (!response || std::ssize(response->topics.at(0).partitions) != change.partitions)
       return client_.pause(500, [this] { request_change(); });
-    group_.topics.at(static_cast<size_t>(change.topic)) = {response->topics[0].topic_id, change.partitions};
+    KnownTopic& known = group_.topics.at(static_cast<size_t>(change.topic));
+    known.id = response->topics[0].topic_id;
+    known.partitions = change.partitions;
     changes_.pop_front();
     if (created_) std::exchange(created_, nullptr)();
     if (!changes_.empty()) client_.pause(group_.calm ? 1 : 10'000, [this] { request_change(); });

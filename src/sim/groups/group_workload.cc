@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <array>
+
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/describe_groups.h"
 
@@ -17,7 +19,9 @@ std::map<std::string, std::string> GroupWorkload::broker_configs() {
 }
 
 GroupWorkload::GroupWorkload(const ClientWorld& clients, Options options)
-    : group_{clients}, topics_(group_, std::move(options.topic_configs)), observer_(group_.machine) {
+    : group_{clients, "consumers", {{"events-0"}, {"events-1"}}},
+      topics_(group_, std::move(options.topic_configs)),
+      observer_(group_.machine) {
   Prng& prng = group_.machine.prng;
   constexpr std::array<uint64_t, 8> kClassicPercents{0, 0, 0, 40, 60, 70, 80, 100};
   const uint64_t classic_percent = kClassicPercents.at(prng.below(kClassicPercents.size()));
@@ -37,7 +41,7 @@ void GroupWorkload::start() {
 }
 
 void GroupWorkload::describe() {
-  const protocol::ConsumerGroupDescribeRequest request{{kGroupId}};
+  const protocol::ConsumerGroupDescribeRequest request{{group_.id}};
   observer_.send(group_.coordinator, request, 1,
                  [this](const protocol::ConsumerGroupDescribeResponse* response) {
                    if (!response) return observer_.back_off([this] { describe(); });
@@ -48,7 +52,7 @@ void GroupWorkload::describe() {
 }
 
 void GroupWorkload::describe_classic_group() {
-  const protocol::DescribeGroupsRequest request{{kGroupId}};
+  const protocol::DescribeGroupsRequest request{{group_.id}};
   observer_.send(group_.coordinator, request, 5, [this](const protocol::DescribeGroupsResponse* response) {
     if (!response) return observer_.back_off([this] { describe(); });
     on_described(response->groups.at(0));
@@ -93,7 +97,7 @@ void GroupWorkload::finish(const RunUntil& run_until) {
   const bool ended = run_until([this] { return instability_.empty() || !group_.ledger.faults().empty(); });
   if (!ended && group_.machine.report.clean())
     group_.machine.report.violate("unstable group", "all has healed, and " + instability_);
-  for (const auto& [rule, text] : group_.ledger.faults()) group_.machine.report.violate(rule, text);
+  group_.report_ledger_faults();
 }
 
 }  // namespace moldau::sim

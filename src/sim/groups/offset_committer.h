@@ -1,5 +1,5 @@
 // OffsetCommitter: commits offsets for a member's partitions, with OffsetCommit or in a transaction. After an accepted commit it may
-// fetch all of the group's offsets from the same broker. It tells the ledger about both.
+// fetch all of the group's offsets from the same broker; in a steady group it fetches them first. It tells the ledger about both.
 // Owner: one lane of a client node.
 #pragma once
 #include "base/transaction.h"
@@ -23,7 +23,11 @@ class OffsetCommitter {
   void send_commit(Request request, int16_t version, bool transactional);
   void on_commit_errors(const std::set<ErrorCode>& errors, bool transactional);
   void end_transaction();
-  void fetch_offsets();
+  void fetch_before_commit();
+  void check_fetch_before_commit();
+  void fetch_after_commit();
+  // Fills `fetched_` and calls `next`, or backs off.
+  void fetch_offsets(const Membership::Done& next);
 
   GroupContext& group_;
   RoutingClient& client_;
@@ -33,6 +37,8 @@ class OffsetCommitter {
   MemberClaim claim_;
   Membership::Done done_;
   int64_t number_ = 0;
+  int64_t fetch_sent_ = 0;  // in the ledger's time
+  std::map<GroupPartition, int64_t> fetched_;
 };
 
 }  // namespace moldau::sim

@@ -19,6 +19,11 @@ size_t GroupLedger::on_assigned(const std::string& member, GroupPartition partit
   return ownerships_.size() - 1;
 }
 
+void GroupLedger::on_joined(int32_t generation, int32_t stored) {
+  if (generation < stored)
+    faults_.push_back({"old generation", fmt::format("{} comes after {}", generation, stored)});
+}
+
 int64_t GroupLedger::on_commit_sent(const std::string& member, const Holdings& holdings, bool transactional) {
   commits_.push_back({.member = member,
                       .holdings = holdings,
@@ -52,6 +57,15 @@ void GroupLedger::prove(Ownership& ownership, int64_t until) {
 }
 
 void GroupLedger::on_fetched(int64_t after, GroupPartition partition, int64_t offset) {
+  check_fetch(commit(after).sent, after, partition, offset);
+}
+
+void GroupLedger::on_fetched_since(int64_t sent, GroupPartition partition, int64_t offset) {
+  check_fetch(sent, std::nullopt, partition, offset);
+}
+
+void GroupLedger::check_fetch(int64_t known_at, std::optional<int64_t> after, GroupPartition partition,
+                              int64_t offset) {
   const auto fault = [&](const char* rule, const std::string& why) {
     faults_.push_back({rule, fmt::format("{} is at {}, {}", group_partition_text(partition), offset, why)});
   };
@@ -64,7 +78,7 @@ void GroupLedger::on_fetched(int64_t after, GroupPartition partition, int64_t of
   }
   const std::set<int64_t>& numbers = accepted_[partition];
   for (auto later = numbers.upper_bound(offset); later != numbers.end(); ++later) {
-    const int64_t known_by = *later == after ? commit(after).accepted : commit(after).sent;
+    const int64_t known_by = *later == after ? commit(*later).accepted : known_at;
     if (commit(*later).sent > written_by && commit(*later).durable <= known_by)
       return fault("lost offset", fmt::format("although {} was acknowledged", *later));
   }

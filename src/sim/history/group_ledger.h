@@ -3,12 +3,14 @@
 //   two owners       two members owned a partition at the same time
 //   fenced commit    a commit was accepted from a member that had left, or a refused or aborted commit was fetched
 //   lost offset      a fetch returned an offset that an acknowledged commit had replaced
+//   old generation   JoinGroup returned a generation below one whose assignment was stored
 //
 // A member may be fenced without knowing it, and a deposed coordinator still accepts heartbeats. So only a commit, which is a
 // write, proves ownership: the member owned the partition from when it received the assignment until it sent that commit.
 //
 // Commits are numbered from 0, and the number is the committed offset. The order of the calls is the time. Pure.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -37,6 +39,11 @@ class GroupLedger {
   // The member's removal is stored, and no request can add it again.
   void on_left(const std::string& member) { left_.insert(member); }
 
+  void on_synced(int32_t generation) { stored_generation_ = std::max(stored_generation_, generation); }
+  int32_t stored_generation() const { return stored_generation_; }
+  // `stored` was the stored_generation() when the request was sent, to a coordinator that was not deposed.
+  void on_joined(int32_t generation, int32_t stored);
+
   // Returns the commit's number. A commit without a response may take effect at any later time.
   int64_t on_commit_sent(const std::string& member, const Holdings& holdings, bool transactional);
   void on_commit_accepted(int64_t number);
@@ -46,6 +53,9 @@ class GroupLedger {
 
   // The response came from the broker that had accepted the commit `after`, so it knows all that was durable before that.
   void on_fetched(int64_t after, GroupPartition partition, int64_t offset);
+  // The request was sent at the time `sent`, to a coordinator that was not deposed.
+  void on_fetched_since(int64_t sent, GroupPartition partition, int64_t offset);
+  int64_t now() const { return now_; }
 
   // Whether an accepted commit has proved the ownership of each of these.
   bool is_proved(const Holdings& holdings) const;
@@ -73,8 +83,11 @@ class GroupLedger {
 
   Commit& commit(int64_t number) { return commits_.at(static_cast<size_t>(number)); }
   void prove(Ownership& ownership, int64_t until);
+  // The broker knew the commits that were durable at `known_at`, and had accepted `after`.
+  void check_fetch(int64_t known_at, std::optional<int64_t> after, GroupPartition partition, int64_t offset);
 
   int64_t now_ = 0;
+  int32_t stored_generation_ = 0;
   std::vector<Ownership> ownerships_;
   std::vector<Commit> commits_;
   std::map<GroupPartition, std::set<int64_t>> accepted_;  // numbers of commits

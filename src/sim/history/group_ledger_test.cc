@@ -74,6 +74,25 @@ TEST_F(GroupLedgerTest, AFetchReturnsTheLastCommitOrOneWithoutAResponse) {
   EXPECT_EQ(fetch(refused), "fenced commit");
 }
 
+TEST_F(GroupLedgerTest, AFetchSeesTheCommitsAcknowledgedBeforeItWasSent) {
+  assign("a");
+  const int64_t first = commit("a"), sent = ledger_.now();
+  commit("a");
+  ledger_.on_fetched_since(sent, kPartition, first);
+  EXPECT_EQ(first_fault(), "");
+  ledger_.on_fetched_since(sent, kPartition, -1);
+  EXPECT_EQ(first_fault(), "lost offset");
+}
+
+TEST_F(GroupLedgerTest, TheGenerationDoesNotFallBelowAStoredOne) {
+  ledger_.on_synced(4);
+  ledger_.on_synced(3);  // a late response
+  ledger_.on_joined(4, ledger_.stored_generation());
+  EXPECT_EQ(first_fault(), "");
+  ledger_.on_joined(3, ledger_.stored_generation());
+  EXPECT_EQ(first_fault(), "old generation");
+}
+
 TEST_F(GroupLedgerTest, AnOffsetOfATransactionCountsWithItsCommit) {
   assign("a");
   const int64_t before = commit("a"), pending = commit("a", true);

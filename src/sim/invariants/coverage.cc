@@ -42,6 +42,7 @@ constexpr std::string_view kRequiredEvents[] = {
     "group: a transaction was committed",
     "group: a zombie sent a commit",
     "group: an offset was fetched",
+    "group: an offset was fetched before a commit",
     "group: converted to a classic group",
     "group: converted to a consumer group",
     "group commit: STALE_MEMBER_EPOCH",

@@ -3,7 +3,7 @@
 //   I1 one leader an epoch            I2 log matching                 I3 leader completeness
 //   I4 candidate completeness         I5 replication quorum           I6 high watermark
 //   I7 last stable offset             I8 log offsets and epochs       I9 one metadata image an offset
-//   I10 votes are durable             I11 producer state              I12 one owner of a group's partition
+//   I10 votes are durable             I11 producer state
 //   I17 answered or failed            history (check_history)         liveness                        isolation
 //   missed record, stale fetch (fetch_checker.h)
 #pragma once

@@ -40,7 +40,7 @@ struct ClusterPlan {
   bool each_producer_kind = false;  // instead: one producer of each kind, the idempotent one first
   int producer_pause_ms = 100;      // of those, at most
   bool fragmented_writes = true;    // without them, a fault that looks for a request always finds it
-  int members = 0;                  // of a group
+  int members = 0;                  // of the SteadyGroup
   bool transactions = false;
   bool groups = false;  // another group, whose members use both protocols (sim/groups)
   int byte_rate_quota =

@@ -7,9 +7,9 @@
 
 #include "protocol/messages/create_topics.h"
 #include "sim/clients/record_workload.h"
-#include "sim/cluster/group_member.h"
 #include "sim/compaction/compaction_workload.h"
 #include "sim/groups/group_workload.h"
+#include "sim/groups/steady_group.h"
 #include "sim/history/history_checker.h"
 #include "sim/transactions/transaction_workload.h"
 #include "sim/whole/checked_fetcher.h"
@@ -68,7 +68,7 @@ class ClusterRun {
     if (admin_) admin_->end();
     records_.end();
     for (const auto& fetcher : fetchers_) fetcher->end();
-    for (const auto& member : members_) member->end();
+    steady_group_.reset();
     transactions_.reset();
     groups_.reset();
     compaction_.reset();
@@ -114,8 +114,7 @@ class ClusterRun {
   std::shared_ptr<ClusterAdmin> admin_;
   RecordWorkload records_{clients_};
   std::vector<std::shared_ptr<CheckedFetcher>> fetchers_;
-  GroupHistory group_;
-  std::vector<std::shared_ptr<GroupMember>> members_;
+  std::optional<SteadyGroup> steady_group_;
   std::optional<TransactionWorkload> transactions_;
   std::optional<GroupWorkload> groups_;
   std::optional<CompactionWorkload> compaction_;
@@ -172,16 +171,10 @@ void ClusterRun::start_clients() {
       records_.add_consumer(options);
     }
   }
-  group_.allow_deposed_coordinators();
-  for (int i = 0; i < plan().members; ++i) {
-    GroupMemberOptions options{.target = {clients_.brokers[0], ClusterAdmin::topic(0), 0},
-                               .brokers = clients_.brokers,
-                               .partitions = plan().partitions};
-    if (prng.chance(30)) options.instance = fmt::format("instance-{}", i);
-    members_.push_back(std::make_shared<GroupMember>(clients_.runtime, clients_.lane, options, group_, prng));
-  }
+  steady_group_.emplace(clients_, KnownTopic{.name = ClusterAdmin::topic(0), .partitions = plan().partitions},
+                        plan().members);
   cluster_.client().post([this] {
-    for (auto& member : members_) member->start();
+    steady_group_->start();
     records_.start();
     if (plan().tiny_limit_percent == 100) admin_->create_one_more(5);  // so that the limits split some work
     admin_->begin_to_disturb([this](int32_t partition) {
@@ -336,7 +329,7 @@ std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
     add(fmt::format("consumer {}", consumer->options().client), 3,
         [&consumer] { return consumer->answers(); });
   add("the administrator", 1, [this] { return admin_->topics_created(); });
-  if (!members_.empty()) add("the classic group", 4, [this] { return group_.commits(); });
+  if (plan().members > 0) add("the classic group", 4, [this] { return steady_group_->commits(); });
   if (groups_) add("the group", 4, [this] { return groups_->accepted_commits(); });
   // A transaction needs a connection between its coordinator and each of its leaders.
   const bool can_commit = !faults_.separates_live_nodes();
@@ -435,8 +428,8 @@ void ClusterRun::read_all() {
 void ClusterRun::check_history_of_clients() {
   ClientHistory& history = clients_.history;
   const auto healed = std::ranges::find(history, HistoryEvent::Kind::kHealed, &HistoryEvent::kind);
-  for (const std::string& fault : group_.violations()) violate("I12", fault);
-  cluster_.rare().met("group commits", group_.commits());
+  steady_group_->report_faults();
+  cluster_.rare().met("group commits", steady_group_->commits());
   if (healed != history.end())
     history.erase(healed);  // I17 and the liveness phase look at that, with their bounds
   // The invariant "best log" has checked these losses, and the partition's ledger all else.
