@@ -159,7 +159,7 @@ set(TEST_USES_net_peers moldau_net moldau_sim moldau_io_posix)
 set(TEST_USES_server moldau_server_format moldau_sim)
 set(TEST_USES_server_format moldau_sim)
 set(TEST_USES_sim_cluster moldau_server_format)
-set(TEST_USES_admin moldau_sim)
+set(TEST_USES_admin moldau_sim_cluster)
 set(TEST_USES_console moldau_sim)
 set(TEST_USES_cli moldau_sim_cluster)
 

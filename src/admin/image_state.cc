@@ -1,7 +1,6 @@
 #include "admin/image_state.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "metadata/quorum_acks.h"
 
@@ -21,19 +20,6 @@ health::BrokerCondition condition_of(int32_t id, const BrokerRegistration& broke
 }
 
 }  // namespace
-
-int32_t min_insync_replicas(const ClusterImage& image, std::string_view topic, BrokerId node,
-                            int32_t configured) {
-  constexpr std::string_view kKey = "min.insync.replicas";
-  const std::string* text = image.config(ConfigType::kTopic, topic, kKey);
-  if (!text) text = image.config(ConfigType::kBroker, std::to_string(node.value), kKey);
-  if (!text) text = image.config(ConfigType::kBroker, "", kKey);
-  if (!text) return configured;
-  // The value is stored as it was given: it may have blanks and a plus sign in front.
-  const size_t first = std::min(text->find_first_of("0123456789"), text->size());
-  std::from_chars(text->data() + first, text->data() + text->size(), configured);
-  return configured;
-}
 
 health::ClusterState cluster_state_of(const ClusterImage& image, health::QuorumView quorum, BrokerId node,
                                       int32_t configured_min_insync_replicas) {

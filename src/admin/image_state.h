@@ -5,10 +5,6 @@
 
 namespace moldau::admin {
 
-// The topic's min.insync.replicas as `node` applies it. `configured` is the value in that node's configuration file.
-int32_t min_insync_replicas(const ClusterImage& image, std::string_view topic, BrokerId node,
-                            int32_t configured);
-
 // A broker that is not fenced is judged by its fetches of the metadata log, which the confirmed `quorum` shows.
 health::ClusterState cluster_state_of(const ClusterImage& image, health::QuorumView quorum, BrokerId node,
                                       int32_t configured_min_insync_replicas);

@@ -1,13 +1,19 @@
-#include "admin/metrics_text.h"
-
 #include <gtest/gtest.h>
 
 #include <set>
 #include <sstream>
 
+#include "admin/process_metrics.h"
+#include "admin/scraper.h"
 #include "api/test_image.h"
+#include "controller/driver/controller_metrics.h"
+#include "coordinator/transaction/driver/transaction_metrics.h"
+#include "net/connection_metrics.h"
+#include "replication/metrics/topic_metrics.h"
+#include "security/quota/quota_metrics.h"
+#include "sim/sim_world.h"
 
-namespace moldau::admin {
+namespace moldau::metrics {
 namespace {
 
 using api::testing::TestImage;
@@ -18,6 +24,33 @@ bool has_line(const std::string& text, const std::string& line) {
   return ("\n" + text).find("\n" + line + "\n") != std::string::npos;
 }
 
+struct NodeSample : Scrape, NodeInfo, ControllerSample, BrokerSample {
+  ConnectionSample of_each_lane;
+  ThrottleSample throttles;
+};
+
+// Scrapes a process with two lanes and 17 open files.
+std::string metrics_text(const NodeSample& s) {
+  sim::SimWorld world({});
+  sim::SimNode& node = world.add_node("node");
+  for (int fd = 0; fd < 17; ++fd)
+    EXPECT_TRUE(node.disk().create_directories("/proc/self/fd/" + std::to_string(fd)));
+  Registry registry(node.runtime());
+  add_process_metrics(registry, [&] { return NodeInfo(s); });
+  add_controller_metrics(registry, [&] { return ControllerSample(s); });
+  add_connection_metrics(registry, [&](size_t) { return s.of_each_lane; });
+  if (s.image) {
+    add_transaction_metrics(registry, nullptr);
+    registry.add([&](const Scrape&) { return [&](auto& out) { write_topics(out, s, s); }; });
+    registry.add([&](const Scrape&) { return [&](auto& out) { write_quotas(out, s.throttles); }; });
+  }
+  admin::Scraper scraper(registry, [&] { return Scrape(s); });
+  std::string text;
+  node.post([&] { scraper.scrape([&](std::string page) { text = std::move(page); }); });
+  world.run_for(std::chrono::seconds(1));
+  return text;
+}
+
 // Node 1 leads orders-0 and orders-2 with a replica missing, follows orders-1; nobody leads orders-3.
 NodeSample sample() {
   NodeSample s;
@@ -25,7 +58,7 @@ NodeSample sample() {
   s.cluster_id = "c";
   s.version = "9";
   s.running = true;
-  s.quorum_leader = BrokerId(1);
+  s.is_active_controller = true;
   s.min_insync_replicas = 2;
   s.offline_directories = 1;
   s.offline_replicas = 3;
@@ -56,21 +89,15 @@ NodeSample sample() {
     lane.produced = {.records = 1000, .bytes = 5000, .requests = 9, .failed = 3};
     lane.fetched = {.bytes = 600, .requests = 4, .failed = 0};
     lane.fetched_by_topic[topic_id(1)] = {.bytes = 60, .requests = 2, .failed = 0};
-    lane.connections["PLAINTEXT"] = 3;
-    lane.request_memory = 11;
-    lane.request_memory_limit = 100;
-    lane.apis[0].bytes_in = 8;
-    lane.apis[0].total_time.add(900);
   }
-  s.process.open_fds = 17;
+  s.of_each_lane = {.connections = {{"PLAINTEXT", 3}}, .request_memory = 11, .request_memory_limit = 100};
+  s.of_each_lane.apis[0].bytes_in = 8;
+  s.of_each_lane.apis[0].total_time.add(900);
   return s;
 }
 
 TEST(MetricsText, HasTheNamesThatDashboardsQuery) {
-  const NodeSample s = sample();
-  RequestWindow requests;
-  requests.update(s.lanes, Instant{});
-  const std::string text = metrics_text(s, requests);
+  const std::string text = metrics_text(sample());
   for (const char* line : {
            "kafka_server_brokertopicmetrics_messagesin_total 2000",
            "kafka_server_brokertopicmetrics_messagesin_total{topic=\"orders\"} 30",
@@ -129,10 +156,7 @@ TEST(MetricsText, HasTheNamesThatDashboardsQuery) {
 }
 
 TEST(MetricsText, EachFamilyStandsTogetherOnce) {
-  const NodeSample s = sample();
-  RequestWindow requests;
-  requests.update(s.lanes, Instant{});
-  std::istringstream lines(metrics_text(s, requests));
+  std::istringstream lines(metrics_text(sample()));
   std::set<std::string> families;
   std::string family;
   for (std::string line; std::getline(lines, line);) {
@@ -150,7 +174,7 @@ TEST(MetricsText, LabelsAreUtf8AndDistinct) {
   NodeSample s = sample();
   s.cluster_id = "\xff";
   s.throttles.clients = {{"q", "é", "caf\xe9", {1, 0}}, {"q", "é", "caf\\xe9", {2, 0}}};
-  const std::string text = metrics_text(s, RequestWindow{});
+  const std::string text = metrics_text(s);
   EXPECT_TRUE(has_line(text, R"(moldau_node_info{node_id="1",cluster_id="\\xff"} 1)"));
   EXPECT_TRUE(has_line(text, R"(moldau_quota_throttled_total{quota="q",user="é",client_id="caf\\xe9"} 3)"));
 }
@@ -158,7 +182,7 @@ TEST(MetricsText, LabelsAreUtf8AndDistinct) {
 TEST(MetricsText, ANodeThatStartsHasItsProcessAndTheSeriesOfAlerts) {
   NodeSample s;
   s.version = "9";
-  const std::string text = metrics_text(s, RequestWindow{});
+  const std::string text = metrics_text(s);
   EXPECT_TRUE(has_line(text, "moldau_ready 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_activecontrollercount 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_controllerstats_uncleanleaderelections_total 0"));
@@ -167,8 +191,8 @@ TEST(MetricsText, ANodeThatStartsHasItsProcessAndTheSeriesOfAlerts) {
 
 TEST(MetricsText, ANodeThatIsNotTheControllerLeavesTheClusterToIt) {
   NodeSample s = sample();
-  s.quorum_leader = BrokerId(2);
-  const std::string text = metrics_text(s, RequestWindow{});
+  s.is_active_controller = false;
+  const std::string text = metrics_text(s);
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_activecontrollercount 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_offlinepartitionscount 0"));
   EXPECT_TRUE(has_line(text, "kafka_controller_kafkacontroller_globaltopiccount 0"));
@@ -178,12 +202,12 @@ TEST(MetricsText, ANodeThatIsNotTheControllerLeavesTheClusterToIt) {
 }
 
 TEST(RequestWindow, ForgetsWhatIsOld) {
-  std::vector<LaneSample> lanes(1);
+  RequestWindow::Counters apis;
   RequestWindow window;
   Instant now{};
   const auto answer = [&](int64_t us) {
-    lanes[0].apis[3].total_time.add(us);
-    window.update(lanes, now);
+    apis[3].total_time.add(us);
+    window.update(apis, now);
   };
   answer(10);
   EXPECT_EQ(window.recent(3).count(), 1u);
@@ -201,4 +225,4 @@ TEST(RequestWindow, ForgetsWhatIsOld) {
 }
 
 }  // namespace
-}  // namespace moldau::admin
+}  // namespace moldau::metrics

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include <numeric>
 #include "base/assert.h"
 
 namespace moldau::api {
@@ -43,6 +44,16 @@ void Authorization::write_audit(const io::Lane& lane, std::string line) {
   if (const uint64_t unlogged = std::exchange(slot(lane).unlogged, 0); unlogged > 0)
     line += fmt::format(" [{} earlier denials were not logged]", unlogged);
   runtime_.logger().info("authorizer", line);
+}
+
+void add_authorization_metrics(metrics::Registry& registry, std::function<const Authorization*()> find) {
+  registry.add_per_lane(
+      registry.runtime().all_lanes(),
+      [find = std::move(find)](size_t lane) { return find() ? find()->denials(lane) : 0; },
+      [](metrics::PrometheusText& out, const metrics::Scrape&, std::span<const uint64_t> denials) {
+        out.counter("moldau_authorization_denials_total", "operations that the authorizer denied",
+                    std::reduce(denials.begin(), denials.end()));
+      });
 }
 
 }  // namespace moldau::api

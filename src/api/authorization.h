@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "io/runtime.h"
+#include "ports/metrics.h"
 #include "security/authorizer/configuration.h"
 #include "security/authorizer/decision_cache.h"
 
@@ -50,5 +51,8 @@ class Authorization {
   authorizer::Authorizer newest_;
   std::vector<Slot> slots_;
 };
+
+// `find` is called on any lane once the node runs. It returns null if the node has no authorizer.
+void add_authorization_metrics(metrics::Registry& registry, std::function<const Authorization*()> find);
 
 }  // namespace moldau::api

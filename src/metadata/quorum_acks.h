@@ -1,4 +1,4 @@
-// quorum.required.acks (KIP-250) as brokers and controllers read it from the image. See docs/operate/quorum-acks.md.
+// quorum.required.acks (KIP-250) and min.insync.replicas as nodes read them from the image. See docs/operate/quorum-acks.md.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -17,5 +17,9 @@ int32_t quorum_required_acks(const ClusterImage& image, std::string_view topic, 
 
 // Whether a ClearElrRecord for its topic changes the partition. Quorum acknowledgements exempt some.
 bool is_subject_to_clear_elr(const ClusterImage& image, const PartitionRegistration& partition);
+
+// The topic's min.insync.replicas as `node` applies it. `configured` is the value in that node's configuration file.
+int32_t min_insync_replicas(const ClusterImage& image, std::string_view topic, BrokerId node,
+                            int32_t configured);
 
 }  // namespace moldau

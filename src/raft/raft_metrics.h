@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/ids.h"
+#include "base/metrics/prometheus_text.h"
 
 namespace moldau::metrics {
 
@@ -36,5 +37,7 @@ struct RaftSample {
   std::optional<Latency> election_latency;
   RaftChannelCounts channel;
 };
+
+void write_raft(PrometheusText& out, const RaftSample& raft);
 
 }  // namespace moldau::metrics

@@ -281,7 +281,8 @@ void ClientSide::open(Table Lane::*table, api::Dispatcher& handlers) {
   }
 }
 
-void ClientSide::sample(size_t lane, admin::LaneSample& into) const {
+metrics::ConnectionSample ClientSide::sample(size_t lane) const {
+  metrics::ConnectionSample into;
   for (const auto* table : {lanes_[lane]->clients.get(), lanes_[lane]->controllers.get()}) {
     if (!table) continue;
     for (const auto& [listener, count] : table->by_listener()) into.connections[listener] += count;
@@ -293,6 +294,7 @@ void ClientSide::sample(size_t lane, admin::LaneSample& into) const {
     table->metrics().for_each(
         [&](int16_t key, const metrics::ApiCounters& api) { into.apis[key].merge(api); });
   }
+  return into;
 }
 
 void ClientSide::close(io::Task done) {

@@ -7,12 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "admin/node_sample.h"
 #include "api/dispatcher.h"
 #include "api/services.h"
 #include "config/resolution.h"
 #include "io/lifetime.h"
 #include "net/address_overrides.h"
+#include "net/connection_metrics.h"
 #include "net/connection_table.h"
 #include "security/quota/driver/quota_updater.h"
 #include "server/node_options.h"
@@ -46,7 +46,7 @@ class ClientSide {
   void close_controller_connections();
   quota::QuotaUpdater& quotas() { return quotas_; }
   // What a lane's connections did; call it on that lane.
-  void sample(size_t lane, admin::LaneSample& into) const;
+  metrics::ConnectionSample sample(size_t lane) const;
   // Stops listening and closes all connections; `done` on the control lane.
   void close(io::Task done);
 

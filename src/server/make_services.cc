@@ -39,10 +39,8 @@ Result<admin::NodeReports::Writer> controller_report(const ReportParts& parts,
 admin::TrafficSample lane_traffic(const ReportParts& parts, size_t lane) {
   ASSERT(parts.broker, "only broker listeners accept requests for the traffic");
   const metrics::ProduceTraffic& produced = parts.broker->partitions().lane(lane).host()->traffic;
-  admin::LaneSample requests;
-  parts.clients.sample(lane, requests);
   return {produced.records, produced.bytes, parts.services.fetch_counters[lane].total().bytes,
-          requests.apis[static_cast<int16_t>(protocol::ApiKey::kProduce)].total_time};
+          parts.clients.sample(lane).apis[static_cast<int16_t>(protocol::ApiKey::kProduce)].total_time};
 }
 
 }  // namespace

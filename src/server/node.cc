@@ -7,6 +7,7 @@
 #include "api/authorization.h"
 #include "api/cluster/metadata.h"
 #include "base/assert.h"
+#include "coordinator/transaction/driver/transaction_metrics.h"
 #include "io/stall_watch.h"
 #include "log/removed/removed_batches_expiry.h"
 #include "raft/driver/metadata_log_server.h"
@@ -16,6 +17,7 @@
 #include "raft/metadata/stored_metadata.h"
 #include "raft/metadata/suggested_command.h"
 #include "replication/logs/data_directories.h"
+#include "replication/metrics/replica_sampler.h"
 #include "server/admin_side.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"
@@ -49,7 +51,7 @@ class Node::Core : public ImageSubscriber,
         events_(std::move(events)),
         security_(runtime, options_),
         clients_(runtime, options_, descriptors_),
-        admin_(runtime, options_, security_, static_cast<size_t>(descriptors_.admin)) {}
+        admin_(runtime, options_, security_, metrics_, static_cast<size_t>(descriptors_.admin)) {}
 
   void start();
   void stop();
@@ -82,6 +84,8 @@ class Node::Core : public ImageSubscriber,
   void serve_controllers();
   void on_cluster_id(const std::string& id);
   void running();
+  void add_early_metrics();
+  void add_metrics();
   void shut_down();
   void close_clients();
   void close_logs();
@@ -96,6 +100,7 @@ class Node::Core : public ImageSubscriber,
   NodeSecurity security_;
   ClientSide clients_;
   std::optional<net::Peers> controller_peers_, broker_peers_;
+  metrics::Registry metrics_{runtime_};
   AdminSide admin_;
   std::unique_ptr<FeatureProbe> probe_;
   std::optional<Storage> storage_;
@@ -129,6 +134,7 @@ void Node::Core::start() {
   controller_peers_.emplace(runtime_, security_.to_controllers(), options_.version);
   if (options_.is_broker) broker_peers_.emplace(runtime_, security_.to_brokers(), options_.version);
   if (auto bound = clients_.listen(security_); !bound) return fail(bound.error());
+  add_early_metrics();
   if (auto bound = admin_.listen(); !bound) return fail(bound.error());
   limit_start();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
@@ -296,11 +302,37 @@ void Node::Core::running() {
   starting_ = false;
   start_limit_.cancel();
   discovery_->stop();
-  admin_.serve({clients_, broker_.get(), controllers_->own(), follower_->images(), *quorum_,
-                services_->fetch_counters, cluster_id(), *storage_->raft, *controller_peers_,
-                authorization_.get()});
+  add_metrics();
+  admin_.serve({controllers_->own(), follower_->images(), *quorum_, cluster_id(), *storage_->raft,
+                *controller_peers_});
   if (broker_) broker_->start_upkeep();
   if (events_.on_running) events_.on_running();
+}
+
+// A node reports these while it starts, too.
+void Node::Core::add_early_metrics() {
+  metrics::add_controller_metrics(metrics_, [this] {
+    return controllers_->own() ? controllers_->own()->sample() : metrics::ControllerSample{};
+  });
+  security_.add_metrics(metrics_);
+  metrics::add_connection_metrics(metrics_, [this](size_t lane) { return clients_.sample(lane); });
+  api::add_authorization_metrics(metrics_, [this] { return authorization_.get(); });
+}
+
+void Node::Core::add_metrics() {
+  storage_->raft->add_metrics(metrics_);
+  clients_.quotas().add_metrics(metrics_);
+  metrics::ReplicaParts replicas{services_->fetch_counters,
+                                 static_cast<int32_t>(options_.integer("min.insync.replicas")),
+                                 options_.integer("transaction.max.timeout.ms")};
+  if (broker_) {
+    replicas.partitions = &broker_->partitions();
+    replicas.directories = &broker_->directories();
+    replicas.assignment = &broker_->assignment();
+  }
+  metrics::add_replica_metrics(metrics_, replicas);
+  metrics::add_transaction_metrics(metrics_, broker_ ? &broker_->transactions() : nullptr);
+  if (broker_) broker_->group_lag().add_metrics(metrics_);
 }
 
 // ---- the end

@@ -75,12 +75,21 @@ io::Transport* NodeSecurity::tls_of(std::string_view listener) const {
   return nullptr;
 }
 
-std::map<std::string, WallMs> NodeSecurity::certificate_expiries() const {
-  std::map<std::string, WallMs> expiries;
-  for (const auto& tls : tls_)
-    if (const auto expiry = tls->expiry())
-      expiries[tls->listener().name.empty() ? "admin" : tls->listener().name] = *expiry;
-  return expiries;
+// The admin port is "admin"; the names of listeners are in upper case.
+void NodeSecurity::add_metrics(metrics::Registry& registry) const {
+  registry.add([this](const metrics::Scrape&) -> metrics::Writer {
+    std::map<std::string, WallMs> expiries;
+    for (const auto& tls : tls_)
+      if (const auto expiry = tls->expiry())
+        expiries[tls->listener().name.empty() ? "admin" : tls->listener().name] = *expiry;
+    if (expiries.empty()) return nullptr;
+    return [expiries = std::move(expiries)](metrics::PrometheusText& out) {
+      out.family("moldau_tls_certificate_expiry_timestamp_seconds", "gauge",
+                 "when the listener's certificate expires, in seconds since 1970");
+      for (const auto& [listener, expires_ms] : expiries)
+        out.sample().label("listener", listener).value(expires_ms / 1000);
+    };
+  });
 }
 
 // A broker refuses such values, but a controller or Apache Kafka may have stored them.

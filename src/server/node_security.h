@@ -1,12 +1,12 @@
 // NodeSecurity: the transports that a node listens and connects with, one for each security protocol in use.
 // Owner: the control lane. The transports may be used on any lane.
 #pragma once
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "io/runtime.h"
+#include "ports/metrics.h"
 #include "server/listener_tls.h"
 #include "server/security_options.h"
 
@@ -36,8 +36,7 @@ class NodeSecurity {
 
   io::Transport* tls_of(std::string_view listener) const;  // without SASL; null if the listener has no TLS
 
-  // By listener. The admin port is "admin"; the names of listeners are in upper case.
-  std::map<std::string, WallMs> certificate_expiries() const;
+  void add_metrics(metrics::Registry& registry) const;
 
   // The node's dynamic configuration has changed. Values that a starting node reads may be the result of several valid
   // steps, so they are not compared with the present ones.

@@ -43,6 +43,17 @@ class PrometheusText {
   // With labels that were written before, as `{topic="orders",partition="5"}`: for those that many families share.
   void sample_of(std::string_view labels, int64_t value);
 
+  // A family with one sample and no labels.
+  void gauge(std::string_view name, std::string_view help, auto value) {
+    family(name, "gauge", help);
+    sample().value(value);
+  }
+  void counter(std::string_view name, std::string_view help, auto value) {
+    family(name, "counter", help);
+    sample().value(value);
+  }
+  void append(std::string_view families) { out_ += families; }
+
   std::string take() { return std::move(out_); }
 
  private:

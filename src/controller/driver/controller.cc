@@ -160,12 +160,9 @@ std::optional<ControllerStatus> Controller::status() const {
   return term_ ? std::optional(term_->status()) : std::nullopt;
 }
 
-metrics::ElectionCounts Controller::log_end_elections() const {
-  return term_ ? term_->log_end_elections() : metrics::ElectionCounts{};
-}
-
-std::optional<Vacancies::Counts> Controller::vacancies() const {
-  return term_ ? std::optional(term_->vacancies()) : std::nullopt;
+metrics::ControllerSample Controller::sample() const {
+  if (!term_) return {};
+  return {term_->vacancies(), term_->log_end_elections()};
 }
 
 std::optional<PartitionHistory> Controller::history(std::string_view topic, PartitionId partition) const {

@@ -26,9 +26,9 @@
 #include <optional>
 #include <string_view>
 
+#include "controller/driver/controller_metrics.h"
 #include "controller/state/controller_options.h"
 #include "controller/status/controller_status.h"
-#include "controller/status/election_counts.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/record_buffer.h"
@@ -57,8 +57,7 @@ class Controller final : public RaftListener, public ports::ControllerPort {
     return term_ != nullptr;
   }  // on the control lane, as the next three; none: it isn't
   std::optional<ControllerStatus> status() const;
-  std::optional<Vacancies::Counts> vacancies() const;
-  metrics::ElectionCounts log_end_elections() const;  // zeros on a standby
+  metrics::ControllerSample sample() const;  // zeros on a standby
   std::optional<PartitionHistory> history(std::string_view topic, PartitionId partition) const;
 
   // To be called on the control lane when a connection to a controller listener has closed. It may outlive this object.

@@ -323,7 +323,7 @@ TEST(ControllerDriver, S1_S9_S10_a_broker_that_becomes_active_takes_the_places_o
                    "placeholders)"),
             1);
   std::optional<Vacancies::Counts> counts;
-  w.node().post([&] { counts = w.process().controller().vacancies(); });
+  w.node().post([&] { counts = w.process().controller().sample().vacancies; });
   ASSERT_TRUE(w.until([&] { return counts.has_value(); }));
   EXPECT_EQ(counts->vacancies, 3);
   EXPECT_EQ(counts->filled, 3);

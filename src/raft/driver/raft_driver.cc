@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "ports/metrics.h"
 #include "raft/driver/control_batches.h"
 #include "raft/driver/raft_directory.h"
 #include "record/batch_builder.h"
@@ -116,6 +117,12 @@ metrics::RaftSample RaftDriver::sample() const {
   metrics::RaftSample sample = core_.meter.sample(core_.quorum, options().node_id, log_.end(), core_.now());
   sample.channel = core_.channel.counts();
   return sample;
+}
+
+void RaftDriver::add_metrics(metrics::Registry& registry) const {
+  registry.add([this](const metrics::Scrape&) {
+    return [raft = sample()](metrics::PrometheusText& out) { metrics::write_raft(out, raft); };
+  });
 }
 
 // ---- the quorum's output

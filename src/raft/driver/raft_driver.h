@@ -37,6 +37,10 @@
 #include "raft/driver/leader_fetcher.h"
 #include "raft/driver/voter_changer.h"
 
+namespace moldau::metrics {
+class Registry;
+}
+
 namespace moldau {
 
 inline constexpr size_t kMaxRaftBatchBytes = 8 << 20;  // of the records of one append, as in Kafka
@@ -77,6 +81,7 @@ class RaftDriver {
   const std::vector<SnapshotInfo>& snapshots() const { return log_.snapshots(); }
   const std::string& directory() const { return log_.directory(); }
   metrics::RaftSample sample() const;
+  void add_metrics(metrics::Registry& registry) const;
 
   bool takes_part() const { return core_.running(); }  // started, and not about to stop
 

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/metrics/prometheus_text.h"
 #include "base/time.h"
 
 namespace moldau::metrics {
@@ -34,5 +35,7 @@ struct ThrottleSample {
   std::map<std::string, ThrottledConnections> connections;  // by listener
   int64_t buckets = 0;
 };
+
+void write_quotas(PrometheusText& out, const ThrottleSample& sample);
 
 }  // namespace moldau::metrics

@@ -15,11 +15,12 @@ GroupLag::GroupLag(Parts parts)
       groups_(parts.groups),
       lookup_parts_{home_, parts.partitions, parts.peers, parts.self, std::move(parts.listener)} {}
 
-void GroupLag::collect(io::Lane& from, Done done) {
-  home_.run([this, &from, done = std::move(done)]() mutable {
-    waiting_.emplace_back(&from, std::move(done));
+void GroupLag::add_metrics(metrics::Registry& registry) {
+  registry.add_async([this](const metrics::Scrape&, const metrics::Reply& reply) {
+    ASSERT(!reply_, "scrapes do not overlap");
+    reply_ = reply;
     if (closed_ || !groups_.image()) return finish({});
-    if (!collection_) sample();
+    sample();
   });
 }
 
@@ -69,13 +70,8 @@ void GroupLag::render(HighWatermarks high_watermarks) {
 
 void GroupLag::finish(std::string text) {
   collection_.reset();
-  const auto deliver = [](io::Lane& lane, Done done, std::string result) {
-    lane.post([done = std::move(done), result = std::move(result)]() mutable { done(std::move(result)); });
-  };
-  auto waiting = std::exchange(waiting_, {});
-  if (waiting.empty()) return;
-  for (size_t i = 1; i < waiting.size(); ++i) deliver(*waiting[i].first, std::move(waiting[i].second), text);
-  deliver(*waiting[0].first, std::move(waiting[0].second), std::move(text));
+  if (const metrics::Reply reply = std::exchange(reply_, nullptr))
+    reply([text = std::move(text)](metrics::PrometheusText& out) { out.append(text); });
 }
 
 }  // namespace moldau

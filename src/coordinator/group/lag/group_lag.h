@@ -17,6 +17,7 @@
 #include "coordinator/group/lag/high_watermark_lookup.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
+#include "ports/metrics.h"
 
 namespace moldau {
 
@@ -33,12 +34,10 @@ class GroupLag {
     BrokerId self;
     std::string listener;  // inter.broker.listener.name
   };
-  using Done = std::move_only_function<void(std::string)>;
 
   explicit GroupLag(Parts parts);
 
-  // Calls `done` on `from` with Prometheus text, in a later task. Calls that overlap share one collection.
-  void collect(io::Lane& from, Done done);
+  void add_metrics(metrics::Registry& registry);
   // Ends a collection and all later ones with an empty text.
   void close();
 
@@ -60,7 +59,7 @@ class GroupLag {
   io::Lane& home_;
   GroupCoordinator& groups_;
   const HighWatermarkLookup::Parts lookup_parts_;
-  std::vector<std::pair<io::Lane*, Done>> waiting_;
+  metrics::Reply reply_;  // null between scrapes
   std::unique_ptr<Collection> collection_;
   bool closed_ = false;
 };

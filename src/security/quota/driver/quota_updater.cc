@@ -54,8 +54,10 @@ SharedConnectionRates& QuotaUpdater::connection_rates(bool of_controllers) const
   return of_controllers ? quotas_->controller_connections() : quotas_->broker_connections();
 }
 
-metrics::ThrottleSample QuotaUpdater::sample() const {
-  return quotas_->sample();
+void QuotaUpdater::add_metrics(metrics::Registry& registry) const {
+  registry.add_async([this](const metrics::Scrape&, const metrics::Reply& reply) {
+    reply([sample = quotas_->sample()](metrics::PrometheusText& out) { metrics::write_quotas(out, sample); });
+  });
 }
 
 void QuotaUpdater::stop() {

@@ -10,7 +10,7 @@
 #include "io/lifetime.h"
 #include "io/runtime.h"
 #include "metadata/client_quotas.h"
-#include "security/quota/quota_metrics.h"
+#include "ports/metrics.h"
 
 namespace moldau::quota {
 
@@ -24,12 +24,12 @@ class QuotaUpdater {
 
   void set_client_quotas(const PersistentMap<QuotaEntity, QuotaValues>& quotas);
   void set_listener_rates(const config::BrokerValues& values, const std::string& protected_listener);
+  void add_metrics(metrics::Registry& registry) const;
   void stop();
 
   // These may be used on any lane.
   NodeQuotas& quotas() const { return *quotas_; }
   SharedConnectionRates& connection_rates(bool of_controllers) const;
-  metrics::ThrottleSample sample() const;
 
  private:
   void set_address_rate(const std::optional<std::string>& name, std::optional<double> rate);

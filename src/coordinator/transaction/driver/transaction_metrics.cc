@@ -1,9 +1,7 @@
-#include "admin/transaction_metrics.h"
+#include "coordinator/transaction/driver/transaction_metrics.h"
 
-namespace moldau::admin {
+namespace moldau::metrics {
 namespace {
-
-using metrics::TransactionCounts;
 
 struct TransactionFamily {
   std::string_view name, type, help;
@@ -27,34 +25,23 @@ constexpr TransactionFamily kTransactionFamilies[] = {
      &TransactionCounts::verification_failures},
 };
 
-}  // namespace
-
-void write_transactions(metrics::PrometheusText& out, const NodeSample& sample) {
-  if (!sample.image->broker(sample.node_id)) return;
+void write_transactions(PrometheusText& out, const Scrape& scrape, std::span<const TransactionCounts> lanes) {
+  if (!scrape.image->broker(scrape.node_id)) return;
   for (const TransactionFamily& family : kTransactionFamilies) {
     int64_t sum = 0;
-    for (const LaneSample& lane : sample.lanes) sum += lane.transactions.*family.value;
+    for (const TransactionCounts& lane : lanes) sum += lane.*family.value;
     out.family(family.name, family.type, family.help);
     out.sample().value(sum);
   }
-  int64_t late = 0;
-  out.family("kafka_cluster_partition_laststableoffsetlag", "gauge",
-             "offsets below the high watermark that read_committed consumers cannot read yet; absent if 0");
-  for (const LaneSample& lane : sample.lanes) {
-    for (const PartitionSample& partition : lane.partitions) {
-      late += partition.has_late_transaction ? 1 : 0;
-      const TopicImage* topic = partition.unstable > 0 ? sample.image->topic(partition.id.topic_id) : nullptr;
-      if (!topic) continue;
-      out.sample()
-          .label("topic", topic->name)
-          .label("partition", int64_t{partition.id.partition.value})
-          .value(partition.unstable);
-    }
-  }
-  out.family(
-      "kafka_server_replicamanager_partitionswithlatetransactionscount", "gauge",
-      "led partitions with a transaction that has been idle for transaction.max.timeout.ms and 5 minutes");
-  out.sample().value(late);
 }
 
-}  // namespace moldau::admin
+}  // namespace
+
+void add_transaction_metrics(Registry& registry, const TransactionCoordinator* coordinator) {
+  const auto sample = [coordinator](size_t lane) {
+    return coordinator ? coordinator->counts(lane) : TransactionCounts{};
+  };
+  registry.add_per_lane(registry.runtime().lanes(), sample, write_transactions);
+}
+
+}  // namespace moldau::metrics

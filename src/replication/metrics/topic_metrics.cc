@@ -1,14 +1,13 @@
-#include "admin/topic_metrics.h"
+#include "replication/metrics/topic_metrics.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
-#include "admin/image_state.h"
 #include "metadata/quorum_acks.h"
 
-namespace moldau::admin {
+namespace moldau::metrics {
 namespace {
-
-using metrics::PrometheusText;
 
 struct PartitionRow {
   std::string labels;
@@ -33,8 +32,8 @@ struct TopicRow {
   std::string labels;
   int64_t partitions = 0;
   bool reported = false;  // this node reports partition 0, and with it the number of partitions
-  metrics::ProduceTraffic produced;
-  metrics::FetchTraffic fetched;
+  ProduceTraffic produced;
+  FetchTraffic fetched;
 };
 
 struct Rows {
@@ -51,30 +50,30 @@ std::string escaped(std::string_view text) {  // topics' names hold nothing that
   return out;
 }
 
-Rows rows_of(const NodeSample& sample) {
+Rows rows_of(const Scrape& scrape, const BrokerSample& sample) {
   std::vector<const PartitionSample*> hosted;  // in the order in which the image has them
   for (const LaneSample& lane : sample.lanes)
     for (const PartitionSample& partition : lane.partitions) hosted.push_back(&partition);
   std::ranges::sort(hosted, {}, [](const PartitionSample* p) { return p->id; });
-  const bool controls = sample.quorum_leader == sample.node_id;
   Rows rows;
-  rows.partitions.reserve(static_cast<size_t>(sample.image->partition_count()));
+  rows.partitions.reserve(static_cast<size_t>(scrape.image->partition_count()));
   size_t next = 0;
-  sample.image->topics().for_each([&](const Uuid& id, const TopicImage& topic) {
+  scrape.image->topics().for_each([&](const Uuid& id, const TopicImage& topic) {
     TopicRow row;
     const std::string label = "{topic=\"" + escaped(topic.name) + "\"";
     row.labels = label + "}";
     row.partitions = static_cast<int64_t>(topic.partitions.size());
     const int32_t min_isr =
-        std::max(min_insync_replicas(*sample.image, topic.name, sample.node_id, sample.min_insync_replicas),
-                 quorum_required_acks(*sample.image, topic.name));
+        std::max(min_insync_replicas(*scrape.image, topic.name, scrape.node_id, sample.min_insync_replicas),
+                 quorum_required_acks(*scrape.image, topic.name));
     topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& state) {
       const TopicPartition which{id, index};
       while (next < hosted.size() && hosted[next]->id < which) ++next;
       const PartitionSample* here =
           next < hosted.size() && hosted[next]->id == which ? hosted[next] : nullptr;
       if (here) row.produced.merge(here->produced);
-      const bool told = state.leader == sample.node_id || (!state.has_leader() && controls);
+      const bool told =
+          state.leader == scrape.node_id || (!state.has_leader() && scrape.is_active_controller);
       if (index.value == 0) row.reported = told;
       if (!told && !here) return;
       rows.partitions.push_back(
@@ -90,9 +89,9 @@ Rows rows_of(const NodeSample& sample) {
 
 // ---- topics
 
-void write_traffic(PrometheusText& out, const NodeSample& sample, const Rows& rows) {
-  metrics::ProduceTraffic produced;
-  metrics::FetchTraffic fetched;
+void write_traffic(PrometheusText& out, const BrokerSample& sample, const Rows& rows) {
+  ProduceTraffic produced;
+  FetchTraffic fetched;
   for (const LaneSample& lane : sample.lanes) produced.merge(lane.produced), fetched.merge(lane.fetched);
   // Of all topics without a label, then of each.
   const auto write = [&](std::string_view name, std::string_view help, uint64_t total, auto&& of_topic) {
@@ -118,7 +117,7 @@ void write_traffic(PrometheusText& out, const NodeSample& sample, const Rows& ro
 
 // ---- partitions
 
-void write_counts(PrometheusText& out, const NodeSample& sample, const Rows& rows) {
+void write_counts(PrometheusText& out, const Scrape& scrape, const BrokerSample& sample, const Rows& rows) {
   int64_t hosted = 0, led = 0, under_replicated = 0, under_min = 0, at_min = 0, without_leader = 0;
   for (const PartitionRow& row : rows.partitions) {
     hosted += row.hosted != nullptr;
@@ -129,25 +128,21 @@ void write_counts(PrometheusText& out, const NodeSample& sample, const Rows& row
     under_min += row.under_min_isr();
     at_min += row.at_min_isr();
   }
-  const auto one = [&out](std::string_view name, std::string_view help, int64_t value) {
-    out.family(name, "gauge", help);
-    out.sample().value(value);
-  };
-  const bool controls = sample.quorum_leader == sample.node_id;
-  one("kafka_server_replicamanager_partitioncount", "replicas on this node", hosted);
-  one("kafka_server_replicamanager_leadercount", "partitions that this node leads", led);
-  one("kafka_server_replicamanager_underreplicatedpartitions",
-      "partitions led here with replicas out of the ISR", under_replicated);
-  one("kafka_server_replicamanager_underminisrpartitioncount",
-      "partitions led here whose ISR is below the min ISR", under_min);
-  one("kafka_server_replicamanager_atminisrpartitioncount", "partitions led here whose ISR is at the min ISR",
-      at_min);
-  one("kafka_server_replicamanager_offlinereplicacount", "replicas whose log directory failed or is full",
-      static_cast<int64_t>(sample.offline_replicas));
-  one("kafka_log_logmanager_offlinelogdirectorycount", "log directories that failed",
-      static_cast<int64_t>(sample.offline_directories));
-  one("kafka_controller_kafkacontroller_offlinepartitionscount",
-      "partitions without a leader, on the active controller", controls ? without_leader : 0);
+  out.gauge("kafka_server_replicamanager_partitioncount", "replicas on this node", hosted);
+  out.gauge("kafka_server_replicamanager_leadercount", "partitions that this node leads", led);
+  out.gauge("kafka_server_replicamanager_underreplicatedpartitions",
+            "partitions led here with replicas out of the ISR", under_replicated);
+  out.gauge("kafka_server_replicamanager_underminisrpartitioncount",
+            "partitions led here whose ISR is below the min ISR", under_min);
+  out.gauge("kafka_server_replicamanager_atminisrpartitioncount",
+            "partitions led here whose ISR is at the min ISR", at_min);
+  out.gauge("kafka_server_replicamanager_offlinereplicacount",
+            "replicas whose log directory failed or is full", static_cast<int64_t>(sample.offline_replicas));
+  out.gauge("kafka_log_logmanager_offlinelogdirectorycount", "log directories that failed",
+            static_cast<int64_t>(sample.offline_directories));
+  out.gauge("kafka_controller_kafkacontroller_offlinepartitionscount",
+            "partitions without a leader, on the active controller",
+            scrape.is_active_controller ? without_leader : 0);
 }
 
 template <class Chosen, class Value>
@@ -195,16 +190,62 @@ void write_partitions(PrometheusText& out, const Rows& rows) {
              told, [](const Row& r) { return int64_t{r.under_replicated()}; });
 }
 
+// Counts the replicas of deleted topics too.
+template <class Value>
+int64_t sum_of(const BrokerSample& sample, Value PartitionSample::*value) {
+  int64_t sum = 0;
+  for (const LaneSample& lane : sample.lanes)
+    for (const PartitionSample& partition : lane.partitions) sum += partition.*value;
+  return sum;
+}
+
+void write_positive(PrometheusText& out, const Rows& rows, std::string_view name, std::string_view help,
+                    int64_t PartitionSample::*value) {
+  out.family(name, "gauge", help);
+  for (const PartitionRow& row : rows.partitions)
+    if (row.hosted && row.hosted->*value > 0) out.sample_of(row.labels, row.hosted->*value);
+}
+
+void write_quorum_acks(PrometheusText& out, const BrokerSample& sample, const Rows& rows) {
+  out.family("moldau_quorum_acks_replica_lag", "gauge", "records that a follower of a quorum topic lacks");
+  for (const PartitionRow& row : rows.partitions) {
+    if (!row.hosted) continue;
+    const std::string_view open_labels(row.labels.data(), row.labels.size() - 1);
+    for (const auto& [replica, log_end] : row.hosted->followers)
+      out.sample_of(fmt::format(R"({},replica="{}"}})", open_labels, replica.value),
+                    std::max<int64_t>(row.hosted->log_end - log_end, 0));
+  }
+  out.gauge("moldau_produce_waiting_acks", "batches that wait for replicas",
+            sum_of(sample, &PartitionSample::waiting_acks));
+}
+
+void write_open_transactions(PrometheusText& out, const BrokerSample& sample, const Rows& rows) {
+  write_positive(
+      out, rows, "kafka_cluster_partition_laststableoffsetlag",
+      "offsets below the high watermark that read_committed consumers cannot read yet; absent if 0",
+      &PartitionSample::unstable);
+  out.gauge(
+      "kafka_server_replicamanager_partitionswithlatetransactionscount",
+      "led partitions with a transaction that has been idle for transaction.max.timeout.ms and 5 minutes",
+      sum_of(sample, &PartitionSample::has_late_transaction));
+}
+
 }  // namespace
 
-void write_topics(PrometheusText& out, const NodeSample& sample) {
-  const Rows rows = rows_of(sample);
+void write_topics(PrometheusText& out, const Scrape& scrape, const BrokerSample& sample) {
+  const Rows rows = rows_of(scrape, sample);
   write_traffic(out, sample, rows);
-  write_counts(out, sample, rows);
+  write_counts(out, scrape, sample, rows);
   out.family("kafka_topic_partitions", "gauge", "partitions of a topic");
   for (const TopicRow& row : rows.topics)
     if (row.reported) out.sample_of(row.labels, row.partitions);
   write_partitions(out, rows);
+  write_quorum_acks(out, sample, rows);
+  if (scrape.image->broker(scrape.node_id)) write_open_transactions(out, sample, rows);
+  write_positive(
+      out, rows, "moldau_compaction_held_removals",
+      "expired tombstones and markers that the last compaction kept for other replicas; absent if 0",
+      &PartitionSample::held_removals);
 }
 
-}  // namespace moldau::admin
+}  // namespace moldau::metrics

@@ -1,16 +1,13 @@
-#include "admin/request_window.h"
+#include "net/request_window.h"
 
 #include <utility>
 
 #include "protocol/api_keys.h"
 
-namespace moldau::admin {
+namespace moldau::metrics {
 
-void RequestWindow::update(std::span<const LaneSample> lanes, Instant now) {
-  now_.clear();
-  for (const LaneSample& lane : lanes)
-    for (const auto& [key, api] : lane.apis) now_[key].merge(api);
-  using metrics::RequestMetrics;
+void RequestWindow::update(Counters of_all_lanes, Instant now) {
+  now_ = std::move(of_all_lanes);
   for (const int16_t kind : {RequestMetrics::kConsumerFetch, RequestMetrics::kFollowerFetch})
     if (now_.contains(kind)) now_[static_cast<int16_t>(protocol::ApiKey::kFetch)].merge(now_[kind]);
   by_api_ = Counters(now_.begin(), now_.lower_bound(RequestMetrics::kConsumerFetch));
@@ -26,12 +23,11 @@ void RequestWindow::update(std::span<const LaneSample> lanes, Instant now) {
   newer_at_ = now;
 }
 
-metrics::Histogram RequestWindow::recent(int16_t api_key,
-                                         metrics::Histogram metrics::ApiCounters::*times) const {
+Histogram RequestWindow::recent(int16_t api_key, Histogram ApiCounters::*times) const {
   const auto now = now_.find(api_key);
   if (now == now_.end()) return {};
   const auto before = older_.find(api_key);
   return before == older_.end() ? now->second.*times : (now->second.*times).since(before->second.*times);
 }
 
-}  // namespace moldau::admin
+}  // namespace moldau::metrics

@@ -1,14 +1,13 @@
-#include "admin/raft_metrics.h"
+#include "raft/raft_metrics.h"
 
 #include <limits>
 #include <string>
 
-namespace moldau::admin {
+namespace moldau::metrics {
 
-void write_raft(metrics::PrometheusText& out, const metrics::RaftSample& raft) {
+void write_raft(PrometheusText& out, const RaftSample& raft) {
   const auto gauge = [&out](const std::string& name, const std::string& help, auto value) {
-    out.family("kafka_server_raftmetrics_" + name, "gauge", help);
-    out.sample().value(value);
+    out.gauge("kafka_server_raftmetrics_" + name, help, value);
   };
   const auto latency = [&gauge](const std::string& name, const std::string& what, const auto& recent) {
     constexpr double kNoEvents = std::numeric_limits<double>::quiet_NaN();  // as in Kafka
@@ -16,8 +15,7 @@ void write_raft(metrics::PrometheusText& out, const metrics::RaftSample& raft) {
     gauge(name + "_max", "maximum milliseconds " + what, recent ? recent->max_ms : kNoEvents);
   };
   const auto channel = [&out](const std::string& name, std::string_view help, uint64_t value) {
-    out.family("kafka_server_raftchannelmetrics_" + name, "counter", help);
-    out.sample().value(value);
+    out.counter("kafka_server_raftchannelmetrics_" + name, help, value);
   };
 
   out.family("kafka_server_raftmetrics_current_state", "gauge", "this node's role in the metadata quorum");
@@ -41,4 +39,4 @@ void write_raft(metrics::PrometheusText& out, const metrics::RaftSample& raft) {
   channel("incoming_byte_total", "bytes of responses from quorum members", raft.channel.incoming_bytes);
 }
 
-}  // namespace moldau::admin
+}  // namespace moldau::metrics

@@ -1,22 +1,22 @@
-#include "admin/quota_metrics.h"
+#include "security/quota/quota_metrics.h"
 
 #include <array>
 #include <map>
 #include <string>
 
-namespace moldau::admin {
+namespace moldau::metrics {
 namespace {
 
-double throttle_seconds(const metrics::ThrottleCounts& counts) {
+double throttle_seconds(const ThrottleCounts& counts) {
   return static_cast<double>(counts.total_ms) / 1000;
 }
 
-void write_throttled_clients(metrics::PrometheusText& out, const metrics::ThrottleSample& sample) {
+void write_throttled_clients(PrometheusText& out, const ThrottleSample& sample) {
   using Labels = std::array<std::string, 3>;
-  std::map<Labels, metrics::ThrottleCounts> series;  // entities with equal labels share one
+  std::map<Labels, ThrottleCounts> series;  // entities with equal labels share one
   for (const auto& clients : sample.clients) {
-    auto& sum = series[Labels{std::string(clients.quota), metrics::as_utf8_label(clients.user),
-                              metrics::as_utf8_label(clients.client_id)}];
+    auto& sum = series[Labels{std::string(clients.quota), as_utf8_label(clients.user),
+                              as_utf8_label(clients.client_id)}];
     sum.count += clients.requests.count;
     sum.total_ms += clients.requests.total_ms;
   }
@@ -29,7 +29,7 @@ void write_throttled_clients(metrics::PrometheusText& out, const metrics::Thrott
   for (const auto& [labels, counts] : series) sample_of(labels).value(throttle_seconds(counts));
 }
 
-void write_throttled_connections(metrics::PrometheusText& out, const metrics::ThrottleSample& sample) {
+void write_throttled_connections(PrometheusText& out, const ThrottleSample& sample) {
   out.family("moldau_connection_rate_delayed_total", "counter",
              "new connections that waited for max.connection.creation.rate");
   for (const auto& [listener, counts] : sample.connections)
@@ -45,12 +45,11 @@ void write_throttled_connections(metrics::PrometheusText& out, const metrics::Th
 
 }  // namespace
 
-void write_quotas(metrics::PrometheusText& out, const metrics::ThrottleSample& sample) {
-  out.family("moldau_quota_buckets", "gauge",
-             "users, client ids and addresses whose usage is being measured");
-  out.sample().value(sample.buckets);
+void write_quotas(PrometheusText& out, const ThrottleSample& sample) {
+  out.gauge("moldau_quota_buckets", "users, client ids and addresses whose usage is being measured",
+            sample.buckets);
   if (!sample.clients.empty()) write_throttled_clients(out, sample);
   if (!sample.connections.empty()) write_throttled_connections(out, sample);
 }
 
-}  // namespace moldau::admin
+}  // namespace moldau::metrics

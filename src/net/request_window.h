@@ -2,24 +2,22 @@
 // that is longer ago): quantiles since the start of the process would show nothing of today.
 #pragma once
 #include <map>
-#include <span>
 
-#include "admin/node_sample.h"
 #include "base/time.h"
+#include "net/request_metrics.h"
 
-namespace moldau::admin {
+namespace moldau::metrics {
 
 class RequestWindow {
  public:
   static constexpr Duration kStep = std::chrono::seconds(60);
-  using Counters = std::map<int16_t, metrics::ApiCounters>;  // by API key
+  using Counters = std::map<int16_t, ApiCounters>;  // by API key
 
-  void update(std::span<const LaneSample> lanes, Instant now);
+  void update(Counters of_all_lanes, Instant now);
   const Counters& total() const { return by_api_; }
   // The same, and the fetches of consumers and of followers once more under their own keys.
   const Counters& with_fetch_kinds() const { return now_; }
-  metrics::Histogram recent(int16_t api_key, metrics::Histogram metrics::ApiCounters::*times =
-                                                 &metrics::ApiCounters::total_time) const;
+  Histogram recent(int16_t api_key, Histogram ApiCounters::*times = &ApiCounters::total_time) const;
 
  private:
   Counters by_api_;
@@ -28,4 +26,4 @@ class RequestWindow {
   bool any_ = false;
 };
 
-}  // namespace moldau::admin
+}  // namespace moldau::metrics
