@@ -9,6 +9,8 @@
 #include <map>
 #include <stdexcept>
 
+#include "base/ascii.h"
+
 namespace moldau::http {
 namespace {
 
@@ -33,13 +35,6 @@ std::vector<Header> joined_headers(const beast::fields& fields) {
 }
 
 }  // namespace
-
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return lower;
-}
 
 std::string_view query_value(std::string_view query, std::string_view key) {
   while (!query.empty()) {

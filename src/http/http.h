@@ -49,8 +49,6 @@ std::string_view query_value(std::string_view query, std::string_view key);
 // INVALID_REQUEST: a % is not followed by two hexadecimal digits.
 Result<std::string> percent_decode(std::string_view text);
 
-std::string lower_case(std::string_view text);  // of ASCII letters
-
 // ---- for a client
 
 inline constexpr size_t kMaxResponseBytes = 256 << 20;  // a client stops reading there

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/ascii.h"
+
 namespace moldau::console {
 namespace {
 
@@ -46,7 +48,7 @@ bool is_loopback_address(std::string_view address) {
 
 std::string canonical_name(std::string_view name) {
   if (name.ends_with('.')) name.remove_suffix(1);
-  return http::lower_case(name);
+  return lower_case(name);
 }
 
 // The Host header without the port and brackets. Empty if it is missing or malformed.
@@ -55,7 +57,7 @@ std::string host_of(const http::RequestHead& head) {
   const size_t colon = host.rfind(':');
   if (colon != host.npos && has_only(host.substr(colon + 1), "0123456789")) host = host.substr(0, colon);
   if (!host.starts_with('[') || !host.ends_with(']')) return host.contains(':') ? "" : canonical_name(host);
-  std::string address = http::lower_case(host.substr(1, host.size() - 2));
+  std::string address = lower_case(host.substr(1, host.size() - 2));
   if (!is_ipv6(address)) address.clear();
   return address;
 }
@@ -80,8 +82,7 @@ Status check_origin(const http::RequestHead& head, const GuardOptions& options) 
     return fail(ErrorCode::kPolicyViolation, "The console refuses requests from other sites.");
   const auto given = head.header("origin");
   if (!given) return {};
-  const std::string origin = http::lower_case(*given),
-                    host = http::lower_case(head.header("host").value_or(""));
+  const std::string origin = lower_case(*given), host = lower_case(head.header("host").value_or(""));
   // A proxy may serve a plain admin port over HTTPS.
   if (origin == "https://" + host || (!options.is_https && origin == "http://" + host)) return {};
   if (origin == "http://" + host)
@@ -97,7 +98,7 @@ bool has_json_type(const http::RequestHead& head) {
   const std::string_view type = head.header("content-type").value_or("");
   // Browsers read a list of types by its last entry.
   return !type.contains(',') &&
-         http::lower_case(without_blanks(type.substr(0, type.find(';')))) == "application/json";
+         lower_case(without_blanks(type.substr(0, type.find(';')))) == "application/json";
 }
 
 bool is_local(const http::RequestHead& head, std::string_view peer) {
@@ -121,12 +122,12 @@ std::optional<std::string> restriction(bool is_local_client, bool needs_login, c
 std::string_view bearer_token(const http::RequestHead& head) {
   constexpr std::string_view kScheme = "bearer ";
   const std::string_view value = head.header("authorization").value_or("");
-  if (http::lower_case(value.substr(0, kScheme.size())) != kScheme) return {};
+  if (lower_case(value.substr(0, kScheme.size())) != kScheme) return {};
   return without_blanks(value.substr(kScheme.size()));
 }
 
 bool accepts_gzip(const http::RequestHead& head) {
-  const std::string list = http::lower_case(head.header("accept-encoding").value_or(""));
+  const std::string list = lower_case(head.header("accept-encoding").value_or(""));
   for (std::string_view rest = list; !rest.empty();) {
     const std::string_view entry = rest.substr(0, rest.find(','));
     rest.remove_prefix(std::min(rest.size(), entry.size() + 1));

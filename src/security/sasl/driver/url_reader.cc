@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/escape.h"
 #include "base/json/json.h"
 #include "base/quote.h"
@@ -42,7 +43,7 @@ std::string_view header_of(const http::Response& response, std::string_view lowe
 // Otherwise the body ends when the server closes the connection.
 bool is_delimited(const http::Response& response) {
   return !header_of(response, "content-length").empty() ||
-         http::lower_case(header_of(response, "transfer-encoding")).ends_with("chunked");
+         lower_case(header_of(response, "transfer-encoding")).ends_with("chunked");
 }
 
 bool is_redirect(int status) {

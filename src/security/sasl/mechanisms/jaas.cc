@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/text_decoder.h"
 #include "base/utf8.h"
-#include "security/sasl/mechanisms/text.h"
 
 namespace moldau::sasl {
 namespace {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/ascii.h"
 #include "base/java_regex.h"
 #include "base/quote.h"
 #include "config/value.h"
@@ -130,8 +131,7 @@ std::optional<std::string> apply_rule(const KerberosRules::Rule& rule,
   if (rule.from && rule.repeat) RE2::GlobalReplace(&name, *rule.from, rule.to);
   if (rule.from && !rule.repeat) RE2::Replace(&name, *rule.from, rule.to);
   if (rule.letter_case == 'L') return lower_case(name);
-  for (char& c : name)
-    if (rule.letter_case == 'U' && c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
+  if (rule.letter_case == 'U') return upper_case(name);
   return name;
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/quote.h"
 #include "config/value.h"
 #include "security/sasl/mechanisms/text.h"
@@ -15,9 +16,8 @@ constexpr std::string_view kSeparator = "\x01";
 constexpr size_t kMaxPairs = 256;
 
 bool is_pair(std::string_view name, std::string_view value) {
-  const auto letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   const auto visible = [](char c) { return (c >= ' ' && c < 127) || c == '\t' || c == '\r' || c == '\n'; };
-  return !name.empty() && !value.empty() && std::ranges::all_of(name, letter) &&
+  return !name.empty() && !value.empty() && std::ranges::all_of(name, absl::ascii_isalpha) &&
          std::ranges::all_of(value, visible);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/ascii.h"
 #include "base/quote.h"
 #include "config/value.h"
 #include "security/sasl/mechanisms/oauthbearer.h"

@@ -1,5 +1,7 @@
 #include "security/sasl/mechanisms/text.h"
 
+#include <absl/strings/escaping.h>
+
 #include <algorithm>
 
 #include "base/utf8.h"
@@ -19,23 +21,12 @@ std::vector<std::string_view> split(std::string_view text, char separator, size_
   return fields;
 }
 
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
-
 std::string base64(std::string_view bytes) {
   return protocol::to_base64(as_bytes(bytes));
 }
 
 std::string base64url(std::string_view bytes) {
-  std::string text = base64(bytes);
-  std::erase(text, '=');
-  std::ranges::replace(text, '+', '-');
-  std::ranges::replace(text, '/', '_');
-  return text;
+  return absl::WebSafeBase64Escape({bytes.data(), bytes.size()});
 }
 
 std::optional<std::string> parse_base64url(std::string_view text) {

@@ -9,7 +9,6 @@ namespace moldau::sasl {
 
 // Keeps empty fields. After `max_fields` - 1 separators, the last field has the rest.
 std::vector<std::string_view> split(std::string_view text, char separator, size_t max_fields);
-std::string lower_case(std::string_view text);
 
 std::string base64(std::string_view bytes);
 std::string base64url(std::string_view bytes);  // without padding

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <charconv>
 
+#include "base/ascii.h"
 #include "base/quote.h"
 #include "config/value.h"
 #include "security/sasl/mechanisms/text.h"
