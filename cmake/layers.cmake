@@ -31,7 +31,7 @@ set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login ad
 list(JOIN COLD_FOLDERS "|" cold_pattern)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
+set(PARSING_FOLDERS http security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 # Most tests link sim, and its subfolders need the whole server. The console's assets change with every edit of a page.
 set(UNMERGED_FOLDERS sim console/assets cmd)

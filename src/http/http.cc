@@ -5,7 +5,6 @@
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
-#include <charconv>
 #include <map>
 #include <stdexcept>
 
@@ -43,19 +42,6 @@ std::string_view query_value(std::string_view query, std::string_view key) {
     if (pair.starts_with(key) && pair.substr(key.size()).starts_with('=')) return pair.substr(key.size() + 1);
   }
   return {};
-}
-
-Result<std::string> percent_decode(std::string_view text) {
-  std::string decoded;
-  for (size_t mark = text.find('%'); mark != text.npos; mark = text.find('%')) {
-    const std::string_view digits = text.substr(mark + 1, 2);
-    uint8_t byte = 0;
-    if (std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr - digits.data() != 2)
-      return invalid_request("A % in the URL is not followed by two hexadecimal digits.");
-    decoded.append(text.substr(0, mark)).push_back(static_cast<char>(byte));
-    text.remove_prefix(mark + 3);
-  }
-  return decoded.append(text);
 }
 
 std::optional<std::string_view> RequestHead::header(std::string_view lower_name) const {

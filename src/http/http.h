@@ -46,9 +46,6 @@ std::string format_response_head(const Response& response, bool keep_alive);
 // The value of `key` in a query, not decoded: topic names and numbers need no escapes. Empty if it is missing.
 std::string_view query_value(std::string_view query, std::string_view key);
 
-// INVALID_REQUEST: a % is not followed by two hexadecimal digits.
-Result<std::string> percent_decode(std::string_view text);
-
 // ---- for a client
 
 inline constexpr size_t kMaxResponseBytes = 256 << 20;  // a client stops reading there

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "http/url.h"
+
 namespace moldau::http {
 namespace {
 
@@ -20,6 +22,42 @@ TEST(HttpRequest, JoinsRepeatedHeadersAndReadsTheBodySize) {
 TEST(HttpRequest, DecodesPercentEscapesOnce) {
   EXPECT_EQ(percent_decode("a%2Fb%2520+%ff").value(), "a/b%20+\xff");
   for (const char* text : {"%", "%2", "%2g", "%-1", "a%%20"}) EXPECT_FALSE(percent_decode(text)) << text;
+}
+
+TEST(UrlTest, ReadsHostsPortsAndFiles) {
+  const auto url = parse_url("https://[::1]:8443/keys?secret=1");
+  EXPECT_EQ(url->host, "::1");
+  EXPECT_EQ(url->port, 8443);
+  EXPECT_EQ(url->path, "/keys?secret=1");
+  EXPECT_EQ(url->text(), "https://[::1]:8443/keys");
+  EXPECT_EQ(parse_url("http://localhost")->port, 80);
+  EXPECT_EQ(parse_url("file:///a%20b")->path, "/a b");
+  for (const char* text : {"", "ftp://localhost/", "http://", "http://u:p@localhost/", "http://localhost:0/",
+                           "http://localhost/\r\nX: y", "file://other/x"})
+    EXPECT_FALSE(parse_url(text)) << text;
+}
+
+TEST(UrlTest, ARedirectKeepsTheScheme) {
+  const Url from = parse_url("https://localhost:1/a/b?c=/d").value();
+  const auto target = [&](std::string_view location) {
+    const auto url = resolve_redirect(from, location);
+    return url ? url->authority + url->path : "refused";
+  };
+  EXPECT_EQ(target("HTTPS://localhost:2/x"), "localhost:2/x");
+  EXPECT_EQ(target("//localhost:2"), "localhost:2/");
+  EXPECT_EQ(target("/x?y=a:b"), "localhost:1/x?y=a:b");
+  EXPECT_EQ(target("x"), "localhost:1/a/x");
+  EXPECT_EQ(target("?x"), "localhost:1/a/b?x");
+  for (const char* location : {"", "http://localhost:1/a", "file:/keys", "/a b", "//u@localhost/"})
+    EXPECT_EQ(target(location), "refused") << location;
+}
+
+TEST(UrlTest, AcceptsMoreThanTheRfcAndKeepsItAsWritten) {
+  EXPECT_EQ(parse_url("http://127.0.0.1.example/{é}/../%2f%?a[]=|+#x#").value().path, "/{é}/../%2f%?a[]=|+");
+  EXPECT_EQ(parse_url("http://[::1%lo]:1").value().host, "::1%lo");
+  EXPECT_EQ(parse_url("file:a+100%?%41").value().path, "a+100%?A");
+  EXPECT_FALSE(parse_url("http://localhost:75536"));
+  EXPECT_EQ(form_encode("a1 *~+é"), "a1+*%7E%2B%C3%A9");
 }
 
 TEST(HttpClient, AsksTheServerToClose) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "http/http.h"
+#include "http/url.h"
 
 namespace moldau::http {
 namespace {

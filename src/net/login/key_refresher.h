@@ -39,7 +39,7 @@ class KeyRefresher {
   void fetched(const Result<std::string>& document);
   Status use_document(const std::string& document);
   void refresh_failed(const Error& error);
-  bool reads_file() const { return settings_.key_set.url.scheme == Url::Scheme::kFile; }
+  bool reads_file() const { return settings_.key_set.url.scheme == http::Url::Scheme::kFile; }
   void refresh_early();
   void release_waiting();
 

@@ -33,7 +33,8 @@ Result<JaasFile> read_jaas_file(const config::Properties& properties, const Read
   const auto named = properties.find(kJaasFileProperty);
   if (named == properties.end()) return JaasFile();
   std::string path = named->second.substr(named->second.starts_with('=') ? 1 : 0);
-  if (const auto url = parse_url(path); url && url->scheme == Url::Scheme::kFile) path = url->path;
+  if (const auto url = http::parse_url(path); url && url->scheme == http::Url::Scheme::kFile)
+    path = url->path;
   const auto text = read_file(path);
   if (!text) return invalid_config(fmt::format("cannot read the JAAS file: {}", text.error().message));
   auto file = parse_jaas_file(*text, with_standard_properties(properties));

@@ -28,7 +28,7 @@ struct AccessToken {
 // `body` is a token endpoint's response, or the content of a file.
 Result<AccessToken> read_access_token(const TokenSource& source, const std::string& body, WallMs now) {
   AccessToken token;
-  const bool is_file = source.endpoint->url.scheme == Url::Scheme::kFile;
+  const bool is_file = source.endpoint->url.scheme == http::Url::Scheme::kFile;
   if (is_file) {
     token.text = config::trim(decode_text(body).value_or(""));
   } else if (const auto response = json::parse(body)) {

@@ -18,7 +18,7 @@ namespace {
 
 constexpr int kMaxRedirects = 5;
 
-std::string format_request(const Url& url, const UrlReader::Post* post) {
+std::string format_request(const http::Url& url, const UrlReader::Post* post) {
   if (!post) return http::format_get(url.authority, url.path);
   return fmt::format(
       "POST {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: moldau\r\nConnection: close\r\n"
@@ -52,7 +52,7 @@ bool is_redirect(int status) {
 
 class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
  public:
-  UrlRequest(io::Transport& transport, io::Lane& lane, Url url, UrlReader::Done done)
+  UrlRequest(io::Transport& transport, io::Lane& lane, http::Url url, UrlReader::Done done)
       : transport_(transport), lane_(lane), url_(std::move(url)), done_(std::move(done)) {}
 
   // Wraps a member function for a callback that may come after the request was cancelled or has ended.
@@ -119,7 +119,7 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
   void follow(std::string_view location) {
     if (++redirects_ > kMaxRedirects)
       return give_up(fmt::format("it redirects more than {} times", kMaxRedirects));
-    auto target = resolve_redirect(url_, location);
+    auto target = http::resolve_redirect(url_, location);
     if (!target) return give_up("the target of its redirect is refused: " + target.error().message);
     url_ = *std::move(target);
     socket_.reset();
@@ -139,7 +139,7 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
 
   io::Transport& transport_;
   io::Lane& lane_;
-  Url url_;
+  http::Url url_;
   int redirects_ = 0;
   bool has_credentials_ = false;
   UrlReader::Done done_;
@@ -152,7 +152,7 @@ class UrlRequest : public std::enable_shared_from_this<UrlRequest> {
 
 Result<std::unique_ptr<UrlReader>> UrlReader::load(io::Runtime& runtime, HttpSettings settings) {
   std::unique_ptr<io::Transport> transport;
-  if (settings.url.scheme == Url::Scheme::kHttps) {
+  if (settings.url.scheme == http::Url::Scheme::kHttps) {
     TRY_ASSIGN(tls::Settings ssl, tls::read_settings([&](std::string_view key) -> std::optional<std::string> {
                  const auto found = settings.ssl.find(key);
                  return found == settings.ssl.end() ? std::nullopt : std::optional(found->second);
@@ -164,11 +164,11 @@ Result<std::unique_ptr<UrlReader>> UrlReader::load(io::Runtime& runtime, HttpSet
 }
 
 std::shared_ptr<void> UrlReader::read(io::Lane& lane, const Post* post, Done done) const {
-  const Url& url = settings_.url;
+  const http::Url& url = settings_.url;
   auto request =
       std::make_shared<UrlRequest>(tls_ ? *tls_ : runtime_.transport(), lane, url, std::move(done));
   request->limit(settings_.timeout);
-  if (url.scheme == Url::Scheme::kFile) {
+  if (url.scheme == http::Url::Scheme::kFile) {
     runtime_.pool().call(
         lane, [&files = runtime_.files(), path = url.path] { return files.read_whole(path, kMaxBytes); },
         request->bind(&UrlRequest::file_read));

@@ -11,8 +11,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   static_cast<void>(parse_jaas_file(text, {{"a", text}}));
   static_cast<void>(parse_jaas_file("A { m required " + text + "; };", {{"a", "${a}"}}));
   for (const char* scheme : {"", "https://", "file:"}) {
-    const auto url = parse_url(scheme + text);
-    ASSERT(!url || url->scheme == Url::Scheme::kFile ||
+    const auto url = moldau::http::parse_url(scheme + text);
+    ASSERT(!url || url->scheme == moldau::http::Url::Scheme::kFile ||
            url->path.find_first_of("\r\n ") == std::string::npos);
   }
   const auto parts = split(text, '\n', 2);  // rules, then a principal

@@ -139,9 +139,9 @@ class Scope {
   }
 
   // Kafka's allow-list: a URL in a configuration is used only if the process was started with it.
-  Result<Url> allowed_url(std::string_view key) const {
+  Result<http::Url> allowed_url(std::string_view key) const {
     const std::string value = text(key);
-    auto url = parse_url(value);
+    auto url = http::parse_url(value);
     if (!url) return invalid_config(fmt::format("{} is invalid: {}.", key, url.error().message));
     const std::string list = value_of(jvm_.system_properties, kAllowedUrlsProperty);
     const auto allowed = config::split_list(list);
@@ -224,7 +224,7 @@ Result<KerberosSettings> read_kerberos(const Scope& scope) {
                             value_of(options, "keyTab"), value_of(options, "ticketCache"),
                             value_of(options, "serviceName", scope.text("sasl.kerberos.service.name"))};
   if (kerberos.keytab.starts_with("file:")) {
-    TRY_ASSIGN(const Url url, parse_url(kerberos.keytab));
+    TRY_ASSIGN(const http::Url url, http::parse_url(kerberos.keytab));
     kerberos.keytab = url.path;
   }
   if (!kerberos.use_keytab && !is_true(options, "useTicketCache"))
@@ -342,7 +342,7 @@ void add_warnings(ListenerSettings& settings, std::string_view listener) {
     const auto* tokens = std::get_if<SignedTokens>(&mechanism.details);
     if (tokens && tokens->rules.audiences.empty()) warn("OAUTHBEARER tokens for any audience");
     if (tokens && !tokens->rules.issuer) warn("OAUTHBEARER tokens of any issuer");
-    if (tokens && tokens->key_set.url.scheme == Url::Scheme::kHttp)
+    if (tokens && tokens->key_set.url.scheme == http::Url::Scheme::kHttp)
       warn("OAUTHBEARER keys that it fetches without TLS; use an https URL");
   }
 }
@@ -365,13 +365,14 @@ Status read_client_credentials(const Scope& scope, const config::Properties& opt
         "sasl.oauthbearer.client.credentials.client.secret.");
   }
   const bool encodes = scope.flag("sasl.oauthbearer.header.urlencode");
-  if (encodes) id = form_encode(id), secret = form_encode(secret);
+  if (encodes) id = http::form_encode(id), secret = http::form_encode(secret);
   source.authorization = "Basic " + base64(id + ":" + secret);
   source.form = "grant_type=client_credentials";
   // Without that flag Kafka sends the scope as it is written, so its users may have encoded it themselves.
   const std::string wanted = scope.text("sasl.oauthbearer.scope", value_of(options, "scope"));
   if (!wanted.empty())
-    source.form += "&scope=" + (!encodes && has_percent_escape(wanted) ? wanted : form_encode(wanted));
+    source.form +=
+        "&scope=" + (!encodes && http::has_percent_escape(wanted) ? wanted : http::form_encode(wanted));
   return {};
 }
 
@@ -400,7 +401,8 @@ Result<TokenSource> read_token_source(const Scope& scope) {
     return source;
   }
   TRY_ASSIGN(source.endpoint, read_http(scope, "sasl.oauthbearer.token.endpoint.url"));
-  if (source.endpoint->url.scheme != Url::Scheme::kFile) TRY(read_client_credentials(scope, options, source));
+  if (source.endpoint->url.scheme != http::Url::Scheme::kFile)
+    TRY(read_client_credentials(scope, options, source));
   return source;
 }
 

@@ -10,11 +10,11 @@
 
 #include "base/time.h"
 #include "config/properties.h"
+#include "http/url.h"
 #include "security/sasl/mechanisms/jaas.h"
 #include "security/sasl/mechanisms/jwt.h"
 #include "security/sasl/mechanisms/kerberos_rules.h"
 #include "security/sasl/mechanisms/scram.h"
-#include "security/sasl/mechanisms/url.h"
 
 namespace moldau::sasl {
 
@@ -29,7 +29,7 @@ struct JvmSettings {
 };
 
 struct HttpSettings {
-  Url url;
+  http::Url url;
   config::Properties ssl;  // the ssl.* options of the JAAS entry
   Duration timeout{};
 };

@@ -74,34 +74,6 @@ TEST(KerberosRulesTest, InvalidRulesAreRefusedAndHardOnesAreFast) {
   EXPECT_EQ(KerberosRules::parse("RULE:[1:$1]s/(a+)+b/x/")->user_of(name + "@R", "").value(), name);
 }
 
-TEST(UrlTest, ReadsHostsPortsAndFiles) {
-  const auto url = parse_url("https://[::1]:8443/keys?secret=1");
-  EXPECT_EQ(url->host, "::1");
-  EXPECT_EQ(url->port, 8443);
-  EXPECT_EQ(url->path, "/keys?secret=1");
-  EXPECT_EQ(url->text(), "https://[::1]:8443/keys");
-  EXPECT_EQ(parse_url("http://localhost")->port, 80);
-  EXPECT_EQ(parse_url("file:///a%20b")->path, "/a b");
-  for (const char* text : {"", "ftp://localhost/", "http://", "http://u:p@localhost/", "http://localhost:0/",
-                           "http://localhost/\r\nX: y", "file://other/x"})
-    EXPECT_FALSE(parse_url(text)) << text;
-}
-
-TEST(UrlTest, ARedirectKeepsTheScheme) {
-  const Url from = parse_url("https://localhost:1/a/b?c=/d").value();
-  const auto target = [&](std::string_view location) {
-    const auto url = resolve_redirect(from, location);
-    return url ? url->authority + url->path : "refused";
-  };
-  EXPECT_EQ(target("HTTPS://localhost:2/x"), "localhost:2/x");
-  EXPECT_EQ(target("//localhost:2"), "localhost:2/");
-  EXPECT_EQ(target("/x?y=a:b"), "localhost:1/x?y=a:b");
-  EXPECT_EQ(target("x"), "localhost:1/a/x");
-  EXPECT_EQ(target("?x"), "localhost:1/a/b?x");
-  for (const char* location : {"", "http://localhost:1/a", "file:/keys", "/a b", "//u@localhost/"})
-    EXPECT_EQ(target(location), "refused") << location;
-}
-
 std::string listener_error(const config::Properties& node, const JvmSettings& jvm = {}) {
   const auto settings = read_node_settings(node, {.name = "OUT", .accepts = true}, jvm);
   return settings ? "" : settings.error().message;

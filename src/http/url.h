@@ -1,4 +1,4 @@
-// The URLs of a key set or a token endpoint.
+// URLs with the schemes http, https and file, and their escapes.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace moldau::sasl {
+namespace moldau::http {
 
 struct Url {
   enum class Scheme { kFile, kHttp, kHttps };
@@ -23,6 +23,8 @@ Result<Url> parse_url(std::string_view text);
 // The target of a Location header. It must have the scheme of `from`, so a redirect never leaves TLS or reads a file.
 Result<Url> resolve_redirect(const Url& from, std::string_view location);
 std::string form_encode(std::string_view text);  // application/x-www-form-urlencoded
+// INVALID_REQUEST: a % is not followed by two hexadecimal digits.
+Result<std::string> percent_decode(std::string_view text);
 bool has_percent_escape(std::string_view text);
 
-}  // namespace moldau::sasl
+}  // namespace moldau::http

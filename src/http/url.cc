@@ -1,33 +1,38 @@
-#include "security/sasl/mechanisms/url.h"
+#include "http/url.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
-#include <charconv>
+#include <boost/url/encode.hpp>
+#include <boost/url/grammar/alnum_chars.hpp>
+#include <boost/url/grammar/alpha_chars.hpp>
+#include <boost/url/grammar/lut_chars.hpp>
+#include <boost/url/parse.hpp>
 
-#include "base/ascii.h"
 #include "base/quote.h"
 #include "config/value.h"
-#include "security/sasl/mechanisms/text.h"
 
-namespace moldau::sasl {
+namespace moldau::http {
 namespace {
 
-std::string percent_decode(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const std::string_view digits = text.substr(i + 1, 2);
-    uint8_t byte = 0;
-    const bool escaped = text[i] == '%' && digits.size() == 2 &&
-                         std::from_chars(digits.begin(), digits.end(), byte, 16).ptr == digits.end();
-    out += escaped ? static_cast<char>(byte) : text[i];
-    if (escaped) i += 2;
-  }
-  return out;
+namespace urls = boost::urls;
+using Characters = urls::grammar::lut_chars;
+
+// A % that begins no escape stands for itself.
+std::string decode_valid_escapes(std::string_view text) {
+  std::string valid;
+  for (size_t i = 0; i < text.size(); ++i)
+    valid += text[i] == '%' && !urls::make_pct_string_view(text.substr(i, 3)) ? "%25" : text.substr(i, 1);
+  return *percent_decode(valid);
 }
 
 }  // namespace
+
+Result<std::string> percent_decode(std::string_view text) {
+  const auto valid = urls::make_pct_string_view(text);
+  if (!valid) return invalid_request("A % in the URL is not followed by two hexadecimal digits.");
+  return valid->decode();
+}
 
 std::string Url::text() const {
   if (scheme == Scheme::kFile) return "file:" + path;
@@ -38,27 +43,29 @@ std::string Url::text() const {
 Result<Url> parse_url(std::string_view text) {
   if (std::ranges::any_of(text, [](char c) { return static_cast<uint8_t>(c) <= ' '; }))
     return invalid_config("it contains a blank or a control character");
-  const auto parts = split(text.substr(0, text.find('#')), ':', 2);
-  const std::string scheme = lower_case(parts[0]);
-  if (parts.size() != 2 || (scheme != "file" && scheme != "http" && scheme != "https"))
+  text = text.substr(0, text.find('#'));
+  const std::string_view name = text.substr(0, text.find(':'));
+  const urls::scheme scheme = name == text ? urls::scheme::none : urls::string_to_scheme(name);
+  if (scheme != urls::scheme::file && scheme != urls::scheme::http && scheme != urls::scheme::https)
     return invalid_config("it does not begin with https:, http: or file:");
-  Url url;
-  std::string_view rest = parts[1];
-  if (rest.starts_with("//")) {
-    url.authority = rest.substr(2, rest.find_first_of("/?", 2) - 2);
-    rest.remove_prefix(2 + url.authority.size());
-  }
-  if (scheme == "file") {
+  // Boost 1.81 refuses UTF-8, | and {, IPv6 zones and hosts such as 10.0.0.1.example, and reads the port 75536 as 10000.
+  // So it gets the text escaped, and decoding returns each part as it was written.
+  const std::string escaped =
+      urls::encode(text.substr(name.size() + 1), Characters(urls::grammar::alpha_chars) + "/?");
+  const urls::url_view parts = urls::parse_relative_ref(escaped).value();
+  const std::string rest = *percent_decode(parts.encoded_target());
+  Url url{.authority = parts.host()};
+  if (scheme == urls::scheme::file) {
     if (rest.empty() || (!url.authority.empty() && url.authority != "localhost"))
       return invalid_config("it names no file of this machine");
-    url.path = percent_decode(rest);
+    url.path = decode_valid_escapes(rest);
     return url;
   }
   if (url.authority.find('@') != std::string::npos) return invalid_config("it contains a user name");
-  url.scheme = scheme == "http" ? Url::Scheme::kHttp : Url::Scheme::kHttps;
+  url.scheme = scheme == urls::scheme::http ? Url::Scheme::kHttp : Url::Scheme::kHttps;
   url.path = fmt::format("{}{}", rest.starts_with('/') ? "" : "/", rest);
   std::string_view host = url.authority;
-  int64_t port = scheme == "http" ? 80 : 443;
+  int64_t port = urls::default_port(scheme);
   if (const size_t colon = host.rfind(':'); colon != std::string_view::npos && !host.ends_with(']')) {
     port = config::parse_integer(host.substr(colon + 1)).value_or(0);
     host = host.substr(0, colon);
@@ -70,6 +77,7 @@ Result<Url> parse_url(std::string_view text) {
   return url;
 }
 
+// Boost's resolve() would normalise the path, which the server may have signed.
 Result<Url> resolve_redirect(const Url& from, std::string_view location) {
   if (location.empty()) return invalid_config("it is empty");
   const std::string scheme = from.scheme == Url::Scheme::kHttp ? "http:" : "https:";
@@ -90,19 +98,11 @@ Result<Url> resolve_redirect(const Url& from, std::string_view location) {
 }
 
 bool has_percent_escape(std::string_view text) {
-  return percent_decode(text) != text;
+  return decode_valid_escapes(text) != text;
 }
 
 std::string form_encode(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<uint8_t>(c);
-    if ((byte < 128 && std::isalnum(byte) != 0) || std::string_view(".-*_").contains(c))
-      out += c;
-    else
-      out += c == ' ' ? "+" : fmt::format("%{:02X}", byte);
-  }
-  return out;
+  return urls::encode(text, Characters(urls::grammar::alnum_chars) + ".-*_", {/*space_as_plus_=*/true});
 }
 
-}  // namespace moldau::sasl
+}  // namespace moldau::http
