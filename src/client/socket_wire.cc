@@ -5,9 +5,28 @@
 #include <optional>
 #include <utility>
 
-#include "client/page_fetch.h"
+#include "http/client/client.h"
 
 namespace moldau::client {
+namespace {
+
+std::string admin_port_failure(const http::ClientError& error) {
+  using enum http::ClientError::Kind;
+  if (error.read_error && error.read_error->kind == io::IoError::Kind::kDenied)
+    return "cannot be reached: " + error.read_error->message;
+  switch (error.kind) {
+    case kConnect: return "cannot be reached: " + error.message;
+    case kSend: return "closed the connection";
+    case kIncomplete: return "closed the connection in the middle of its response";
+    case kSpeaksTls:
+      return "speaks TLS: set moldau.admin.security.protocol=SSL in the file of --command-config";
+    case kTooLarge: return "sends too large a response";
+    case kTimeout: return "did not respond in time";
+    default: return "is not an admin port: its response is not HTTP";
+  }
+}
+
+}  // namespace
 
 // A connection that is open, or on its way.
 struct SocketWire::Link {
@@ -60,18 +79,21 @@ void SocketWire::pause(Duration how_long) {
 
 io::IoResult<http::Response> SocketWire::get(const io::Endpoint& at, const std::string& target,
                                              Duration limit) {
-  auto fetch = std::make_shared<PageFetch>(at, target);
-  io::Timer timer, notice_timer;
-  lane_.post([this, fetch, limit, &at, &timer, &notice_timer] {
+  std::optional<http::ClientResult> result;
+  std::shared_ptr<void> request;
+  io::Timer notice_timer;
+  lane_.post([&] {
     if (on_slow_)
       notice_timer = lane_.after(
           kNoticeableWait, [this, &at] { on_slow_(fmt::format("the admin port {} to respond", at.text())); });
-    timer = lane_.after(limit, [fetch] { fetch->give_up(); });
-    fetch->start(security_.to_admin_ports(), lane_);
+    http::Client client(lane_, security_.to_admin_ports());
+    request = client.send({.to = at, .target = target, .timeout = limit},
+                          [&](http::ClientResult given) { result = std::move(given); });
   });
-  pump_([fetch] { return fetch->result().has_value(); });
-  inside([&timer, &notice_timer, fetch] { timer.cancel(), notice_timer.cancel(), fetch->close(); });
-  return *fetch->result();
+  pump_([&] { return result.has_value(); });
+  inside([&] { notice_timer.cancel(), request.reset(); });
+  if (*result) return std::move(**result);
+  return std::unexpected(io::IoError{.message = at.text() + " " + admin_port_failure(result->error())});
 }
 
 void SocketWire::start(const std::shared_ptr<Exchange>& exchange, size_t index) {

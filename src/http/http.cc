@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <boost/beast/core/buffers_to_string.hpp>
+#include <boost/beast/http/buffer_body.hpp>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 #include <map>
 #include <stdexcept>
 
@@ -20,6 +20,7 @@ using Input = boost::beast::net::const_buffer;
 constexpr unsigned kVersion = 11;
 // Gateways add long policies and cookies.
 constexpr uint32_t kMaxResponseHeadBytes = 64 << 10;
+constexpr std::string_view kResponseStart = "HTTP/", kLastChunk = "0\r\n\r\n";
 
 std::vector<Header> joined_headers(const beast::fields& fields) {
   std::map<std::string, std::string> by_name;
@@ -31,6 +32,16 @@ std::vector<Header> joined_headers(const beast::fields& fields) {
   headers.reserve(by_name.size());
   for (auto& [name, value] : by_name) headers.push_back({name, std::move(value)});
   return headers;
+}
+
+std::optional<std::string_view> find_header(const std::vector<Header>& headers, std::string_view lower_name) {
+  const auto found = std::ranges::find(headers, lower_name, &Header::name);
+  if (found == headers.end()) return std::nullopt;
+  return found->value;
+}
+
+std::unexpected<Error> not_http(boost::system::error_code error = {}) {
+  return fail(ErrorCode::kCorruptMessage, "the response is not HTTP" + (error ? ": " + error.message() : ""));
 }
 
 }  // namespace
@@ -45,9 +56,11 @@ std::string_view query_value(std::string_view query, std::string_view key) {
 }
 
 std::optional<std::string_view> RequestHead::header(std::string_view lower_name) const {
-  const auto found = std::ranges::find(headers, lower_name, &Header::name);
-  if (found == headers.end()) return std::nullopt;
-  return found->value;
+  return find_header(headers, lower_name);
+}
+
+std::optional<std::string_view> Response::header(std::string_view lower_name) const {
+  return find_header(headers, lower_name);
 }
 
 Result<std::optional<RequestHead>> parse_request_head(std::string_view text, uint32_t max_size) {
@@ -85,35 +98,92 @@ std::string format_response_head(const Response& response, bool keep_alive) {
       beast::fields::writer(fields, kVersion, static_cast<unsigned>(response.status)).get());
 }
 
-std::string format_get(std::string_view host, std::string_view target) {
+Result<std::string> format_request_head(std::string_view method, std::string_view host,
+                                        std::string_view target, const std::vector<Header>& headers,
+                                        uint64_t body_size, bool keep_alive) try {
   beast::request_header<> request;
+  request.method_string(method);
   request.target(target);
-  request.set(beast::field::host, host);
+  const auto own_host = std::ranges::find(headers, "Host", &Header::name);
+  request.set(beast::field::host, own_host == headers.end() ? host : own_host->value);
   request.set(beast::field::user_agent, "moldau");  // web application firewalls demand one
-  request.set(beast::field::connection, "close");
-  return buffers_to_string(beast::fields::writer(request, kVersion, beast::verb::get).get());
+  if (!keep_alive) request.set(beast::field::connection, "close");
+  for (const auto& [name, value] : headers) {
+    if (value.find_first_of("\r\n") != value.npos)
+      return invalid_request("the header " + name + " has a line break");
+    if (name != "Host") request.set(name, value);
+  }
+  if (body_size > 0 || method == "POST" || method == "PUT")
+    request.set(beast::field::content_length, std::to_string(body_size));
+  return buffers_to_string(beast::fields::writer(request, kVersion, request.method()).get());
+} catch (const std::length_error&) {
+  return invalid_request("a header of the request is longer than 64 KiB");
 }
 
-Result<Response> parse_response(std::string_view text) {
-  if (!text.starts_with("HTTP/")) return fail(ErrorCode::kCorruptMessage, "the response is not HTTP");
-  beast::response_parser<beast::string_body> parser;
-  parser.header_limit(kMaxResponseHeadBytes);
-  parser.body_limit(text.size());  // Beast reserves the length that the server announces
+struct ResponseParser::Beast : beast::response_parser<beast::buffer_body> {};
+
+ResponseParser::ResponseParser(std::string_view request_method) : expects_body_(request_method != "HEAD") {}
+ResponseParser::~ResponseParser() = default;
+
+Status ResponseParser::put(std::string_view text) try {
+  unparsed_ += text;
+  if (!has_head_ && unparsed_.size() >= kResponseStart.size()) TRY(parse_head());
+  return has_head_ ? parse_body() : Status();
+} catch (const std::length_error&) {  // the header limit does not apply to the trailer of a chunked body
+  return not_http(beast::error::header_limit);
+}
+
+// Begins again each time, because Beast applies the header limit to each call.
+Status ResponseParser::parse_head() {
+  if (!unparsed_.starts_with(kResponseStart)) return not_http();
+  parser_ = std::make_unique<Beast>();
+  parser_->header_limit(kMaxResponseHeadBytes);
+  parser_->body_limit(boost::none);
+  parser_->skip(!expects_body_);
   boost::system::error_code error;
-  try {
-    while (!error && !parser.is_done() && !text.empty())
-      text.remove_prefix(parser.put(Input(text.data(), text.size()), error));
-  } catch (const std::length_error&) {  // the header limit does not apply to the trailer of a chunked body
-    error = beast::error::header_limit;
-  }
-  if (!error && !parser.is_done()) parser.put_eof(error);
-  if (error == beast::error::need_more || error == beast::error::partial_message ||
-      error == beast::error::body_limit)
-    return fail(ErrorCode::kNetworkException, "the response is incomplete");
-  if (error) return fail(ErrorCode::kCorruptMessage, "the response is not HTTP: " + error.message());
-  auto& response = parser.get();
-  return Response{static_cast<int>(response.result_int()), response[beast::field::content_type],
-                  std::move(response.body()), joined_headers(response)};
+  const size_t size = parser_->put(Input(unparsed_.data(), unparsed_.size()), error);
+  if (error == beast::error::need_more) return {};
+  if (error) return not_http(error);
+  unparsed_.erase(0, size);
+  has_head_ = true;
+  const auto& head = parser_->get();
+  response_ = {
+      static_cast<int>(head.result_int()), head[beast::field::content_type], {}, joined_headers(head)};
+  return {};
+}
+
+Status ResponseParser::parse_body() {
+  std::string_view rest = unparsed_;
+  std::string& body = response_.body;
+  body.resize(body.size() + rest.size());
+  auto& space = parser_->get().body();
+  space.data = body.data() + body.size() - rest.size();
+  space.size = rest.size();
+  const size_t min_size = parser_->chunked() ? kLastChunk.size() : 1;  // Beast 1.81 asserts this
+  boost::system::error_code error;
+  while (!error && !parser_->is_done() && rest.size() >= min_size)
+    rest.remove_prefix(parser_->put(Input(rest.data(), rest.size()), error));
+  body.resize(body.size() - space.size);
+  unparsed_.erase(0, unparsed_.size() - rest.size());
+  if (error && error != beast::error::need_more) return not_http(error);
+  if (error && unparsed_.size() > kMaxResponseHeadBytes) return not_http(beast::error::header_limit);
+  return {};
+}
+
+Status ResponseParser::put_end() {
+  if (!parser_) return not_http();
+  boost::system::error_code error;
+  if (!parser_->is_done()) parser_->put_eof(error);
+  return error ? fail(ErrorCode::kNetworkException, "the response is incomplete") : Status();
+}
+
+bool ResponseParser::is_done() const {
+  return has_head_ && parser_->is_done();
+}
+
+bool ResponseParser::allows_reuse() const {
+  return parser_->keep_alive() && unparsed_.empty() &&
+         response_.status >= 200;  // another response follows a 1xx
 }
 
 }  // namespace moldau::http

@@ -1,5 +1,6 @@
-// HTTP/1.1 messages as text, for the admin port and its clients. Only http.cc includes Boost.Beast, which is slow to compile.
+// HTTP/1.1 messages as text. Only http.cc includes Boost.Beast, which is slow to compile.
 #pragma once
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,8 @@ struct Response {
   std::string content_type;
   std::string body;
   std::vector<Header> headers{};  // further ones that a server sends
+
+  std::optional<std::string_view> header(std::string_view lower_name) const;  // of a parsed response
 };
 
 // ---- for a server
@@ -48,12 +51,34 @@ std::string_view query_value(std::string_view query, std::string_view key);
 
 // ---- for a client
 
-inline constexpr size_t kMaxResponseBytes = 256 << 20;  // a client stops reading there
+// INVALID_REQUEST: a header has a line break or is too long.
+Result<std::string> format_request_head(std::string_view method, std::string_view host,
+                                        std::string_view target, const std::vector<Header>& headers,
+                                        uint64_t body_size, bool keep_alive);
 
-// The request asks the server to close the connection after its response.
-std::string format_get(std::string_view host, std::string_view target);
+// Parses one response as it arrives. NETWORK_EXCEPTION: it ends early. CORRUPT_MESSAGE: it is not HTTP.
+class ResponseParser {
+ public:
+  explicit ResponseParser(std::string_view request_method);
+  ~ResponseParser();
 
-// `text` is all that the server sent. NETWORK_EXCEPTION: it ends early. CORRUPT_MESSAGE: it is not HTTP.
-Result<Response> parse_response(std::string_view text);
+  Status put(std::string_view text);
+  Status put_end();  // the server has closed the connection
+  bool is_done() const;
+  bool allows_reuse() const;  // of the connection, once it is done
+  bool is_tls_alert() const { return !has_head_ && unparsed_.starts_with("\x15\x03"); }
+  Response& response() { return response_; }  // put() appends to the body, which the caller may empty
+
+ private:
+  struct Beast;
+  Status parse_head();
+  Status parse_body();
+
+  std::unique_ptr<Beast> parser_;
+  const bool expects_body_;
+  bool has_head_ = false;
+  std::string unparsed_;
+  Response response_;
+};
 
 }  // namespace moldau::http

@@ -61,8 +61,22 @@ TEST(UrlTest, AcceptsMoreThanTheRfcAndKeepsItAsWritten) {
 }
 
 TEST(HttpClient, AsksTheServerToClose) {
-  EXPECT_EQ(format_get("a:1", "/p?q=1"),
+  EXPECT_EQ(format_request_head("GET", "a:1", "/p?q=1", {}, 0, false).value(),
             "GET /p?q=1 HTTP/1.1\r\nHost: a:1\r\nUser-Agent: moldau\r\nConnection: close\r\n\r\n");
+}
+
+TEST(HttpClient, RefusesHeadersThatCannotBeSent) {
+  for (const std::string& value : {std::string("a\r\nB: c"), std::string(70'000, 'x')})
+    EXPECT_FALSE(format_request_head("GET", "a", "/", {{"A", value}}, 0, false));
+}
+
+// A short text arrives byte by byte.
+Result<Response> parse_response(std::string_view text) {
+  ResponseParser parser("GET");
+  for (size_t at = 0, step = 1 + text.size() / 100; at < text.size(); at += step)
+    TRY(parser.put(text.substr(at, step)));
+  TRY(parser.put_end());
+  return parser.response();
 }
 
 TEST(HttpClient, ReadsEachWayToEndABody) {
@@ -74,6 +88,7 @@ TEST(HttpClient, ReadsEachWayToEndABody) {
     EXPECT_EQ(response.body, "abc") << text;
   }
   EXPECT_EQ(parse_response(format_response_head({204, {}, {}}, false)).value().status, 204);
+  EXPECT_TRUE(parse_response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"));
 }
 
 TEST(HttpClient, ReadsLongHeadersUpToALimit) {

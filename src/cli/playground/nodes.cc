@@ -6,6 +6,7 @@
 
 #include "cli/playground/folder.h"
 #include "cli/playground/sockets.h"
+#include "client/socket_wire.h"
 
 namespace moldau::cli::playground {
 namespace {
@@ -57,12 +58,18 @@ Status Nodes::perform(const Request& request) {
   return {};
 }
 
+http::Response Nodes::probe(int id, const std::string& target) const {
+  client::SocketWire wire(*runtime_, client::ClientSecurity(*runtime_),
+                          [this](const auto& done) { runtime_->run_until(done); });
+  const io::Endpoint admin{"127.0.0.1", static_cast<uint16_t>(setup_.ports.admin_of(id))};
+  return wire.get(admin, target, kProbeLimit).value_or(http::Response{.status = 0});
+}
+
 void Nodes::update() {
   for (int id = 1; id <= kNodeCount; ++id) {
     Node& each = node(id);
     if (const auto status = each.process.update()) each.state = state_after(*status);
-    if (each.state == NodeState::kStarting && !each.process.is_paused() &&
-        http_get(setup_.ports.admin_of(id), "/ready", kProbeLimit).status == 204)
+    if (each.state == NodeState::kStarting && !each.process.is_paused() && probe(id, "/ready").status == 204)
       each.state = NodeState::kRunning;
   }
 }
@@ -87,7 +94,7 @@ std::optional<int> Nodes::active_controller() const {
   for (int id = 1; id <= kNodeCount; ++id) {
     const NodeState state = now.node(id).state;
     if (has_process(state) && state != NodeState::kPaused &&
-        http_get(setup_.ports.admin_of(id), "/controller", kProbeLimit).body.contains(R"("active":true)"))
+        probe(id, "/controller").body.contains(R"("active":true)"))
       return id;
   }
   return std::nullopt;

@@ -7,6 +7,8 @@
 
 #include "cli/playground/child_process.h"
 #include "cli/playground/control.h"
+#include "http/http.h"
+#include "io/posix/posix_runtime.h"
 
 namespace moldau::cli::playground {
 
@@ -39,9 +41,12 @@ class Nodes {
     NodeState state = NodeState::kStopped;  // never kPaused: the process knows that
   };
   Status start(int id);
+  http::Response probe(int id, const std::string& target) const;  // the status is 0 if there is no response
   Node& node(int id) { return nodes_.at(static_cast<size_t>(id - 1)); }
 
   const Setup& setup_;
+  // For probes. It starts no thread, so fork() stays safe.
+  std::unique_ptr<io::PosixRuntime> runtime_ = io::make_posix_runtime({.lanes = 1});
   std::array<Node, kNodeCount> nodes_;
 };
 

@@ -86,19 +86,6 @@ io::Descriptor connect_to_loopback(int port, Duration limit) {
   return socket;
 }
 
-http::Response http_get(int port, std::string_view target, Duration limit) {
-  const io::Descriptor socket = connect_to_loopback(port, limit);
-  std::string text;
-  if (socket && send_message(socket, http::format_get(loopback_address(port), target))) {
-    while (text.size() < http::kMaxResponseBytes) {
-      const auto part = receive_message(socket);
-      if (!part) break;
-      text += *part;
-    }
-  }
-  return http::parse_response(text).value_or(http::Response{.status = 0});
-}
-
 Result<io::Descriptor> listen_for_control(const std::string& folder) {
   const io::Descriptor directory = open_folder(folder);
   if (!directory) return errno_error(folder);

@@ -6,7 +6,6 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "http/http.h"
 #include "io/posix/descriptor.h"
 
 namespace moldau::cli::playground {
@@ -18,8 +17,6 @@ Instant monotonic_now();
 Result<io::Descriptor> listen_on_loopback(int port);  // does not block
 // Connecting, sending and receiving each block for at most `limit`. Invalid if there is no connection.
 io::Descriptor connect_to_loopback(int port, Duration limit);
-// The status is 0 if there is no response within `limit`.
-http::Response http_get(int port, std::string_view target, Duration limit);
 
 // The control socket is a file in the folder. It keeps message boundaries.
 Result<io::Descriptor> listen_for_control(const std::string& folder);
