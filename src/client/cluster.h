@@ -56,6 +56,14 @@ class Cluster {
                                                 protocol::VersionRange versions = Request::kVersions) {
     return read<typename Request::Response>(send_to_any({{}, &Request::kInfo, &request, versions}));
   }
+  // One broker. `limit` replaces the cluster's timeout.
+  template <protocol::Message Request>
+  Result<Reply<typename Request::Response>> ask_broker(BrokerId broker, const Request& request,
+                                                       std::optional<Duration> limit = std::nullopt,
+                                                       protocol::VersionRange versions = Request::kVersions) {
+    const Question question{address(broker), &Request::kInfo, &request, versions};
+    return read<typename Request::Response>(std::move(send({question}, limit.value_or(timeout())).front()));
+  }
   // Several brokers at once, one request each. `limit` replaces the cluster's timeout.
   template <protocol::Message Request>
   struct Ask {

@@ -99,8 +99,7 @@ Result<Reply<typename Request::Response>> ask_coordinator(
     protocol::VersionRange versions = Request::kVersions) {
   for (Retry retry(cluster);;) {
     TRY_ASSIGN(const BrokerId coordinator, cluster.coordinator(group));
-    const Cluster::Ask<Request> ask{coordinator, request};
-    auto reply = std::move(cluster.ask_each(std::span(&ask, 1), versions).front());
+    auto reply = cluster.ask_broker(coordinator, request, std::nullopt, versions);
     if (!reply || !retry.again(error_of(reply->message), "the coordinator of group " + group)) return reply;
   }
 }

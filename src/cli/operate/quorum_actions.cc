@@ -35,14 +35,13 @@ Result<io::Endpoint> listener_address(const std::string& text) {
 
 // NAME://host:port by voter id, from the first broker that tells them.
 std::map<int32_t, std::vector<std::string>> voter_endpoints(Cluster& cluster, const QuorumSurvey& survey) {
-  Cluster::Ask<protocol::DescribeQuorumRequest> ask;
-  ask.request.topics.push_back({kClusterMetadataTopic, {{0}}});
+  protocol::DescribeQuorumRequest request;
+  request.topics.push_back({kClusterMetadataTopic, {{0}}});
   std::map<int32_t, std::vector<std::string>> endpoints;
   for (const int32_t broker : survey.responding) {
-    ask.broker = BrokerId(broker);
-    const auto replies = cluster.ask_each(std::span(&std::as_const(ask), 1), {1, 2}, cluster.short_timeout());
-    if (!replies.front() || !health::read_quorum(replies.front()->message)) continue;
-    for (const auto& node : replies.front()->message.nodes)
+    const auto reply = cluster.ask_broker(BrokerId(broker), request, cluster.short_timeout(), {1, 2});
+    if (!reply || !health::read_quorum(reply->message)) continue;
+    for (const auto& node : reply->message.nodes)
       for (const auto& at : node.listeners)
         endpoints[node.node_id].push_back(
             fmt::format("{}://{}", at.name, io::Endpoint{std::string(at.host), at.port}.text()));

@@ -81,12 +81,6 @@ class StateReader {
   }
 
  private:
-  template <class Request>
-  Result<Reply<typename Request::Response>> send(Request request) {
-    const Cluster::Ask<Request> ask{broker_, std::move(request)};
-    return std::move(cluster_.ask_each(std::span(&ask, 1)).front());
-  }
-
   auto partitions_of(std::string_view topic) {
     return std::ranges::equal_range(state_.partitions, topic, {}, [](const health::SurveyedPartition& p) {
       return std::string_view(p.topic);
@@ -96,7 +90,7 @@ class StateReader {
   Status read_brokers() {
     protocol::DescribeClusterRequest request;
     request.include_fenced_brokers = true;
-    TRY_ASSIGN(const auto reply, send(request));
+    TRY_ASSIGN(const auto reply, cluster_.ask_broker(broker_, request));
     if (reply->error_code != 0)
       return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
     for (const auto& listed : reply->brokers) {
@@ -115,7 +109,7 @@ class StateReader {
   Status read_partitions() {
     protocol::MetadataRequest request;
     request.topics.reset();
-    TRY_ASSIGN(const auto reply, send(request));
+    TRY_ASSIGN(const auto reply, cluster_.ask_broker(broker_, request));
     if (reply->error_code != 0) return std::unexpected(answer_error("metadata", reply->error_code));
     for (const auto& topic : reply->topics)
       for (const auto& p : topic.partitions) {
@@ -131,7 +125,8 @@ class StateReader {
   bool has_authorizer() {
     constexpr int8_t kAny = 1;
     // Only the error code matters, so the filter matches no ACL. Older brokers lack this API.
-    const auto reply = send(protocol::DescribeAclsRequest{kAny, "", kAny, "", "", kAny, kAny});
+    const auto reply =
+        cluster_.ask_broker(broker_, protocol::DescribeAclsRequest{kAny, "", kAny, "", "", kAny, kAny});
     return reply && reply->message.error_code != static_cast<int16_t>(ErrorCode::kSecurityDisabled);
   }
 
@@ -163,7 +158,7 @@ class StateReader {
     request.allow_auto_topic_creation = false;
     request.topics.emplace();
     for (const std::string& name : names) request.topics->emplace_back().name = name;
-    TRY_ASSIGN(const auto reply, send(std::move(request)));
+    TRY_ASSIGN(const auto reply, cluster_.ask_broker(broker_, request));
     const auto hidden = std::ranges::count_if(reply->topics, [](const auto& topic) {
       return topic.error_code == static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed);
     });
@@ -178,7 +173,7 @@ class StateReader {
   Status read_reassignments() {
     protocol::ListPartitionReassignmentsRequest request;
     request.timeout_ms = cluster_.timeout_ms();
-    TRY_ASSIGN(const auto reply, send(request));
+    TRY_ASSIGN(const auto reply, cluster_.ask_broker(broker_, request));
     if (reply->error_code != 0)
       return std::unexpected(answer_error("reassignments", reply->error_code, reply->error_message));
     for (const auto& topic : reply->topics) {
@@ -202,7 +197,7 @@ class StateReader {
         request.resources.push_back(
             {static_cast<int8_t>(ConfigKind::kTopic), p.topic, std::vector{kMinIsrKey, kQuorumAcksKey}});
     if (request.resources.empty()) return {};
-    TRY_ASSIGN(const auto reply, send(std::move(request)));
+    TRY_ASSIGN(const auto reply, cluster_.ask_broker(broker_, request));
     for (const auto& result : reply->results) {
       const auto error = static_cast<ErrorCode>(result.error_code);
       if (error != ErrorCode::kNone && error != ErrorCode::kUnknownTopicOrPartition)  // deleted meanwhile

@@ -31,13 +31,12 @@ Result<ActiveController> describe_quorum_leader(Cluster& cluster) {
 
 std::string admin_setting_of(Cluster& cluster, int32_t broker) {
   const std::string name = std::to_string(broker);
-  Cluster::Ask<protocol::DescribeConfigsRequest> ask{BrokerId(broker), {}};
-  ask.request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name,
-                                   std::vector<std::string_view>{"moldau.admin.listener"}});
-  const auto replies = cluster.ask_each(std::span(&std::as_const(ask), 1),
-                                        protocol::DescribeConfigsRequest::kVersions, cluster.short_timeout());
-  if (!replies[0] || (*replies[0])->results.empty()) return {};
-  const auto& configs = (*replies[0])->results[0].configs;
+  protocol::DescribeConfigsRequest request;
+  request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name,
+                               std::vector<std::string_view>{"moldau.admin.listener"}});
+  const auto reply = cluster.ask_broker(BrokerId(broker), request, cluster.short_timeout());
+  if (!reply || (*reply)->results.empty()) return {};
+  const auto& configs = (*reply)->results[0].configs;
   return configs.empty() ? std::string() : std::string(configs[0].value.value_or(""));
 }
 

@@ -12,8 +12,6 @@
 namespace moldau::client {
 namespace {
 
-using Ask = Cluster::Ask<protocol::DescribeConfigsRequest>;
-
 ResourceConfigs read_result(const protocol::DescribeConfigsResponse::DescribeConfigsResult& from) {
   ResourceConfigs out;
   if (from.error_code != 0) out.error = answer_error(from.resource_name, from.error_code, from.error_message);
@@ -73,16 +71,15 @@ Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
   std::vector<ResourceConfigs> out(resources.size());
   if (resources.empty()) return out;
   TRY(cluster.learn_brokers());
-  std::map<std::optional<BrokerId>, Ask> asks;
+  std::map<std::optional<BrokerId>, protocol::DescribeConfigsRequest> requests;
   std::map<std::pair<int8_t, std::string_view>, size_t> index;
   for (size_t i = 0; i < resources.size(); ++i) {
     TRY_ASSIGN(const auto broker, broker_of(resources[i]));
     const auto kind = static_cast<int8_t>(resources[i].kind);
     index[{kind, resources[i].name}] = i;
-    Ask& ask = asks[broker];
-    ask.broker = broker.value_or(kNoBroker);
-    ask.request.resources.push_back({kind, resources[i].name, selection.keys});
-    ask.request.include_synonyms = ask.request.include_documentation = selection.details;
+    auto& request = requests[broker];
+    request.resources.push_back({kind, resources[i].name, selection.keys});
+    request.include_synonyms = request.include_documentation = selection.details;
   }
   const auto take = [&](const protocol::DescribeConfigsResponse& response) {
     for (const auto& result : response.results) {
@@ -90,17 +87,17 @@ Result<std::vector<ResourceConfigs>> describe_configs(Cluster& cluster,
       if (at != index.end()) out[at->second] = read_result(result);
     }
   };
-  for (const auto& [broker, ask] : asks) {
+  for (const auto& [broker, request] : requests) {
     if (!broker) {
-      TRY_ASSIGN(const auto reply, cluster.ask(ask.request));
+      TRY_ASSIGN(const auto reply, cluster.ask(request));
       take(reply.message);
       continue;
     }
-    auto reply = std::move(cluster.ask_each(std::span(&ask, 1)).front());
+    auto reply = cluster.ask_broker(*broker, request);
     if (reply)
       take(reply->message);
     else
-      for (const auto& resource : ask.request.resources)
+      for (const auto& resource : request.resources)
         out[index[{resource.resource_type, resource.resource_name}]].error =
             Error{reply.error().code, fmt::format("broker {}: {}", broker->value, reply.error().message)};
   }

@@ -49,12 +49,11 @@ std::map<ReplicaId, ErrorCode> send_log_dir_requests(Cluster& cluster,
 
 // For an error message. Empty if the broker does not respond.
 std::string valid_log_dirs(Cluster& cluster, int32_t broker) {
-  const Cluster::Ask<protocol::DescribeLogDirsRequest> ask{BrokerId(broker), {.topics = std::nullopt}};
-  const auto replies = cluster.ask_each(std::span(&ask, 1), protocol::DescribeLogDirsRequest::kVersions,
-                                        cluster.short_timeout());
+  const protocol::DescribeLogDirsRequest request{.topics = std::nullopt};
+  const auto reply = cluster.ask_broker(BrokerId(broker), request, cluster.short_timeout());
   std::string text;
-  if (!replies.front()) return text;
-  for (const auto& dir : replies.front()->message.results)
+  if (!reply) return text;
+  for (const auto& dir : reply->message.results)
     text += fmt::format("{}{}", text.empty() ? "the path must be exactly one of " : ", ", dir.log_dir);
   return text;
 }

@@ -71,10 +71,9 @@ std::optional<std::string_view> throttle_value(const ThrottleKeys& keys, std::st
 Status alter_broker_throttle(Cluster& cluster, int32_t broker,
                              std::vector<ThrottleRequest::AlterableConfig> changes) {
   const std::string name = std::to_string(broker);
-  Cluster::Ask<ThrottleRequest> ask{BrokerId(broker), {}};
-  ask.request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, std::move(changes)});
-  const auto reply =
-      std::move(cluster.ask_each(std::span<const Cluster::Ask<ThrottleRequest>>(&ask, 1)).front());
+  ThrottleRequest request;
+  request.resources.push_back({static_cast<int8_t>(ConfigKind::kBroker), name, std::move(changes)});
+  const auto reply = cluster.ask_broker(BrokerId(broker), request);
   if (!reply)
     return fail(reply.error().code,
                 fmt::format("the throttle of broker {}: {}", name, reply.error().message));

@@ -27,12 +27,6 @@ auto with_retries(Cluster& cluster, const Attempt& attempt) {
   }
 }
 
-template <class Request>
-Result<Reply<typename Request::Response>> send_to(Cluster& cluster, BrokerId broker, Request request) {
-  const Cluster::Ask<Request> ask{broker, std::move(request)};
-  return std::move(cluster.ask_each(std::span(&ask, 1)).front());
-}
-
 // `topics` is sorted by name. nullopt: the partition does not exist.
 std::optional<BrokerId> leader_in(const std::vector<TopicInfo>& topics, const TopicPartitionName& name) {
   const auto topic = std::ranges::lower_bound(topics, name.topic, {}, &TopicInfo::name);
@@ -120,7 +114,7 @@ Result<TransactionDescription> describe_once(Cluster& cluster, const std::string
   const BrokerId coordinator(found->node_id);
   if (!cluster.brokers().contains(coordinator)) TRY(cluster.metadata({}));
 
-  TRY_ASSIGN(const auto reply, send_to(cluster, coordinator, protocol::DescribeTransactionsRequest{{id}}));
+  TRY_ASSIGN(const auto reply, cluster.ask_broker(coordinator, protocol::DescribeTransactionsRequest{{id}}));
   if (reply->transaction_states.empty())
     return fail(ErrorCode::kUnknownServerError, "the DescribeTransactions response lacks " + subject);
   return std::move(read_transactions(reply.message, coordinator).front());
@@ -186,7 +180,7 @@ Status abort_once(Cluster& cluster, const OpenTransaction& open) {
                              .transaction_result = false,
                              .topics = {{name.topic, {name.partition}}},
                              .coordinator_epoch = abort_coordinator_epoch(open)});
-  TRY_ASSIGN(const auto reply, send_to(cluster, leader, std::move(request)));
+  TRY_ASSIGN(const auto reply, cluster.ask_broker(leader, request));
   if (reply->markers.empty() || reply->markers[0].topics.empty() ||
       reply->markers[0].topics[0].partitions.empty())
     return fail(ErrorCode::kUnknownServerError, "the WriteTxnMarkers response lacks " + partition_text(name));

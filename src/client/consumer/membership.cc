@@ -86,9 +86,8 @@ Result<Reply<typename Request::Response>> Membership::call(const Request& reques
     if (!coordinator_) {
       TRY_ASSIGN(coordinator_, cluster_.coordinator(group_));
     }
-    const Cluster::Ask<Request> ask{*coordinator_, request};
     if (waits_for_members) cluster_.wire().cancel_when(stop_requested_);
-    auto reply = std::move(cluster_.ask_each(std::span(&ask, 1), kVersions, limit).front());
+    auto reply = cluster_.ask_broker(*coordinator_, request, limit, kVersions);
     cluster_.wire().cancel_when(nullptr);
     ErrorCode error = reply ? group_error(reply->message) : reply.error().code;
     if (error == ErrorCode::kBrokerNotAvailable) error = ErrorCode::kCoordinatorNotAvailable;

@@ -97,10 +97,8 @@ Result<json::Object> commit_offsets(const Call& call) {
   TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   if (group.is_active()) return group_has_members();
 
-  using Ask = client::Cluster::Ask<protocol::OffsetCommitRequest>;
-  const Ask ask{group.coordinator, client::commit_request(id, offsets)};
-  const auto reply =
-      std::move(call.cluster.ask_each(std::span(&ask, 1), client::kOffsetCommitVersions).front());
+  const auto reply = call.cluster.ask_broker(group.coordinator, client::commit_request(id, offsets),
+                                             std::nullopt, client::kOffsetCommitVersions);
   if (!reply)
     return fail(
         reply.error().code,

@@ -50,14 +50,6 @@ Result<json::Object> parse_report(Bytes report) {
   return std::move(value->get_object());
 }
 
-template <class Request>
-Result<client::Reply<typename Request::Response>> request_report(
-    client::Cluster& cluster, BrokerId broker, Request request, Duration limit,
-    protocol::VersionRange versions = Request::kVersions) {
-  const client::Cluster::Ask<Request> ask{broker, std::move(request)};
-  return std::move(cluster.ask_each(std::span(&ask, 1), versions, limit).front());
-}
-
 // The unfenced brokers. The first is the one that has just responded, which is this node if possible.
 Result<std::vector<BrokerId>> report_brokers(const Call& call) {
   TRY_ASSIGN(const auto metadata, call.cluster.metadata({}));
@@ -99,8 +91,8 @@ Result<json::Object> request_health(const Call& call) {
   for (const BrokerId broker : brokers) {
     if (!broker_reports(call.image, broker)) continue;
     verdict = read_broker_report(
-        broker, request_report(call.cluster, broker, broker_report_request(ReportKind::kHealth),
-                               kHealthReportTimeout));
+        broker,
+        call.cluster.ask_broker(broker, broker_report_request(ReportKind::kHealth), kHealthReportTimeout));
     if (verdict || verdict.error().code != ErrorCode::kBrokerNotAvailable) break;
     if (call.cluster.wire().now() - start >= call.cluster.short_timeout()) break;
   }
@@ -132,7 +124,7 @@ Result<client::Reply<protocol::DescribeQuorumResponse>> request_from_controller(
     const Call& call, BrokerId broker, const protocol::DescribeQuorumRequest& request, Instant deadline) {
   const Duration left = deadline - call.cluster.wire().now();
   if (left <= Duration::zero()) return fail(ErrorCode::kNotController);
-  auto reply = request_report(call.cluster, broker, request, std::min(left, call.cluster.short_timeout()));
+  auto reply = call.cluster.ask_broker(broker, request, std::min(left, call.cluster.short_timeout()));
   if (!reply) return fail(ErrorCode::kBrokerNotAvailable);
   const auto code = static_cast<ErrorCode>((*reply)->error_code);
   switch (code) {
@@ -193,10 +185,9 @@ Result<json::Object> try_rebalance_report(const Call& call, const std::string& g
   TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, group));
   if (!broker_reports(call.image, coordinator))
     return lacks_report(fmt::format("The group's coordinator, broker {},", coordinator.value), "rebalances");
-  const auto reply =
-      request_report(call.cluster, coordinator,
-                     protocol::DescribeGroupsRequest{.groups = {group}, .report_rebalances = true},
-                     call.cluster.short_timeout(), kVersionsWithRebalances);
+  const auto reply = call.cluster.ask_broker(
+      coordinator, protocol::DescribeGroupsRequest{.groups = {group}, .report_rebalances = true},
+      call.cluster.short_timeout(), kVersionsWithRebalances);
   if (!reply || (*reply)->groups.empty())
     return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("The group's coordinator, broker {}, did not respond.", coordinator.value));

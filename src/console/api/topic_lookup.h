@@ -71,9 +71,8 @@ BrokerId responsive_broker(client::Cluster& cluster);
 // For a request that brokers forward. Without an active controller they would hold it for a minute.
 template <protocol::Message Request>
 Result<client::Reply<typename Request::Response>> ask_controller_briefly(client::Cluster& cluster,
-                                                                         Request request) {
-  const client::Cluster::Ask<Request> ask{responsive_broker(cluster), std::move(request)};
-  return std::move(cluster.ask_each(std::span(&ask, 1), Request::kVersions, kBrokerWait).front());
+                                                                         const Request& request) {
+  return cluster.ask_broker(responsive_broker(cluster), request, kBrokerWait);
 }
 
 // Looks up one timestamp in partitions of one topic, with one request to each leader and no retry. Skips the leaders in
