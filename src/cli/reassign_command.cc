@@ -83,8 +83,7 @@ Status plan(Session& session, const PlanOptions& options) {
   TRY_ASSIGN(const auto topics, all_topics(session.cluster));
   Table table{"moves", {"topic", "partition", "replicas", "target"}, {}};
   for (const Move& move : moves) {
-    const auto topic = std::ranges::find(topics, move.topic, &TopicInfo::name);
-    const PartitionInfo* now = topic == topics.end() ? nullptr : topic->partition(move.partition);
+    const PartitionInfo* now = find_partition(topics, move.topic, move.partition);
     table.rows.push_back({move.topic, move.partition, now ? Cell(now->replicas) : Cell(), move.replicas});
   }
   if (moves.empty())

@@ -47,6 +47,12 @@ const PartitionInfo* TopicInfo::partition(int32_t index) const {
   return at == partitions.end() || at->index != index ? nullptr : &*at;
 }
 
+const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
+                                    int32_t index) {
+  const auto at = std::ranges::lower_bound(topics, topic, {}, &TopicInfo::name);
+  return at == topics.end() || at->name != topic ? nullptr : at->partition(index);
+}
+
 Result<std::vector<TopicInfo>> all_topics(Cluster& cluster) {
   protocol::MetadataRequest request;
   request.topics.reset();
@@ -186,9 +192,7 @@ class OffsetSearch {
     std::map<std::pair<int64_t, BrokerId>, OffsetAsk> asks;
     for (const auto& [key, index] : open_) {
       const auto& [timestamp, name, number] = key;
-      const auto topic = std::ranges::lower_bound(topics, name, {}, &TopicInfo::name);
-      const PartitionInfo* partition =
-          topic == topics.end() || topic->name != name ? nullptr : topic->partition(number);
+      const PartitionInfo* partition = find_partition(topics, name, number);
       ErrorCode& error = found_[index].error;
       error = !partition                 ? ErrorCode::kUnknownTopicOrPartition
               : !partition->has_leader() ? ErrorCode::kLeaderNotAvailable

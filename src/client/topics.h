@@ -32,6 +32,10 @@ struct TopicInfo {
   const PartitionInfo* partition(int32_t index) const;
 };
 
+// `topics` is sorted by name. Null: there is no such partition.
+const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
+                                    int32_t index);
+
 // Both by name. A topic that isn't there comes with its error.
 Result<std::vector<TopicInfo>> all_topics(Cluster& cluster);
 Result<std::vector<TopicInfo>> named_topics(Cluster& cluster, std::span<const std::string> names);

@@ -122,10 +122,4 @@ std::optional<CopyProgress> copy_progress(const Reassignment& r, const Partition
   return progress;
 }
 
-const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
-                                    int32_t index) {
-  const auto at = std::ranges::lower_bound(topics, topic, {}, &TopicInfo::name);
-  return at == topics.end() || at->name != topic ? nullptr : at->partition(index);
-}
-
 }  // namespace moldau::client

@@ -58,8 +58,4 @@ struct CopyProgress {
 std::optional<CopyProgress> copy_progress(const Reassignment& reassignment, const PartitionInfo* partition,
                                           const ReplicaSizes& sizes);
 
-// `topics` is sorted by name. Null: there is no such partition.
-const PartitionInfo* find_partition(const std::vector<TopicInfo>& topics, std::string_view topic,
-                                    int32_t index);
-
 }  // namespace moldau::client

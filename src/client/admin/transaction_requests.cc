@@ -29,9 +29,7 @@ auto with_retries(Cluster& cluster, const Attempt& attempt) {
 
 // `topics` is sorted by name. nullopt: the partition does not exist.
 std::optional<BrokerId> leader_in(const std::vector<TopicInfo>& topics, const TopicPartitionName& name) {
-  const auto topic = std::ranges::lower_bound(topics, name.topic, {}, &TopicInfo::name);
-  if (topic == topics.end() || topic->name != name.topic) return std::nullopt;
-  const PartitionInfo* partition = topic->partition(name.partition);
+  const PartitionInfo* partition = find_partition(topics, name.topic, name.partition);
   return partition ? std::optional(partition->leader) : std::nullopt;
 }
 
