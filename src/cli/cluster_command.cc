@@ -3,33 +3,11 @@
 #include <map>
 
 #include "cli/commands.h"
-#include "client/topics.h"
-#include "protocol/messages/describe_cluster.h"
+#include "client/admin/overview.h"
 #include "protocol/messages/describe_quorum.h"
 
 namespace moldau::cli {
 namespace {
-
-struct Health {
-  int64_t topics = 0, partitions = 0, under_replicated = 0, without_leader = 0;
-  std::map<BrokerId, int64_t> leaders, replicas;
-};
-
-Result<Health> look_at_topics(Cluster& cluster) {
-  TRY_ASSIGN(const auto topics, all_topics(cluster));
-  Health health;
-  health.topics = static_cast<int64_t>(topics.size());
-  for (const TopicInfo& topic : topics) {
-    for (const PartitionInfo& partition : topic.partitions) {
-      ++health.partitions;
-      health.under_replicated += partition.under_replicated();
-      health.without_leader += !partition.has_leader();
-      ++health.leaders[partition.leader];
-      for (int32_t replica : partition.replicas) ++health.replicas[BrokerId(replica)];
-    }
-  }
-  return health;
-}
 
 // Kafka's brokers name any broker as the controller, so that requests for it are spread; who it is, the quorum knows.
 Result<int32_t> quorum_leader(Cluster& cluster) {
@@ -51,11 +29,7 @@ Result<int32_t> quorum_leader(Cluster& cluster) {
 // Without a word of the quorum nobody is named as the controller, and the command fails once it has printed the rest.
 Result<Reply<protocol::DescribeClusterResponse>> ask_for_brokers(Session& session) {
   Cluster& cluster = session.cluster;
-  protocol::DescribeClusterRequest request;
-  request.include_fenced_brokers = true;
-  TRY_ASSIGN(auto reply, cluster.ask(request));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error("the cluster", reply->error_code, reply->error_message));
+  TRY_ASSIGN(auto reply, describe_cluster(cluster, "the cluster"));
   // A cluster that doesn't serve the question has ZooKeeper, and its brokers name the real controller.
   if (const auto leader = quorum_leader(cluster)) {
     reply.message.controller_id = *leader;
@@ -67,12 +41,10 @@ Result<Reply<protocol::DescribeClusterResponse>> ask_for_brokers(Session& sessio
             : "";
     session.failed({why.code, "no active controller is known" + hint + ": " + why.message});
   }
-  std::ranges::sort(reply.message.brokers, {},
-                    &protocol::DescribeClusterResponse::DescribeClusterBroker::broker_id);
   return reply;
 }
 
-Table brokers_table(const protocol::DescribeClusterResponse& answer, const Health& health) {
+Table brokers_table(const protocol::DescribeClusterResponse& answer, const PartitionTotals& health) {
   Table table{"brokers", {"id", "host", "port", "rack", "controller", "fenced", "leaders", "replicas"}, {}};
   const auto count = [](const std::map<BrokerId, int64_t>& counts, int32_t id) {
     const auto at = counts.find(BrokerId(id));
@@ -88,14 +60,14 @@ Table brokers_table(const protocol::DescribeClusterResponse& answer, const Healt
 
 Status brokers(Session& session) {
   TRY_ASSIGN(const auto answer, ask_for_brokers(session));
-  TRY_ASSIGN(const Health health, look_at_topics(session.cluster));
+  TRY_ASSIGN(const PartitionTotals health, count_partitions(session.cluster));
   print(session.out, session.format, brokers_table(answer.message, health));
   return {};
 }
 
 Status describe(Session& session) {
   TRY_ASSIGN(const auto answer, ask_for_brokers(session));
-  TRY_ASSIGN(const Health health, look_at_topics(session.cluster));
+  TRY_ASSIGN(const PartitionTotals health, count_partitions(session.cluster));
   TRY_ASSIGN(const io::Endpoint at, session.cluster.reachable());
   TRY_ASSIGN(const BrokerVersions* versions, session.cluster.versions_of(at));
   Description d;

@@ -1,7 +1,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 
 #include "base/cluster_metadata.h"
 #include "console/api/handlers.h"
@@ -67,30 +66,21 @@ json::Value quorum_or_warning(client::Cluster& cluster, Warnings& warnings) {
 }  // namespace
 
 Result<json::Object> get_cluster(const Call& call) {
-  TRY_ASSIGN(const Registrations registered, describe_registrations(call.cluster));
-  TRY_ASSIGN(const auto topics, client::all_topics(call.cluster));
-  std::map<int32_t, int64_t> replicas, leaders;
-  int64_t partitions = 0;
-  for (const client::TopicInfo& topic : topics) {
-    for (const client::PartitionInfo& partition : topic.partitions) {
-      ++partitions;
-      ++leaders[partition.leader.value];
-      for (const int32_t replica : partition.replicas) ++replicas[replica];
-    }
-  }
+  TRY_ASSIGN(const auto registered, describe_registrations(call.cluster));
+  TRY_ASSIGN(client::PartitionTotals counts, client::count_partitions(call.cluster));
   json::Array brokers;
-  for (const RegisteredBroker& broker : registered.brokers) {
-    json::Object one = broker.to_json();
-    one["replicas"] = replicas[broker.id];
-    one["leaders"] = leaders[broker.id];
+  for (const auto& broker : registered->brokers) {
+    json::Object one = broker_to_json(broker);
+    one["replicas"] = counts.replicas[BrokerId(broker.broker_id)];
+    one["leaders"] = counts.leaders[BrokerId(broker.broker_id)];
     brokers.push_back(std::move(one));
   }
   Warnings warnings;
   json::Value quorum = quorum_or_warning(call.cluster, warnings);
-  return json::Object{{"cluster_id", registered.cluster_id},
+  return json::Object{{"cluster_id", registered->cluster_id},
                       {"brokers", std::move(brokers)},
-                      {"topics", std::ranges::count(topics, false, &client::TopicInfo::internal)},
-                      {"partitions", partitions},
+                      {"topics", counts.topics - counts.internal_topics},
+                      {"partitions", counts.partitions},
                       {"quorum", std::move(quorum)},
                       {"warnings", warnings.to_json()}};
 }

@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <map>
 #include <unordered_map>
 
 #include "console/api/input.h"
 #include "metadata/topic_names.h"
-#include "protocol/messages/describe_cluster.h"
 #include "protocol/messages/list_offsets.h"
 
 namespace moldau::console {
@@ -48,23 +46,16 @@ Result<client::TopicInfo> topic_of_call(const Call& call) {
   return std::move(found.front());
 }
 
-json::Object RegisteredBroker::to_json() const {
-  return {{"id", id}, {"host", host}, {"port", port}, {"rack", json::or_null(rack)}, {"fenced", fenced}};
+Result<client::Reply<protocol::DescribeClusterResponse>> describe_registrations(client::Cluster& cluster) {
+  return client::describe_cluster(cluster, "Could not list the brokers");
 }
 
-Result<Registrations> describe_registrations(client::Cluster& cluster) {
-  protocol::DescribeClusterRequest request;
-  request.include_fenced_brokers = true;
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
-  if (reply->error_code != 0)
-    return std::unexpected(
-        client::answer_error("Could not list the brokers", reply->error_code, reply->error_message));
-  Registrations all{std::string(reply->cluster_id), {}};
-  for (const auto& broker : reply->brokers)
-    all.brokers.push_back({broker.broker_id, std::string(broker.host), broker.port,
-                           std::optional<std::string>(broker.rack), broker.is_fenced});
-  std::ranges::sort(all.brokers, {}, &RegisteredBroker::id);
-  return all;
+json::Object broker_to_json(const protocol::DescribeClusterResponse::DescribeClusterBroker& broker) {
+  return {{"id", broker.broker_id},
+          {"host", broker.host},
+          {"port", broker.port},
+          {"rack", json::or_null(broker.rack)},
+          {"fenced", broker.is_fenced}};
 }
 
 BrokerId responsive_broker(client::Cluster& cluster) {

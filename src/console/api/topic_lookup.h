@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/admin/overview.h"
 #include "client/topics.h"
 #include "console/api/call.h"
 
@@ -50,20 +51,8 @@ Result<std::string> topic_parameter(const Call& call);
 // The topic that the parameter names.
 Result<client::TopicInfo> topic_of_call(const Call& call);
 
-struct RegisteredBroker {
-  int32_t id = 0;
-  std::string host;
-  int32_t port = 0;
-  std::optional<std::string> rack;
-  bool fenced = false;
-
-  json::Object to_json() const;
-};
-struct Registrations {
-  std::string cluster_id;
-  std::vector<RegisteredBroker> brokers;  // by id
-};
-Result<Registrations> describe_registrations(client::Cluster& cluster);
+Result<client::Reply<protocol::DescribeClusterResponse>> describe_registrations(client::Cluster& cluster);
+json::Object broker_to_json(const protocol::DescribeClusterResponse::DescribeClusterBroker& broker);
 
 // The broker that has responded to the cluster's last Metadata request, if its id is known. Otherwise any unfenced one.
 BrokerId responsive_broker(client::Cluster& cluster);

@@ -302,7 +302,7 @@ Result<json::Object> get_topic(const Call& call) {
   TRY_ASSIGN(const Page page, page_parameters(call));
   TRY_ASSIGN(const bool only_problems, flag_parameter(call, "problems"));
   TRY_ASSIGN(client::TopicInfo topic, topic_of_call(call));
-  TRY_ASSIGN(const Registrations registered, describe_registrations(call.cluster));
+  TRY_ASSIGN(const auto registered, describe_registrations(call.cluster));
   const size_t partition_count = topic.partitions.size();
   if (only_problems)
     std::erase_if(topic.partitions, [](const client::PartitionInfo& partition) {
@@ -319,7 +319,7 @@ Result<json::Object> get_topic(const Call& call) {
     find_page_moves(call.cluster, topic, details, warnings);
   }
   json::Array brokers, partitions;
-  for (const RegisteredBroker& broker : registered.brokers) brokers.push_back(broker.to_json());
+  for (const auto& broker : registered->brokers) brokers.push_back(broker_to_json(broker));
   for (const client::PartitionInfo& partition : topic.partitions)
     partitions.push_back(partition_to_json(partition, details[partition.index]));
   return json::Object{{"name", topic.name},
