@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "cli/commands.h"
 #include "cli/group_reset.h"
 #include "client/groups.h"
@@ -20,16 +21,12 @@ struct ListOptions {
   std::string state, type;
 };
 
-bool same_word(std::string_view a, std::string_view b) {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-  return std::ranges::equal(a, b, {}, lower, lower);
-}
-
 // Only a warning, because a newer broker may have more states and types.
 void check_filter(Session& session, std::string_view option, std::string_view value,
                   const config::Words& known) {
-  if (!value.empty() &&
-      std::ranges::none_of(known, [value](std::string_view word) { return same_word(word, value); }))
+  if (!value.empty() && std::ranges::none_of(known, [value](std::string_view word) {
+        return equal_ignoring_case(word, value);
+      }))
     session.warn(config::unknown_choice(option, value, known));
 }
 
@@ -43,8 +40,8 @@ Status list(Session& session, const ListOptions& options) {
   for (const Error& error : failures) session.failed(error);
   Table table{"groups", {"group", "type", "protocol", "state", "coordinator"}, {}};
   for (const ListedGroup& group : groups) {
-    if (!options.state.empty() && !same_word(options.state, group.state)) continue;
-    if (!options.type.empty() && !same_word(options.type, group.type)) continue;
+    if (!options.state.empty() && !equal_ignoring_case(options.state, group.state)) continue;
+    if (!options.type.empty() && !equal_ignoring_case(options.type, group.type)) continue;
     const auto known = [](const std::string& text) { return text.empty() ? Cell() : Cell(text); };
     table.rows.push_back(
         {group.name, known(group.type), known(group.protocol), known(group.state), group.coordinator.value});
@@ -109,7 +106,8 @@ Status describe(Session& session, std::vector<std::string> names) {
     TRY_ASSIGN(const auto groups, list_groups(session.cluster, failures));
     for (const Error& error : failures) session.failed(error);
     for (const ListedGroup& group : groups)  // share and streams groups have no such offsets
-      if (group.type.empty() || same_word(group.type, "classic") || same_word(group.type, "consumer"))
+      if (group.type.empty() || equal_ignoring_case(group.type, "classic") ||
+          equal_ignoring_case(group.type, "consumer"))
         names.push_back(group.name);
   }
   std::vector<Description> out;

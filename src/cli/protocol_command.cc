@@ -5,6 +5,7 @@
 #include <iostream>
 #include <vector>
 
+#include "base/ascii.h"
 #include "base/escape.h"
 #include "cli/line_reader.h"
 #include "config/suggestion.h"
@@ -28,12 +29,6 @@ struct Options {
   const MessageInfo* info = nullptr;
 };
 
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c + 32 : c);
-  return out;
-}
-
 std::string_view kind_name(MessageKind kind) {
   switch (kind) {
     case MessageKind::kRequest: return "request";
@@ -46,9 +41,9 @@ std::string_view kind_name(MessageKind kind) {
 
 // By its name, or by its name without the kind: ProduceRequest, Produce, produce.
 const MessageInfo* find_message(std::string_view kind, std::string_view name) {
-  const std::string wanted = lower(name);
+  const std::string wanted = lower_case(name);
   for (const MessageInfo* info : protocol::all_messages()) {
-    const std::string full = lower(info->name);
+    const std::string full = lower_case(info->name);
     if (kind_name(info->kind) == kind && (full == wanted || full == wanted + std::string(kind))) return info;
   }
   return nullptr;
@@ -63,7 +58,7 @@ Result<std::string> parse_hex(std::string_view hex) {
   constexpr std::string_view kDigits = "0123456789abcdef";
   std::string out;
   if (hex.size() % 2 != 0) return fail(ErrorCode::kInvalidRequest, "an odd number of hex digits");
-  const std::string digits = lower(hex);
+  const std::string digits = lower_case(hex);
   for (size_t i = 0; i < digits.size(); i += 2) {
     const size_t high = kDigits.find(digits[i]);
     const size_t low = kDigits.find(digits[i + 1]);
@@ -150,7 +145,7 @@ bool resolve(Options& options, std::ostream& err) {
     config::Words known;
     for (const MessageInfo* info : protocol::all_messages()) {
       std::string_view name = info->name;
-      if (lower(name).ends_with(options.kind) && !lower(options.name).ends_with(options.kind))
+      if (lower_case(name).ends_with(options.kind) && !lower_case(options.name).ends_with(options.kind))
         name.remove_suffix(options.kind.size());
       if (kind_name(info->kind) == options.kind) known.push_back(name);
     }

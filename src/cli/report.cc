@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <ostream>
 
+#include "base/ascii.h"
 #include "base/escape.h"
 #include "base/json/json.h"
 
@@ -16,8 +17,8 @@ constexpr size_t kMaxColumnWidth = 500;
 
 // Columns as people read them; whole lines have no blanks at their end.
 std::string title(std::string_view name) {
-  std::string out(name);
-  for (char& c : out) c = c == '_' ? '-' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
+  std::string out = upper_case(name);
+  std::ranges::replace(out, '_', '-');
   return out;
 }
 

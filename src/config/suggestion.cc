@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "config/keys.h"
 
 namespace moldau::config {
@@ -13,10 +14,7 @@ constexpr size_t kMinTypedSize = 3;  // a shorter word is near every other short
 constexpr size_t kMaxShortSize = 4;
 
 std::string comparable(std::string_view word) {
-  std::string letters(word.substr(std::min(word.find_first_not_of('-'), word.size())));
-  for (char& c : letters)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return letters;
+  return lower_case(word.substr(std::min(word.find_first_not_of('-'), word.size())));
 }
 
 }  // namespace
