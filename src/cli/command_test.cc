@@ -36,7 +36,7 @@ class Commands : public ::testing::Test {
     std::string name;
     words >> name;
     std::vector<std::string> args;
-    for (std::string word; words >> word;) args.push_back(word);
+    for (std::string word; words >> word;) args.push_back(word == "''" ? "" : word);
     if (!at.empty()) args.insert(args.end(), {"--bootstrap-server", at});
     std::ostringstream out, err;
     if (output_fails_) out.setstate(std::ios::badbit);
@@ -320,6 +320,12 @@ TEST_F(Commands, AGroupCommitsExactlyWhatWasPrinted) {
   EXPECT_EQ(run("consume t -g late -e --from latest").out, "e\n");
   refused("consume t:0 -g g", 2, "name whole topics");
   refused("consume t -g g --from 3", 2, "excludes --from OFFSET");
+}
+
+TEST_F(Commands, DescribesTheGroupWithTheEmptyId) {
+  done("topic create t");
+  done("group reset-offsets '' --topic t --to-earliest --execute");
+  EXPECT_TRUE(done("group describe").out.contains("classic"));
 }
 
 TEST_F(Commands, AStopSignalEndsTheWaitForARebalance) {

@@ -6,8 +6,6 @@
 
 #include "protocol/data/consumer_protocol_assignment.h"
 #include "protocol/frame.h"
-#include "protocol/messages/consumer_group_describe.h"
-#include "protocol/messages/describe_groups.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/offset_fetch.h"
@@ -24,6 +22,28 @@ ErrorCode first_error(const Response& response) {
   return response.groups.empty() ? ErrorCode::kNone
                                  : static_cast<ErrorCode>(response.groups.front().error_code);
 }
+
+// What a consumer was assigned. Other kinds of groups have bytes of their own; nothing is shown of them.
+std::map<std::string, std::vector<int32_t>> read_assignment(Bytes bytes) {
+  std::map<std::string, std::vector<int32_t>> out;
+  protocol::ConsumerProtocolAssignment assignment;
+  if (!decode_consumer_protocol(bytes, assignment)) return out;
+  for (const auto& topic : assignment.assigned_partitions) {
+    auto& partitions = out[std::string(topic.topic)];
+    partitions.assign(topic.partitions.begin(), topic.partitions.end());
+  }
+  return out;
+}
+
+template <class Request>
+Result<GroupInfo> describe_with(Cluster& cluster, const std::string& name, const Request& request) {
+  TRY_ASSIGN(const auto reply,
+             ask_coordinator(cluster, name, request, first_error<typename Request::Response>));
+  if (reply->groups.empty()) return fail(ErrorCode::kGroupIdNotFound);
+  return read_group(reply->groups.front());
+}
+
+}  // namespace
 
 // ---- the consumer protocol (KIP-848)
 
@@ -47,18 +67,6 @@ Result<GroupInfo> read_group(const protocol::ConsumerGroupDescribeResponse::Desc
 
 // ---- the classic protocol
 
-// What a consumer was assigned. Other kinds of groups have bytes of their own; nothing is shown of them.
-std::map<std::string, std::vector<int32_t>> read_assignment(Bytes bytes) {
-  std::map<std::string, std::vector<int32_t>> out;
-  protocol::ConsumerProtocolAssignment assignment;
-  if (!decode_consumer_protocol(bytes, assignment)) return out;
-  for (const auto& topic : assignment.assigned_partitions) {
-    auto& partitions = out[std::string(topic.topic)];
-    partitions.assign(topic.partitions.begin(), topic.partitions.end());
-  }
-  return out;
-}
-
 Result<GroupInfo> read_group(const protocol::DescribeGroupsResponse::DescribedGroup& group) {
   const std::string name(group.group_id);
   if (group.error_code != 0)
@@ -77,37 +85,9 @@ Result<GroupInfo> read_group(const protocol::DescribeGroupsResponse::DescribedGr
   return out;
 }
 
-template <class Request>
-Result<GroupInfo> describe_with(Cluster& cluster, const std::string& name, const Request& request) {
-  TRY_ASSIGN(const auto reply,
-             ask_coordinator(cluster, name, request, first_error<typename Request::Response>));
-  if (reply->groups.empty()) return fail(ErrorCode::kGroupIdNotFound);
-  return read_group(reply->groups.front());
-}
-
-template <class Response>
-DescribedGroups read_each_group(const Response& response) {
-  DescribedGroups groups;
-  for (const auto& group : response.groups) groups.emplace(group.group_id, read_group(group));
-  return groups;
-}
-
-}  // namespace
-
-DescribedGroups read_groups(const protocol::ConsumerGroupDescribeResponse& response) {
-  return read_each_group(response);
-}
-
-DescribedGroups read_groups(const protocol::DescribeGroupsResponse& response) {
-  return read_each_group(response);
-}
-
 Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name) {
-  // A coordinator answers only for the protocol of the group; which one that is, it doesn't say otherwise.
-  auto found = describe_with(cluster, name, protocol::ConsumerGroupDescribeRequest{.group_ids = {name}});
-  const ErrorCode error = found ? ErrorCode::kNone : found.error().code;
-  if (error == ErrorCode::kGroupIdNotFound || error == ErrorCode::kUnsupportedVersion)
-    found = describe_with(cluster, name, protocol::DescribeGroupsRequest{.groups = {name}});
+  auto found =
+      describe_any_kind(name, [&](const auto& request) { return describe_with(cluster, name, request); });
   if (!found) return found;
   TRY_ASSIGN(found->coordinator, cluster.coordinator(name));
   return found;

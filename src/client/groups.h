@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "client/cluster.h"
+#include "protocol/messages/consumer_group_describe.h"
+#include "protocol/messages/describe_groups.h"
 
 namespace moldau::protocol {
-struct ConsumerGroupDescribeResponse;
-struct DescribeGroupsResponse;
 struct ListGroupsResponse;
 struct OffsetCommitRequest;
 struct OffsetCommitResponse;
@@ -36,10 +36,21 @@ struct GroupInfo {
 // Groups of both protocols. A group that isn't there: GROUP_ID_NOT_FOUND.
 Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name);
 
-// The groups of a response, by id, without their coordinator.
-using DescribedGroups = std::map<std::string, Result<GroupInfo>>;
-DescribedGroups read_groups(const protocol::ConsumerGroupDescribeResponse& response);
-DescribedGroups read_groups(const protocol::DescribeGroupsResponse& response);
+// Each kind of group has its own request, and a coordinator does not report which one applies. This tries them in turn.
+// `describe(request)` sends one to the coordinator, and returns read_group() of the response's group.
+Result<GroupInfo> describe_any_kind(std::string_view id, const auto& describe) {
+  Result<GroupInfo> group = describe(protocol::ConsumerGroupDescribeRequest{.group_ids = {id}});
+  switch (group ? ErrorCode::kNone : group.error().code) {
+    case ErrorCode::kGroupIdNotFound:
+    case ErrorCode::kInvalidGroupId:  // only a classic group can have the empty id
+    case ErrorCode::kUnsupportedVersion: return describe(protocol::DescribeGroupsRequest{.groups = {id}});
+    default: return group;
+  }
+}
+
+// The result lacks the coordinator.
+Result<GroupInfo> read_group(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group);
+Result<GroupInfo> read_group(const protocol::DescribeGroupsResponse::DescribedGroup& group);
 
 struct ListedGroup {
   std::string name, type, protocol, state;

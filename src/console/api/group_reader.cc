@@ -6,8 +6,6 @@
 
 #include "metadata/cluster_image.h"
 #include "metadata/topic_names.h"
-#include "protocol/messages/consumer_group_describe.h"
-#include "protocol/messages/describe_groups.h"
 #include "protocol/messages/find_coordinator.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_fetch.h"
@@ -29,16 +27,14 @@ Result<client::Reply<typename Request::Response>> send_to_group_coordinator(
               fmt::format("Broker {}, the group's coordinator, did not respond.", coordinator.value));
 }
 
-template <class Request>
 Result<client::GroupInfo> describe_one_group(BrokerRequests& brokers, BrokerId coordinator,
-                                             const std::string& id) {
-  TRY_ASSIGN(const auto reply, send_to_group_coordinator(brokers, coordinator, Request{{id}}));
-  client::DescribedGroups groups = client::read_groups(reply.message);
-  if (groups.empty()) return group_failure(id, ErrorCode::kGroupIdNotFound);
-  Result<client::GroupInfo>& group = groups.begin()->second;
+                                             const std::string& id, const auto& request) {
+  TRY_ASSIGN(const auto reply, send_to_group_coordinator(brokers, coordinator, request));
+  if (reply->groups.empty()) return group_failure(id, ErrorCode::kGroupIdNotFound);
+  Result<client::GroupInfo> group = client::read_group(reply->groups.front());
   if (!group) return group_failure(id, group.error().code);
   group->coordinator = coordinator;
-  return std::move(group);
+  return group;
 }
 
 // ListGroups has the state, and needs no right on topics.
@@ -56,17 +52,11 @@ Result<client::GroupInfo> group_without_members(BrokerRequests& brokers, BrokerI
 Result<client::GroupInfo> read_group_once(const Call& call, BrokerRequests& brokers, const std::string& id,
                                           Warnings& warnings) {
   TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, id));
-  auto group = describe_one_group<protocol::ConsumerGroupDescribeRequest>(brokers, coordinator, id);
-  switch (group ? ErrorCode::kNone : group.error().code) {
-    case ErrorCode::kGroupIdNotFound:
-    case ErrorCode::kInvalidGroupId:  // only a classic group can have the empty id
-    case ErrorCode::kUnsupportedVersion:
-      return describe_one_group<protocol::DescribeGroupsRequest>(brokers, coordinator, id);
-    case ErrorCode::kTopicAuthorizationFailed:
-      warnings.add("The members are missing, because you may not describe all topics that they read.");
-      return group_without_members(brokers, coordinator, id);
-    default: return group;
-  }
+  auto group = client::describe_any_kind(
+      id, [&](const auto& request) { return describe_one_group(brokers, coordinator, id, request); });
+  if (group || group.error().code != ErrorCode::kTopicAuthorizationFailed) return group;
+  warnings.add("The members are missing, because you may not describe all topics that they read.");
+  return group_without_members(brokers, coordinator, id);
 }
 
 // There is no group yet. Any broker can tell whether the user may know that.
