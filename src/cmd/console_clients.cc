@@ -42,7 +42,7 @@ Result<client::ClientSettings> console_settings(const server::Node& node, const 
 std::unique_ptr<client::Clients> make_console_clients(io::Runtime& runtime,
                                                       std::function<const server::Node&()> node) {
   return client::make_posix_clients(
-      runtime.control_lane(),
+      runtime.admin_lane(),
       [node = std::move(node)](const client::Target& target) { return console_settings(node(), target); });
 }
 

@@ -8,7 +8,7 @@
 
 namespace moldau::cmd {
 
-// Makes no thread and opens nothing. `node` is first called with the first call of the console, on the control lane.
+// Makes no thread and opens nothing. `node` is first called with the first call of the console, on the admin lane.
 std::unique_ptr<client::Clients> make_console_clients(io::Runtime& runtime,
                                                       std::function<const server::Node&()> node);
 

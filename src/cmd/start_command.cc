@@ -99,6 +99,7 @@ int run_start(const StartCommand& command) {
   posix.log_style = style;
   posix.listen_backlog = static_cast<int>(options->integer("socket.listen.backlog.size"));
   posix.control_lane = true;
+  posix.admin_lane = options->admin_listener.has_value();
   // A node that is only a controller has no work for data lanes.
   posix.lanes = options->is_broker ? static_cast<int>(options->integer("moldau.lanes")) : 1;
   options->descriptor_limit = raise_descriptor_limit();

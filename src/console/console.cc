@@ -80,7 +80,7 @@ struct Console::Admitted {
 Console::Console(io::Runtime& runtime, ConsoleOptions options, std::span<const Route> routes,
                  Clients& clients, ViewSource view)
     : runtime_(runtime),
-      lane_(runtime.control_lane()),
+      lane_(runtime.admin_lane()),
       options_(std::move(options)),
       router_{"/api/v1", routes},
       clients_(clients),

@@ -5,7 +5,7 @@
 //    kMaxLoginBytes, is parsed on the lane.
 // 3. There is a timer only while there are sessions.
 //
-// Owner: the control lane.
+// Owner: the admin lane.
 #pragma once
 #include <functional>
 #include <memory>

@@ -23,6 +23,9 @@ class Runtime {
   virtual std::span<Lane* const> lanes() = 0;  // at least one; they own the partitions and client connections
   // The lane of the quorum, the controller, the metadata and heartbeats. A runtime may give it a thread of its own.
   virtual Lane& control_lane() { return *lanes().front(); }
+  // The lane of the admin port and the console. If it is separate, its index follows all_lanes(), and it gets no copies of
+  // the node's state, so that no metadata change waits for it.
+  virtual Lane& admin_lane() { return control_lane(); }
   // lanes(), then the control lane if it is not one of them. Each is at the position of its index().
   std::vector<Lane*> all_lanes() {
     std::vector<Lane*> all(lanes().begin(), lanes().end());

@@ -14,6 +14,7 @@ namespace moldau::server {
 namespace {
 
 constexpr Duration kLiveWithin = std::chrono::seconds(5);
+constexpr Duration kReadinessInterval = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -24,18 +25,22 @@ AdminSide::AdminSide(io::Runtime& runtime, const NodeOptions& options, const Nod
       options_(options),
       security_(security),
       scraper_(registry, [this] { return describe_node(); }),
-      server_(home_, {.max_connections = std::min(descriptors, http::ServerOptions().max_connections)}),
+      port_(runtime, *this, descriptors),
       probes_(home_, runtime.pool(), options.node_id,
               static_cast<int32_t>(options.integer("min.insync.replicas"))) {
   metrics::add_process_metrics(registry, [this] {
     return metrics::NodeInfo{options_.version, parts_ ? parts_->cluster_id : "", parts_ && !shutting_down_};
   });
-  server_.add(*this, http::Traffic::kMonitoring);
 }
 
-Status AdminSide::listen() {
-  if (!options_.admin_listener) return {};
-  auto bound = server_.listen(security_.of_admin_port(), *options_.admin_listener);
+void AdminSide::listen(std::function<void(Status)> done) {
+  if (!options_.admin_listener) return done({});
+  publish_readiness();
+  port_.listen(security_.of_admin_port(), *options_.admin_listener, console_,
+               [this, done = std::move(done)](const auto& bound) { done(on_bound(bound)); });
+}
+
+Status AdminSide::on_bound(const io::IoResult<io::Endpoint>& bound) {
   if (bound) {
     bound_ = *bound;
     return {};
@@ -54,6 +59,7 @@ Status AdminSide::listen() {
 
 void AdminSide::serve(Parts parts) {
   parts_.emplace(std::move(parts));
+  publish_readiness();
   probes_.start({parts_->quorum, parts_->peers, [this] { return parts_->raft.leader().endpoint; },
                  [this] { return parts_->images.shared(home_); },
                  [this](std::function<void(health::TlsFailures)> done) {
@@ -81,24 +87,43 @@ std::vector<tls::HandshakeProbe::Target> AdminSide::tls_targets() const {
   return targets;
 }
 
-void AdminSide::close() {
-  probes_.stop();
-  handshakes_.close();
-  server_.close();
-  if (console_) console_->close();
+void AdminSide::begin_shutdown() {
+  shutting_down_ = true;
+  publish_readiness();
 }
 
-void AdminSide::serve_console(http::Handler& console) {
-  console_ = &console;
-  server_.add(console, http::Traffic::kApplication);
+void AdminSide::stop(io::Task done) {
+  port_.stop([this, done = std::move(done)]() mutable {
+    probes_.stop();
+    handshakes_.close();
+    done();
+  });
+}
+
+std::string AdminSide::why_not_ready() const {
+  if (shutting_down_) return "is shutting down";
+  if (parts_) return {};
+  return starting_ ? starting_() : "is starting";
+}
+
+// No event reports that the start waits for something else, so this repeats until the node runs.
+void AdminSide::publish_readiness() {
+  readiness_timer_.cancel();
+  if (console_ && !parts_ && !shutting_down_)
+    readiness_timer_ = home_.after(kReadinessInterval, [this] { publish_readiness(); });
+  const std::string reason = why_not_ready();
+  const std::lock_guard lock(mutex_);
+  if (reason.empty())
+    images_ = &parts_->images;
+  else
+    images_ = fail(ErrorCode::kBrokerNotAvailable, "The node " + reason + ".");
 }
 
 Result<std::shared_ptr<const ClusterImage>> AdminSide::image() const {
-  if (shutting_down_) return fail(ErrorCode::kBrokerNotAvailable, "The node is shutting down.");
-  if (!parts_)
-    return fail(ErrorCode::kBrokerNotAvailable,
-                "The node " + (starting_ ? starting_() : "is starting") + ".");
-  return parts_->images.shared(home_);
+  std::unique_lock lock(mutex_);
+  TRY_ASSIGN(const LaneImages* images, Result<const LaneImages*>(images_));
+  lock.unlock();
+  return images->newest();
 }
 
 void AdminSide::handle(http::Request request, Done done) {
@@ -121,9 +146,8 @@ void AdminSide::handle(http::Request request, Done done) {
 }
 
 void AdminSide::answer_ready(Done done) const {
-  if (shutting_down_) return done(admin::failed_check("ready", "the node is shutting down"));
-  if (!parts_)
-    return done(admin::failed_check("ready", "the node " + (starting_ ? starting_() : "is starting")));
+  const std::string reason = why_not_ready();
+  if (!reason.empty()) return done(admin::failed_check("ready", "the node " + reason));
   done({204, {}, {}});
 }
 

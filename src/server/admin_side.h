@@ -1,17 +1,18 @@
-// AdminSide: the node's HTTP port for those who watch it: /metrics, /ready, /live, /controller and the probes. Listens from the beginning, so that
+// AdminSide: the monitoring routes of the admin port: /metrics, /ready, /live, /controller and the probes. Listens from the beginning, so that
 // it can say what the node still waits for.
 // Owner: the control lane. Outlives what it is shown by serve(), as far as tasks are under way.
 #pragma once
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "admin/admin_port.h"
 #include "admin/health_probes.h"
 #include "admin/scraper.h"
 #include "controller/driver/controller.h"
-#include "http/server/server.h"
 #include "ports/quorum.h"
 #include "raft/metadata/metadata_follower.h"
 #include "security/tls/handshake_probe.h"
@@ -34,20 +35,23 @@ class AdminSide final : public http::Handler {
             metrics::Registry& registry, size_t descriptors);
 
   // An address that was asked for and can't be had is an error; the default one is done without.
-  Status listen();
+  void listen(std::function<void(Status)> done);
   std::optional<io::Endpoint> bound() const { return bound_; }
   // Until then: what the start waits for, as a part of a sentence.
   void say_while_starting(std::function<std::string()> what) { starting_ = std::move(what); }
-  void serve_console(http::Handler& console);
-  Result<std::shared_ptr<const ClusterImage>> image() const;  // the error says why the node is not ready
+  void serve_console(http::Handler& console) { console_ = &console; }  // before listen()
+  Result<std::shared_ptr<const ClusterImage>> image() const;  // on any lane; the error says why there is none
   void serve(Parts parts);                                    // the node is running
-  void begin_shutdown() { shutting_down_ = true; }
-  void close();
+  void begin_shutdown();
+  void stop(io::Task done);
 
   void handle(http::Request request, Done done) override;
 
  private:
   std::vector<tls::HandshakeProbe::Target> tls_targets() const;
+  Status on_bound(const io::IoResult<io::Endpoint>& bound);
+  std::string why_not_ready() const;  // empty: the node is ready
+  void publish_readiness();
   void answer_ready(Done done) const;
   void answer_live(Done done);
   void answer_controller(Done done);
@@ -61,7 +65,7 @@ class AdminSide final : public http::Handler {
   const NodeOptions& options_;
   const NodeSecurity& security_;
   admin::Scraper scraper_;
-  http::Server server_;
+  admin::AdminPort port_;
   http::Handler* console_ = nullptr;
   std::optional<io::Endpoint> bound_;
   std::function<std::string()> starting_;
@@ -69,6 +73,9 @@ class AdminSide final : public http::Handler {
   admin::HealthProbes probes_;
   tls::HandshakeProbe handshakes_{home_};
   bool shutting_down_ = false;
+  io::Timer readiness_timer_;
+  mutable std::mutex mutex_;  // guards the next, which the console reads
+  Result<const LaneImages*> images_ = fail(ErrorCode::kBrokerNotAvailable);
 };
 
 }  // namespace moldau::server

@@ -75,6 +75,7 @@ class Node::Core : public ImageSubscriber,
   Status on_commits_delivered() override;
 
  private:
+  void check();
   void on_checked(const Status& checked);
   void open();
   void await_security(io::Task done);
@@ -135,8 +136,11 @@ void Node::Core::start() {
   if (options_.is_broker) broker_peers_.emplace(runtime_, security_.to_brokers(), options_.version);
   if (auto bound = clients_.listen(security_); !bound) return fail(bound.error());
   add_early_metrics();
-  if (auto bound = admin_.listen(); !bound) return fail(bound.error());
-  limit_start();
+  admin_.listen([this](const Status& bound) { bound ? check() : fail(bound.error()); });
+}
+
+void Node::Core::check() {
+  if (!stopping_) limit_start();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
   runtime_.metadata_pool().call(
       home_, [this] { return check_storage(runtime_.files(), options_, &stored_config_); },
@@ -362,10 +366,11 @@ void Node::Core::shut_down() {
 }
 
 void Node::Core::close_clients() {
-  admin_.close();
-  if (reports_) reports_->stop();
-  security_.close();
-  clients_.close([self = shared_from_this()] { self->close_logs(); });
+  admin_.stop([this] {
+    if (reports_) reports_->stop();
+    security_.close();
+    clients_.close([self = shared_from_this()] { self->close_logs(); });
+  });
 }
 
 void Node::Core::close_logs() {

@@ -5,7 +5,7 @@
 //   stop:   announce the shutdown → stop listening → close the partitions' logs → close the metadata log
 //
 // Connections that come while the node starts wait; they are served from RUNNING on.
-// Owner: the control lane.
+// Owner: the control lane. The console may call options(), bound() and image() on the admin lane until it is closed.
 #pragma once
 #include <functional>
 #include <memory>

@@ -78,7 +78,7 @@ void SimLane::stall(const std::string& path, Instant until) {
   pause_until(until);
   stalled_on_ = path;
   const auto index = static_cast<size_t>(index_);
-  io::StallWatch* watch = this == &runtime_.control_lane() ? nullptr : runtime_.stall_watch();
+  io::StallWatch* watch = index < runtime_.lanes().size() ? runtime_.stall_watch() : nullptr;
   if (watch) watch->enter(index, *stalled_on_);
   runtime_.scheduler().at(until, runtime_.incarnation(), [this, watch, index] {
     if (watch) watch->leave(index);
@@ -143,6 +143,7 @@ SimRuntime::SimRuntime(SimRuntimeParts parts, uint64_t seed, uint64_t incarnatio
   }
   if (!isolation.control_lane) return;
   SimLane& control = *lanes_.emplace_back(std::make_unique<SimLane>(*this, lanes));
+  if (isolation.admin_lane) lanes_.push_back(std::make_unique<SimLane>(*this, lanes + 1));
   stall_watch_ = std::make_unique<io::StallWatch>(
       control, [&control](io::Task task) { control.post(std::move(task)); }, logger(), lane_pointers_.size());
 }

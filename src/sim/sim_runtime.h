@@ -49,10 +49,11 @@ struct DiskStall {
   bool pools_only = false;  // the page cache still takes the lanes' appends
 };
 
-// What the runtime keeps apart. A real node has both.
+// What the runtime keeps apart. A real node has all.
 struct Isolation {
   bool control_lane = false;
   bool pools = false;
+  bool admin_lane = false;  // needs control_lane; for tests that use the admin port
 };
 inline constexpr Isolation kIsolated{true, true};
 
@@ -120,7 +121,8 @@ class SimRuntime final : public io::Runtime, io::Clock, io::Random, io::Logger {
   ~SimRuntime() override;
 
   std::span<io::Lane* const> lanes() override { return lane_pointers_; }
-  io::Lane& control_lane() override { return isolation_.control_lane ? *lanes_.back() : *lanes_.front(); }
+  io::Lane& control_lane() override { return *lanes_[isolation_.control_lane ? lane_pointers_.size() : 0]; }
+  io::Lane& admin_lane() override { return isolation_.admin_lane ? *lanes_.back() : control_lane(); }
   io::StallWatch* stall_watch() override { return stall_watch_.get(); }
   io::Clock& clock() override { return *this; }
   io::Random& random() override { return *this; }

@@ -1,6 +1,6 @@
 // Clients: the Kafka clients on which the console's handlers run, and their threads.
 //
-// Each callback runs once on the control lane, never from inside the call that got it, and not after close().
+// Each callback runs once on the admin lane, never from inside the call that got it, and not after close().
 // Besides the errors of the work and of the brokers, there are these:
 //   THROTTLING_QUOTA_EXCEEDED   too many calls are waiting
 //   SASL_AUTHENTICATION_FAILED  a broker has refused the credentials, whatever the work returned
@@ -8,7 +8,7 @@
 //   LISTENER_NOT_FOUND          the console cannot use the listener, for example because of its TLS settings
 //   BROKER_NOT_AVAILABLE        no broker can be reached, or the node is out of threads or descriptors
 //   REQUEST_TIMED_OUT           the call's deadline has passed
-// Owner: the control lane.
+// Owner: the admin lane.
 #pragma once
 #include <functional>
 #include <optional>

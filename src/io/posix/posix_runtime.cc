@@ -42,6 +42,8 @@ class ReactorRuntime final : public PosixRuntime {
     } else {
       control_ = lanes_.front().get();
     }
+    if (options_.admin_lane)
+      lanes_.push_back(std::make_unique<PosixLane>(static_cast<int>(lanes_.size()), clock_));
     if (options_.on_stop_signal) signals_.emplace(*control_, options_.on_stop_signal);
   }
 
@@ -73,6 +75,7 @@ class ReactorRuntime final : public PosixRuntime {
 
   std::span<Lane* const> lanes() override { return pointers_; }
   Lane& control_lane() override { return *control_; }
+  Lane& admin_lane() override { return options_.admin_lane ? *lanes_.back() : *control_; }
   StallWatch* stall_watch() override { return stall_watch_ ? &*stall_watch_ : nullptr; }
   Clock& clock() override { return clock_; }
   Random& random() override { return random_; }
@@ -94,10 +97,11 @@ class ReactorRuntime final : public PosixRuntime {
 
  private:
   bool pins() const { return options_.pin && pointers_.size() == allowed_cpus().size(); }
-  // A separate control lane is not pinned, so that it runs on whichever core is free.
+  // A separate control or admin lane is not pinned, so that it runs on whichever core is free.
   void run_lane(PosixLane& lane) {
     const auto index = static_cast<size_t>(lane.index());
-    if (&lane != control_) name_thread("lane-" + std::to_string(index));  // that one keeps the process's name
+    if (&lane != control_)  // that one keeps the process's name
+      name_thread(&lane == &admin_lane() ? "admin" : "lane-" + std::to_string(index));
     if (pins() && index < pointers_.size()) pin_to(allowed_cpus()[index]);
     lane.run_thread();
   }
@@ -117,7 +121,7 @@ class ReactorRuntime final : public PosixRuntime {
   PosixFileSystem files_;
   PosixLogger logger_;
   std::vector<std::unique_ptr<PosixLane>> lanes_;  // before the pools, which post to them
-  std::vector<Lane*> pointers_;                    // without a separate control lane
+  std::vector<Lane*> pointers_;                    // the data lanes
   PosixLane* control_ = nullptr;
   std::optional<StallWatch> stall_watch_;
   PosixPool pool_;

@@ -12,6 +12,10 @@ LaneImages::LaneImages(io::Runtime& runtime)
 void LaneImages::publish(std::shared_ptr<const ClusterImage> image, io::Task done) {
   io::Lane& control = runtime_.control_lane();
   ASSERT(control.inside());
+  {
+    const std::lock_guard lock(mutex_);
+    newest_ = image;
+  }
   // The control lane itself waits for each lane, because only it knows which are stalled.
   const std::vector<io::Lane*> waiters(lanes_.size(), &control);
   const auto hand_to = [this, &control, image = std::move(image)](size_t i, io::Task handed) {

@@ -2,6 +2,7 @@
 // atomic operation.
 #pragma once
 #include <memory>
+#include <mutex>
 #include <vector>
 
 #include "io/runtime.h"
@@ -18,6 +19,11 @@ class LaneImages final : public ports::ImagesPort {
   const std::shared_ptr<const ClusterImage>& shared(const io::Lane& lane) const {
     return slots_[static_cast<size_t>(lane.index())].image;
   }
+  // For any other thread. No lane has a newer one.
+  std::shared_ptr<const ClusterImage> newest() const {
+    const std::lock_guard lock(mutex_);
+    return newest_;
+  }
 
   // On the control lane: hands the image to all lanes. `done` runs there when each has it or is stalled. A stalled lane
   // gets the images in order when it resumes.
@@ -31,6 +37,8 @@ class LaneImages final : public ports::ImagesPort {
   io::Runtime& runtime_;
   std::vector<io::Lane*> lanes_;
   std::vector<Slot> slots_;
+  mutable std::mutex mutex_;  // guards the next
+  std::shared_ptr<const ClusterImage> newest_ = slots_.front().image;
 };
 
 }  // namespace moldau

@@ -25,7 +25,9 @@ struct Transport::Shared {
   Shared(io::Runtime& of, std::shared_ptr<const Context> first, TransportOptions given)
       : runtime(of), options(std::move(given)) {
     current->context = std::move(first);
-    for (io::Lane* lane : runtime.all_lanes()) {
+    std::vector<io::Lane*> lanes = runtime.all_lanes();
+    if (&runtime.admin_lane() != &runtime.control_lane()) lanes.push_back(&runtime.admin_lane());
+    for (io::Lane* lane : lanes) {
       accepting.push_back(std::make_shared<HandshakeQueue>(*lane, runtime.pool()));
       connecting.push_back(std::make_shared<HandshakeQueue>(*lane, runtime.pool()));
     }

@@ -205,9 +205,9 @@ void PosixClients::stop() {
 
 }  // namespace
 
-std::unique_ptr<Clients> make_posix_clients(io::Lane& control_lane,
+std::unique_ptr<Clients> make_posix_clients(io::Lane& admin_lane,
                                             std::function<Result<ClientSettings>(const Target&)> settings) {
-  return std::make_unique<PosixClients>(control_lane, std::move(settings));
+  return std::make_unique<PosixClients>(admin_lane, std::move(settings));
 }
 
 }  // namespace moldau::client

@@ -1,7 +1,7 @@
 // The console's Kafka clients on this machine's threads and sockets.
 //
 // Each client has a thread of its own, which makes it, runs its calls and destroys it. The thread ends with the client.
-// The control lane makes all decisions (client/pool/schedule.h).
+// The admin lane makes all decisions (client/pool/schedule.h).
 #pragma once
 #include <functional>
 #include <memory>
@@ -21,8 +21,8 @@ struct ClientSettings {
   std::string software_version;
 };
 
-// `settings` runs on the control lane, for each call.
-std::unique_ptr<Clients> make_posix_clients(io::Lane& control_lane,
+// `settings` runs on the admin lane, for each call.
+std::unique_ptr<Clients> make_posix_clients(io::Lane& admin_lane,
                                             std::function<Result<ClientSettings>(const Target&)> settings);
 
 }  // namespace moldau::client
