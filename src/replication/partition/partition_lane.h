@@ -1,4 +1,4 @@
-// PartitionLane: the partitions of one lane, and the requests to them. Every call is made on the lane; `done`
+// PartitionLane: the partitions of one lane, and their fetches. Every call is made on the lane; `done`
 // runs on it, at once where nothing has to wait.
 #pragma once
 #include <absl/container/btree_map.h>
@@ -10,11 +10,6 @@
 #include "replication/partition/partition.h"
 
 namespace moldau {
-
-struct MarkerPart {
-  TopicPartition partition;
-  TransactionMarker marker;
-};
 
 class PartitionLane {
   using Table =
@@ -65,20 +60,9 @@ class PartitionLane {
 
   // `parts` are indexes into request.parts.
   using Indexes = std::vector<uint32_t>;
-  void append(const ports::AppendRequest& request, const Indexes& parts, ports::AppendDone done);
-  void write_markers(const std::vector<MarkerPart>& markers, const Indexes& parts, int32_t timeout_ms,
-                     ports::AppendDone done);
   // `first`: not one that has waited, and looks again. `watch` is told of the partitions' later changes.
   void fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
              const std::shared_ptr<FetchWatch>& watch, ports::FetchDone done);
-  void list_offsets(const std::vector<ports::OffsetQuery>& queries, const Indexes& parts,
-                    ports::OffsetsDone done);
-  std::vector<ports::EpochAnswer> end_offsets_for_epochs(const std::vector<ports::EpochQuery>& queries,
-                                                         const Indexes& parts) const;
-  void delete_records(const std::vector<ports::DeleteQuery>& queries, const Indexes& parts,
-                      ports::DeleteDone done);
-  std::vector<ports::ProducersAnswer> describe_producers(const std::vector<TopicPartition>& partitions,
-                                                         const Indexes& parts) const;
 
  private:
   std::shared_ptr<PartitionHost> host_;

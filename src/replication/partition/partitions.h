@@ -11,6 +11,11 @@ namespace moldau {
 
 class AppendBundler;
 
+struct MarkerPart {
+  TopicPartition partition;
+  TransactionMarker marker;
+};
+
 class Partitions final : public ports::PartitionsPort {
  public:
   explicit Partitions(std::vector<std::unique_ptr<PartitionLane>> lanes);
