@@ -5,9 +5,9 @@
 
 #include "log/cleaner/clean_choice.h"
 #include "log/owner/log_owner.h"
-#include "replication/partition/cleaning_run.h"
-#include "replication/partition/coordinated_compaction.h"
-#include "replication/partition/partition_host.h"
+#include "replication/replica/cleaning_run.h"
+#include "replication/replica/coordinated_compaction.h"
+#include "replication/replica/partition_host.h"
 
 namespace moldau {
 

@@ -7,7 +7,7 @@
 #include "log/cleaner/removal_bound.h"
 #include "ports/partitions.h"
 #include "replication/assignment_continuity.h"
-#include "replication/partition/partition_host.h"
+#include "replication/replica/partition_host.h"
 
 namespace moldau {
 

@@ -1,4 +1,4 @@
-#include "replication/partition/delayed_removals.h"
+#include "replication/replica/delayed_removals.h"
 
 #include <algorithm>
 #include <chrono>

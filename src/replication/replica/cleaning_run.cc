@@ -1,4 +1,4 @@
-#include "replication/partition/cleaning_run.h"
+#include "replication/replica/cleaning_run.h"
 
 #include <algorithm>
 #include <chrono>

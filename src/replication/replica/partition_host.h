@@ -13,8 +13,8 @@
 #include "ports/traffic.h"
 #include "replication/broker_view.h"
 #include "replication/leader.h"
-#include "replication/partition/delayed_removals.h"
-#include "replication/partition/replication_quota.h"
+#include "replication/replica/delayed_removals.h"
+#include "replication/replica/replication_quota.h"
 #include "replication/waits/append_queue.h"
 
 namespace moldau {

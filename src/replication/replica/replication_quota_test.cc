@@ -1,4 +1,4 @@
-#include "replication/partition/replication_quota.h"
+#include "replication/replica/replication_quota.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replication/partition/coordinated_compaction.h"
+#include "replication/replica/coordinated_compaction.h"
 
 #include <fmt/format.h>
 
