@@ -75,7 +75,7 @@ void ShardHost::on_loaded(Result<std::unique_ptr<Shard>> loaded) {
     return;
   }
   shard_ = std::move(*loaded);
-  partition_->add_listener(commits_);
+  partition_->watches().add_listener(commits_);
   operate([&](Shard& shard, ShardOperation& operation) {
     shard.on_loaded(operation, changes.front());
     for (size_t i = 1; i < changes.size(); ++i) shard.on_image(operation, changes[i]);
@@ -132,7 +132,8 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, co
   const bool fits = write.any_size || std::ssize(batch) <= partition_->options().rules.max_message_bytes;
   Result<Offset> end = fail(ErrorCode::kMessageTooLarge);
   if (fits)
-    end = partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, transaction.guard);
+    end = partition_->appender().append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
+                                            transaction.guard);
   if (!end) {
     const ErrorCode error = end.error().code;
     if (error != ErrorCode::kNotLeaderOrFollower && error != ErrorCode::kInvalidProducerEpoch &&
@@ -185,16 +186,16 @@ void ShardHost::operate_in_transaction(
       transaction_.reset();
     });
   };
-  if (!partition_->needs_verification(writer.producer, writer.mode))
+  if (!partition_->verifier().needs_verification(writer.producer, writer.mode))
     return verified(ErrorCode::kNone, kNoVerificationGuard);
-  partition_->verify(std::move(writer), kNoSequence, std::move(verified));
+  partition_->verifier().verify(std::move(writer), kNoSequence, std::move(verified));
 }
 
 void ShardHost::end_transaction(const TransactionMarker& marker,
                                 std::move_only_function<void(ErrorCode)> done) {
   std::string batch = build_marker_batch(marker, lane_.clock().wall_ms());
-  const auto end = partition_->append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
-                                          kNoVerificationGuard, marker.transaction_version);
+  const auto end = partition_->appender().append_own({reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
+                                                     kNoVerificationGuard, marker.transaction_version);
   if (!end) return done(storing_error(end.error().code));
   appended_end_ = *end;
   operate([&](Shard& shard, ShardOperation& operation) {

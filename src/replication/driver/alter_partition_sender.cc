@@ -94,7 +94,7 @@ void AlterPartitionSender::deliver(const TopicPartition& id, const IsrChange& ch
         // Numbers start again when a broker regains a leadership, so the number alone could match a later proposal.
         const auto partition = lane.find(id);
         if (partition && partition->leader() && partition->leader()->epoch() == epoch)
-          partition->on_isr_answer(number, answer);
+          partition->role().on_isr_answer(number, answer);
       });
 }
 

@@ -339,7 +339,7 @@ void Assignment::update_one(const std::shared_ptr<Step>& step, const TopicPartit
     if (!partition) return p_.lane.run([step] { step->finish_one(); });
     partition->when_back(
         [this, step, &lane, partition, part = std::move(part), options = std::move(options)]() mutable {
-          if (options) partition->set_options(std::move(*options));
+          if (options) partition->set_options(*options);
           take_part(step, lane, partition, std::move(part), partition->high_watermark());
         });
   });

@@ -299,7 +299,7 @@ void Assignment::host(const std::shared_ptr<Step>& step, const TopicPartition& i
     auto partition =
         std::make_shared<Partition>(lane.host(), std::move(identity), std::move(options), std::move(log));
     lane.add(partition);
-    if (holds_appends) partition->hold_appends_until_checkpoint();
+    if (holds_appends) partition->checkpoint().hold_appends();
     take_part(step, lane, partition, std::move(part), high_watermark);
   });
 }

@@ -50,7 +50,7 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
   std::optional<LogEndReporter::Report> log_end;
   bool led = false, new_epoch = false;
   if (lane.find(id) == partition) {  // otherwise its directory has failed meanwhile
-    partition->continuity().observe(
+    partition->role().compaction().continuity().observe(
         {part.term.epoch, part.term.partition_epoch, lists(part.term.adding, p_.self), part.member});
     led = part.leader == p_.self;
     if (led)
@@ -59,11 +59,12 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
       new_epoch = partition->follow(part.term.epoch, part.leader, high_watermark);
     // Also within a leader epoch: the leader may have had no address when the epoch began.
     if (!led && (new_epoch || !is_planted(PlantedBug::kForgetsFencedLeader)))
-      fetch_from = partition->position();
+      fetch_from = partition->follower().position();
     // The fetcher then asks for durable_position() first.
-    if (fetch_from && partition->continuity().has_unchecked_tail()) fetch_from->durable = false;
+    if (fetch_from && partition->role().compaction().continuity().has_unchecked_tail())
+      fetch_from->durable = false;
     if (part.reports_log_end)
-      log_end = LogEndReporter::describe(part.term.epoch, partition->position().end,
+      log_end = LogEndReporter::describe(part.term.epoch, partition->follower().position().end,
                                          partition->high_watermark(), partition->log().leader_epochs());
   }
   p_.lane.run([this, step, id, led, new_epoch, part = std::move(part), fetch_from, log_end] {

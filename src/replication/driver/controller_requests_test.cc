@@ -128,7 +128,7 @@ class IsrProposing : public HeldController {
   }
   void shrink(const std::string& topic) {
     bench_.world().run_for(31s);
-    on_broker([&] { bench_.partition(topic)->shrink_isr(); });
+    on_broker([&] { bench_.partition(topic)->role().shrink_isr(); });
   }
   void refuse(ErrorCode error) {
     protocol::AlterPartitionResponse response;

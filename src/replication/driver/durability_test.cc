@@ -19,7 +19,7 @@ void refuse_checkpoints(BrokerBench& b) {
 void truncate_and_lead(BrokerBench& b, Offset to) {
   b.on_partition("t", [to](Partition& p, io::Task done) {
     p.follow(LeaderEpoch(1), BrokerId(2), to);
-    p.truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), to}, [](Partition::Followed) {});
+    p.follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), to}, [](PartitionFollower::Followed) {});
     p.when_back([&p, to, done = std::move(done)]() mutable {
       p.lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, to);
       done();
@@ -136,18 +136,18 @@ TEST(Durability, a_follower_reports_a_log_start_offset_when_it_is_in_the_checkpo
   fill_and_checkpoint(b);
   b.on_partition("t", [&](Partition& p, io::Task done) {
     p.follow(LeaderEpoch(1), BrokerId(2), Offset(10));
-    p.append_fetched({LeaderEpoch(1), Offset(10), {}, {}, Offset(10), Offset(7)},
-                     [](Partition::Followed followed) {
-                       EXPECT_TRUE(followed.log_start_pending);
-                       EXPECT_EQ(followed.position.start, Offset(0));
-                     });
-    p.checkpointed_position(LeaderEpoch(1),
-                            [&, done = std::move(done)](Partition::Followed followed) mutable {
-                              EXPECT_EQ(followed.error, ErrorCode::kNone);
-                              EXPECT_EQ(followed.position.start, Offset(7));
-                              EXPECT_EQ(b.checkpointed(CheckpointKind::kLogStart, "t"), Offset(7));
-                              done();
-                            });
+    p.follower().append_fetched({LeaderEpoch(1), Offset(10), {}, {}, Offset(10), Offset(7)},
+                                [](PartitionFollower::Followed followed) {
+                                  EXPECT_TRUE(followed.log_start_pending);
+                                  EXPECT_EQ(followed.position.start, Offset(0));
+                                });
+    p.follower().checkpointed_position(
+        LeaderEpoch(1), [&, done = std::move(done)](PartitionFollower::Followed followed) mutable {
+          EXPECT_EQ(followed.error, ErrorCode::kNone);
+          EXPECT_EQ(followed.position.start, Offset(7));
+          EXPECT_EQ(b.checkpointed(CheckpointKind::kLogStart, "t"), Offset(7));
+          done();
+        });
   });
 }
 

@@ -133,7 +133,7 @@ TEST_F(Subscribed, IdleFetchesStillCountWhenTheirSessionIsGone) {
   const Instant before = bench_.process().lane().clock().now();
   ASSERT_EQ(fetch(), "");
   const auto partition = bench_.partition("t");
-  partition->shrink_isr();
+  partition->role().shrink_isr();
   fetcher_ = nullptr;
   const auto& leader = partition->leader();
   EXPECT_TRUE(leader && leader->followers().front().last_caught_up >= before);

@@ -13,13 +13,12 @@ using test::BrokerBench;
 
 // What is answered at once, as where no other replica has to follow.
 ports::DeleteAnswer deleted(Partition& partition, int64_t to) {
-  class Never final : public Later<ports::DeleteAnswer> {
-    std::move_only_function<void(ports::DeleteAnswer)> take() override {
-      ADD_FAILURE() << "it is answered later";
-      return [](ports::DeleteAnswer) {};
-    }
-  } never;
-  return partition.delete_records({partition.identity().id, Offset(to)}, never)
+  const auto never = []() -> DeleteWaits::Done {
+    ADD_FAILURE() << "it is answered later";
+    return [](ports::DeleteAnswer) {};
+  };
+  return partition.role()
+      .delete_records({partition.identity().id, Offset(to)}, never)
       .value_or(ports::DeleteAnswer{});
 }
 
@@ -86,12 +85,13 @@ TEST(PartitionDriver, a_follower_that_is_given_what_it_has_says_where_it_is) {
   batch.add(1, std::nullopt, as_bytes(std::string_view("value")));
   const Buffer records = Buffer::copy_of(as_bytes(batch.build()));
   for (int i = 0; i < 2; ++i) {
-    std::optional<Partition::Followed> outcome;
+    std::optional<PartitionFollower::Followed> outcome;
     b.node().post([&] {
       Partitions& all = b.process().partitions();
       all.lane(all.lane_of(b.id("t"))).lane().run([&] {
-        b.partition("t")->append_fetched({LeaderEpoch(0), Offset(0), records, records, Offset(1), Offset(0)},
-                                         [&](Partition::Followed followed) { outcome = followed; });
+        b.partition("t")->follower().append_fetched(
+            {LeaderEpoch(0), Offset(0), records, records, Offset(1), Offset(0)},
+            [&](PartitionFollower::Followed followed) { outcome = followed; });
       });
     });
     b.wait([&] { return outcome.has_value(); });
@@ -112,13 +112,14 @@ TEST(PartitionDriver, a_follower_that_ends_where_the_leader_starts_inside_a_batc
     BatchBuilder batch(options);
     for (int i = 0; i < 2; ++i) batch.add(1, std::nullopt, as_bytes(std::string_view("value")));
     const Buffer records = Buffer::copy_of(as_bytes(batch.build()));
-    Partition::Followed outcome;
+    PartitionFollower::Followed outcome;
     b.on_partition("t", [&](Partition& partition, io::Task done) {
-      partition.append_fetched({LeaderEpoch(0), offset, records, records, offset, offset},
-                               [&, done = std::move(done)](Partition::Followed followed) mutable {
-                                 outcome = followed;
-                                 done();
-                               });
+      partition.follower().append_fetched(
+          {LeaderEpoch(0), offset, records, records, offset, offset},
+          [&, done = std::move(done)](PartitionFollower::Followed followed) mutable {
+            outcome = followed;
+            done();
+          });
     });
     EXPECT_EQ(outcome.error, ErrorCode::kNone);
     return outcome.position.end;
@@ -140,7 +141,8 @@ TEST(PartitionDriver, what_is_cut_while_it_waits_for_its_flush_is_not_acknowledg
   b.wait([&] { return partition->log().log_end() == Offset(3); });
   b.node().post([&] {
     partition->follow(LeaderEpoch(1), BrokerId(2), Offset(1));
-    partition->truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(1)}, [](Partition::Followed) {});
+    partition->follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(1)},
+                                             [](PartitionFollower::Followed) {});
     partition->when_back([&] {
       partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(1));
     });
@@ -165,8 +167,9 @@ TEST(PartitionDriver, what_waits_for_its_flush_does_not_count_in_later_epochs_ei
     Offset told(1);
     b.node().post([&] {
       partition->follow(LeaderEpoch(1), BrokerId(2), Offset(1));
-      EXPECT_FALSE(Follower(LeaderEpoch(1), partition->position()).ready(b.world().now()));
-      partition->durable_position(LeaderEpoch(1), [&](Partition::Followed f) { told = f.position.end; });
+      EXPECT_FALSE(Follower(LeaderEpoch(1), partition->follower().position()).ready(b.world().now()));
+      partition->follower().durable_position(LeaderEpoch(1),
+                                             [&](PartitionFollower::Followed f) { told = f.position.end; });
       if (leads)
         partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(1));
     });
@@ -194,7 +197,8 @@ TEST(PartitionDriver, what_a_failed_flush_has_left_counts_once_there_is_room) {
       b.node().post([&] {
         if (leads) return;
         partition->follow(LeaderEpoch(1), BrokerId(2), Offset(0));
-        partition->durable_position(LeaderEpoch(1), [&](Partition::Followed f) { told = f.position.end; });
+        partition->follower().durable_position(LeaderEpoch(1),
+                                               [&](PartitionFollower::Followed f) { told = f.position.end; });
       });
       b.world().run_for(3s);
       EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(0));

@@ -30,7 +30,7 @@ constexpr Duration kForEachNamed = std::chrono::microseconds(200);
 struct ReplicaFetcher::Batch {
   struct Work {
     Finished finished;
-    Partition::Fetched fetched;
+    PartitionFollower::Fetched fetched;
   };
   size_t lane = 0;
   std::vector<Work> works;
@@ -79,8 +79,8 @@ void ReplicaFetcher::follow(FollowOrder order) {
   refresh(order.id);
   wake();
   if (order.position.durable) return;
-  work_on(order.id, order.epoch, [epoch = order.epoch](Partition& partition, Partition::FollowDone done) {
-    partition.durable_position(epoch, std::move(done));
+  work_on(order.id, order.epoch, [epoch = order.epoch](Partition& partition, PartitionFollower::Done done) {
+    partition.follower().durable_position(epoch, std::move(done));
   });
 }
 
@@ -308,16 +308,17 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
         PartitionLane& lane = all_.lane(all_.lane_of(id));
         lane.lane().post([&lane, id, epoch, at = asked->offset, hw = Offset(data.high_watermark)] {
           if (const auto partition = lane.find(id))
-            partition->append_fetched({epoch, at, {}, {}, hw, Offset(0)}, [](const Partition::Followed&) {});
+            partition->follower().append_fetched({epoch, at, {}, {}, hw, Offset(0)},
+                                                 [](const PartitionFollower::Followed&) {});
         });
       }
       work_on(id, epoch,
               [epoch, diverging, has_epochs = it->follower.position().last_epoch != kNoLeaderEpoch](
-                  Partition& partition, Partition::FollowDone done) {
+                  Partition& partition, PartitionFollower::Done done) {
                 // Without epochs of its own the follower keeps at least what Kafka keeps: everything below its high watermark.
                 const Offset end =
                     has_epochs ? diverging.end : std::max(diverging.end, partition.high_watermark());
-                partition.truncate_diverging(epoch, {diverging.epoch, end}, std::move(done));
+                partition.follower().truncate_diverging(epoch, {diverging.epoch, end}, std::move(done));
               });
       break;
     case Follower::Step::kAskRange: ask_range(id, epoch); break;
@@ -339,20 +340,20 @@ void ReplicaFetcher::run(std::shared_ptr<Batch> batch) {
   lane.lane().run([&lane, batch = std::move(batch)]() mutable {
     batch->missing = batch->works.size() + 1;
     for (Batch::Work& work : batch->works) {
-      // Small enough for a FollowDone to hold it without an allocation.
-      auto done = [batch, &work](Partition::Followed outcome) {
+      // Small enough for a PartitionFollower::Done to hold it without an allocation.
+      auto done = [batch, &work](PartitionFollower::Followed outcome) {
         work.finished.outcome = outcome;
         Batch::finish_one(batch);
       };
-      Partition::Fetched fetched = std::move(work.fetched);  // the batch must not keep the frame
+      PartitionFollower::Fetched fetched = std::move(work.fetched);  // the batch must not keep the frame
       const auto partition = lane.find(work.finished.id);
       if (!partition)
         done({.error = ErrorCode::kNotLeaderOrFollower});
       else if (!partition->paused())
-        partition->append_fetched(std::move(fetched), std::move(done));
+        partition->follower().append_fetched(std::move(fetched), std::move(done));
       else
         partition->when_resumed([&resumed = *partition, fetched = std::move(fetched), done]() mutable {
-          resumed.append_fetched(std::move(fetched), done);
+          resumed.follower().append_fetched(std::move(fetched), done);
         });
     }
     Batch::finish_one(batch);
@@ -385,8 +386,8 @@ void ReplicaFetcher::await_log_start(const TopicPartition& id, Followed& followe
   const LeaderEpoch epoch = followed.follower.epoch();
   work_on(
       id, epoch,
-      [epoch](Partition& partition, Partition::FollowDone done) {
-        partition.checkpointed_position(epoch, std::move(done));
+      [epoch](Partition& partition, PartitionFollower::Done done) {
+        partition.follower().checkpointed_position(epoch, std::move(done));
       },
       &ReplicaFetcher::on_log_start);
 }
@@ -410,7 +411,7 @@ void ReplicaFetcher::on_log_start(const Finished& finished) {
 
 void ReplicaFetcher::work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work,
                              void (ReplicaFetcher::*then)(const Finished&)) {
-  auto done = [self = shared_from_this(), id, epoch, then](Partition::Followed outcome) {
+  auto done = [self = shared_from_this(), id, epoch, then](PartitionFollower::Followed outcome) {
     self->lane_.run([self, then, finished = Finished{id, epoch, outcome}] {
       (*self.*then)(finished);
       self->wake();
@@ -472,8 +473,8 @@ void ReplicaFetcher::on_range(const RangeQuestion& question) {
     refresh(question.id);
     return wake();
   }
-  work_on(question.id, question.epoch, [question](Partition& partition, Partition::FollowDone done) {
-    partition.restart_in(question.epoch, question.range, std::move(done));
+  work_on(question.id, question.epoch, [question](Partition& partition, PartitionFollower::Done done) {
+    partition.follower().restart_in(question.epoch, question.range, std::move(done));
   });
 }
 

@@ -74,7 +74,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   struct Finished {  // work on a log
     TopicPartition id;
     LeaderEpoch epoch;
-    Partition::Followed outcome;
+    PartitionFollower::Followed outcome;
   };
   struct Batch;  // of one lane's logs
   struct RangeQuestion;
@@ -102,7 +102,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void await_log_start(const TopicPartition& id, Followed& followed);
   void on_log_start(const Finished& finished);
   // Runs on the partition's lane; its outcome comes back to `then`.
-  using LogWork = std::move_only_function<void(Partition&, Partition::FollowDone)>;
+  using LogWork = std::move_only_function<void(Partition&, PartitionFollower::Done)>;
   void work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work,
                void (ReplicaFetcher::*then)(const Finished&) = &ReplicaFetcher::on_worked);
   void ask_range(const TopicPartition& id, LeaderEpoch epoch);

@@ -98,7 +98,7 @@ void ReplicaFetchers::move(const TopicPartition& id, const Followed& from, const
       partition->when_back([&home, partition, id, epoch, resume] {
         if (!partition->has_log()) return;
         home.post([resume, order = FollowOrder{id, partition->identity().topic, epoch,
-                                               partition->position()}] { resume(order); });
+                                               partition->follower().position()}] { resume(order); });
       });
     });
   });

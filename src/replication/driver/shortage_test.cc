@@ -150,7 +150,8 @@ TEST(NoDescriptors, at_any_moment_nothing_goes_offline_and_everything_is_done_la
     ASSERT_EQ(b.disk().tree().find("00000000000000000000.log"), std::string::npos);
     b.on_partition("t", [](Partition& p, io::Task done) {
       p.follow(LeaderEpoch(1), BrokerId(2), Offset(7));
-      p.truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(7)}, [](Partition::Followed) {});
+      p.follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(7)},
+                                      [](PartitionFollower::Followed) {});
       p.when_back(std::move(done));
     });
     b.world().run_for(5s);

@@ -35,7 +35,7 @@ void CheckpointWriter::survey_offsets(const std::shared_ptr<Round>& round) {
     std::vector<Offsets> all;
     all.reserve(lane.size());
     lane.for_each([&](const std::shared_ptr<Partition>& partition) {
-      all.push_back({partition, partition->identity().id, partition->checkpointed()});
+      all.push_back({partition, partition->identity().id, partition->checkpoint().offsets()});
     });
     return all;
   };
@@ -49,7 +49,7 @@ void CheckpointWriter::survey_watermarks(const std::shared_ptr<Round>& round) {
     Watermarks out;
     out.all.reserve(lane.size());
     lane.for_each([&](const std::shared_ptr<Partition>& partition) {
-      const Partition::Checkpointed now = partition->checkpointed();
+      const PartitionCheckpoint::Offsets now = partition->checkpoint().offsets();
       out.all.push_back({partition->identity().id, now.high_watermark});
       out.awaited = out.awaited || now.request != 0;
     });
@@ -213,7 +213,7 @@ void CheckpointWriter::notify(const Offsets& offsets, const Round& round) {
   if (!full && !std::ranges::all_of(offsets.roots, is_written)) return;
   PartitionLane& lane = p_.partitions.lane(p_.partitions.lane_of(offsets.id));
   lane.lane().run([partition = offsets.partition, now = offsets.now, full] {
-    if (const auto alive = partition.lock()) alive->on_checkpoint(now, !full);
+    if (const auto alive = partition.lock()) alive->checkpoint().on_checkpoint(now, !full);
   });
   if (full && offsets.now.holds_appends) p_.on_appends_held(offsets.id);
 }

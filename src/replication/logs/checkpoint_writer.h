@@ -51,7 +51,7 @@ class CheckpointWriter {
   struct Offsets {
     std::weak_ptr<Partition> partition;  // for its lane only
     TopicPartition id;
-    Partition::Checkpointed now;
+    PartitionCheckpoint::Offsets now;
     std::vector<size_t> roots{};  // its own, then the target of its move
   };
   using LaneOffsets = std::vector<std::optional<std::vector<Offsets>>>;

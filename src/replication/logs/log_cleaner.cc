@@ -65,10 +65,10 @@ void LogCleaner::look() {
 void LogCleaner::look_at(size_t index, std::function<void(std::vector<Candidate>)> done) {
   auto found = std::make_shared<std::vector<Candidate>>();
   const auto visit = [index, found](Partition& partition, io::Task next) {
-    if (!partition.log_options().cleanup_compact) return next();
+    if (!partition.options().log.cleanup_compact) return next();
     auto self = partition.shared_from_this();
-    partition.retain([index, found, self, next = std::move(next)]() mutable {
-      self->find_dirty(
+    partition.maintenance().retain([index, found, self, next = std::move(next)]() mutable {
+      self->maintenance().find_dirty(
           [index, found, self, next = std::move(next)](std::optional<CleaningCandidate> dirty) mutable {
             if (dirty) found->push_back({self->identity().id, index, *dirty});
             next();
@@ -110,7 +110,7 @@ void LogCleaner::clean(const Candidate& candidate) {
       p_.lane.post([this, id, something] { on_cleaned(id, something); });
     };
     if (!partition) return done(false);
-    partition->clean(section, how, rate_, std::move(done));
+    partition->maintenance().clean(section, how, rate_, std::move(done));
   });
 }
 

@@ -76,8 +76,8 @@ class Broker {
         builder.add(node.runtime().clock().wall_ms(), as_bytes(key), as_bytes(value));
         std::string batch = builder.build();
         LaterCallback<ports::AppendOutcome> later(count);
-        if (const auto outcome =
-                partition.append({{reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, 1, 13}, later))
+        if (const auto outcome = partition.appender().append(
+                {{reinterpret_cast<uint8_t*>(batch.data()), batch.size()}, 1, 13}, later))
           count(*outcome);
       });
       ASSERT_TRUE(world.run_until([&] { return appended > i; }, 10s));

@@ -115,7 +115,8 @@ bool LogRemover::on_full(size_t root) {
     for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
       PartitionLane& lane = p_.partitions.lane(i);
       lane.lane().post([&lane] {
-        lane.for_each([](const std::shared_ptr<Partition>& partition) { partition->retain([] {}); });
+        lane.for_each(
+            [](const std::shared_ptr<Partition>& partition) { partition->maintenance().retain([] {}); });
       });
     }
   }

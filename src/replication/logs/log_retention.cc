@@ -33,10 +33,10 @@ void LogRetention::wait(Walk& walk, int64_t delay_ms) {
 // One log after another: old files are no reason to keep the disks busy.
 void LogRetention::check(Walk& walk) {
   const auto visit = [directory = walk.directory](Partition& partition, io::Task next) {
-    if (partition.log_options().cleanup_compact || !partition.has_log()) return next();
+    if (partition.options().log.cleanup_compact || !partition.has_log()) return next();
     const std::string_view path = partition.log().directory();
     if (path.substr(0, path.rfind('/')) != directory) return next();
-    partition.retain(std::move(next));
+    partition.maintenance().retain(std::move(next));
   };
   LaneWalk::start(partitions_.lane(walk.lane), visit,
                   [this, &walk] { lane_.run([this, &walk] { wait(walk, options_.check_interval_ms); }); });

@@ -14,19 +14,13 @@ bool is_small(const ports::AppendRequest& request) {
          !request.transactional_id;
 }
 
-void complete(ports::AppendDone done, ports::AppendOutcome outcome) {
-  std::vector<ports::AppendOutcome> outcomes;
-  outcomes.push_back(std::move(outcome));
-  done(std::move(outcomes));
-}
-
 // The first appends that go to one partition and fit one write.
 std::span<BundledAppend> first_run(std::span<BundledAppend> appends) {
   size_t count = 0;
   size_t bytes = 0;
   for (const BundledAppend& append : appends) {
     bytes += append.call.batches.size();
-    if (append.partition != appends.front().partition || bytes > AppendBundler::kMaxWriteBytes) break;
+    if (append.partition != appends.front().partition || bytes > PartitionAppender::kMaxWriteBytes) break;
     ++count;
   }
   return appends.first(count);
@@ -38,9 +32,9 @@ void append_all(PartitionLane& lane, std::span<BundledAppend> appends) {
     const std::span<BundledAppend> run = first_run(appends);
     appends = appends.subspan(run.size());
     const auto partition = lane.find(run.front().partition);
-    if (partition && run.size() > 1 && partition->append_together(run)) continue;
+    if (partition && run.size() > 1 && partition->appender().append_together(run)) continue;
     for (BundledAppend& append : run) {
-      append.outcome = partition ? partition->append(append.call, append)
+      append.outcome = partition ? partition->appender().append(append.call, append)
                                  : ports::AppendOutcome{.error = lane.error_of_missing(append.partition)};
     }
   }
@@ -54,30 +48,11 @@ void append_and_return(PartitionLane& lane, std::vector<BundledAppend> bundle) {
   io::Lane& from = *bundle.front().from;
   from.run([bundle = std::move(bundle)]() mutable {
     for (BundledAppend& append : bundle)
-      if (append.outcome) complete(std::move(append.done), std::move(*append.outcome));
+      if (append.outcome) BundledAppend::complete(std::move(append.done), std::move(*append.outcome));
   });
 }
 
 }  // namespace
-
-BundledAppend::BundledAppend(io::Lane& lane, ports::AppendRequest request, ports::AppendDone callback)
-    : from(&lane),
-      frame(std::move(request.frame)),
-      partition(request.parts.front().partition),
-      call{frame.span().subspan(request.parts.front().position, request.parts.front().size),
-           request.acks,
-           request.produce_version,
-           request.timeout_ms,
-           {request.copies}},
-      done(std::move(callback)) {}
-
-std::move_only_function<void(ports::AppendOutcome)> BundledAppend::take() {
-  return [lane = from, callback = std::move(done)](ports::AppendOutcome result) mutable {
-    lane->run([callback = std::move(callback), result = std::move(result)]() mutable {
-      complete(std::move(callback), std::move(result));
-    });
-  };
-}
 
 void AppendBundler::append(ports::AppendRequest request, ports::AppendDone done) {
   ASSERT(lane_.inside());

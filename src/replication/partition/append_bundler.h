@@ -5,34 +5,19 @@
 // Invariant: appends reach a partition in the order of the calls to append(), whether they are bundled or not.
 #pragma once
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
 #include "ports/partitions.h"
-#include "replication/partition/partition.h"
+#include "replication/replica/partition_appender.h"
 
 namespace moldau {
 
 class Partitions;
 
-// One request of a bundle. The outcome is either stored here, or passed to the callback that take() returns.
-struct BundledAppend final : Partition::AppendLater {
-  BundledAppend(io::Lane& lane, ports::AppendRequest request, ports::AppendDone callback);
-  std::move_only_function<void(ports::AppendOutcome)> take() override;
-
-  io::Lane* from;
-  Buffer frame;  // call.batches points into it
-  TopicPartition partition;
-  AppendCall call;
-  ports::AppendDone done;
-  std::optional<ports::AppendOutcome> outcome;
-};
-
 class AppendBundler : public std::enable_shared_from_this<AppendBundler> {
  public:
-  static constexpr size_t kMaxBatchBytes = 4 << 10;   // larger ones gain too little to be copied
-  static constexpr size_t kMaxWriteBytes = 16 << 10;  // of batches that are written together
+  static constexpr size_t kMaxBatchBytes = 4 << 10;  // larger ones gain too little to be copied
 
   AppendBundler(io::Lane& lane, Partitions& partitions) : lane_(lane), partitions_(partitions) {}
 

@@ -55,12 +55,12 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
   }
   const bool copies = request_->files && !request_->files->has_room();
   const int64_t left = copies ? std::min(left_, left_to_copy_) : left_;
-  auto read = partition->read(*request_, part,
-                              {.max_bytes = std::max<int64_t>(left, 0),
-                               .min_one_message = !found_,
-                               .first = first_,
-                               .max_copied = left_to_inline_},
-                              answered);
+  auto read = partition->reader().read(*request_, part,
+                                       {.max_bytes = std::max<int64_t>(left, 0),
+                                        .min_one_message = !found_,
+                                        .first = first_,
+                                        .max_copied = left_to_inline_},
+                                       answered);
   if (read.cold) {
     partition->pool().run(
         lane_.lane(), [cold = read.cold] { cold->run(); },

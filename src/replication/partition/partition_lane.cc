@@ -26,7 +26,7 @@ void PartitionLane::add(std::shared_ptr<Partition> partition) {
 
 void PartitionLane::remove(const TopicPartition& id) {
   ++host_->news;
-  if (const auto removed = partitions_.extract(id)) removed.mapped()->release_fetches();
+  if (const auto removed = partitions_.extract(id)) removed.mapped()->watches().release_fetches();
 }
 
 std::shared_ptr<Partition> PartitionLane::find(const TopicPartition& id) const {
@@ -44,7 +44,7 @@ void PartitionLane::set_offline(const TopicPartition& id, bool offline) {
 
 void PartitionLane::start_upkeep(Duration interval) {
   upkeep_ = lane().after(interval, [this, interval] {
-    for_each([](const std::shared_ptr<Partition>& partition) { partition->expire_producers(); });
+    for_each([](const std::shared_ptr<Partition>& partition) { partition->appender().expire_producers(); });
     start_upkeep(interval);
   });
 }
@@ -52,7 +52,7 @@ void PartitionLane::start_upkeep(Duration interval) {
 void PartitionLane::start_watching_followers() {
   constexpr Duration kMinInterval = std::chrono::milliseconds(10);  // replica.lag.time.max.ms may be 0
   lag_timer_ = lane().after(std::max(host_->max_lag / 2, kMinInterval), [this] {
-    for_each([](const std::shared_ptr<Partition>& partition) { partition->shrink_isr(); });
+    for_each([](const std::shared_ptr<Partition>& partition) { partition->role().shrink_isr(); });
     start_watching_followers();
   });
 }
@@ -65,7 +65,7 @@ void PartitionLane::fetch(std::shared_ptr<const ports::FetchRequest> request, In
     const TopicPartition& id = request->parts[index].partition;
     if (!watch->before_read(id)) continue;
     if (const auto* partition = finder.find(id))
-      (*partition)->add_watch(watch);
+      (*partition)->watches().add_watch(watch);
     else
       watch->note_change(id, FetchWatch::kAnyBytes, true);  // it may be there when its turn comes
   }

@@ -80,16 +80,6 @@ void collect(size_t count, std::move_only_function<void(std::vector<Outcome>)> d
   collector->finish_one();
 }
 
-// Runs `call(later)` once the partition is resumed, in the order of arrival.
-template <class Outcome, class Call>
-std::nullopt_t after_pause(Partition& partition, Later<Outcome>& later, Call call) {
-  partition.when_resumed([&partition, call = std::move(call), done = later.take()]() mutable {
-    LaterCallback<Outcome> taken(std::move(done));
-    if (auto outcome = call(partition, taken)) taken.take()(std::move(*outcome));
-  });
-  return std::nullopt;
-}
-
 void append_on_lane(PartitionLane& lane, const ports::AppendRequest& request,
                     const PartitionLane::Indexes& parts, ports::AppendDone done) {
   ASSERT(lane.lane().inside());
@@ -104,8 +94,8 @@ void append_on_lane(PartitionLane& lane, const ports::AppendRequest& request,
                               request.timeout_ms,
                               {request.copies}};
         if (request.transactional_id)
-          return partition->append_transactional(call, *request.transactional_id, later);
-        return partition->append(call, later);
+          return partition->verifier().append(call, *request.transactional_id, later);
+        return partition->appender().append(call, later);
       });
 }
 
@@ -170,7 +160,7 @@ void Partitions::write_markers(io::Lane& from, std::vector<MarkerPart> markers, 
                                ports::AppendDone done) {
   call_each(*this, from, std::move(markers), IfOffline::kStorageError, std::move(done),
             [timeout_ms](Partition& partition, const MarkerPart& part, auto& later) {
-              return partition.append_marker(part.marker, timeout_ms, later);
+              return partition.appender().append_marker(part.marker, timeout_ms, later);
             });
 }
 
@@ -182,10 +172,7 @@ void Partitions::list_offsets(io::Lane& from, std::vector<ports::OffsetQuery> qu
                               ports::OffsetsDone done) {
   call_each(*this, from, std::move(queries), IfOffline::kStorageError, std::move(done),
             [](Partition& partition, const ports::OffsetQuery& query, auto& later) {
-              if (!partition.paused()) return partition.find_offset(query, later);
-              return std::optional<ports::OffsetAnswer>(after_pause(
-                  partition, later,
-                  [query](Partition& resumed, auto& then) { return resumed.find_offset(query, then); }));
+              return partition.reader().find_offset(query, later);
             });
 }
 
@@ -193,7 +180,7 @@ void Partitions::end_offsets_for_epochs(io::Lane& from, std::vector<ports::Epoch
                                         ports::EpochsDone done) {
   call_each(*this, from, std::move(queries), IfOffline::kStorageError, std::move(done),
             [](Partition& partition, const ports::EpochQuery& query, auto&) {
-              return partition.end_offset_for_epoch(query);
+              return partition.reader().end_offset_for_epoch(query);
             });
 }
 
@@ -201,7 +188,7 @@ void Partitions::delete_records(io::Lane& from, std::vector<ports::DeleteQuery> 
                                 ports::DeleteDone done) {
   call_each(*this, from, std::move(queries), IfOffline::kNotLeader, std::move(done),
             [](Partition& partition, const ports::DeleteQuery& query, auto& later) {
-              return partition.delete_records_durably(query, later);
+              return partition.checkpoint().delete_records_durably(query, later);
             });
 }
 
@@ -213,7 +200,7 @@ void Partitions::describe_producers(io::Lane& from, std::vector<TopicPartition> 
   std::vector<Part> parts_of_all;
   for (const TopicPartition& id : partitions) parts_of_all.push_back({id});
   call_each(*this, from, std::move(parts_of_all), IfOffline::kNotLeader, std::move(done),
-            [](Partition& partition, const Part&, auto&) { return partition.describe_producers(); });
+            [](Partition& partition, const Part&, auto&) { return partition.reader().describe_producers(); });
 }
 
 }  // namespace moldau

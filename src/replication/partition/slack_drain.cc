@@ -10,7 +10,7 @@ void SlackDrain::start(const ClusterImage& image, io::Task done) {
     PartitionLane& lane = partitions_.lane(i);
     lane.lane().run([&lane] {
       lane.host()->shutting_down = true;
-      lane.for_each([](const std::shared_ptr<Partition>& partition) { partition->update_rules(); });
+      lane.for_each([](const std::shared_ptr<Partition>& partition) { partition->role().update_rules(); });
     });
   }
   done_ = std::move(done);

@@ -53,7 +53,7 @@ struct PartitionHost {
   // Asks the controller for a change of the ISR; its answer comes to the partition's on_isr_answer.
   std::function<void(const TopicPartition&, IsrChange)> propose{};
   std::shared_ptr<ReplicationQuota> leader_quota{};  // of what followers fetch; null: none
-  // Tries to write all checkpoint files; `done` on the lane, after Partition::on_checkpoint has reported the outcome.
+  // Tries to write all checkpoint files; `done` on the lane, after PartitionCheckpoint::on_checkpoint has reported the outcome.
   std::function<void(io::Task done)> checkpoint{};
   // Asks the transaction's coordinator to confirm or add the partition. The callback runs on the lane, in a later task.
   std::function<void(TransactionalWriter, NamedPartition, std::move_only_function<void(ErrorCode)>)>

@@ -129,8 +129,8 @@ TEST(PausedPartition, FetchBeyondTheLogEndCommitsNothing) {
   b.on_partition("t", [&](Partition& partition, io::Task done) {
     ports::FetchRequest request;
     request.replica = ports::FetchingReplica{BrokerId(2)};
-    const auto read = partition.read(request, {b.id("t"), Offset(5), 1000},
-                                     {.max_bytes = 1000, .min_one_message = true, .first = true});
+    const auto read = partition.reader().read(request, {b.id("t"), Offset(5), 1000},
+                                              {.max_bytes = 1000, .min_one_message = true, .first = true});
     EXPECT_EQ(read.outcome.error, ErrorCode::kOffsetOutOfRange);
     EXPECT_EQ(partition.high_watermark(), Offset(0));
     done();
@@ -147,7 +147,7 @@ TEST(FollowerRead, OffsetBeyondTheLogEndIsLeftToTheLeader) {
     b.on_partition("t", [&](Partition& partition, io::Task done) {
       ports::FetchRequest request;
       request.any_replica = true;
-      error = partition
+      error = partition.reader()
                   .read(request, {b.id("t"), offset, 1000},
                         {.max_bytes = 1000, .min_one_message = true, .first = true})
                   .outcome.error;

@@ -232,7 +232,7 @@ class BrokerBench {
     wait([&] { return done; });
   }
   void retain(const std::string& topic) {
-    on_partition(topic, [](Partition& p, io::Task done) { p.retain(std::move(done)); });
+    on_partition(topic, [](Partition& p, io::Task done) { p.maintenance().retain(std::move(done)); });
   }
   // Of a partition that is online. A look from outside, between two of its tasks.
   std::shared_ptr<Partition> partition(const std::string& topic) {

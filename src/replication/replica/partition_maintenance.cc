@@ -1,10 +1,8 @@
-#include "replication/partition/partition_maintenance.h"
+#include "replication/replica/partition_maintenance.h"
 
 #include <fmt/format.h>
 
 #include <utility>
-
-#include "replication/partition/partition.h"
 
 namespace moldau {
 namespace {
@@ -16,7 +14,7 @@ constexpr Duration kRetentionRetry = std::chrono::seconds(1);
 // ---- retention
 
 void PartitionMaintenance::retain(io::Task done) {
-  if (!owner_.available() || !log().retention_due(now_ms(), partition_.high_watermark())) return done();
+  if (!owner_.available() || !log().retention_due(now_ms(), role_.high_watermark())) return done();
   flush_and_retain({.done = std::move(done)});
 }
 
@@ -42,7 +40,7 @@ void PartitionMaintenance::flush_and_retain(Retention check) {
 // One at a time, because segments must be renamed from the oldest on.
 void PartitionMaintenance::retain_once(Retention check) {
   if (!owner_.available() || retaining_) return check.done();
-  auto scan = log().prepare_retention(now_ms(), partition_.high_watermark(), check.unflushed);
+  auto scan = log().prepare_retention(now_ms(), role_.high_watermark(), check.unflushed);
   if (!scan) return check.done();
   retaining_ = true;
   owner_.run_work(std::move(scan),
@@ -55,7 +53,7 @@ void PartitionMaintenance::on_scanned(std::unique_ptr<RetentionScan> scan, Reten
   const bool was_opening = log().pending_open() != nullptr;
   const Offset start = log().log_start();
   auto removal = log().complete_retention(std::move(scan), now_ms(), OpenFiles::kInPool);
-  if (log().log_start() != start) partition_.note_change();
+  if (log().log_start() != start) role_.watches().note_change();
   const bool rolls = !was_opening && log().pending_open();  // the active segment has expired
   if (rolls) owner_.open_files({});
   if (!removal) return fail_retention(removal.error(), std::move(check));
@@ -66,7 +64,7 @@ void PartitionMaintenance::on_scanned(std::unique_ptr<RetentionScan> scan, Reten
     if (rolled) {
       check.has_rolled = true;
     } else if (log().fenced()) {
-      partition_.report_broken(rolled.error());
+      owner_.report_broken(rolled.error());
     } else {
       host_.logger.limited(io::Level::kWarn, "log", rolled.error().message + "; retention will try again");
       retain_later();
@@ -78,15 +76,14 @@ void PartitionMaintenance::on_scanned(std::unique_ptr<RetentionScan> scan, Reten
 void PartitionMaintenance::remove_segments(std::shared_ptr<SegmentRemoval> removal, Retention check) {
   if (!removal) return continue_retention(std::move(check));
   SegmentRemoval* raw = removal.get();
-  owner_.run(
-      [raw] { raw->rename(); },
-      [this, removal = std::move(removal), check = std::move(check)]() mutable {
-        if (const Status renamed = log().complete_removal(*removal); !renamed)
-          return fail_retention(renamed.error(), std::move(check));
-        const bool disk_full = check.unflushed == Log::Unflushed::kDelete || partition_.lacks_disk_space();
-        remove_later(std::move(removal), disk_full ? 0 : partition_.log_options().file_delete_delay_ms);
-        continue_retention(std::move(check));
-      });
+  owner_.run([raw] { raw->rename(); },
+             [this, removal = std::move(removal), check = std::move(check)]() mutable {
+               if (const Status renamed = log().complete_removal(*removal); !renamed)
+                 return fail_retention(renamed.error(), std::move(check));
+               const bool disk_full = check.unflushed == Log::Unflushed::kDelete || owner_.lacks_disk_space();
+               remove_later(std::move(removal), disk_full ? 0 : owner_.options().log.file_delete_delay_ms);
+               continue_retention(std::move(check));
+             });
 }
 
 // A segment that this check has rolled is deleted by a second scan.
@@ -103,7 +100,7 @@ void PartitionMaintenance::continue_retention(Retention check) {
 
 void PartitionMaintenance::fail_retention(const Error& error, Retention check) {
   retaining_ = false;
-  partition_.report_broken(error);
+  owner_.report_broken(error);
   check.done();
 }
 
@@ -137,13 +134,13 @@ void PartitionMaintenance::find_dirty(CandidateDone done) {
 
 std::optional<CleaningCandidate> PartitionMaintenance::candidate_from(std::unique_ptr<DirtyScan> scan,
                                                                       WallMs now) {
-  const auto section = log().complete_dirty_scan(std::move(scan), now, partition_.high_watermark());
+  const auto section = log().complete_dirty_scan(std::move(scan), now, role_.high_watermark());
   if (!section) {
     // After a shortage the next scan may succeed.
-    if (log().shortage() == Shortage::kNone) partition_.report_broken(section.error());
+    if (log().shortage() == Shortage::kNone) owner_.report_broken(section.error());
     return std::nullopt;
   }
-  const LogOptions& options = partition_.log_options();
+  const LogOptions& options = owner_.options().log;
   return CleaningCandidate{
       *section,
       {options.min_cleanable_dirty_ratio, options.min_compaction_lag_ms, options.max_compaction_lag_ms}};
@@ -162,7 +159,7 @@ void PartitionMaintenance::clean(const DirtySection& section, const CleaningOpti
   }
   auto work = uncleanable_ ? nullptr : log().prepare_cleaning(section, how, now_ms());
   if (!work) return done(false);
-  work->limit_removal(compaction_.begin_round(log()));
+  work->limit_removal(role_.compaction().begin_round(log()));
   owner_.begin_task();
   cleaning_ =
       std::make_unique<CleaningRun>(host_.lane, owner_.pool(), log(), std::move(work), std::move(rate),
@@ -182,22 +179,22 @@ void PartitionMaintenance::stop_cleaning() {
 bool PartitionMaintenance::complete_cleaning(LogCleaning& cleaning) {
   const Status status = log().complete_cleaning(cleaning);
   if (auto removal = cleaning.take_removal())
-    remove_later(std::move(removal), partition_.log_options().file_delete_delay_ms);
+    remove_later(std::move(removal), owner_.options().log.file_delete_delay_ms);
   const auto& s = cleaning.summary();
   if (s.segments_before > 0)
     host_.logger.info(
         "log", fmt::format("{}: compacted offsets {} to {}: {} segments of {} bytes became {} of {}, {} keys",
-                           partition_.identity().text(), s.from.value, s.to.value, s.segments_before,
-                           s.bytes_before, s.segments_after, s.bytes_after, s.keys));
+                           owner_.name(), s.from.value, s.to.value, s.segments_before, s.bytes_before,
+                           s.segments_after, s.bytes_after, s.keys));
   if (status && !cleaning.stopped())
-    compaction_.end_round(log(), partition_.identity().text(), cleaning.held_removals());
+    role_.compaction().end_round(log(), owner_.name(), cleaning.held_removals());
   if (status) return !cleaning.stopped();
   uncleanable_ = status.error().code != ErrorCode::kKafkaStorageError;
   host_.logger.limited(
       io::Level::kError, "log",
       status.error().message +
           (uncleanable_ ? "; compaction of this partition stops until the next restart" : ""));
-  if (log().fenced()) partition_.report_broken(status.error());
+  if (log().fenced()) owner_.report_broken(status.error());
   return false;
 }
 

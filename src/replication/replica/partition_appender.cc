@@ -1,8 +1,5 @@
-// Partition: the leader's appends and their acknowledgements.
-//
-//   admit ──► validate ──► write ──► flush, if flush.messages demands it ──► make visible ──► wait for replicas, with acks=-1
-//                │           │
-//                └───────────┴──► AppendQueue, if the step needs the pool
+#include "replication/replica/partition_appender.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,13 +9,13 @@
 
 #include "base/simulation_hooks.h"
 #include "log/state/tail_cache.h"
-#include "replication/partition/append_bundler.h"
-#include "replication/partition/partition.h"
+#include "record/control_record.h"
 
 namespace moldau {
 namespace {
 
-static_assert(AppendBundler::kMaxWriteBytes <= TailCache::kMaxAppend, "joined batches must stay cacheable");
+static_assert(PartitionAppender::kMaxWriteBytes <= TailCache::kMaxAppend,
+              "joined batches must stay cacheable");
 
 // Batches that are written together go into one segment. These bounds keep it close to segment.bytes and segment.ms. Its indexes
 // may exceed segment.index.bytes by the entries of one write, as on a follower.
@@ -34,35 +31,60 @@ bool is_new_producer(const Log& log, ProducerId producer) {
 
 }  // namespace
 
-void Partition::count(const metrics::ProduceTraffic& more) {
-  traffic_.merge(more);
-  host_->traffic.merge(more);
+BundledAppend::BundledAppend(io::Lane& lane, ports::AppendRequest request, ports::AppendDone callback)
+    : from(&lane),
+      frame(std::move(request.frame)),
+      partition(request.parts.front().partition),
+      call{frame.span().subspan(request.parts.front().position, request.parts.front().size),
+           request.acks,
+           request.produce_version,
+           request.timeout_ms,
+           {request.copies}},
+      done(std::move(callback)) {}
+
+std::move_only_function<void(ports::AppendOutcome)> BundledAppend::take() {
+  return [lane = from, callback = std::move(done)](ports::AppendOutcome result) mutable {
+    lane->run([callback = std::move(callback), result = std::move(result)]() mutable {
+      complete(std::move(callback), std::move(result));
+    });
+  };
 }
 
-std::optional<ports::AppendOutcome> Partition::append(const AppendCall& call, AppendLater& later) {
+void BundledAppend::complete(ports::AppendDone done, ports::AppendOutcome outcome) {
+  std::vector<ports::AppendOutcome> outcomes;
+  outcomes.push_back(std::move(outcome));
+  done(std::move(outcomes));
+}
+
+void PartitionAppender::count(const metrics::ProduceTraffic& more) {
+  traffic_.merge(more);
+  host_.traffic.merge(more);
+}
+
+std::optional<ports::AppendOutcome> PartitionAppender::append(const AppendCall& call, AppendLater& later) {
   auto outcome = append_or_queue(call, later);
-  count({.requests = 1});
-  if (outcome && outcome->error != ErrorCode::kNone) note_refusal(call, outcome->error);
+  note_request(call, outcome ? outcome->error : ErrorCode::kNone);
   return outcome;
 }
 
-std::optional<ports::AppendOutcome> Partition::append_or_queue(const AppendCall& call, AppendLater& later) {
+std::optional<ports::AppendOutcome> PartitionAppender::append_or_queue(const AppendCall& call,
+                                                                       AppendLater& later) {
   if (auto refusal = refuse_append(call)) return refusal;
-  if (!appends_.empty() || paused()) return queue_append({.call = call}, later);
-  auto verdict = host_->validator.validate_if_cheap(call.batches, rules_for(call));
+  if (!appends_.empty() || owner_.paused()) return queue_append({.call = call}, later);
+  auto verdict = host_.validator.validate_if_cheap(call.batches, rules_for(call));
   if (!verdict) return queue_append({.call = call, .costly = true}, later);
   auto written = write(call, *verdict, OpenFiles::kInPool);
   if (!written) return queue_append({.call = call, .verdict = std::move(verdict)}, later);
   return acknowledge(call, std::move(*written), later);
 }
 
-bool Partition::append_together(std::span<BundledAppend> appends) {
-  if (!appends_.empty() || paused() || options_.rules.compression ||
-      options_.log.flush_messages != std::numeric_limits<int64_t>::max())
+bool PartitionAppender::append_together(std::span<BundledAppend> appends) {
+  if (!appends_.empty() || owner_.paused() || owner_.options().rules.compression ||
+      owner_.options().log.flush_messages != std::numeric_limits<int64_t>::max())
     return false;
-  std::array<uint8_t, AppendBundler::kMaxWriteBytes> joined;
+  std::array<uint8_t, kMaxWriteBytes> joined;
   const size_t room =
-      std::min(joined.size(), static_cast<size_t>(options_.log.segment_bytes / kMinWritesPerSegment));
+      std::min(joined.size(), static_cast<size_t>(owner_.options().log.segment_bytes / kMinWritesPerSegment));
   size_t offered = 0;
   for (const BundledAppend& append : appends) offered += append.call.batches.size();
   if (offered > room) return false;
@@ -72,7 +94,7 @@ bool Partition::append_together(std::span<BundledAppend> appends) {
   for (const BundledAppend& append : appends) {
     if (refuse_append(append.call)) return false;
     rules.request_version = append.call.produce_version;
-    const auto verdict = host_->validator.validate_if_cheap(append.call.batches, rules);
+    const auto verdict = host_.validator.validate_if_cheap(append.call.batches, rules);
     if (!verdict || !*verdict) return false;
     const ValidBatch& valid = **verdict;
     if (size == 0) first_timestamp = valid.max_timestamp;
@@ -87,10 +109,10 @@ bool Partition::append_together(std::span<BundledAppend> appends) {
   }
   const auto appended =
       log().append_as_leader(MutableBytes(joined).first(size), {.origin = AppendOrigin::kClient,
-                                                                .leader_epoch = leader_->epoch(),
+                                                                .leader_epoch = role_.leader()->epoch(),
                                                                 .now_ms = rules.now_ms,
                                                                 .open_files = OpenFiles::kInPool});
-  note_append(appended);
+  owner_.note_append(appended);
   if (!appended || appended->needs_open || appended->duplicate) return false;
   count({.records = static_cast<uint64_t>(appended->last_offset - appended->first_offset + 1),
          .bytes = size,
@@ -113,32 +135,32 @@ bool Partition::append_together(std::span<BundledAppend> appends) {
   return true;
 }
 
-std::optional<ports::AppendOutcome> Partition::refuse_append(const AppendCall& call) const {
-  if (const ErrorCode error = check_leader(kNoLeaderEpoch); error != ErrorCode::kNone)
-    return ports::AppendOutcome{.error = error, .leader = known_leader()};
-  if (call.acks == -1 && !call.policy.admits(*leader_)) {
-    const int32_t quorum = std::max<int32_t>(options_.quorum_required_acks, call.policy.copies);
-    const bool by_quorum = quorum > options_.min_insync_replicas;
+std::optional<ports::AppendOutcome> PartitionAppender::refuse_append(const AppendCall& call) const {
+  if (const ErrorCode error = role_.check_leader(kNoLeaderEpoch); error != ErrorCode::kNone)
+    return ports::AppendOutcome{.error = error, .leader = role_.known_leader()};
+  if (call.acks == -1 && !call.policy.admits(*role_.leader())) {
+    const int32_t quorum = std::max<int32_t>(owner_.options().quorum_required_acks, call.policy.copies);
+    const bool by_quorum = quorum > owner_.options().min_insync_replicas;
     return ports::AppendOutcome{
         .error = ErrorCode::kNotEnoughReplicas,
-        .message =
-            fmt::format("{} has {} in-sync replicas, fewer than {}={}", identity_.text(),
-                        leader_->isr().size(), by_quorum ? "quorum.required.acks" : "min.insync.replicas",
-                        by_quorum ? quorum : options_.min_insync_replicas)};
+        .message = fmt::format("{} has {} in-sync replicas, fewer than {}={}", owner_.name(),
+                               role_.leader()->isr().size(),
+                               by_quorum ? "quorum.required.acks" : "min.insync.replicas",
+                               by_quorum ? quorum : owner_.options().min_insync_replicas)};
   }
-  if (checkpoint_.holds_appends()) return failed_append(appends_held());
+  if (checkpoint_.holds_appends()) return failed_append(checkpoint_.appends_held());
   return std::nullopt;
 }
 
-ProduceRules Partition::rules_for(const AppendCall& call) const {
-  ProduceRules rules = options_.rules;
+ProduceRules PartitionAppender::rules_for(const AppendCall& call) const {
+  ProduceRules rules = owner_.options().rules;
   rules.request_version = call.produce_version;
-  rules.now_ms = host_->lane.clock().wall_ms();
+  rules.now_ms = host_.lane.clock().wall_ms();
   return rules;
 }
 
 // As in Kafka, a refusal has the log start offset, except for these errors.
-ports::AppendOutcome Partition::failed_append(Error error) const {
+ports::AppendOutcome PartitionAppender::failed_append(Error error) const {
   const bool has_log_start =
       error.code != ErrorCode::kMessageTooLarge && error.code != ErrorCode::kRecordListTooLarge &&
       error.code != ErrorCode::kCorruptMessage && error.code != ErrorCode::kKafkaStorageError;
@@ -149,11 +171,10 @@ ports::AppendOutcome Partition::failed_append(Error error) const {
 
 // ---- the queue
 
-std::optional<ports::AppendOutcome> Partition::queue_append(QueuedAppend append, AppendLater& later) {
+std::optional<ports::AppendOutcome> PartitionAppender::queue_append(QueuedAppend append, AppendLater& later) {
   if (!appends_.has_room_for(append.call)) {
-    const std::string why =
-        identity_.text() + ": too many records are waiting for compression or for the disk";
-    host_->logger.limited(io::Level::kWarn, "replication", why);
+    const std::string why = owner_.name() + ": too many records are waiting for compression or for the disk";
+    host_.logger.limited(io::Level::kWarn, "replication", why);
     return ports::AppendOutcome{.error = ErrorCode::kRequestTimedOut, .message = why};
   }
   const bool first = appends_.empty();
@@ -163,17 +184,17 @@ std::optional<ports::AppendOutcome> Partition::queue_append(QueuedAppend append,
   return std::nullopt;
 }
 
-void Partition::drain_appends() {
+void PartitionAppender::drain_appends() {
   while (QueuedAppend* next = appends_.ready()) {
-    if (paused()) return owner_.when_open(appends_.wait([this](QueuedAppend&) { drain_appends(); }));
+    if (owner_.paused()) return owner_.when_open(appends_.wait([this](QueuedAppend&) { drain_appends(); }));
     if (auto refusal = refuse_append(next->call)) {
       finish_queued({.outcome = std::move(*refusal)});
       continue;
     }
     if (!next->verdict && !next->costly)
-      next->verdict = host_->validator.validate_if_cheap(next->batch, rules_for(next->call));
+      next->verdict = host_.validator.validate_if_cheap(next->batch, rules_for(next->call));
     if (!next->verdict) {
-      return host_->validator.validate_in_pool(
+      return host_.validator.validate_in_pool(
           next->batch, rules_for(next->call),
           appends_.wait([this](QueuedAppend& append, ProduceVerdict verdict) {
             append.verdict = std::move(verdict);
@@ -189,7 +210,7 @@ void Partition::drain_appends() {
     return owner_.open_files(appends_.wait([this](QueuedAppend& append, const Status& opened) {
       append.opened = true;
       if (!opened) {
-        append_failed(opened.error());
+        owner_.append_failed(opened.error());
         finish_queued({.outcome = failed_append(opened.error())});
       }
       drain_appends();
@@ -197,7 +218,7 @@ void Partition::drain_appends() {
   }
 }
 
-void Partition::finish_queued(Written written) {
+void PartitionAppender::finish_queued(Written written) {
   const std::shared_ptr<QueuedAppend> append = appends_.pop();
   LaterCallback<ports::AppendOutcome> later(std::move(append->done));
   auto outcome = acknowledge(append->call, std::move(written), later);
@@ -209,8 +230,9 @@ void Partition::finish_queued(Written written) {
 // ---- writing
 
 // Empty: the pool is opening files, and nothing was written.
-std::optional<Partition::Written> Partition::write(const AppendCall& call, ProduceVerdict& verdict,
-                                                   OpenFiles open_files) {
+std::optional<PartitionAppender::Written> PartitionAppender::write(const AppendCall& call,
+                                                                   ProduceVerdict& verdict,
+                                                                   OpenFiles open_files) {
   if (!verdict) {
     ProduceRefusal& refusal = verdict.error();
     ports::AppendOutcome outcome = failed_append(std::move(refusal.error));
@@ -224,8 +246,8 @@ std::optional<Partition::Written> Partition::write(const AppendCall& call, Produ
     // Every client retries this code. OUT_OF_ORDER_SEQUENCE_NUMBER would be fatal to some whose state has only expired.
     return Written{.outcome = failed_append(
                        {ErrorCode::kNotEnoughReplicas,
-                        identity_.text() + " has no state for this producer, and an earlier batch may be "
-                                           "missing; retry from the oldest unacknowledged batch"})};
+                        owner_.name() + " has no state for this producer, and an earlier batch may be "
+                                        "missing; retry from the oldest unacknowledged batch"})};
   }
   ValidBatch& valid = *verdict;
   MutableBytes batches = call.batches;
@@ -236,17 +258,17 @@ std::optional<Partition::Written> Partition::write(const AppendCall& call, Produ
     batches = batches.first(valid.size);
   stamp_timestamps(batches, valid.timestamp_type, valid.max_timestamp);
   auto appended = log().append_as_leader(batches, {.origin = call.origin,
-                                                   .leader_epoch = leader_->epoch(),
-                                                   .now_ms = host_->lane.clock().wall_ms(),
+                                                   .leader_epoch = role_.leader()->epoch(),
+                                                   .now_ms = host_.lane.clock().wall_ms(),
                                                    .guard = call.guard,
                                                    .transaction_version = call.transaction_version,
                                                    .open_files = open_files});
-  note_append(appended);
+  owner_.note_append(appended);
   if (!appended && appended.error().code == ErrorCode::kOutOfOrderSequenceNumber) {
     // On that code librdkafka bumps its epoch, and then duplicates the unacknowledged batches of all its partitions.
     if (const auto batch = SequencedBatch::of(batches); batch && retriable_refusals_.follows_refused(*batch))
       appended = fail(ErrorCode::kNotEnoughReplicas,
-                      identity_.text() + " has refused an earlier batch; retry that one first");
+                      owner_.name() + " has refused an earlier batch; retry that one first");
   }
   if (!appended) return Written{.outcome = failed_append(std::move(appended).error())};
   if (appended->needs_open) return std::nullopt;
@@ -266,100 +288,120 @@ std::optional<Partition::Written> Partition::write(const AppendCall& call, Produ
 }
 
 // The log itself checks known producers, and that a transaction of version 2 starts with sequence number 0.
-bool Partition::may_overtake(const AppendCall& call) const {
+bool PartitionAppender::may_overtake(const AppendCall& call) const {
   const auto batch = SequencedBatch::of(call.batches);
   if (!batch || !is_new_producer(log(), batch->producer.id)) return false;
   if (call.guard != kNoVerificationGuard && call.produce_version >= kFirstProduceWithImplicitAdd)
     return false;
-  return !refusals_.admits(*batch, host_->lane.clock().now(),
-                           from_ms(options_.log.producer_id_expiration_ms));
+  return !refusals_.admits(*batch, host_.lane.clock().now(),
+                           from_ms(owner_.options().log.producer_id_expiration_ms));
 }
 
-void Partition::note_refusal(const AppendCall& call, ErrorCode error) {
+void PartitionAppender::note_request(const AppendCall& call, ErrorCode error) {
+  count({.requests = 1});
+  if (error != ErrorCode::kNone) note_refusal(call, error);
+}
+
+void PartitionAppender::note_refusal(const AppendCall& call, ErrorCode error) {
   count({.failed = 1});
   const auto batch = SequencedBatch::of(call.batches);
   if (!batch) return;
-  const Instant now = host_->lane.clock().now();
-  if (leader_) refusals_.on_refused(*batch, now);
+  const Instant now = host_.lane.clock().now();
+  if (role_.leader()) refusals_.on_refused(*batch, now);
   if (error == ErrorCode::kKafkaStorageError || error == ErrorCode::kNotEnoughReplicas ||
       error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kRequestTimedOut)
     retriable_refusals_.on_refused(*batch, now);
 }
 
-// What follows every append to the log, as the leader or as a follower.
-void Partition::note_append(const Result<AppendResult>& appended) {
-  if (!appended) return append_failed(appended.error());
-  if (appended->needs_open) return owner_.open_files({});
-  if (std::exchange(lacks_disk_space_, false) && host_->on_room) host_->on_room(identity_.id);
-  if (appended->rolled) owner_.flush();
-  if (appended->duplicate) return;
-  uncommitted_.add(appended->bytes);
-  if (appended->bytes > 0) owner_.flush_within(options_.log.flush_ms);
+void PartitionAppender::expire_producers() {
+  retriable_refusals_.remove_expired(host_.lane.clock().now(), ProducerRefusals::kRetryWait);
+  refusals_.remove_expired(host_.lane.clock().now(), from_ms(owner_.options().log.producer_id_expiration_ms));
+  if (owner_.has_log())
+    log().producers().remove_expired(host_.lane.clock().wall_ms(),
+                                     owner_.options().log.producer_id_expiration_ms);
 }
 
-void Partition::append_failed(const Error& error) {
-  if (log().fenced()) return report_broken(error);
-  if (error.code != ErrorCode::kKafkaStorageError || log().shortage() != Shortage::kDiskSpace) return;
-  if (!std::exchange(lacks_disk_space_, true))
-    host_->logger.limited(io::Level::kWarn, "replication",
-                          error.message + "; appends fail with KAFKA_STORAGE_ERROR until space is freed");
-  if (host_->on_no_room) host_->on_no_room(identity_.id, error);
-}
-
-Result<Offset> Partition::append_own(MutableBytes batch, VerificationGuard guard,
-                                     int16_t transaction_version) {
-  ASSERT(host_->lane.inside());
-  if (!leader_ || !owner_.available()) return fail(ErrorCode::kNotLeaderOrFollower);
-  if (!leader_->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
-  if (checkpoint_.holds_appends()) return std::unexpected(appends_held());
+Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGuard guard,
+                                             int16_t transaction_version) {
+  ASSERT(host_.lane.inside());
+  if (!role_.leader() || !owner_.available()) return fail(ErrorCode::kNotLeaderOrFollower);
+  if (!role_.leader()->has_min_isr()) return fail(ErrorCode::kNotEnoughReplicas);
+  if (checkpoint_.holds_appends()) return std::unexpected(checkpoint_.appends_held());
   // Retention, or a fetch from before this broker became the leader, has started it.
   if (log().pending_open()) return fail(ErrorCode::kNotEnoughReplicas, "a segment is being opened");
   const auto appended = log().append_as_leader(batch, {.origin = AppendOrigin::kCoordinator,
-                                                       .leader_epoch = leader_->epoch(),
-                                                       .now_ms = host_->lane.clock().wall_ms(),
+                                                       .leader_epoch = role_.leader()->epoch(),
+                                                       .now_ms = host_.lane.clock().wall_ms(),
                                                        .guard = guard,
                                                        .transaction_version = transaction_version});
-  note_append(appended);
+  owner_.note_append(appended);
   if (!appended) return std::unexpected(appended.error());
   const Offset end = appended->last_offset + int64_t{1};
-  if (must_flush_first())
+  if (owner_.must_flush_first())
     owner_.flush();
   else
-    show(end);
+    role_.show(end);
   return end;
+}
+
+std::string build_marker_batch(const TransactionMarker& marker, WallMs now_ms) {
+  return build_end_transaction(
+      {.timestamp = now_ms, .producer_id = marker.producer.id, .producer_epoch = marker.producer.epoch},
+      {marker.commit, marker.coordinator_epoch});
+}
+
+std::optional<ports::AppendOutcome> PartitionAppender::append_marker(const TransactionMarker& marker,
+                                                                     int32_t timeout_ms, AppendLater& later) {
+  const WallMs now_ms = host_.lane.clock().wall_ms();
+  std::string batch = build_marker_batch(marker, now_ms);
+  const AppendCall call{.batches = {reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
+                        .acks = -1,
+                        .produce_version = 0,
+                        .timeout_ms = timeout_ms,
+                        .origin = AppendOrigin::kCoordinator,
+                        .transaction_version = marker.transaction_version};
+  if (auto refusal = refuse_append(call)) return refusal;
+  // A marker is neither compressed nor subject to the topic's limits.
+  ProduceVerdict verdict = ValidBatch{
+      .size = batch.size(), .timestamp_type = owner_.options().rules.timestamp_type, .max_timestamp = now_ms};
+  if (appends_.empty() && !owner_.paused()) {
+    if (auto written = write(call, verdict, OpenFiles::kInPool))
+      return acknowledge(call, std::move(*written), later);
+  }
+  return queue_append({.call = call, .verdict = std::move(verdict)}, later);
 }
 
 // ---- acknowledging
 
-std::optional<ports::AppendOutcome> Partition::acknowledge(const AppendCall& call, Written written,
-                                                           AppendLater& later) {
+std::optional<ports::AppendOutcome> PartitionAppender::acknowledge(const AppendCall& call, Written written,
+                                                                   AppendLater& later) {
   ports::AppendOutcome& outcome = written.outcome;
   if (outcome.error != ErrorCode::kNone) return std::move(outcome);
   std::optional<Ack> ack;
   if (call.acks == -1) ack = Ack{written.end, call.policy, std::max(call.timeout_ms, 0)};
-  if (!must_flush_first()) {
-    show(log().log_end());
+  if (!owner_.must_flush_first()) {
+    role_.show(log().log_end());
     if (!ack || is_decided(*ack, outcome)) return std::move(outcome);
-    ack_waits_.add(*ack, std::move(outcome), later.take());
+    role_.ack_waits().add(*ack, std::move(outcome), later.take());
     return std::nullopt;
   }
   // The batch is neither acknowledged nor visible before it is durable. That holds for a duplicate of it too.
   owner_.flush([this, ack, outcome = std::move(outcome), done = later.take()](const Status& flushed) mutable {
     if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
     if (!flushed || !ack || is_decided(*ack, outcome)) return done(std::move(outcome));
-    ack_waits_.add(*ack, std::move(outcome), std::move(done));
+    role_.ack_waits().add(*ack, std::move(outcome), std::move(done));
   });
   return std::nullopt;
 }
 
 // True if the in-sync replicas have the batch, or this broker can no longer find out; the outcome says which.
-bool Partition::is_decided(const Ack& ack, ports::AppendOutcome& outcome) const {
-  if (!leader_ || owner_.retiring()) {
+bool PartitionAppender::is_decided(const Ack& ack, ports::AppendOutcome& outcome) const {
+  if (!role_.leader() || owner_.retiring()) {
     outcome.error = ErrorCode::kNotLeaderOrFollower;
-    outcome.leader = known_leader();
+    outcome.leader = role_.known_leader();
     return true;
   }
-  const std::optional<ErrorCode> result = ack.policy.decide(*leader_, ack.end);
+  const std::optional<ErrorCode> result = ack.policy.decide(*role_.leader(), ack.end);
   outcome.error = result.value_or(ErrorCode::kNone);
   return result.has_value();
 }

@@ -1,4 +1,5 @@
-// Partition: what a follower does with its log: appends what was fetched, cuts what its leader doesn't have.
+#include "replication/replica/partition_follower.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,29 +8,60 @@
 #include "base/assert.h"
 #include "base/planted_bug.h"
 #include "record/fetched_batches.h"
-#include "replication/partition/partition.h"
 
 namespace moldau {
+namespace {
 
-void Partition::durable_position(LeaderEpoch epoch, FollowDone done) {
-  if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-  if (continuity().take_unchecked_tail() && high_watermark_ < log().log_end()) {  // NoTailAfterAbsence
-    return cut([to = high_watermark_](Log& log, WallMs now) { return log.truncate_to(to, now); },
-               std::move(done));
+LogOwner::Operation truncation_to(Offset to) {
+  return [to](Log& log, WallMs now) { return log.truncate_to(to, now); };
+}
+
+LogOwner::Operation restart_at(Offset start) {
+  return [start](Log& log, WallMs now) { return log.truncate_fully_and_start_at(start, now); };
+}
+
+}  // namespace
+
+LogPosition PartitionFollower::position() const {
+  const auto latest = log().leader_epochs().latest();
+  return {log().log_end(), latest ? latest->epoch : kNoLeaderEpoch,
+          std::min(log().log_start(), checkpoint_.log_start()), !owner_.must_flush_first(),
+          role_.compaction().report(log())};
+}
+
+PartitionFollower::Followed PartitionFollower::followed() const {
+  return {.position = position(), .log_start_pending = log().log_start() > checkpoint_.log_start()};
+}
+
+void PartitionFollower::durable_position(LeaderEpoch epoch, Done done) {
+  if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+  if (role_.compaction().continuity().take_unchecked_tail() &&
+      role_.high_watermark() < log().log_end()) {  // NoTailAfterAbsence
+    return cut(truncation_to(role_.high_watermark()), std::move(done));
   }
-  if (!must_flush_first()) return done({.position = position()});
+  if (!owner_.must_flush_first()) return done({.position = position()});
   when_flushed_ = [this, epoch, done = std::move(done)]() mutable {
     durable_position(epoch, std::move(done));
   };
   owner_.flush();
 }
 
+void PartitionFollower::checkpointed_position(LeaderEpoch epoch, Done done) {
+  if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+  checkpoint_.write_log_start(
+      [this, watch = lifetime_.watch(), epoch, start = log().log_start(), done = std::move(done)]() mutable {
+        if (!watch.alive() || !role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+        if (checkpoint_.log_start() < start) return done({.error = ErrorCode::kKafkaStorageError});
+        done(followed());
+      });
+}
+
 // ---- appending
 
-void Partition::append_fetched(Fetched fetched, FollowDone done) {
-  ASSERT(host_->lane.inside());
-  if (!follows(fetched.epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
-  if (fetched.offset < log().log_end() && must_flush_first()) {
+void PartitionFollower::append_fetched(Fetched fetched, Done done) {
+  ASSERT(host_.lane.inside());
+  if (!role_.follows(fetched.epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+  if (fetched.offset < log().log_end() && owner_.must_flush_first()) {
     // It was appended before, and the flush failed, on a full disk say: what counts is that it becomes durable.
     fetched.records = {};
     return append_batches(std::move(fetched), OpenFiles::kInPool, std::move(done));
@@ -39,23 +71,22 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
   if (checkpoint_.holds_appends() && !fetched.records.empty())
     return done({.error = ErrorCode::kKafkaStorageError});
   if (is_planted(PlantedBug::kTruncateToHighWatermark) && position().last_epoch < fetched.epoch &&
-      high_watermark_ < log().log_end()) {
-    return cut([to = high_watermark_](Log& log, WallMs now) { return log.truncate_to(to, now); },
-               std::move(done));
+      role_.high_watermark() < log().log_end()) {
+    return cut(truncation_to(role_.high_watermark()), std::move(done));
   }
   const auto whole = whole_batches(fetched.records);
   if (!whole) {
-    host_->logger.limited(io::Level::kError, "replication",
-                          fmt::format("{}: the records fetched at offset {} are damaged: {}",
-                                      identity_.text(), fetched.offset.value, whole.error().message));
+    host_.logger.limited(io::Level::kError, "replication",
+                         fmt::format("{}: the records fetched at offset {} are damaged: {}", owner_.name(),
+                                     fetched.offset.value, whole.error().message));
     return done({.error = ErrorCode::kCorruptMessage});
   }
   fetched.records = *whole;
-  if (compaction_.must_start_over(log(), *whole)) {
-    host_->logger.warn("replication",
-                       fmt::format("{}: copying the log again: it may stem from an earlier assignment, and "
-                                   "the leader has compacted beyond its end, offset {}",
-                                   identity_.text(), log().log_end().value));
+  if (role_.compaction().must_start_over(log(), *whole)) {
+    host_.logger.warn("replication",
+                      fmt::format("{}: copying the log again: it may stem from an earlier assignment, and "
+                                  "the leader has compacted beyond its end, offset {}",
+                                  owner_.name(), log().log_end().value));
     return cut([](Log& log, WallMs now) { return log.truncate_fully_and_start_at(log.log_start(), now); },
                std::move(done));
   }
@@ -65,8 +96,7 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
       std::max(log().log_start(), fetched.log_start) >= log().log_end()) {
     const BatchHeader first(whole->data());
     if (first.base_offset() < log().log_end() && first.last_offset() >= log().log_end()) {
-      return cut([at = first.base_offset()](Log& log,
-                                            WallMs now) { return log.truncate_fully_and_start_at(at, now); },
+      return cut(restart_at(first.base_offset()),
                  [this, fetched = std::move(fetched), done = std::move(done)](Followed cut) mutable {
                    if (cut.error != ErrorCode::kNone) return done(cut);
                    if (checkpoint_.holds_appends()) return done({.error = ErrorCode::kKafkaStorageError});
@@ -77,42 +107,43 @@ void Partition::append_fetched(Fetched fetched, FollowDone done) {
   append_batches(std::move(fetched), OpenFiles::kInPool, std::move(done));
 }
 
-void Partition::append_batches(Fetched fetched, OpenFiles open_files, FollowDone done) {
+void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Done done) {
   const auto appended = log().append_as_follower(fetched.records, {.origin = AppendOrigin::kReplication,
                                                                    .leader_epoch = fetched.epoch,
-                                                                   .now_ms = host_->lane.clock().wall_ms(),
+                                                                   .now_ms = host_.lane.clock().wall_ms(),
                                                                    .open_files = open_files});
-  note_append(appended);
+  owner_.note_append(appended);
   if (!appended) {
-    host_->logger.limited(io::Level::kError, "replication",
-                          fmt::format("{}: cannot append the fetched records: {} {}", identity_.text(),
-                                      error_name(appended.error().code), appended.error().message));
+    host_.logger.limited(io::Level::kError, "replication",
+                         fmt::format("{}: cannot append the fetched records: {} {}", owner_.name(),
+                                     error_name(appended.error().code), appended.error().message));
     return done({.error = appended.error().code});
   }
   if (appended->needs_open) return append_after_open(std::move(fetched), std::move(done));
-  follow_high_watermark(fetched.high_watermark);
-  compaction_.on_leader_bound(fetched.removal_bound);
-  const Offset start = std::min(fetched.log_start, high_watermark_);
-  if (start > log().log_start() && log().advance_log_start(start, high_watermark_)) note_change();
-  if (!must_flush_first()) return done(followed());
+  role_.follow_high_watermark(fetched.high_watermark);
+  role_.compaction().on_leader_bound(fetched.removal_bound);
+  const Offset start = std::min(fetched.log_start, role_.high_watermark());
+  if (start > log().log_start() && log().advance_log_start(start, role_.high_watermark()))
+    role_.watches().note_change();
+  if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
   owner_.flush([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
-    if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
     done(followed());
   });
 }
 
-void Partition::append_after_open(Fetched fetched, FollowDone done) {
+void PartitionFollower::append_after_open(Fetched fetched, Done done) {
   owner_.open_files([this, end = log().log_end(), fetched = std::move(fetched),
                      done = std::move(done)](const Status& opened) mutable {
     if (!opened) {
-      append_failed(opened.error());
-      host_->logger.limited(io::Level::kError, "replication", opened.error().message);
+      owner_.append_failed(opened.error());
+      host_.logger.limited(io::Level::kError, "replication", opened.error().message);
       return done({.error = opened.error().code});
     }
-    when_resumed([this, end, fetched = std::move(fetched), done = std::move(done)]() mutable {
-      if (!follows(fetched.epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    owner_.when_resumed([this, end, fetched = std::move(fetched), done = std::move(done)]() mutable {
+      if (!role_.follows(fetched.epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
       if (log().log_end() != end) return done(followed());
       if (checkpoint_.holds_appends()) return done({.error = ErrorCode::kKafkaStorageError});
       append_batches(std::move(fetched), OpenFiles::kOnLane, std::move(done));
@@ -120,49 +151,38 @@ void Partition::append_after_open(Fetched fetched, FollowDone done) {
   });
 }
 
-void Partition::follow_high_watermark(Offset leaders) {
-  const Offset now = follower_high_watermark(leaders, log().log_start(), log().log_end());
-  const Offset before = std::exchange(high_watermark_, now);
-  if (now > before) grown();
-  if (now < before) note_change();
-}
-
 // ---- cutting
 
-void Partition::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, FollowDone done) {
-  if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+void PartitionFollower::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, Done done) {
+  if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   std::optional<EpochEnd> own;
   if (const auto end = log().end_offset_for_epoch(leader.epoch)) own = EpochEnd{end->epoch, end->end_offset};
   const Offset to = truncation_offset(leader, own, log().log_end());
-  host_->logger.info(
+  host_.logger.info(
       "replication",
-      fmt::format("{}: truncating from offset {} to {}: the leader's epoch {} ends at {}", identity_.text(),
+      fmt::format("{}: truncating from offset {} to {}: the leader's epoch {} ends at {}", owner_.name(),
                   log().log_end().value, to.value, leader.epoch.value, leader.end.value));
-  cut([to](Log& log, WallMs now) { return log.truncate_to(to, now); }, std::move(done));
+  cut(truncation_to(to), std::move(done));
 }
 
-void Partition::restart_in(LeaderEpoch epoch, LeaderRange leader, FollowDone done) {
-  if (!follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+void PartitionFollower::restart_in(LeaderEpoch epoch, LeaderRange leader, Done done) {
+  if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
   const RestartPoint point = restart_point(leader, log().log_end());
   if (point.what == RestartPoint::What::kKeep) return durable_position(epoch, std::move(done));
   // A log that starts over at a later offset would no longer show that it has lost records.
   if (point.what == RestartPoint::What::kStartOver && checkpoint_.holds_appends())
     return done({.error = ErrorCode::kKafkaStorageError});
-  host_->logger.warn(
+  host_.logger.warn(
       "replication",
       fmt::format(
           "{}: the log ends at offset {}, outside the leader's range {} to {}; continuing from offset {}",
-          identity_.text(), log().log_end().value, leader.start.value, leader.end.value, point.at.value));
-  cut(
-      [point](Log& log, WallMs now) {
-        return point.what == RestartPoint::What::kTruncate ? log.truncate_to(point.at, now)
-                                                           : log.truncate_fully_and_start_at(point.at, now);
-      },
+          owner_.name(), log().log_end().value, leader.start.value, leader.end.value, point.at.value));
+  cut(point.what == RestartPoint::What::kTruncate ? truncation_to(point.at) : restart_at(point.at),
       std::move(done));
 }
 
-void Partition::cut(LogOwner::Operation how, FollowDone done) {
-  checkpoint_.during_truncation = checkpointed();
+void PartitionFollower::cut(LogOwner::Operation how, Done done) {
+  checkpoint_.before_truncation();
   owner_.acquire(LogOwner::Purpose::kTruncation,
                  [this, how = std::move(how), done = std::move(done)]() mutable {
                    if (owner_.retiring())
@@ -173,32 +193,24 @@ void Partition::cut(LogOwner::Operation how, FollowDone done) {
                                        });
                  });
   maintenance_.stop_cleaning();
-  release_fetches();
+  role_.watches().release_fetches();
 }
 
 // What the checkpoint says is durable must not lie beyond the cut once other records stand there.
-void Partition::cut_done(Status status, FollowDone done) {
+void PartitionFollower::cut_done(Status status, Done done) {
   io::Task finish = [this, status = std::move(status), done = std::move(done)]() mutable {
     Followed followed;
     if (status) {
       followed.position = position();
     } else {
       followed.error = status.error().code;
-      if (log().fenced()) report_broken(status.error());
+      if (log().fenced()) owner_.report_broken(status.error());
     }
-    high_watermark_ = follower_high_watermark(high_watermark_, log().log_start(), log().log_end());
+    role_.reset_high_watermark(role_.high_watermark());
     if (owner_.retiring()) followed.error = ErrorCode::kNotLeaderOrFollower;
     owner_.release([&] { done(followed); });
   };
-  checkpoint_.hold_appends();  // P7: if this try fails, appends are refused until one succeeds
-  checkpoint_.during_truncation = {.recovery_point = log().recovery_point(),
-                                   .high_watermark = std::min(high_watermark_, log().log_end()),
-                                   .log_start = log().log_start(),
-                                   .cleaned = log().cleaned_to(),
-                                   .request = checkpoint_.requested,
-                                   .holds_appends = true};
-  if (owner_.retiring()) return finish();
-  request_checkpoint(lifetime_.guard(std::move(finish)));
+  checkpoint_.after_truncation(std::move(finish));
 }
 
 }  // namespace moldau

@@ -4,27 +4,23 @@
 #include <optional>
 
 #include "log/cleaner/clean_choice.h"
-#include "log/owner/log_owner.h"
 #include "replication/replica/cleaning_run.h"
-#include "replication/replica/coordinated_compaction.h"
-#include "replication/replica/partition_host.h"
+#include "replication/replica/partition_role.h"
 
 namespace moldau {
-
-class Partition;
 
 class PartitionMaintenance {
  public:
   using CandidateDone = std::move_only_function<void(std::optional<CleaningCandidate>)>;
   using CleanDone = std::move_only_function<void(bool)>;
 
-  PartitionMaintenance(Partition& partition, PartitionHost& host, LogOwner& owner,
-                       CoordinatedCompaction& compaction)
-      : partition_(partition), host_(host), owner_(owner), compaction_(compaction) {}
+  PartitionMaintenance(PartitionLog& owner, PartitionRole& role) : owner_(owner), role_(role) {}
 
-  // Partition's header describes these three.
+  // Lets go of segments that retention.ms, retention.bytes and log start no longer keep.
   void retain(io::Task done);
+  // What compaction finds here; nullopt: nothing, or it is under way, or the log can't be compacted.
   void find_dirty(CandidateDone done);
+  // Compacts what find_dirty has told; `done` with true if something was.
   void clean(const DirtySection& section, const CleaningOptions& how, CleaningRate rate, CleanDone done);
   // For a full disk: also deletes segments that aren't flushed.
   void retain_unflushed();
@@ -52,10 +48,9 @@ class PartitionMaintenance {
   std::optional<CleaningCandidate> candidate_from(std::unique_ptr<DirtyScan> scan, WallMs now);
   bool complete_cleaning(LogCleaning& cleaning);
 
-  Partition& partition_;
-  PartitionHost& host_;
-  LogOwner& owner_;
-  CoordinatedCompaction& compaction_;
+  PartitionLog& owner_;
+  PartitionHost& host_ = owner_.host();
+  PartitionRole& role_;
   bool retaining_ = false;
   bool uncleanable_ = false;   // compaction has found damage; until the log is reopened
   io::Timer retention_timer_;  // after a shortage

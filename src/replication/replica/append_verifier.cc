@@ -1,15 +1,10 @@
-// Partition: the leader's part in transactions (KIP-890).
-//
-// The first batch of a transaction waits until the coordinator confirms that this partition belongs to the transaction. Without
-// that, a late batch would open a transaction that no coordinator ever ends. The guard covers the time until the append: a marker
-// that arrives in between makes it invalid. Later batches of the producer wait behind the first; other producers do not.
+#include "replication/replica/append_verifier.h"
+
 #include <fmt/format.h>
 
 #include <utility>
 
 #include "base/planted_bug.h"
-#include "record/control_record.h"
-#include "replication/partition/partition.h"
 
 namespace moldau {
 namespace {
@@ -44,62 +39,54 @@ ports::AppendOutcome unverified_outcome(ErrorCode error, const AppendCall& call)
 
 }  // namespace
 
-std::string build_marker_batch(const TransactionMarker& marker, WallMs now_ms) {
-  return build_end_transaction(
-      {.timestamp = now_ms, .producer_id = marker.producer.id, .producer_epoch = marker.producer.epoch},
-      {marker.commit, marker.coordinator_epoch});
-}
-
 // ---- verification
 
-bool Partition::needs_verification(ProducerIdAndEpoch producer, AddMode mode) const {
-  if (!host_->verify_transaction || check_leader(kNoLeaderEpoch) != ErrorCode::kNone) return false;
-  if (mode == AddMode::kVerify && !options_.log.transaction_partition_verification) return false;
+bool AppendVerifier::needs_verification(ProducerIdAndEpoch producer, AddMode mode) const {
+  if (!host_.verify_transaction || role_.check_leader(kNoLeaderEpoch) != ErrorCode::kNone) return false;
+  if (mode == AddMode::kVerify && !owner_.options().log.transaction_partition_verification) return false;
   const ProducerEntry* known = log().producers().find(producer.id);
   return !known || !known->in_transaction() || known->epoch != producer.epoch;
 }
 
-void Partition::verify(TransactionalWriter writer, int32_t sequence, VerifyDone done) {
-  ASSERT(host_->lane.inside() && needs_verification(writer.producer, writer.mode));
+void AppendVerifier::verify(TransactionalWriter writer, int32_t sequence, VerifyDone done) {
+  ASSERT(host_.lane.inside() && needs_verification(writer.producer, writer.mode));
   if (const ProducerEntry* known = log().producers().find(writer.producer.id);
       known && writer.producer.epoch < known->epoch) {
-    return host_->lane.post(
+    return host_.lane.post(
         [done = std::move(done)]() mutable { done(ErrorCode::kInvalidProducerEpoch, kNoVerificationGuard); });
   }
   const VerificationGuard guard =
       log().producers().start_verification(writer.producer.id, sequence, writer.producer.epoch,
-                                           writer.mode == AddMode::kImplicit, host_->lane.clock().wall_ms());
+                                           writer.mode == AddMode::kImplicit, host_.lane.clock().wall_ms());
   if (is_planted(PlantedBug::kSkipsVerification) && writer.mode == AddMode::kVerify)
-    return host_->lane.post([guard, done = std::move(done)]() mutable { done(ErrorCode::kNone, guard); });
-  host_->verify_transaction(std::move(writer), {identity_.topic, identity_.id.partition.value},
-                            [guard, done = std::move(done)](ErrorCode error) mutable { done(error, guard); });
+    return host_.lane.post([guard, done = std::move(done)]() mutable { done(ErrorCode::kNone, guard); });
+  host_.verify_transaction(std::move(writer), {owner_.identity().topic, owner_.identity().id.partition.value},
+                           [guard, done = std::move(done)](ErrorCode error) mutable { done(error, guard); });
 }
 
 // ---- a client's batches
 
-std::optional<ports::AppendOutcome> Partition::append_transactional(const AppendCall& call,
-                                                                    const std::string& transactional_id,
-                                                                    AppendLater& later) {
+std::optional<ports::AppendOutcome> AppendVerifier::append(const AppendCall& call,
+                                                           const std::string& transactional_id,
+                                                           AppendLater& later) {
   const auto batch = transactional_header(call.batches);
-  if (!batch) return append(call, later);
+  if (!batch) return appender_.append(call, later);
   const ProducerId producer = batch->producer_id();
   const bool first = !unverified_.contains(producer);
   if (first && !needs_verification({producer, batch->producer_epoch()}, add_mode_of(call)))
-    return append(call, later);
-  if (!appends_.has_room_for(call)) {
-    count({.requests = 1});
-    note_refusal(call, ErrorCode::kRequestTimedOut);
+    return appender_.append(call, later);
+  if (!appender_.has_room_for(call)) {
+    appender_.note_request(call, ErrorCode::kRequestTimedOut);
     return ports::AppendOutcome{.error = ErrorCode::kRequestTimedOut,
-                                .message = identity_.text() + ": too many records are waiting"};
+                                .message = owner_.name() + ": too many records are waiting"};
   }
-  AppendQueue& queue =
-      unverified_.try_emplace(producer, host_->lane, host_->queued_append_bytes).first->second;
+  AppendQueue& queue = unverified_.try_emplace(producer, host_.lane, host_.queued_append_bytes).first->second;
   queue.push({.call = call, .done = later.take(), .transactional_id = transactional_id});
   if (first) drain_unverified(producer);
   return std::nullopt;
 }
 
-void Partition::drain_unverified(ProducerId producer) {
+void AppendVerifier::drain_unverified(ProducerId producer) {
   AppendQueue& queue = unverified_.at(producer);
   while (QueuedAppend* next = queue.ready()) {
     const BatchHeader batch(next->call.batches.data());
@@ -120,43 +107,24 @@ void Partition::drain_unverified(ProducerId producer) {
 }
 
 // The outcome is reported in a task of its own, because the caller may send the next batch at once.
-void Partition::release_unverified(AppendQueue& queue, ErrorCode verification) {
+void AppendVerifier::release_unverified(AppendQueue& queue, ErrorCode verification) {
   const std::shared_ptr<QueuedAppend> first = queue.pop();
   LaterCallback<ports::AppendOutcome> later(std::move(first->done));
   std::optional<ports::AppendOutcome> outcome;
   if (verification == ErrorCode::kNone) {
-    outcome = append(first->call, later);
+    outcome = appender_.append(first->call, later);
   } else {
     outcome = unverified_outcome(verification, first->call);
-    count({.requests = 1});
-    note_refusal(first->call, outcome->error);
+    appender_.note_request(first->call, outcome->error);
   }
   if (outcome)
-    host_->lane.post(
+    host_.lane.post(
         [done = later.take(), outcome = std::move(*outcome)]() mutable { done(std::move(outcome)); });
 }
 
-// ---- markers
-
-std::optional<ports::AppendOutcome> Partition::append_marker(const TransactionMarker& marker,
-                                                             int32_t timeout_ms, AppendLater& later) {
-  const WallMs now_ms = host_->lane.clock().wall_ms();
-  std::string batch = build_marker_batch(marker, now_ms);
-  const AppendCall call{.batches = {reinterpret_cast<uint8_t*>(batch.data()), batch.size()},
-                        .acks = -1,
-                        .produce_version = 0,
-                        .timeout_ms = timeout_ms,
-                        .origin = AppendOrigin::kCoordinator,
-                        .transaction_version = marker.transaction_version};
-  if (auto refusal = refuse_append(call)) return refusal;
-  // A marker is neither compressed nor subject to the topic's limits.
-  ProduceVerdict verdict = ValidBatch{
-      .size = batch.size(), .timestamp_type = options_.rules.timestamp_type, .max_timestamp = now_ms};
-  if (appends_.empty() && !paused()) {
-    if (auto written = write(call, verdict, OpenFiles::kInPool))
-      return acknowledge(call, std::move(*written), later);
-  }
-  return queue_append({.call = call, .verdict = std::move(verdict)}, later);
+void AppendVerifier::abandon_waits() {
+  for (auto& [producer, queue] : unverified_) queue.abandon(role_.known_leader());
+  unverified_.clear();
 }
 
 }  // namespace moldau

@@ -1,0 +1,66 @@
+// PartitionFollower: makes a follower's log match its leader's, by appending fetched records and truncating those that diverge.
+// Owner: the partition's lane.
+#pragma once
+#include "replication/follower.h"
+#include "replication/replica/partition_checkpoint.h"
+
+namespace moldau {
+
+class PartitionFollower {
+ public:
+  PartitionFollower(PartitionLog& owner, PartitionRole& role, PartitionMaintenance& maintenance,
+                    PartitionCheckpoint& checkpoint)
+      : owner_(owner), role_(role), maintenance_(maintenance), checkpoint_(checkpoint) {}
+
+  // `epoch` is the one that was fetched in. `done` with where the log ends then, or the error:
+  // NOT_LEADER_OR_FOLLOWER if it follows another epoch by now or is about to go, CORRUPT_MESSAGE, INVALID_RECORD, or
+  // KAFKA_STORAGE_ERROR.
+  struct Followed {
+    ErrorCode error = ErrorCode::kNone;
+    LogPosition position{};
+    bool log_start_pending = false;  // position.start will rise once the checkpoint is written
+  };
+  using Done = std::move_only_function<void(Followed)>;
+  struct Fetched {
+    LeaderEpoch epoch;
+    Offset offset;  // where it was fetched from
+    Bytes records;  // in `frame`; may end inside a batch
+    Buffer frame;
+    Offset high_watermark;
+    Offset log_start;
+    Offset removal_bound{-1};
+  };
+  // Once the leader may be told of it (P6). `done` is dropped by the next call, or if the log ends or breaks.
+  void durable_position(LeaderEpoch epoch, Done done);
+  // After an attempt to checkpoint the log start offset (P8).
+  void checkpointed_position(LeaderEpoch epoch, Done done);
+  void append_fetched(Fetched fetched, Done done);
+  // Cuts what diverges; `leader`: what its log has in common at most.
+  void truncate_diverging(LeaderEpoch epoch, EpochEnd leader, Done done);
+  // The log lies outside of the leader's.
+  void restart_in(LeaderEpoch epoch, LeaderRange leader, Done done);
+
+  LogPosition position() const;
+  void on_flushed() {
+    if (when_flushed_) std::exchange(when_flushed_, {})();
+  }
+  void drop_wait() { when_flushed_ = nullptr; }
+
+ private:
+  Log& log() const { return owner_.log(); }
+  Followed followed() const;
+  void append_batches(Fetched fetched, OpenFiles open_files, Done done);
+  void append_after_open(Fetched fetched, Done done);
+  void cut(LogOwner::Operation how, Done done);
+  void cut_done(Status status, Done done);
+
+  PartitionLog& owner_;
+  PartitionHost& host_ = owner_.host();
+  PartitionRole& role_;
+  PartitionMaintenance& maintenance_;
+  PartitionCheckpoint& checkpoint_;
+  io::Task when_flushed_;  // of durable_position: outlasts flushes that fail
+  io::Lifetime lifetime_;
+};
+
+}  // namespace moldau

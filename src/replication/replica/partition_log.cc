@@ -1,0 +1,46 @@
+#include "replication/replica/partition_log.h"
+
+#include <utility>
+
+namespace moldau {
+
+PartitionLog::PartitionLog(PartitionHost& host, Identity identity, const TopicOptions& options,
+                           std::unique_ptr<Log> opened, std::function<void(const Status&)> on_flushed)
+    : LogOwner({host.lane, host.pool, host.logger, host.files, std::move(on_flushed)}, std::move(opened)),
+      host_(host),
+      identity_(std::move(identity)),
+      options_(options) {
+  set_pool(host_.pool_of(log()));
+  if (log().unflushed() > 0) flush_within(options_.log.flush_ms);
+}
+
+void PartitionLog::set_options(const TopicOptions& options) {
+  options_ = options;
+  log().update_options(options_.log);
+  if (log().unflushed() > 0) flush_within(options_.log.flush_ms);
+}
+
+void PartitionLog::note_append(const Result<AppendResult>& appended) {
+  if (!appended) return append_failed(appended.error());
+  if (appended->needs_open) return open_files({});
+  if (std::exchange(lacks_disk_space_, false) && host_.on_room) host_.on_room(identity_.id);
+  if (appended->rolled) flush();
+  if (appended->duplicate) return;
+  uncommitted_.add(appended->bytes);
+  if (appended->bytes > 0) flush_within(options_.log.flush_ms);
+}
+
+void PartitionLog::append_failed(const Error& error) {
+  if (log().fenced()) return report_broken(error);
+  if (error.code != ErrorCode::kKafkaStorageError || log().shortage() != Shortage::kDiskSpace) return;
+  if (!std::exchange(lacks_disk_space_, true))
+    host_.logger.limited(io::Level::kWarn, "replication",
+                         error.message + "; appends fail with KAFKA_STORAGE_ERROR until space is freed");
+  if (host_.on_no_room) host_.on_no_room(identity_.id, error);
+}
+
+void PartitionLog::report_broken(const Error& error) const {
+  if (host_.on_broken) host_.on_broken(identity_.id, error);
+}
+
+}  // namespace moldau

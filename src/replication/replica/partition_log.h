@@ -1,0 +1,62 @@
+// PartitionLog: the LogOwner of a partition. It applies the topic's flush settings, and reports a full or broken disk to the host.
+// Owner: the partition's lane. The invariants P1 to P10 of this folder are in replication/partition/partition.h.
+#pragma once
+#include <algorithm>
+
+#include "log/owner/log_owner.h"
+#include "replication/replica/partition_host.h"
+#include "replication/uncommitted_bytes.h"
+
+namespace moldau {
+
+// What a topic's configuration means for its partitions.
+struct TopicOptions {
+  LogOptions log;
+  ProduceRules rules;  // but for the request and the moment
+  int32_t min_insync_replicas = 1;
+  int32_t quorum_required_acks = 0;  // 0: off
+  bool quorum_acks_opt_in = false;
+};
+
+class PartitionLog : public LogOwner {
+ public:
+  struct Identity {
+    TopicPartition id;
+    std::string topic;  // its name
+    std::string text() const { return topic + "-" + std::to_string(id.partition.value); }
+  };
+
+  PartitionLog(PartitionHost& host, Identity identity, const TopicOptions& options,
+               std::unique_ptr<Log> opened, std::function<void(const Status&)> on_flushed);
+
+  PartitionHost& host() const { return host_; }
+  const Identity& identity() const { return identity_; }
+  std::string name() const { return identity_.text(); }
+  const TopicOptions& options() const { return options_; }
+  void set_options(const TopicOptions& options);
+
+  bool has_log() const { return attached() && !truncating(); }
+  bool truncating() const { return held_for(Purpose::kTruncation); }  // P4
+  bool unavailable() const { return retiring() || truncating(); }     // requests are refused
+  bool paused() const { return held_for(Purpose::kMove); }            // P9
+  void when_resumed(io::Task task) { paused() ? when_open(std::move(task)) : task(); }
+  bool must_flush_first() const {
+    return log().unflushed() >= std::max<int64_t>(options_.log.flush_messages, 1);
+  }
+
+  // Call after every append to the log, as the leader or as a follower.
+  void note_append(const Result<AppendResult>& appended);
+  void append_failed(const Error& error);
+  bool lacks_disk_space() const { return lacks_disk_space_; }  // at its last append
+  void report_broken(const Error& error) const;
+  UncommittedBytes& uncommitted() { return uncommitted_; }
+
+ private:
+  PartitionHost& host_;
+  Identity identity_;
+  TopicOptions options_;
+  UncommittedBytes uncommitted_;
+  bool lacks_disk_space_ = false;
+};
+
+}  // namespace moldau

@@ -1,0 +1,222 @@
+#include "replication/replica/partition_role.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted_bug.h"
+#include "replication/follower.h"
+
+namespace moldau {
+namespace {
+
+std::string text(const std::vector<IsrMember>& isr) {
+  std::string out;
+  for (const IsrMember& member : isr) out += (out.empty() ? "" : ",") + std::to_string(member.id.value);
+  return out;
+}
+
+}  // namespace
+
+void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
+  const Instant now = host_.lane.clock().now();
+  const bool new_epoch = !leads_in(term.epoch);
+  leader_id_ = host_.self;
+  epoch_ = std::max(epoch_, term.epoch);
+  if (new_epoch) {
+    log().assign_epoch(term.epoch, log().log_end());
+    compaction_.begin_epoch(host_.self);
+  }
+  compaction_.set_replicas(term.replicas);
+  if (!leader_) owner_.uncommitted().restart(log().log_end());
+  const Offset before = leader_ ? leader_->high_watermark() : Offset(-1);
+  if (leader_) {
+    if (new_epoch && !owner_.must_flush_first())
+      leader_->on_append(log().log_end(), now);  // else the flush will show it
+    leader_->set_rules(leader_rules());
+    leader_->change(std::move(term), now);
+  } else {
+    leader_.emplace(host_.self, *host_.brokers, leader_rules(), std::move(term), known_high_watermark,
+                    log().log_end(), now, !owner_.must_flush_first());
+  }
+  watches_.note_change();
+  if (leader_->high_watermark() != before) grown();
+  if (new_epoch) watches_.release_fetches();
+  review_members();
+  if (new_epoch && !leader_->is_durable()) owner_.flush();
+}
+
+void PartitionRole::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark) {
+  const bool new_epoch = epoch > epoch_;
+  if (new_epoch || leader != leader_id_) compaction_.begin_epoch(leader);
+  if (leader_)
+    stop_leading();
+  else
+    reset_high_watermark(known_high_watermark);
+  if (new_epoch) owner_.uncommitted().restart(log().log_end());
+  epoch_ = epoch;
+  leader_id_ = leader;
+}
+
+void PartitionRole::stop_leading() {
+  if (!leader_) return;
+  high_watermark_ = leader_->high_watermark();
+  leader_.reset();
+  review_timer_.cancel();
+}
+
+void PartitionRole::abandon_waits() {
+  ack_waits_.abandon(known_leader());
+  follower_deletions_.abandon();
+}
+
+ErrorCode PartitionRole::check_epoch(LeaderEpoch current_leader_epoch) const {
+  if (current_leader_epoch == kNoLeaderEpoch || current_leader_epoch == epoch_) return ErrorCode::kNone;
+  return current_leader_epoch < epoch_ ? ErrorCode::kFencedLeaderEpoch : ErrorCode::kUnknownLeaderEpoch;
+}
+
+ErrorCode PartitionRole::check_leader(LeaderEpoch current_leader_epoch) const {
+  if (owner_.unavailable()) return ErrorCode::kNotLeaderOrFollower;
+  if (const ErrorCode error = check_epoch(current_leader_epoch); error != ErrorCode::kNone) return error;
+  return leader_ ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+}
+
+// ---- the high watermark
+
+void PartitionRole::show(Offset end) {
+  if (!leader_ || end <= leader_->log_end()) return;
+  watches_.tell_followers(owner_.uncommitted().at_most());
+  if (leader_->on_append(end, leader_->has_followers() ? host_.lane.clock().now() : Instant())) grown();
+}
+
+// The high watermark has risen.
+void PartitionRole::grown() {
+  int64_t bytes = owner_.uncommitted().commit(high_watermark(), log().log_end());
+  const std::optional<Offset> unstable = log().producers().first_unstable(Offset(0));
+  log().on_high_watermark(high_watermark());
+  // A marker of a few bytes can release any number of records to read_committed fetches.
+  if (unstable && unstable != log().producers().first_unstable(high_watermark()))
+    bytes = UncommittedBytes::kUnknown;
+  if (!is_planted(PlantedBug::kFetchMissesChange) || high_watermark().value % 7 != 0)
+    watches_.tell_consumers(bytes);
+  watches_.tell_followers(0);
+  if (leader_) ack_waits_.release(*leader_);
+  watches_.tell_listeners();
+}
+
+void PartitionRole::on_synced() {
+  // What a new leader has found in its log counts once it is synced, even if a full disk has refused the epoch file.
+  if (leader_ && leader_->on_durable(log().synced_end(), host_.lane.clock().now())) grown();
+  review_members();
+}
+
+void PartitionRole::reset_high_watermark(Offset known) {
+  high_watermark_ = follower_high_watermark(known, log().log_start(), log().log_end());
+}
+
+void PartitionRole::follow_high_watermark(Offset leaders) {
+  const Offset before = high_watermark_;
+  reset_high_watermark(leaders);
+  if (high_watermark_ > before) return grown();
+  if (high_watermark_ < before) watches_.note_change();
+}
+
+// ---- followers
+
+Leader::Rules PartitionRole::leader_rules() const {
+  return {owner_.options().min_insync_replicas, host_.max_lag, owner_.options().quorum_required_acks,
+          host_.shutting_down, owner_.options().quorum_acks_opt_in};
+}
+
+// By the place that it asks for, the follower tells how much it has.
+void PartitionRole::on_follower_fetch(const ports::FetchRequest& request, const ports::FetchPart& part,
+                                      ports::FetchOutcome& outcome) {
+  auto effect = leader_->on_fetch({request.replica->id, request.replica->epoch, part.offset, part.log_start},
+                                  outcome.readable_end, host_.lane.clock().now());
+  if (effect.error != ErrorCode::kNone)
+    outcome = {.error = effect.error, .leader = known_leader()};
+  else if (compaction_.on_fetch(log(), request.replica->id, part))
+    watches_.tell_followers(0);
+  propose(effect.change);
+  follower_deletions_.release();
+  if (effect.high_watermark_rose) grown();
+  review_members();
+}
+
+void PartitionRole::propose(const std::optional<IsrChange>& change) const {
+  if (!change || !host_.propose) return;
+  host_.logger.info("replication",
+                    fmt::format("{}: proposing the ISR {}{}", owner_.name(), text(change->isr),
+                                change->slack ? fmt::format(" with slack {}", *change->slack) : ""));
+  host_.propose(owner_.identity().id, *change);
+}
+
+void PartitionRole::update_rules() {
+  if (!leader_ || owner_.retiring()) return;
+  leader_->set_rules(leader_rules());
+  if (!leader_->uses_quorum()) return;
+  watches_.note_change();  // a proposal may need the followers' fetches
+  if (leader_->on_append(leader_->log_end(), host_.lane.clock().now())) grown();
+  review_members();
+}
+
+// After a follower's progress or the ISR has changed.
+void PartitionRole::review_members() {
+  if (!leader_ || owner_.retiring()) return;
+  ack_waits_.release(*leader_);
+  if (!leader_->uses_quorum()) return;
+  const Instant now = host_.lane.clock().now();
+  propose(leader_->review(now));
+  if (!leader_ || review_timer_) return;
+  if (const auto next = leader_->next_review(now)) {
+    review_timer_ = host_.lane.at(*next, [this] {
+      review_timer_.cancel();
+      review_members();
+    });
+  }
+}
+
+void PartitionRole::shrink_isr() {
+  if (!leader_ || owner_.retiring()) return;
+  const Instant now = host_.lane.clock().now();
+  watches_.count_idle_fetches();  // the watch of a session may end before the next append
+  propose(leader_->shrink(now));
+  // Whom the high watermark waited for may have ceased to count, with nobody else to fetch.
+  if (leader_->on_append(leader_->log_end(), now)) grown();
+  review_members();
+}
+
+void PartitionRole::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
+  if (!leader_ || owner_.retiring()) return;
+  const auto effect = leader_->on_answer(number, answer, host_.lane.clock().now());
+  watches_.note_change();
+  if (effect.again && host_.propose) host_.propose(owner_.identity().id, *effect.again);
+  if (effect.high_watermark_rose) grown();
+  review_members();
+}
+
+std::optional<ports::DeleteAnswer> PartitionRole::delete_records(
+    const ports::DeleteQuery& query, const std::function<DeleteWaits::Done()>& later) {
+  ports::DeleteAnswer answer;
+  answer.error = check_leader(kNoLeaderEpoch);
+  if (answer.error != ErrorCode::kNone) return answer;
+  if (!owner_.options().log.cleanup_delete && owner_.options().log.cleanup_compact)
+    return ports::DeleteAnswer{.error = ErrorCode::kPolicyViolation};
+  const Offset end = leader_->high_watermark();
+  const Offset to = query.offset == Offset(-1) ? end : query.offset;
+  if (to < Offset(0) || to > end) return ports::DeleteAnswer{.error = ErrorCode::kOffsetOutOfRange};
+  if (const auto moved = log().advance_log_start(to, end); !moved)
+    return ports::DeleteAnswer{.error = moved.error().code};
+  watches_.note_change();
+  answer.low_watermark = leader_->low_watermark(log().log_start());
+  if (answer.low_watermark >= to) return answer;
+  follower_deletions_.add(to, host_.lane.clock().now() + from_ms(std::max(query.timeout_ms, 0)), later());
+  return std::nullopt;
+}
+
+Offset PartitionRole::low_watermark() const {
+  return leader_ && owner_.has_log() ? leader_->low_watermark(log().log_start()) : Offset(-1);
+}
+
+}  // namespace moldau

@@ -1,0 +1,75 @@
+// PartitionRole: whether a replica leads or follows, and its high watermark. It drives the pure Leader: it sends the ISR proposals, and
+// completes the requests that wait for followers. Owner: the partition's lane.
+#pragma once
+#include "replication/replica/coordinated_compaction.h"
+#include "replication/replica/partition_watches.h"
+#include "replication/waits/ack_waits.h"
+#include "replication/waits/delete_waits.h"
+
+namespace moldau {
+
+class PartitionRole {
+ public:
+  explicit PartitionRole(PartitionLog& owner) : owner_(owner) {}
+
+  LeaderEpoch epoch() const { return epoch_; }
+  Offset high_watermark() const { return leader_ ? leader_->high_watermark() : high_watermark_; }
+  const std::optional<Leader>& leader() const { return leader_; }
+  size_t waiting_acks() const { return ack_waits_.size(); }
+  ErrorCode check_epoch(LeaderEpoch current_leader_epoch) const;
+  ErrorCode check_leader(LeaderEpoch current_leader_epoch) const;
+  ports::KnownLeader known_leader() const { return {leader_id_, epoch_}; }
+  PartitionWatches& watches() { return watches_; }
+  CoordinatedCompaction& compaction() { return compaction_; }
+  const CoordinatedCompaction& compaction() const { return compaction_; }
+
+  // ---- only for Partition, which changes its other parts in the same step
+  bool leads_in(LeaderEpoch epoch) const { return leader_ && epoch == epoch_; }
+  void lead(Leader::Term term, Offset known_high_watermark);
+  void follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark);
+  void stop_leading();
+  void abandon_waits();
+  void on_synced();
+
+  // ---- as the leader
+  void show(Offset end);  // what is below counts towards the high watermark
+  AckWaits& ack_waits() { return ack_waits_; }
+  void on_follower_fetch(const ports::FetchRequest& request, const ports::FetchPart& part,
+                         ports::FetchOutcome& outcome);
+  // Proposes to let go of followers that lag; now and then.
+  void shrink_isr();
+  // After the host's shutting_down has changed.
+  void update_rules();
+  void on_isr_answer(uint64_t number, const IsrAnswer& answer);
+  // Empty if the callback from `later` will get the result: the live followers delete the records too, with their next fetches.
+  std::optional<ports::DeleteAnswer> delete_records(const ports::DeleteQuery& query,
+                                                    const std::function<DeleteWaits::Done()>& later);
+  bool awaits_deletions() const { return !follower_deletions_.empty(); }
+
+  // ---- as a follower
+  bool follows(LeaderEpoch epoch) const { return !leader_ && !owner_.unavailable() && epoch == epoch_; }
+  void follow_high_watermark(Offset leaders);
+  void reset_high_watermark(Offset known);  // to the nearest offset within the log; notifies no watch
+
+ private:
+  Log& log() const { return owner_.log(); }
+  void grown();
+  void propose(const std::optional<IsrChange>& change) const;
+  Leader::Rules leader_rules() const;
+  void review_members();
+  Offset low_watermark() const;
+
+  PartitionLog& owner_;
+  PartitionHost& host_ = owner_.host();
+  CoordinatedCompaction compaction_{host_};
+  LeaderEpoch epoch_ = kNoLeaderEpoch;
+  BrokerId leader_id_ = kNoBroker;
+  std::optional<Leader> leader_;
+  Offset high_watermark_{0};  // while not leading
+  io::Timer review_timer_;
+  AckWaits ack_waits_{host_.lane};
+  DeleteWaits follower_deletions_{host_.lane, [this] { return low_watermark(); }};
+  PartitionWatches watches_{owner_, leader_};
+};
+
+}  // namespace moldau
