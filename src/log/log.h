@@ -10,7 +10,7 @@
 //                 or a TimestampSearch may be: its result is then discarded.
 //
 // Invariants
-//   L1  log start <= log end; the log is one run of batches in rising offsets, each with a valid checksum when it was
+//   L1  log start <= local start <= log end; the log is one run of batches in rising offsets, each with a valid checksum when it was
 //       appended, none half-written below log end
 //   L2  recovery point <= log end; all segments' records below it have been synced with their indexes, snapshots and
 //       epochs. It rises in complete_flush and with what retention removes, and falls when the log is truncated, to
@@ -180,7 +180,8 @@ class Log {
   // end, INVALID_RECORD if they don't rise.
   Result<AppendResult> append_as_follower(Bytes batches, const AppendOptions& how);
 
-  // OFFSET_OUT_OF_RANGE below log start or beyond log end. `answered`: the ColdRead that an earlier call returned, run.
+  // OFFSET_OUT_OF_RANGE below log start or beyond log end; OFFSET_MOVED_TO_TIERED_STORAGE if is_remote().
+  // `answered`: the ColdRead that an earlier call returned, run.
   Result<LogRead> read(const ReadRequest& request, const std::shared_ptr<ColdRead>& answered = nullptr);
   // The segments' bytes from `position` of `segment_base` up to the log's end: a follower's lag in bytes.
   int64_t bytes_after(Offset segment_base, int64_t position) const;
@@ -195,6 +196,10 @@ class Log {
   std::vector<SegmentInfo> segments() const;
 
   Offset log_start() const { return log_start_; }
+  // The first offset that the segments can serve. It equals the log start offset unless retention has run with Scope::kLocal, or a
+  // full truncation has kept a lower log start. Gaps from compaction do not raise it. It is not stored: open() makes the two equal.
+  Offset local_start() const { return std::max(log_start_, local_start_); }
+  bool is_remote(Offset offset) const { return offset >= log_start_ && offset < local_start_; }
   Offset log_end() const { return log_end_; }
   Offset recovery_point() const { return recovery_point_; }
   int64_t unflushed() const { return log_end_ - recovery_point_; }  // offsets not yet known to be durable
@@ -247,10 +252,10 @@ class Log {
   Status complete_flush(std::unique_ptr<FlushWork> work);
 
   // False: prepare_retention would find nothing. From what is in memory; true may turn out to be wrong.
-  bool retention_due(WallMs now_ms, Offset high_watermark) const;
+  bool retention_due(WallMs now_ms, Offset bound) const;
   // Neither this nor compaction begins while the other is under way.
-  // Finds the segments that retention.ms, retention.bytes and log start no longer keep; never one that reaches beyond the
-  // high watermark or isn't flushed. complete_retention takes them out of the log (log start rises) and returns the
+  // Finds the segments that retention.ms, retention.bytes and log start no longer keep; never one that reaches beyond `bound`
+  // (at most the high watermark) or isn't flushed. complete_retention takes them out of the log and returns the
   // removal to run, or null. An active segment that is too old is rolled: a later scan takes it. nullptr if fenced.
   // A shortage of disk space or descriptors is no error here: retention_postponed() tells that the owner should try again.
   enum class Unflushed {
@@ -259,8 +264,13 @@ class Log {
     // of the first remaining segment as soon as it fits.
     kDelete,
   };
-  std::unique_ptr<RetentionScan> prepare_retention(WallMs now_ms, Offset high_watermark,
-                                                   Unflushed unflushed = Unflushed::kKeep);
+  enum class Scope {
+    kLog,    // the records are deleted: the log start offset rises
+    kLocal,  // the records below `bound` have a copy elsewhere: the log start offset and the leader epochs stay
+  };
+  std::unique_ptr<RetentionScan> prepare_retention(WallMs now_ms, Offset bound,
+                                                   Unflushed unflushed = Unflushed::kKeep,
+                                                   Scope scope = Scope::kLog);
   Result<std::unique_ptr<SegmentRemoval>> complete_retention(std::unique_ptr<RetentionScan> scan,
                                                              WallMs now_ms,
                                                              OpenFiles open_files = OpenFiles::kOnLane);
@@ -286,7 +296,7 @@ class Log {
   // Everything below has been compacted; the owner keeps it in cleaner-offset-checkpoint. nullopt: nothing ever was.
   std::optional<Offset> cleaned_to() const { return cleaned_to_; }
 
-  // First record whose timestamp is at or after `timestamp`, at or after log start; kMaxTimestamp: the record with the
+  // First record whose timestamp is at or after `timestamp`, at or after local start; kMaxTimestamp: the record with the
   // largest. Always a work, never awaited by complete_…; earliest and latest need none.
   std::unique_ptr<TimestampSearch> prepare_timestamp_search(WallMs timestamp) const;
 
@@ -393,6 +403,7 @@ class Log {
   RecentBatches recent_;  // of the active segment
   CachedTail tail_;       // of the active segment; empty while the log is detached
   Offset log_start_{0};
+  Offset local_start_{0};  // counts only above log_start_
   Offset log_end_{0};
   Offset recovery_point_{0};
   Offset synced_end_{0};

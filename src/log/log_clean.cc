@@ -24,7 +24,7 @@ std::unique_ptr<DirtyScan> Log::prepare_dirty_scan(WallMs now_ms) const {
   scan->files_ = &files_;
   scan->layout_ = layout_;
   const CleaningRules rules = rules_of(options_);
-  const size_t dirty = segment_floor(cleaned_to_.value_or(log_start_));
+  const size_t dirty = segment_floor(cleaned_to_.value_or(local_start()));
   for (size_t i = 0; i < segments_.size(); ++i) {
     const Segment& segment = *segments_[i];
     SegmentFacts& facts = scan->segments_.emplace_back(segment.base, segment.size);
@@ -80,7 +80,7 @@ Result<DirtySection> Log::complete_dirty_scan(std::unique_ptr<DirtyScan> scan, W
         segment.first_timestamp = *facts.first_timestamp, segment.first_timestamp_known = true;
     }
   }
-  const LogFacts facts{scan->segments_, log_start_, log_end_, last_stable_offset(high_watermark),
+  const LogFacts facts{scan->segments_, local_start(), log_end_, last_stable_offset(high_watermark),
                        cleaned_to_};
   const DirtySection section = dirty_section(facts, rules_of(options_), now_ms);
   if (section.checkpoint_was_wrong) {
@@ -88,7 +88,7 @@ Result<DirtySection> Log::complete_dirty_scan(std::unique_ptr<DirtyScan> scan, W
       logger_.warn("log", name() + ": the cleaner checkpoint is at offset " +
                               std::to_string(cleaned_to_->value) +
                               ", outside the log; compacting from the log start offset " +
-                              std::to_string(log_start_.value));
+                              std::to_string(local_start().value));
     cleaned_to_ = section.first_dirty;
   }
   return section;
@@ -112,7 +112,7 @@ std::unique_ptr<LogCleaning> Log::prepare_cleaning(const DirtySection& section, 
   cleaning->directory_ = directory_;
   cleaning->options_ = options_;
   cleaning->now_ms_ = now_ms;
-  cleaning->log_start_ = log_start_;
+  cleaning->log_start_ = local_start();
   cleaning->first_dirty_ = std::max(section.first_dirty, segments_.front()->base);
   cleaning->round_end_ = end_of(count - 1);
   cleaning->round_segments_ = count;

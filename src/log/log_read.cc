@@ -155,6 +155,8 @@ Result<LogRead> Log::read(const ReadRequest& request, const std::shared_ptr<Cold
     return fail(ErrorCode::kOffsetOutOfRange, name() + ": offset " + std::to_string(request.offset.value) +
                                                   " is outside of " + std::to_string(log_start_.value) +
                                                   " to " + std::to_string(log_end_.value));
+  if (is_remote(request.offset))
+    return fail(ErrorCode::kOffsetMovedToTieredStorage, name() + ": no local segment has this offset");
   if (answered) install(*answered);
   const Offset bound = std::min(request.upper_bound, log_end_);
   LogRead out;

@@ -54,8 +54,8 @@ void RetentionScan::run() {
   int64_t over = options_.retention_bytes < 0 ? 0 : log_size_ - options_.retention_bytes;
   for (Candidate& candidate : candidates_) {
     const SegmentView& view = candidate.view;
-    // Nothing at or above the high watermark goes, so that log start never passes it; nor does an empty active segment.
-    if (view.end > high_watermark_ || (candidate.is_last && view.size == 0)) break;
+    // Nothing at or above the bound goes, so that log start never passes the high watermark; nor does an empty active segment.
+    if (view.end > bound_ || (candidate.is_last && view.size == 0)) break;
     const std::string which =
         "segment " + std::to_string(view.base.value) + " (" + std::to_string(view.size) + " bytes)";
     if ((!candidate.is_last || disk_full_) && view.end <= log_start_)
@@ -78,12 +78,12 @@ void RetentionScan::run() {
   }
 }
 
-bool Log::retention_due(WallMs now_ms, Offset high_watermark) const {
+bool Log::retention_due(WallMs now_ms, Offset bound) const {
   if (fenced_ || closed_) return false;
   if (!dropped_.empty()) return true;
   const Segment& oldest = *segments_.front();
   const bool is_last = segments_.size() == 1;
-  if (end_of(0) > high_watermark || (is_last && oldest.size == 0)) return false;
+  if (end_of(0) > bound || (is_last && oldest.size == 0)) return false;
   if (!is_last && end_of(0) <= log_start_) return true;
   if (!options_.cleanup_delete) return false;
   if (options_.retention_bytes >= 0 && size_ - options_.retention_bytes >= oldest.size) return true;
@@ -93,8 +93,8 @@ bool Log::retention_due(WallMs now_ms, Offset high_watermark) const {
   return ms_between(newest, now_ms) > options_.retention_ms;
 }
 
-std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset high_watermark,
-                                                      Unflushed unflushed) {
+std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset bound, Unflushed unflushed,
+                                                      Scope scope) {
   if (fenced_ || closed_ || cleaning_) return nullptr;
   auto scan = std::make_unique<RetentionScan>();
   scan->files_ = &files_;
@@ -107,11 +107,12 @@ std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset high
   scan->options_ = options_;
   scan->now_ms_ = now_ms;
   scan->log_start_ = log_start_;
-  scan->high_watermark_ = high_watermark;
+  scan->bound_ = bound;
+  scan->keeps_log_start_ = scope == Scope::kLocal;
   scan->log_size_ = size_;
   retention_postponed_ = false;
   // While dropped segments wait for their removal, no more are looked for.
-  for (size_t i = 0; dropped_.empty() && i < segments_.size() && end_of(i) <= high_watermark; ++i) {
+  for (size_t i = 0; dropped_.empty() && i < segments_.size() && end_of(i) <= bound; ++i) {
     const Segment& segment = *segments_[i];
     RetentionScan::Candidate& candidate = scan->candidates_.emplace_back(view_of(i));
     candidate.view.stem = segment.path(directory_, "");
@@ -184,7 +185,8 @@ Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<
   TRY(roll_expired(*scan, now_ms, open_files));
   if (count > 0) {
     drop_oldest(count, scan->reasons_);
-    TRY(advance_log_start(segments_.front()->base, log_end_));
+    local_start_ = segments_.front()->base;
+    if (!scan->keeps_log_start_) TRY(advance_log_start(local_start_, log_end_));
   }
   if (dropped_.empty()) return nullptr;
 

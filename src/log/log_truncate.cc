@@ -108,6 +108,7 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
   TRY(shorten_indexes(active()));
   TRY(restore_active(now_ms));
   log_start_ = std::min(log_start_, log_end_);
+  local_start_ = std::min(local_start_, log_end_);
   if (cleaned_to_) cleaned_to_ = std::min(*cleaned_to_, log_end_);
   synced_end_ = recovery_point_ = std::min(recovery_point_, active().base);  // its index files changed
   if (epochs_.truncate_from_end(log_end_)) ++epochs_version_;
@@ -248,7 +249,7 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
   fresh->revision = layout_;
   fresh->jitter_ms = draw_jitter();
   segments_.push_back(std::move(fresh));
-  log_end_ = start;
+  local_start_ = log_end_ = start;
   log_start_ = log_start.value_or(start);
   if (cleaned_to_) cleaned_to_ = std::min(*cleaned_to_, start);
   synced_end_ = recovery_point_ = start;

@@ -142,7 +142,8 @@ class RetentionScan {
   LogOptions options_;
   WallMs now_ms_ = 0;
   Offset log_start_{0};
-  Offset high_watermark_{0};
+  Offset bound_{0};
+  bool keeps_log_start_ = false;
   int64_t log_size_ = 0;
   bool disk_full_ = false;
   std::vector<Candidate> candidates_;  // the oldest segments

@@ -103,8 +103,8 @@ std::unique_ptr<TimestampSearch> Log::prepare_timestamp_search(WallMs timestamp)
   auto search = std::make_unique<TimestampSearch>();
   search->files_ = &files_;
   search->timestamp_ = timestamp;
-  search->log_start_ = log_start_;
-  for (size_t i = segment_floor(log_start_); i < segments_.size(); ++i) {
+  search->log_start_ = local_start();
+  for (size_t i = segment_floor(local_start()); i < segments_.size(); ++i) {
     const Segment& segment = *segments_[i];
     if (segment.max_timestamp_known && timestamp != kMaxTimestamp && segment.max_timestamp < timestamp)
       continue;

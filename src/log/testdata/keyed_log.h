@@ -108,6 +108,7 @@ class KeyedLog : public OneLog {
   // As a consumer of committed records reads: leaves out what the list of aborted transactions says.
   Seen read_committed() {
     Seen seen;
+    EXPECT_EQ(log->local_start(), log->log_start());
     for (Offset at = log->log_start(); at < log->log_end();) {
       auto read = read_now(*log, {.offset = at, .max_bytes = 1 << 20, .upper_bound = log->log_end(), .aborted_transactions = true});
       if (!read) {

@@ -189,8 +189,8 @@ struct Fixture {
     TRY_ASSIGN(const bool more, retain_once(high_watermark));
     return any || more;
   }
-  Result<bool> retain_once(Offset high_watermark) {
-    auto scan = log->prepare_retention(now, high_watermark);
+  Result<bool> retain_once(Offset bound, Log::Scope scope = Log::Scope::kLog) {
+    auto scan = log->prepare_retention(now, bound, Log::Unflushed::kKeep, scope);
     if (!scan) return false;
     scan->run();
     TRY_ASSIGN(auto removal, log->complete_retention(std::move(scan), now));
@@ -213,6 +213,7 @@ struct Fixture {
     const Offset end = batches.empty() ? log->log_end() : batches.back().last + 1;
     EXPECT_GE(log->log_end(), end);
     EXPECT_LE(log->log_start(), log->log_end());
+    EXPECT_EQ(log->local_start(), log->log_start());
     EXPECT_LE(log->recovery_point(), log->log_end());
     if (compare_producers) { EXPECT_EQ(describe(log->producers()), describe(expected.producers)); }
     if (log->log_start() == log->segments().front().base && !batches.empty()) {

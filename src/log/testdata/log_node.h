@@ -238,6 +238,7 @@ class Node : public OneLog {
   }
   void check_derived(const std::vector<StoredBatch>& found) {
     EXPECT_LE(log->log_start(), log->log_end());
+    EXPECT_EQ(log->local_start(), log->log_start());
     EXPECT_LE(log->recovery_point(), log->log_end());
     Recomputed expected = recompute(found);
     expected.epochs.truncate_from_start(log->log_start());
