@@ -293,6 +293,35 @@ TEST(PartitionDriver, each_rise_of_the_high_watermark_wakes_a_consumer) {
   }
 }
 
+TEST(PartitionDriver, a_read_below_the_local_start_gets_a_retriable_error) {
+  BrokerBench b(5);
+  b.options.log.segment_bytes = 200;  // two batches
+  b.options.log.retention_bytes = 1;
+  b.add_topic("t");
+  b.apply();
+  b.produce_many("t", 5);
+  b.world().run_for(1s);
+  const ports::FetchRequest request{.parts = {{b.id("t"), Offset(1), 1000}}};
+  b.on_partition("t", [&](Partition& p, io::Task done) {
+    auto scan = p.log().prepare_retention(0, Offset(2), Log::Unflushed::kKeep, Log::Scope::kLocal);
+    scan->run();
+    EXPECT_TRUE(p.log().complete_removal(**p.log().complete_retention(std::move(scan), 0)));
+    EXPECT_TRUE(p.reader().read(request, request.parts[0], {}).not_here);
+    LaterCallback<ports::OffsetAnswer> never(nullptr);
+    EXPECT_EQ(p.reader().find_offset({.timestamp = ports::kEarliest}, never)->offset, Offset(0));
+    EXPECT_EQ(p.reader().find_offset({.timestamp = ports::kEarliestLocal}, never)->offset, Offset(2));
+    EXPECT_EQ(p.reader().find_offset({.timestamp = 1}, never)->error, ErrorCode::kReplicaNotAvailable);
+    done();
+  });
+  std::optional<ErrorCode> error;
+  b.node().post([&] {
+    std::make_shared<test::TestFetcher>(b.process().partitions(), b.process().lane())
+        ->fetch(request, [&](auto fetched) { error = fetched.at(0).outcome.error; });
+  });
+  b.wait([&] { return error.has_value(); });
+  EXPECT_EQ(error, ErrorCode::kReplicaNotAvailable);
+}
+
 TEST(PartitionDriver, records_are_deleted_from_the_start_up_to_the_high_watermark) {
   BrokerBench b(5);
   b.add_topic("t");

@@ -69,6 +69,8 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
         });
     return false;
   }
+  // Clients retry this error. OFFSET_OUT_OF_RANGE would make them skip records that still exist.
+  if (read.not_here) read.outcome = {.error = ErrorCode::kReplicaNotAvailable};
   found_ = found_ || read.outcome.records.length > 0;
   left_ -= read.outcome.records.length;
   io::FileRange& records = outcomes_.emplace_back(std::move(read.outcome)).records;

@@ -51,9 +51,9 @@ void PartitionMaintenance::retain_once(Retention check) {
 
 void PartitionMaintenance::on_scanned(std::unique_ptr<RetentionScan> scan, Retention check) {
   const bool was_opening = log().pending_open() != nullptr;
-  const Offset start = log().log_start();
+  const Offset start = log().local_start();
   auto removal = log().complete_retention(std::move(scan), now_ms(), OpenFiles::kInPool);
-  if (log().log_start() != start) role_.watches().note_change();
+  if (log().local_start() != start) role_.watches().note_change();
   const bool rolls = !was_opening && log().pending_open();  // the active segment has expired
   if (rolls) owner_.open_files({});
   if (!removal) return fail_retention(removal.error(), std::move(check));

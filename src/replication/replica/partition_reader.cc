@@ -50,6 +50,8 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
     if (outcome.preferred_replica) return read;
   }
   if (diverges(part, outcome)) return read;
+  read.not_here = log().is_remote(part.offset);
+  if (read.not_here) return read;  // neither settled nor a follower's progress
   if (!owner_.paused() && !is_held_back(request))
     read_log(request, part, limits, answered, read);
   else if (part.offset < log().log_start() || part.offset > log().log_end())
@@ -172,13 +174,16 @@ std::optional<ports::OffsetAnswer> PartitionReader::find_offset(const ports::Off
       answer.offset = end;
       answer.epoch = role_.epoch();
       return answer;
-    case ports::kEarliest:
-    case ports::kEarliestLocal: return at(log().log_start());
+    case ports::kEarliest: return at(log().log_start());
+    case ports::kEarliestLocal: return at(log().local_start());
     case ports::kLatestTiered:
     case ports::kEarliestPendingUpload:
       return answer;  // nothing is tiered: -1, as Kafka without remote storage
     default: break;
   }
+  // A search of the local segments alone could miss the record.
+  if (log().local_start() > log().log_start())
+    return ports::OffsetAnswer{.error = ErrorCode::kReplicaNotAvailable};
   auto work = log().prepare_timestamp_search(query.timestamp == ports::kMaxTimestampOffset ? kMaxTimestamp
                                                                                            : query.timestamp);
   owner_.run_work(std::move(work),

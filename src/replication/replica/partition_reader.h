@@ -12,6 +12,7 @@ class PartitionReader {
   struct Read {
     ports::FetchOutcome outcome;
     std::shared_ptr<ColdRead> cold;  // run it in the pool, then read again with it
+    bool not_here = false;           // Log::is_remote(): the outcome has the offsets, but no records
   };
   struct ReadLimits {
     int64_t max_bytes;
