@@ -19,8 +19,7 @@ void produce(BrokerBench& b, const std::string& topic, int records) {
 
 TEST(Assignment, a_clean_stop_and_start_keeps_everything_without_recovery) {
   BrokerBench b(1);
-  b.add_topic("t", 3);
-  b.apply();
+  b.host_topic("t", 3);
   EXPECT_EQ(b.process().assignment().hosted(), 3u);
   produce(b, "t", 5);
   b.close();
@@ -55,13 +54,11 @@ constexpr BrokerId kAnother{2};
 TEST(Assignment, logs_that_another_leads_are_created_behind_the_steps) {
   BrokerBench b(20);
   b.apply();  // the first step creates all
-  b.add_topic("t", 20, kAnother);
-  b.apply();
+  b.host_topic("t", 20, kAnother);
   Assignment& assignment = b.process().assignment();
   EXPECT_EQ(assignment.hosted(), 0u);
   EXPECT_EQ(assignment.root_of(b.id("t", 19)), 0u);
-  b.add_topic("own");
-  b.apply();
+  b.host_topic("own");
   EXPECT_LT(assignment.hosted(), 21u) << "what is led comes first";
   EXPECT_EQ(b.produce("own"), ErrorCode::kNone);
   EXPECT_EQ(b.produce("t"), ErrorCode::kNotLeaderOrFollower);
@@ -73,8 +70,7 @@ TEST(Assignment, who_becomes_the_leader_has_a_log) {
   for (const int events : {0, 1, 2, 3, 5, 9, 30}) {
     BrokerBench b(static_cast<uint64_t>(200 + events));
     b.apply();  // the first step creates all
-    b.add_topic("t", 20, kAnother);
-    b.apply();
+    b.host_topic("t", 20, kAnother);
     int left = events;
     b.world().run_until([&] { return --left <= 0; }, 1s);
     b.change_topic("t");
@@ -88,16 +84,14 @@ TEST(Assignment, a_topic_that_goes_while_its_logs_are_created_leaves_nothing) {
   for (const int events : {0, 1, 2, 3, 5, 9, 30}) {
     BrokerBench b(static_cast<uint64_t>(300 + events));
     b.apply();  // the first step creates all
-    b.add_topic("t", 20, kAnother);
-    b.apply();
+    b.host_topic("t", 20, kAnother);
     int left = events;
     b.world().run_until([&] { return --left <= 0; }, 1s);
     b.remove_topic("t");
     b.apply();
     EXPECT_EQ(b.process().assignment().hosted(), 0u) << events;
     EXPECT_EQ(b.disk().tree().find("/data/t-0/"), std::string::npos) << b.disk().tree();
-    b.add_topic("t", 1);
-    b.apply();
+    b.host_topic("t", 1);
     EXPECT_EQ(b.produce("t"), ErrorCode::kNone) << events;
     EXPECT_TRUE(b.failures.empty()) << b.failures[0];
   }
@@ -107,8 +101,7 @@ TEST(Assignment, a_stop_leaves_what_is_still_to_be_created) {
   for (const int events : {0, 1, 2, 3, 5, 9, 30}) {
     BrokerBench b(static_cast<uint64_t>(400 + events));
     b.apply();  // the first step creates all
-    b.add_topic("t", 20, kAnother);
-    b.apply();
+    b.host_topic("t", 20, kAnother);
     int left = events;
     b.world().run_until([&] { return --left <= 0; }, 1s);
     b.close();
@@ -124,8 +117,7 @@ TEST(Assignment, a_full_disk_holds_up_what_is_created_behind_the_steps_until_the
   BrokerBench b(21);
   b.apply();
   b.disk().set_capacity(b.disk().used_bytes());
-  b.add_topic("t", 3, kAnother);
-  b.apply();
+  b.host_topic("t", 3, kAnother);
   b.wait([&] { return b.process().assignment().offline() == 3; });
   b.disk().set_capacity(int64_t{1} << 40);
   b.world().run_for(12s);
@@ -138,8 +130,7 @@ TEST(Assignment, a_full_disk_holds_up_what_is_created_behind_the_steps_until_the
 
 TEST(Assignment, a_stop_before_any_log_was_loaded_changes_nothing) {
   BrokerBench b(2);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   produce(b, "t", 5);
   b.checkpoint();
   ASSERT_EQ(b.checkpointed(kHighWatermark, "t"), Offset(5));
@@ -159,8 +150,7 @@ TEST(Assignment, a_stop_before_any_log_was_loaded_changes_nothing) {
 TEST(Assignment, a_stop_while_logs_are_being_loaded_waits_for_them_and_leaves_the_rest) {
   for (const int events : {1, 2, 5, 9, 14, 20, 30}) {
     BrokerBench b(static_cast<uint64_t>(100 + events));
-    b.add_topic("t", 20);
-    b.apply();
+    b.host_topic("t", 20);
     produce(b, "t", 5);
     b.checkpoint();
     b.restart(sim::Crash::kProcessKill);
@@ -180,8 +170,7 @@ TEST(Assignment, a_stop_while_logs_are_being_loaded_waits_for_them_and_leaves_th
 
 TEST(Assignment, a_checkpoint_that_is_under_way_when_it_closes_writes_nothing) {
   BrokerBench b(4);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   produce(b, "t", 5);
   b.checkpoint();
   bool done = false;
@@ -197,15 +186,13 @@ TEST(Assignment, a_checkpoint_that_is_under_way_when_it_closes_writes_nothing) {
 TEST(Assignment, a_topic_never_finds_the_checkpoints_of_one_that_had_its_name) {
   BrokerBench b(5);
   b.options.log.flush_messages = 1;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   produce(b, "t", 9);
   b.checkpoint();
   ASSERT_EQ(b.checkpointed(kRecoveryPoint, "t"), Offset(9));
   b.remove_topic("t");
   b.apply();
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   EXPECT_EQ(b.checkpointed(kRecoveryPoint, "t"), std::nullopt);
   EXPECT_EQ(b.checkpointed(kHighWatermark, "t"), std::nullopt);
   EXPECT_EQ(b.partition("t")->high_watermark(), Offset(0));
@@ -218,8 +205,7 @@ TEST(Assignment, a_topic_never_finds_the_checkpoints_of_one_that_had_its_name) {
 
 TEST(Assignment, a_directory_without_partition_metadata_is_nobodys) {
   BrokerBench b(6);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   produce(b, "t", 1);
   b.close();
   ASSERT_TRUE(b.disk().remove("/data/t-0/partition.metadata"));
@@ -233,8 +219,7 @@ TEST(Assignment, a_directory_without_partition_metadata_is_nobodys) {
 TEST(Assignment, a_directory_that_makes_room_is_gone_before_the_new_one_is_made) {
   for (const uint64_t seed : {30u, 31u, 32u, 33u, 34u, 35u, 36u, 37u}) {
     BrokerBench b(seed);
-    b.add_topic("t", 20);
-    b.apply();  // no checkpoint knows them yet
+    b.host_topic("t", 20);  // no checkpoint knows them yet
     for (int p = 0; p < 20; ++p)
       ASSERT_TRUE(b.disk().remove("/data/t-" + std::to_string(p) + "/partition.metadata"));
     b.restart(sim::Crash::kProcessKill);
@@ -248,8 +233,7 @@ TEST(Assignment, a_directory_that_makes_room_is_gone_before_the_new_one_is_made)
 
 TEST(Assignment, a_checkpoint_that_a_full_disk_refuses_is_written_the_next_time) {
   BrokerBench b(7);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   produce(b, "t", 3);
   b.disk().inject({.path_part = "replication-offset-checkpoint", .error = io::IoError::Kind::kNoSpace});
   b.checkpoint();
@@ -265,18 +249,15 @@ TEST(Assignment, a_checkpoint_that_a_full_disk_refuses_is_written_the_next_time)
 
 TEST(Assignment, a_partition_that_a_full_disk_refuses_is_offline_until_there_is_room) {
   BrokerBench b(8);
-  b.add_topic("before");
-  b.apply();
+  b.host_topic("before");
   b.disk().set_capacity(b.disk().used_bytes());
-  b.add_topic("t", 2);
-  b.apply();
+  b.host_topic("t", 2);
   EXPECT_TRUE(b.failures.empty());
   EXPECT_EQ(b.process().assignment().offline(), 2u);
   EXPECT_EQ(b.produce("t"), ErrorCode::kKafkaStorageError);
   b.world().run_for(30s);
   EXPECT_EQ(b.process().assignment().offline(), 2u);
-  b.add_topic("gone");
-  b.apply();
+  b.host_topic("gone");
   b.remove_topic("gone");
   b.apply();
   EXPECT_EQ(b.process().assignment().offline(), 2u);

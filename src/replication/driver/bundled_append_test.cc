@@ -63,8 +63,7 @@ Offsets send_together(BrokerBench& b, const std::vector<Sent>& all) {
 // Each topic then has one record.
 void add_topics(BrokerBench& b) {
   for (const char* topic : {"t", "other"}) {
-    b.add_topic(topic);
-    b.apply();
+    b.host_topic(topic);
     ASSERT_EQ(b.produce(topic), ErrorCode::kNone);
   }
 }

@@ -112,8 +112,7 @@ class IsrProposing : public HeldController {
  protected:
   void SetUp() override {
     for (const char* topic : {"a", "b"}) {
-      bench_.add_topic(topic, 1, test::kSelf, BrokerId(2));
-      bench_.apply();
+      bench_.host_topic(topic, 1, test::kSelf, BrokerId(2));
     }
     Partitions& partitions = bench_.process().partitions();
     sender_ = std::make_unique<AlterPartitionSender>(

@@ -19,7 +19,7 @@ void refuse_checkpoints(BrokerBench& b) {
 void truncate_and_lead(BrokerBench& b, Offset to) {
   b.on_partition("t", [to](Partition& p, io::Task done) {
     p.follow(LeaderEpoch(1), BrokerId(2), to);
-    p.follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), to}, [](PartitionFollower::Followed) {});
+    p.follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), to}, [](auto) {});
     p.when_back([&p, to, done = std::move(done)]() mutable {
       p.lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, to);
       done();
@@ -29,8 +29,7 @@ void truncate_and_lead(BrokerBench& b, Offset to) {
 
 // Ten flushed records that the checkpoints know of.
 void fill_and_checkpoint(BrokerBench& b) {
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.produce_many("t", 10);
   b.on_partition("t", [](Partition& p, io::Task done) {
     p.flush([done = std::move(done)](const Status&) mutable { done(); });
@@ -70,8 +69,7 @@ TEST(Durability, a_lost_log_is_known_at_every_start_until_the_controller_has_unf
   for (const bool gone : {true, false}) {
     BrokerBench b(3);
     if (gone) {  // without a flush: only the high watermark tells
-      b.add_topic("t");
-      b.apply();
+      b.host_topic("t");
       b.produce_many("t", 10);
       b.checkpoint();
       ASSERT_TRUE(b.disk().remove_all("/data/t-0"));
@@ -137,7 +135,7 @@ TEST(Durability, a_follower_reports_a_log_start_offset_when_it_is_in_the_checkpo
   b.on_partition("t", [&](Partition& p, io::Task done) {
     p.follow(LeaderEpoch(1), BrokerId(2), Offset(10));
     p.follower().append_fetched({LeaderEpoch(1), Offset(10), {}, {}, Offset(10), Offset(7)},
-                                [](PartitionFollower::Followed followed) {
+                                [](auto followed) {
                                   EXPECT_TRUE(followed.log_start_pending);
                                   EXPECT_EQ(followed.position.start, Offset(0));
                                 });
@@ -155,8 +153,7 @@ TEST(Durability, with_flush_messages_a_leader_on_a_full_disk_shows_what_it_has_r
   BrokerBench b(7);
   b.options.log.flush_messages = 1;
   b.options.log.index_interval_bytes = 1;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.produce_many("t", 5);
   b.change_topic("t");
   for (const char* file : {"leader-epoch-checkpoint", "index"})
@@ -174,8 +171,7 @@ TEST(Durability, with_flush_messages_a_leader_on_a_full_disk_shows_what_it_has_r
 TEST(Durability, a_lower_flush_ms_applies_to_records_that_wait) {
   BrokerBench b(8);
   b.options.log.flush_ms = 3'600'000;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.produce_many("t", 1);
   b.options.log.flush_ms = 0;
   b.on_partition("t", [&](Partition& p, io::Task done) { p.set_options(b.options), done(); });
@@ -187,8 +183,7 @@ struct Scheduled {
   explicit Scheduled(const CheckpointIntervals& intervals)
       : schedule(b.process().lane(), b.process().partitions(), b.process().assignment().checkpoints(),
                  intervals) {
-    b.add_topic("t");
-    b.apply();
+    b.host_topic("t");
     b.node().post([this] { schedule.start(); });
     b.world().run_for(1s);
     b.produce_many("t", 3);

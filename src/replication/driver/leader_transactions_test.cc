@@ -17,8 +17,7 @@ constexpr ProducerIdAndEpoch kProducer{ProducerId(7), ProducerEpoch(0)};
 class LeaderTransactions : public testing::Test {
  protected:
   LeaderTransactions() {
-    bench_.add_topic("t");
-    bench_.apply();
+    bench_.host_topic("t");
     host().verify_transaction =
         [this](const TransactionalWriter& /*writer*/, const NamedPartition& /*partition*/,
                std::move_only_function<void(ErrorCode)> done) { verifications_.push_back(std::move(done)); };

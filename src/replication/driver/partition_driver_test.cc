@@ -25,8 +25,7 @@ ports::DeleteAnswer deleted(Partition& partition, int64_t to) {
 TEST(PartitionDriver, after_a_failed_sync_nobody_who_waits_for_one_is_acknowledged) {
   BrokerBench b(1);
   b.options.log.flush_messages = 1;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
   b.disk().inject({.call = sim::DiskCall::kSync, .path_part = "/t-0/"});
   const auto first = b.begin_produce("t"), second = b.begin_produce("t");
@@ -40,8 +39,7 @@ TEST(PartitionDriver, a_directory_that_stays_full_is_given_up_where_others_can_t
   for (const bool others : {false, true}) {
     BrokerBench b(5);
     b.add_broker(BrokerId(2));
-    b.add_topic("t", 1, test::kSelf, others ? BrokerId(2) : kNoBroker);
-    b.apply();
+    b.host_topic("t", 1, test::kSelf, others ? BrokerId(2) : kNoBroker);
     ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
     b.disk().set_capacity(b.disk().used_bytes());
     while (b.produce("t") == ErrorCode::kNone) {
@@ -62,8 +60,7 @@ TEST(PartitionDriver, a_directory_that_stays_full_is_given_up_where_others_can_t
 TEST(PartitionDriver, a_directory_that_is_full_now_and_then_is_kept) {
   BrokerBench b(5);
   b.add_broker(BrokerId(2));
-  b.add_topic("t", 1, test::kSelf, BrokerId(2));
-  b.apply();
+  b.host_topic("t", 1, test::kSelf, BrokerId(2));
   for (int i = 0; i < 3; ++i) {
     b.disk().set_capacity(b.disk().used_bytes());
     while (b.produce("t") == ErrorCode::kNone) {
@@ -78,8 +75,7 @@ TEST(PartitionDriver, a_directory_that_is_full_now_and_then_is_kept) {
 // As after a flush that failed, was tried again, and succeeded before the records came again.
 TEST(PartitionDriver, a_follower_that_is_given_what_it_has_says_where_it_is) {
   BrokerBench b(4);
-  b.add_topic("t", 1, BrokerId(2));
-  b.apply();
+  b.host_topic("t", 1, BrokerId(2));
   b.wait([&] { return b.partition("t") != nullptr; });
   BatchBuilder batch({});
   batch.add(1, std::nullopt, as_bytes(std::string_view("value")));
@@ -91,7 +87,7 @@ TEST(PartitionDriver, a_follower_that_is_given_what_it_has_says_where_it_is) {
       all.lane(all.lane_of(b.id("t"))).lane().run([&] {
         b.partition("t")->follower().append_fetched(
             {LeaderEpoch(0), Offset(0), records, records, Offset(1), Offset(0)},
-            [&](PartitionFollower::Followed followed) { outcome = followed; });
+            [&](auto followed) { outcome = followed; });
       });
     });
     b.wait([&] { return outcome.has_value(); });
@@ -102,8 +98,7 @@ TEST(PartitionDriver, a_follower_that_is_given_what_it_has_says_where_it_is) {
 
 TEST(PartitionDriver, a_follower_that_ends_where_the_leader_starts_inside_a_batch_starts_again) {
   BrokerBench b(4);
-  b.add_topic("t", 1, BrokerId(2));
-  b.apply();
+  b.host_topic("t", 1, BrokerId(2));
   b.wait([&] { return b.partition("t") != nullptr; });
   // The leader returns a batch of two records; `offset` is also its log start.
   const auto log_end_after = [&](Offset offset, Offset base_offset) {
@@ -131,8 +126,7 @@ TEST(PartitionDriver, a_follower_that_ends_where_the_leader_starts_inside_a_batc
 TEST(PartitionDriver, what_is_cut_while_it_waits_for_its_flush_is_not_acknowledged) {
   BrokerBench b(1, 1);
   b.options.log.flush_messages = 1;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
   b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
   const auto partition = b.partition("t");
@@ -141,8 +135,7 @@ TEST(PartitionDriver, what_is_cut_while_it_waits_for_its_flush_is_not_acknowledg
   b.wait([&] { return partition->log().log_end() == Offset(3); });
   b.node().post([&] {
     partition->follow(LeaderEpoch(1), BrokerId(2), Offset(1));
-    partition->follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(1)},
-                                             [](PartitionFollower::Followed) {});
+    partition->follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(1)}, [](auto) {});
     partition->when_back([&] {
       partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(1));
     });
@@ -157,8 +150,7 @@ TEST(PartitionDriver, what_waits_for_its_flush_does_not_count_in_later_epochs_ei
   for (const bool leads : {false, true}) {
     BrokerBench b(1, 1);
     b.options.log.flush_messages = 1;
-    b.add_topic("t");
-    b.apply();
+    b.host_topic("t");
     ASSERT_EQ(b.produce("t"), ErrorCode::kNone);  // opens the segment
     b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
     const auto partition = b.partition("t");
@@ -168,8 +160,7 @@ TEST(PartitionDriver, what_waits_for_its_flush_does_not_count_in_later_epochs_ei
     b.node().post([&] {
       partition->follow(LeaderEpoch(1), BrokerId(2), Offset(1));
       EXPECT_FALSE(Follower(LeaderEpoch(1), partition->follower().position()).ready(b.world().now()));
-      partition->follower().durable_position(LeaderEpoch(1),
-                                             [&](PartitionFollower::Followed f) { told = f.position.end; });
+      partition->follower().durable_position(LeaderEpoch(1), [&](auto f) { told = f.position.end; });
       if (leads)
         partition->lead({LeaderEpoch(2), PartitionEpoch(2), {test::kSelf}, {test::kSelf}}, Offset(1));
     });
@@ -186,8 +177,7 @@ TEST(PartitionDriver, what_a_failed_flush_has_left_counts_once_there_is_room) {
       BrokerBench b(1, 1);
       b.options.log.flush_messages = flush_messages;
       b.options.log.flush_ms = 3'600'000;
-      b.add_topic("t");
-      b.apply();
+      b.host_topic("t");
       b.disk().inject({.path_part = "leader-epoch-checkpoint",
                        .times = sim::kSticky,
                        .error = io::IoError::Kind::kNoSpace});
@@ -197,8 +187,7 @@ TEST(PartitionDriver, what_a_failed_flush_has_left_counts_once_there_is_room) {
       b.node().post([&] {
         if (leads) return;
         partition->follow(LeaderEpoch(1), BrokerId(2), Offset(0));
-        partition->follower().durable_position(LeaderEpoch(1),
-                                               [&](PartitionFollower::Followed f) { told = f.position.end; });
+        partition->follower().durable_position(LeaderEpoch(1), [&](auto f) { told = f.position.end; });
       });
       b.world().run_for(3s);
       EXPECT_EQ(leads ? partition->high_watermark() : told, Offset(0));
@@ -210,8 +199,7 @@ TEST(PartitionDriver, what_a_failed_flush_has_left_counts_once_there_is_room) {
 
 TEST(PartitionDriver, a_checkpoint_with_nothing_new_waits_for_the_one_under_way) {
   BrokerBench b(1, 1);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
   b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + kStalledAfter / 2};
   b.node().post([&] { b.process().assignment().checkpoint([] {}); });
@@ -222,8 +210,7 @@ TEST(PartitionDriver, a_checkpoint_with_nothing_new_waits_for_the_one_under_way)
 TEST(PartitionDriver, flush_ms_makes_records_durable_in_time) {
   BrokerBench b(2);
   b.options.log.flush_ms = 500;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   for (int i = 0; i < 3; ++i) {
     ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
     EXPECT_GT(b.partition("t")->log().unflushed(), 0);
@@ -236,8 +223,7 @@ TEST(PartitionDriver, a_flush_that_a_full_disk_has_stopped_is_tried_again) {
   BrokerBench b(3);
   b.options.log.segment_bytes = 200;
   b.options.log.index_interval_bytes = 1;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.disk().inject({.call = sim::DiskCall::kOpen,
                    .path_part = "/t-0/00000000000000000000.timeindex",
                    .error = io::IoError::Kind::kNoSpace});
@@ -252,8 +238,7 @@ TEST(PartitionDriver, a_flush_that_a_full_disk_has_stopped_is_tried_again) {
 TEST(PartitionDriver, idle_producers_are_forgotten_while_the_broker_runs) {
   BrokerBench b(4);
   b.options.log.producer_id_expiration_ms = 5000;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   PartitionLane& lane = b.process().partitions().lane(b.process().partitions().lane_of(b.id("t")));
   lane.lane().post([&] { lane.start_upkeep(1s); });
   ASSERT_EQ(b.produce("t", ProducerId(9)), ErrorCode::kNone);
@@ -266,8 +251,7 @@ TEST(PartitionDriver, idle_producers_are_forgotten_while_the_broker_runs) {
 TEST(PartitionDriver, each_rise_of_the_high_watermark_wakes_a_consumer) {
   BrokerBench b(6);
   b.add_broker(BrokerId(2));
-  b.add_topic("t", 1, test::kSelf, BrokerId(2));
-  b.apply();
+  b.host_topic("t", 1, test::kSelf, BrokerId(2));
   const auto fetch = [&](int64_t offset, std::optional<ports::FetchingReplica> replica) {
     auto request = std::make_shared<ports::FetchRequest>();
     request->parts.push_back({b.id("t"), Offset(offset), 1000});
@@ -297,8 +281,7 @@ TEST(PartitionDriver, a_read_below_the_local_start_gets_a_retriable_error) {
   BrokerBench b(5);
   b.options.log.segment_bytes = 200;  // two batches
   b.options.log.retention_bytes = 1;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.produce_many("t", 5);
   b.world().run_for(1s);
   const ports::FetchRequest request{.parts = {{b.id("t"), Offset(1), 1000}}};
@@ -324,8 +307,7 @@ TEST(PartitionDriver, a_read_below_the_local_start_gets_a_retriable_error) {
 
 TEST(PartitionDriver, records_are_deleted_from_the_start_up_to_the_high_watermark) {
   BrokerBench b(5);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   for (int i = 0; i < 3; ++i) ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
   const auto partition = b.partition("t");
   EXPECT_EQ(deleted(*partition, 2).low_watermark, Offset(2));

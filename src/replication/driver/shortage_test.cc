@@ -12,8 +12,7 @@ using test::BrokerBench;
 void fill_the_disk(BrokerBench& b, int32_t segment_bytes) {
   b.options.log.segment_bytes = segment_bytes;
   b.options.log.index_interval_bytes = 100;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.disk().set_capacity(b.disk().used_bytes() + 40'000);
   while (b.produce("t") == ErrorCode::kNone) {
   }
@@ -23,8 +22,7 @@ TEST(FullDisk, removed_batches_go_early_only_if_another_replica_is_in_sync) {
   for (const bool others : {false, true}) {
     BrokerBench b(5);
     b.add_broker(BrokerId(2));
-    b.add_topic("t", 1, test::kSelf, others ? BrokerId(2) : kNoBroker);
-    b.apply();
+    b.host_topic("t", 1, test::kSelf, others ? BrokerId(2) : kNoBroker);
     const std::string file = b.partition("t")->log().directory() + "/removed-1-0-whole.batches";
     ASSERT_TRUE(b.disk().replace(file, as_bytes(std::string(5000, 'x'))));
     b.disk().set_capacity(b.disk().used_bytes());
@@ -70,8 +68,7 @@ TEST(FullDisk, the_directory_of_a_log_that_is_created_later_is_reported) {
   BrokerBench b(1);
   b.apply();
   b.disk().set_capacity(b.disk().used_bytes());
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   ASSERT_EQ(b.process().assignment().offline(), 1u);
   b.disk().set_capacity(1 << 30);
   b.wait([&] { return b.process().assignment().hosted() == 1; });
@@ -107,8 +104,7 @@ TEST(Retention, one_check_removes_any_number_of_segments) {
   b.options.log.segment_bytes = 100;
   b.options.log.retention_bytes = 0;
   b.options.log.file_delete_delay_ms = 0;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.produce_many("t", 1100);
   ASSERT_EQ(b.partition("t")->log().segment_count(), 1100);
   b.retain("t");
@@ -139,8 +135,7 @@ TEST(NoDescriptors, at_any_moment_nothing_goes_offline_and_everything_is_done_la
         b.world().run_for(1s);
       }
     };
-    b.add_topic("t");
-    b.apply();
+    b.host_topic("t");
     for (int i = 0; i < 9; ++i) ASSERT_NO_FATAL_FAILURE(produce_one());
     b.retain("t");
     b.checkpoint();
@@ -150,8 +145,7 @@ TEST(NoDescriptors, at_any_moment_nothing_goes_offline_and_everything_is_done_la
     ASSERT_EQ(b.disk().tree().find("00000000000000000000.log"), std::string::npos);
     b.on_partition("t", [](Partition& p, io::Task done) {
       p.follow(LeaderEpoch(1), BrokerId(2), Offset(7));
-      p.follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(7)},
-                                      [](PartitionFollower::Followed) {});
+      p.follower().truncate_diverging(LeaderEpoch(1), {LeaderEpoch(0), Offset(7)}, [](auto) {});
       p.when_back(std::move(done));
     });
     b.world().run_for(5s);
@@ -178,12 +172,10 @@ TEST(NoDescriptors, a_long_shortage_is_no_full_disk) {
   BrokerBench b(7);
   b.options.log.segment_bytes = 100;
   b.add_broker(BrokerId(2));
-  b.add_topic("t", 1, test::kSelf, BrokerId(2));
-  b.apply();
+  b.host_topic("t", 1, test::kSelf, BrokerId(2));
   b.produce_many("t", 1);
   b.disk().set_out_of_descriptors("");
-  b.add_topic("new", 1, test::kSelf, BrokerId(2));
-  b.apply();
+  b.host_topic("new", 1, test::kSelf, BrokerId(2));
   for (int i = 0; i < 8; ++i) {
     EXPECT_EQ(b.produce("t"), ErrorCode::kKafkaStorageError);
     b.world().run_for(5s);

@@ -34,8 +34,7 @@ Outcome send_record(BrokerBench& b, const std::string& topic, int32_t sequence, 
 // Two topics on one lane, each with an open segment. The pool then hangs for 5 s.
 void start_and_stall_pool(BrokerBench& b) {
   for (const char* topic : {"t", "other"}) {
-    b.add_topic(topic);
-    b.apply();
+    b.host_topic(topic);
     ASSERT_EQ(b.produce(topic), ErrorCode::kNone);
   }
   b.node().speed() = {.hanging_percent = 100, .hanging_until = b.world().now() + 5s};
@@ -105,8 +104,7 @@ TEST(AppendQueue, LossOfLeadershipFailsQueuedAppendsAtOnce) {
 
 TEST(AppendQueue, AppendsWaitWhileThePartitionIsPaused) {
   BrokerBench b(1, 1);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   b.on_partition("t", [](Partition& partition, io::Task done) { partition.pause(std::move(done)); });
   const std::vector outcomes{send_record(b, "t", 0, 10), send_record(b, "t", 1, 10)};
   b.world().run_for(1s);
@@ -122,8 +120,7 @@ TEST(PausedPartition, FetchBeyondTheLogEndCommitsNothing) {
   BrokerBench b(1, 1);
   b.add_broker(BrokerId(2));
   b.apply();
-  b.add_topic("t", 1, test::kSelf, BrokerId(2));
-  b.apply();
+  b.host_topic("t", 1, test::kSelf, BrokerId(2));
   ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
   b.on_partition("t", [](Partition& partition, io::Task done) { partition.pause(std::move(done)); });
   b.on_partition("t", [&](Partition& partition, io::Task done) {
@@ -139,8 +136,7 @@ TEST(PausedPartition, FetchBeyondTheLogEndCommitsNothing) {
 
 TEST(FollowerRead, OffsetBeyondTheLogEndIsLeftToTheLeader) {
   BrokerBench b(1, 1);
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   ASSERT_EQ(b.produce("t"), ErrorCode::kNone);
   const auto error_at = [&](Offset offset) {
     ErrorCode error = ErrorCode::kUnknownServerError;
@@ -182,8 +178,7 @@ TEST(AppendQueue, NoAppendOpensAFileOnTheLane) {
   BrokerBench b(1, 1);
   b.options.log.index_interval_bytes = 1;
   b.options.log.segment_bytes = 50'000;
-  b.add_topic("t");
-  b.apply();
+  b.host_topic("t");
   int in_pool = 0;
   b.disk().observe([&](sim::DiskCall call, const std::string& path) {
     if (call != sim::DiskCall::kOpen || !path.contains("/t-0/")) return;

@@ -156,6 +156,11 @@ class BrokerBench {
     const auto done = begin_apply();
     wait([&] { return *done; });
   }
+  void host_topic(const std::string& name, int partitions = 1, BrokerId leader = kSelf,
+                  BrokerId follower = kNoBroker) {
+    add_topic(name, partitions, leader, follower);
+    apply();
+  }
 
   // ---- the broker
 
