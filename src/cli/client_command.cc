@@ -6,6 +6,7 @@
 #include <istream>
 #include <ostream>
 
+#include "base/ascii.h"
 #include "base/escape.h"
 #include "cli/commands.h"
 #include "cli/endpoints.h"
@@ -94,8 +95,7 @@ bool Session::confirm(std::string_view question) {
   err << escape_controls(question) << " [y/N] " << std::flush;
   std::string reply;
   std::getline(in, reply);
-  return config::equal_any_case(config::trim(reply), "y") ||
-         config::equal_any_case(config::trim(reply), "yes");
+  return equal_ignoring_case(config::trim(reply), "y") || equal_ignoring_case(config::trim(reply), "yes");
 }
 
 void Session::failed(const Error& error) {

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/escape.h"
 #include "cli/times.h"
 #include "cli/usage/aliases.h"
@@ -105,7 +106,7 @@ CommandSyntax syntax_of(const CLI::App& app) {
   CommandSyntax syntax{
       .name = app.get_name(),
       .description = app.get_description(),
-      .heading = config::equal_any_case(app.get_group(), "Subcommands") ? "Commands" : app.get_group(),
+      .heading = equal_ignoring_case(app.get_group(), "Subcommands") ? "Commands" : app.get_group(),
       .needs_subcommand = app.get_require_subcommand_min() > 0};
   for (const CLI::Option* option : app.get_options())
     (option->get_positional() ? syntax.arguments : syntax.options)

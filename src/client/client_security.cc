@@ -6,6 +6,7 @@
 #include <initializer_list>
 #include <string>
 
+#include "base/ascii.h"
 #include "config/keys.h"
 #include "config/value.h"
 #include "security/sasl/driver/jvm_settings.h"
@@ -21,7 +22,7 @@ Result<std::string_view> read_security_protocol(const config::Properties& proper
   const auto given = properties.find(key);
   if (given == properties.end()) return "PLAINTEXT";
   for (const std::string_view name : names)
-    if (config::equal_any_case(config::trim(given->second), name)) return name;
+    if (equal_ignoring_case(config::trim(given->second), name)) return name;
   return invalid_config(fmt::format("{}={}: must be one of {}", key, given->second, fmt::join(names, ", ")));
 }
 

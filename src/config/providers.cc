@@ -7,6 +7,7 @@
 #include <map>
 #include <regex>
 
+#include "base/ascii.h"
 #include "base/text_decoder.h"
 #include "config/resolution.h"
 #include "config/value.h"
@@ -261,7 +262,7 @@ std::string hide_provided_values(std::string_view message, std::span<const Provi
   for (size_t at = 0; at < message.size();) {
     const auto secret = std::ranges::find_if(secrets, [&](const Secret& s) {
       const bool needs_bounds = s.whole_word || s.text.size() < kMinDistinctive;
-      return equal_any_case(message.substr(at, s.text.size()), s.text) &&
+      return equal_ignoring_case(message.substr(at, s.text.size()), s.text) &&
              !(needs_bounds && (is_inside_word(message, at) || is_inside_word(message, at + s.text.size())));
     });
     out += secret == secrets.end() ? message.substr(at, 1) : secret->replacement;

@@ -1,4 +1,5 @@
 #include "config/value.h"
+#include "base/ascii.h"
 
 #include <fmt/format.h>
 
@@ -51,7 +52,7 @@ Status check_range(const Key& key, std::string_view text, double v) {
 Status check_choice(const Key& key, std::string_view text) {
   const bool any_case = key.check == Check::kOneOfAnyCase;
   for (std::string_view choice : key.choices) {
-    if (any_case ? equal_any_case(choice, text) : choice == text) return {};
+    if (any_case ? equal_ignoring_case(choice, text) : choice == text) return {};
   }
   return invalid(key, text,
                  fmt::format("String must be one of{}: {}", any_case ? " (case insensitive)" : "",
@@ -117,11 +118,6 @@ Status check_offset_reset(const Key& key, std::string_view text) {
 
 }  // namespace
 
-bool equal_any_case(std::string_view a, std::string_view b) {
-  return std::ranges::equal(
-      a, b, [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
-}
-
 std::string_view trim(std::string_view text) {
   const auto blank = [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); };
   while (!text.empty() && blank(text.front())) text.remove_prefix(1);
@@ -165,8 +161,8 @@ std::optional<double> parse_number(std::string_view text) {
 
 std::optional<bool> parse_boolean(std::string_view text) {
   text = trim(text);
-  if (equal_any_case(text, "true")) return true;
-  if (equal_any_case(text, "false")) return false;
+  if (equal_ignoring_case(text, "true")) return true;
+  if (equal_ignoring_case(text, "false")) return false;
   return std::nullopt;
 }
 

@@ -23,6 +23,5 @@ std::optional<int64_t> parse_integer(
 std::optional<double> parse_number(std::string_view text);
 std::optional<bool> parse_boolean(std::string_view text);  // true or false in any case
 std::string_view trim(std::string_view text);
-bool equal_any_case(std::string_view a, std::string_view b);
 
 }  // namespace moldau::config

@@ -35,8 +35,8 @@ Status check_tls_options(NodeOptions& options, const ListenerSecurity& listener)
 
 Status check_admin_security(NodeOptions& options) {
   const auto protocol = options.given.find(kAdminProtocolKey);
-  if (protocol != options.given.end() && !config::equal_any_case(protocol->second, "SSL") &&
-      !config::equal_any_case(protocol->second, "PLAINTEXT"))
+  if (protocol != options.given.end() && !equal_ignoring_case(protocol->second, "SSL") &&
+      !equal_ignoring_case(protocol->second, "PLAINTEXT"))
     return invalid_config(
         fmt::format("{}={}: must be PLAINTEXT or SSL", kAdminProtocolKey, protocol->second));
   const ListenerSecurity admin = admin_security(options);
@@ -96,7 +96,7 @@ std::vector<ListenerSecurity> listener_securities(const NodeOptions& options) {
 
 ListenerSecurity admin_security(const NodeOptions& options) {
   const auto protocol = options.given.find(kAdminProtocolKey);
-  const bool is_ssl = protocol != options.given.end() && config::equal_any_case(protocol->second, "SSL");
+  const bool is_ssl = protocol != options.given.end() && equal_ignoring_case(protocol->second, "SSL");
   return {"", is_ssl ? SecurityProtocol::kSsl : SecurityProtocol::kPlaintext,
           options.admin_listener.has_value()};
 }

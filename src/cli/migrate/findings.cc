@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/ascii.h"
 #include "config/keys.h"
 #include "config/resolution.h"
 #include "config/value.h"
@@ -115,7 +116,7 @@ class Judge {
   void check_groups(const GroupKind& kind) {
     std::vector<std::string> active, empty;
     for (const GroupFacts& group : facts_.groups)
-      if (config::equal_any_case(group.type, kind.type))
+      if (equal_ignoring_case(group.type, kind.type))
         (group.state == "Empty" || group.state == "Dead" ? empty : active).push_back(group.name);
     const std::string check = fmt::format("{}_groups", kind.type);
     if (!active.empty())

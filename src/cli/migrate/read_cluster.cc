@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/ascii.h"
 #include "client/admin/configs.h"
 #include "client/groups.h"
 #include "client/topics.h"
@@ -76,7 +77,7 @@ class FactReader {
       if (dynamic) broker.dynamic_keys.push_back(entry.name);
       if (entry.value) settings[entry.name] = *entry.value;
       if (entry.name.ends_with("ssl.client.auth") &&
-          !config::equal_any_case(entry.value.value_or("none"), "none"))
+          !equal_ignoring_case(entry.value.value_or("none"), "none"))
         broker.verifies_clients = true;
     }
     // During a migration to KRaft, the bootstrap server may have moved already.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "config/value.h"
 
 namespace moldau::cli::playground {
@@ -49,7 +50,7 @@ bool enables_console(const std::vector<std::string>& overrides) {
   for (const std::string_view text : overrides) {
     const size_t equals = text.find('=');
     if (config::trim(text.substr(0, equals)) == "moldau.console.enable")
-      enabled = config::equal_any_case(config::trim(text.substr(equals + 1)), "true");
+      enabled = equal_ignoring_case(config::trim(text.substr(equals + 1)), "true");
   }
   return enabled;
 }

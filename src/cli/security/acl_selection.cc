@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/ascii.h"
 #include "config/suggestion.h"
 #include "config/value.h"
 
@@ -42,7 +43,7 @@ std::string without_separators(std::string_view name) {
 int8_t acl_number(AclField field, std::string_view name) {
   const auto names = acl_names(field);
   for (size_t number = 0; number < names.size(); ++number)
-    if (config::equal_any_case(without_separators(names[number]), without_separators(name)))
+    if (equal_ignoring_case(without_separators(names[number]), without_separators(name)))
       return static_cast<int8_t>(number);
   return kAclUnknown;
 }

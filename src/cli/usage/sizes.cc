@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/ascii.h"
 #include "config/value.h"
 
 namespace moldau::cli {
@@ -20,7 +21,7 @@ std::optional<int64_t> parse_size(std::string_view text) {
   if (number.ec != std::errc() || !(unit.ends_with('B') || unit.ends_with('b'))) return std::nullopt;
   unit.remove_suffix(1);
   for (const auto& [prefix, bytes] : kPrefixes)
-    if (config::equal_any_case(unit, prefix) && count >= 0 && count * bytes < 0x1p63)
+    if (equal_ignoring_case(unit, prefix) && count >= 0 && count * bytes < 0x1p63)
       return std::llround(count * bytes);
   return std::nullopt;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/ascii.h"
 #include "config/value.h"
 #include "metadata/cluster_image.h"
 
@@ -36,7 +37,7 @@ const RegisteredListener* best_listener(const ClusterImage& image, const TargetO
   BrokerId best_broker;
   image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
     for (const RegisteredListener& listener : broker.listeners) {
-      if (!options.listener_name.empty() && !config::equal_any_case(listener.name, options.listener_name))
+      if (!options.listener_name.empty() && !equal_ignoring_case(listener.name, options.listener_name))
         continue;
       if (best && listener_rank(best_broker, *best, options) <= listener_rank(id, listener, options))
         continue;
@@ -66,7 +67,7 @@ config::Properties dynamic_trust_store(const ClusterImage& image, BrokerId node,
   const std::string prefix = "listener.name." + listener + ".ssl.truststore.";
   if (const ConfigValues* own = image.configs(ConfigType::kBroker, std::to_string(node.value))) {
     own->for_each([&](const std::string& key, const std::string& value) {
-      if (config::equal_any_case(std::string_view(key).substr(0, prefix.size()), prefix)) found[key] = value;
+      if (equal_ignoring_case(std::string_view(key).substr(0, prefix.size()), prefix)) found[key] = value;
     });
   }
   return found;

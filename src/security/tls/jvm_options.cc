@@ -6,6 +6,7 @@
 #include <cctype>
 #include <cstdlib>
 
+#include "base/ascii.h"
 #include "config/value.h"
 
 namespace moldau::tls {
@@ -106,7 +107,7 @@ Status check_jvm_properties(const config::Properties& jvm, const Settings& setti
         "{} names a file of JVM options, which Moldau does not read. Put its -D options into the variable",
         jvm_value(jvm, "@")));
   constexpr std::string_view kRevocation = "com.sun.net.ssl.checkRevocation";
-  if (config::equal_any_case(jvm_value(jvm, kRevocation), "true"))
+  if (equal_ignoring_case(jvm_value(jvm, kRevocation), "true"))
     return refuse_jvm_option(kRevocation, "Remove it, and add the revocation lists to a PEM trust store");
   for (const std::string_view name : kJvmRestrictions)
     if (!jvm_value(jvm, name).empty()) return refuse_jvm_option(name, "Remove it");
@@ -119,7 +120,7 @@ Status check_jvm_properties(const config::Properties& jvm, const Settings& setti
 Result<StoreSettings> jvm_trust_store(const config::Properties& jvm) {
   constexpr std::string_view kType = "javax.net.ssl.trustStoreType";
   const std::string type = jvm_value(jvm, kType);
-  if (!type.empty() && !config::equal_any_case(type, "JKS") && !config::equal_any_case(type, "PKCS12"))
+  if (!type.empty() && !equal_ignoring_case(type, "JKS") && !equal_ignoring_case(type, "PKCS12"))
     return refuse_jvm_option(kType, "Use JKS or PKCS12, or set ssl.truststore.location");
   StoreSettings store{.location = jvm_value(jvm, "javax.net.ssl.trustStore")};
   const std::string password = jvm_value(jvm, "javax.net.ssl.trustStorePassword");

@@ -5,14 +5,14 @@
 #include <algorithm>
 #include <initializer_list>
 
+#include "base/ascii.h"
 #include "config/value.h"
 
 namespace moldau::tls {
 namespace {
 
 bool is_one_of(std::string_view value, std::initializer_list<std::string_view> names) {
-  return std::ranges::any_of(names,
-                             [&](std::string_view name) { return config::equal_any_case(value, name); });
+  return std::ranges::any_of(names, [&](std::string_view name) { return equal_ignoring_case(value, name); });
 }
 
 class SettingsReader {
@@ -56,7 +56,7 @@ class SettingsReader {
   Result<std::string> choice(std::string_view key, std::initializer_list<std::string_view> names) const {
     const std::string value = text(key);
     for (const std::string_view name : names)
-      if (value.empty() || config::equal_any_case(value, name)) return std::string(name);
+      if (value.empty() || equal_ignoring_case(value, name)) return std::string(name);
     return invalid_config(
         fmt::format("{}={} is not supported. Use one of {}.", key, value, fmt::join(names, ", ")));
   }

@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "config/value.h"
+#include "base/ascii.h"
 #include "security/tls/session.h"
 #include "security/tls/verification.h"
 
@@ -23,7 +23,7 @@ Status check_identities(const Context& before, const Context& after) {
     return invalid_config(fmt::format("the new key store has {} keys, and the present one has {}",
                                       new_ones.size(), old_ones.size()));
   for (size_t i = 0; i < old_ones.size(); ++i) {
-    if (!settings.allows_dn_changes && !config::equal_any_case(old_ones[i].subject, new_ones[i].subject))
+    if (!settings.allows_dn_changes && !equal_ignoring_case(old_ones[i].subject, new_ones[i].subject))
       return invalid_config(
           fmt::format("the new certificate is for {}, not for {}; ssl.allow.dn.changes is false",
                       new_ones[i].subject, old_ones[i].subject));

@@ -31,7 +31,7 @@ std::optional<std::string_view> bearer_token(std::string_view text) {
     if (parts[0] == "auth" && std::exchange(auth, parts[1])) return std::nullopt;
   }
   const auto words = split(auth.value_or(""), ' ', 2);
-  if (words.size() != 2 || !config::equal_any_case(words[0], "bearer")) return std::nullopt;
+  if (words.size() != 2 || !equal_ignoring_case(words[0], "bearer")) return std::nullopt;
   return config::trim(words[1]);
 }
 

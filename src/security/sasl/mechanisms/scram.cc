@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/ascii.h"
 #include "base/quote.h"
 #include "config/value.h"
 #include "protocol/base64.h"
@@ -74,7 +75,7 @@ class ScramServer final : public ServerMechanism {
           "Authentication failed: Client requested an authorization id that is different from username");
     }
     identity_.token_authenticated = std::ranges::any_of(*attributes, [](const auto& attribute) {
-      return attribute.first == "tokenauth" && config::equal_any_case(attribute.second, "true");
+      return attribute.first == "tokenauth" && equal_ignoring_case(attribute.second, "true");
     });
     look_up(*name);
     channel_binding_ = base64(message.substr(0, header->size));
