@@ -21,9 +21,11 @@ os.environ["MOLDAU"] = str(PLANTED)  # before the harness is imported
 sys.path[:0] = [str(HERE.parent), str(HERE)]
 import rdkafka  # noqa: E402
 from cases_durability import Load, verify  # noqa: E402
-from harness.client import Closed  # noqa: E402
-from harness.waiting import NotInTime, wait_until  # noqa: E402
 from islands import Islands, Reader, read_records_are_there, why_not  # noqa: E402
+
+from harness.client import Closed  # noqa: E402
+from harness.launch import pytest_command  # noqa: E402
+from harness.waiting import NotInTime, wait_until  # noqa: E402
 
 TOPIC = "planted"
 APART = 4  # a broker without a vote: it may die together with any other node
@@ -186,7 +188,7 @@ def complaint(number, planted):
 
 def controller_histories(planted):
     """B06 is the controller's: scripted brokers send it what a real one rarely does; its answers are compared with Kafka's."""
-    done = subprocess.run([sys.executable, ROOT / "tests/wire/run_wire.py", "--exactly", "controller_histories"], text=True,
+    done = subprocess.run(pytest_command(ROOT / "tests/wire", "--exactly", "--case=controller_histories"), text=True,
                           env={**os.environ, "MOLDAU_PLANTED_BUG": str(6 if planted else 0)}, stdout=subprocess.PIPE, check=False)
     failed = [line for line in done.stdout.splitlines() if line.startswith("E ")]
     return failed[0][1:].strip() if failed else None

@@ -1,7 +1,7 @@
 """Every API on both kinds of listener and in an Envelope, for a user without ACLs, with each single operation, with all but
 each single operation, and for a super user. The error codes, names and authorized operations must be Apache Kafka's.
 
-    python3 tests/wire/run_wire.py --broker kafka --record acl_matrix      # after the requests have changed
+    ./dev pytest --broker kafka --record --case acl_matrix      # after the requests have changed
 """
 import collections
 import contextlib

@@ -1,15 +1,16 @@
 """The controller under test and Apache Kafka's, each with scripted brokers: random histories have to give the same answers and
 the same records in the metadata log, step by step.
 
-    run_wire.py controller_histories                                  against what Kafka did when it was recorded
-    run_wire.py --broker kafka --record controller_histories          records it anew
-    run_wire.py controller_beside_kafka --histories 1000 --seed 5000  live, side by side
+    ./dev pytest --case controller_histories                                  against what Kafka did when it was recorded
+    ./dev pytest --broker kafka --record --case controller_histories          records it anew
+    ./dev pytest --case controller_beside_kafka --histories 1000 --seed 5000  live, side by side
 """
 import dataclasses
 import itertools
 import threading
 import time
 
+import recording
 from fake_brokers import PROPERTIES, SESSION_MS, WITHOUT_OTHER_FEATURES, Unsteady
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
@@ -17,7 +18,6 @@ from harness.processes import run
 from histories import WireHistory
 from history_commands import Player
 from kafka import kafka
-import recording
 
 STEPS = 30
 RECORDED = 12  # histories

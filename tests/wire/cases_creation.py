@@ -1,21 +1,21 @@
 """Creation of topics and partitions where brokers are missing. Without enable.under.replicated.topic.creation the answers are
 those of Apache Kafka; with it, however many vacancies a broker fills, no heartbeat waits for it.
 
-    run_wire.py s17_creations                                     against what Kafka answered when it was recorded
-    run_wire.py --broker kafka --record s17_creations             records it anew
-    run_wire.py s17_creations_beside_kafka --histories 40 --seed 1   live, side by side: 1,000 requests
+    ./dev pytest --case s17_creations                                     against what Kafka answered when it was recorded
+    ./dev pytest --broker kafka --record --case s17_creations             records it anew
+    ./dev pytest --case s17_creations_beside_kafka --histories 40 --seed 1   live, side by side: 1,000 requests
 """
 import threading
 import time
 import urllib.request
 
+import recording
 from cases_controller import controller_of, side_by_side
 from creations import PROPERTIES, CreationHistory, CreationPlayer
 from fake_brokers import WITHOUT_OTHER_FEATURES, FakeBrokers
 from harness.cases import case
 from harness.metadata_log import TOPIC
 from harness.waiting import wait_until
-import recording
 
 RECORDED = 4  # histories
 REQUESTS = ("topics ", "partitions ")
