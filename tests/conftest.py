@@ -11,8 +11,8 @@ import tempfile
 import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE / "compat"), str(HERE / "wire")]
-pytest.register_assert_rewrite("harness", "islands", "pair", "rdkafka", "recording", "traffic")
+sys.path[:0] = [str(HERE), str(HERE / "wire")]
+pytest.register_assert_rewrite("compat", "harness", "pair", "recording")
 from harness import cases, processes, sanitizers  # noqa: E402
 from harness.broker import KINDS  # noqa: E402
 
@@ -50,11 +50,7 @@ def pytest_cmdline_main(config):
 
 class CaseFile(pytest.Module):
     def _getobj(self):
-        """Case files import each other by their bare names. The folder is added only if another folder has the same name."""
-        module = importlib.import_module(self.path.stem)
-        if self.path.samefile(module.__file__):
-            return module
-        return importlib.import_module(f"{self.path.parent.name}.{self.path.stem}")
+        return importlib.import_module(".".join(self.path.resolve().relative_to(HERE).with_suffix("").parts).removeprefix("wire."))
 
     def collect(self):
         for case in cases.registered[os.path.realpath(self.obj.__file__)]:

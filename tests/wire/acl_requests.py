@@ -6,10 +6,10 @@ import dataclasses
 import typing
 import uuid
 
-import bodies
-import bodies_admin as admin
 import requests_controller
 import scenarios_groups as groups
+from harness import bodies
+from harness import bodies_admin as admin
 from harness.acls import EVERY_ACL, acl
 from harness.batches import batch
 from scenarios_consumer_groups import owning

@@ -4,8 +4,8 @@ import pathlib
 import socket
 import struct
 
-from bodies import create, fetch, list_offsets, produce
 from harness.batches import batch
+from harness.bodies import create, fetch, list_offsets, produce
 from harness.cases import case
 from harness.client import Closed, Connection, call
 from harness.processes import free_port

@@ -4,8 +4,7 @@ import fnmatch
 import re
 import time
 
-import bodies
-from harness import ROOT, batches
+from harness import ROOT, batches, bodies
 from harness.broker import READY
 from harness.cases import case
 from harness.client import Closed, Connection

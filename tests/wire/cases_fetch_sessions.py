@@ -1,8 +1,8 @@
 """What a broker must still report when it reads only the partitions that have changed, in sessions and in repeated full fetches."""
-from bodies import fetch, produce
-from bodies_admin import delete_records
 from harness.acls import EVERY_ACL, acl, add_users, count_acls, create_acls, log_in
 from harness.batches import batch, read_batches
+from harness.bodies import fetch, produce
+from harness.bodies_admin import delete_records
 from harness.cases import case
 from harness.client import Connection
 from harness.waiting import wait_until

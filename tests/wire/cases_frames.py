@@ -8,8 +8,8 @@ import struct
 import threading
 import time
 
-from bodies import create, fetch, list_offsets, produce
 from harness.batches import batch, crc32c, read_batches
+from harness.bodies import create, fetch, list_offsets, produce
 from harness.cases import case
 from harness.client import Closed, Connection, call
 from harness.launch import pytest_command

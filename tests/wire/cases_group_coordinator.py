@@ -1,6 +1,6 @@
 """Committed offsets when __consumer_offsets grows or cannot be created, and when topics are deleted without a coordinator."""
-from bodies import create
-from bodies_admin import SET, TOPIC, alter, grow, reassign
+from harness.bodies import create
+from harness.bodies_admin import SET, TOPIC, alter, grow, reassign
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster

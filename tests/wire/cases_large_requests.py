@@ -5,10 +5,10 @@ import re
 import select
 import uuid
 
-from bodies import create, produce
-from bodies_admin import BROKER, GROUP, TOPIC, grow
 from fake_brokers import ALL_FEATURES
 from harness.batches import batch
+from harness.bodies import create, produce
+from harness.bodies_admin import BROKER, GROUP, TOPIC, grow
 from harness.broker import CLUSTER_ID
 from harness.cases import case
 from harness.client import Closed, Connection, call

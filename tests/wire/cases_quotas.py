@@ -7,7 +7,7 @@ import select
 import time
 import urllib.request
 
-import bodies
+from harness import bodies
 from harness.acls import add_users, log_in
 from harness.batches import batch
 from harness.broker import MOLDAU

@@ -2,9 +2,9 @@
 import os
 import time
 
-from bodies import create, list_offsets, produce
-from bodies_admin import delete_records
 from harness.batches import batch
+from harness.bodies import create, list_offsets, produce
+from harness.bodies_admin import delete_records
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster

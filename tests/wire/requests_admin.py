@@ -1,6 +1,6 @@
 """Right requests of the APIs that change topics, partitions and settings."""
-from bodies import create
-from bodies_admin import APPEND, BROKER, SET, TOPIC, alter, delete_records, describe, elect, grow, reassign, replace
+from harness.bodies import create
+from harness.bodies_admin import APPEND, BROKER, SET, TOPIC, alter, delete_records, describe, elect, grow, reassign, replace
 from pair import Row
 
 SHORT = (-1, 0, 1, 10000)

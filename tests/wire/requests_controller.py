@@ -2,9 +2,11 @@
 are registered once; their sessions last longer than the test."""
 import uuid
 
-from bodies_admin import SET, TOPIC, alter, elect, reassign
 from fake_brokers import ALL_FEATURES, directory
-from harness.metadata_log import TOPIC as METADATA, TOPIC_ID as METADATA_ID, MetadataLog
+from harness.bodies_admin import SET, TOPIC, alter, elect, reassign
+from harness.metadata_log import TOPIC as METADATA
+from harness.metadata_log import TOPIC_ID as METADATA_ID
+from harness.metadata_log import MetadataLog
 from harness.waiting import wait_until
 from pair import Row
 

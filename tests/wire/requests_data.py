@@ -1,6 +1,6 @@
 """Right requests of the APIs that carry data: one row an API, and one a way to build a batch."""
-from bodies import epoch_end, fetch, list_offsets, produce
 from harness.batches import batch, record
+from harness.bodies import epoch_end, fetch, list_offsets, produce
 from pair import Row
 
 TIMEOUTS = (-(1 << 31), -1, 0, 1, (1 << 31) - 1)

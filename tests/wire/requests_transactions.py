@@ -1,7 +1,7 @@
 """Valid requests of the transaction APIs, in each state of a transaction. A row whose request is already invalid shows the order of
 the checks, because each variation adds a second mistake."""
-from bodies import fetch, produce
 from harness.batches import batch
+from harness.bodies import fetch, produce
 from harness.waiting import wait_until
 from pair import Row
 from scenarios_groups import fetch as offset_fetch

@@ -1,7 +1,7 @@
 """IncrementalAlterConfigs, AlterConfigs, ListConfigResources, and what DescribeConfigs shows of what they did."""
-from bodies import produce
-from bodies_admin import APPEND, BROKER, DELETE, GROUP, LOGGER, METRICS, SET, SUBTRACT, TOPIC, alter, describe, replace
 from harness.batches import batch
+from harness.bodies import produce
+from harness.bodies_admin import APPEND, BROKER, DELETE, GROUP, LOGGER, METRICS, SET, SUBTRACT, TOPIC, alter, describe, replace
 from recording import scenario
 
 

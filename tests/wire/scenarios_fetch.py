@@ -3,8 +3,8 @@ import threading
 import time
 import uuid
 
-from bodies import fetch, list_offsets, produce
 from harness.batches import batch
+from harness.bodies import fetch, list_offsets, produce
 from harness.client import call
 from recording import scenario
 

@@ -1,7 +1,7 @@
 """What has broken elsewhere, by the numbers of tests/KNOWN_BREAKAGES.md: scenarios, so the answers are Apache Kafka's."""
-from bodies import create, fetch, list_offsets, produce
-from bodies_admin import SET, TOPIC, alter, delete_records
 from harness.batches import batch
+from harness.bodies import create, fetch, list_offsets, produce
+from harness.bodies_admin import SET, TOPIC, alter, delete_records
 from harness.waiting import wait_until
 from recording import scenario
 

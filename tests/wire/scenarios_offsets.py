@@ -1,6 +1,6 @@
 """ListOffsets and OffsetForLeaderEpoch."""
-from bodies import epoch_end, list_offsets, produce
 from harness.batches import batch
+from harness.bodies import epoch_end, list_offsets, produce
 from recording import scenario
 
 SPECIAL = {-1: "latest", -2: "earliest", -3: "of the greatest time", -4: "earliest local", -5: "latest tiered", -6: "earliest to upload",

@@ -1,7 +1,7 @@
 """Partitions and their replicas: CreatePartitions, ElectLeaders, reassignments, DeleteRecords, log directories."""
-from bodies import list_offsets, produce
-from bodies_admin import delete_records, elect, grow, reassign
 from harness.batches import batch
+from harness.bodies import list_offsets, produce
+from harness.bodies_admin import delete_records, elect, grow, reassign
 from recording import scenario
 
 

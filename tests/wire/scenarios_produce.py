@@ -1,8 +1,8 @@
 """Produce: every version and acks, what is refused and how, idempotent producers; InitProducerId."""
 import uuid
 
-from bodies import create, fetch, list_offsets, produce
 from harness.batches import batch, record
+from harness.bodies import create, fetch, list_offsets, produce
 from harness.client import new_producer_id
 from recording import scenario
 

@@ -1,7 +1,7 @@
 """Topics and the cluster: ApiVersions, Metadata, CreateTopics, DeleteTopics, DescribeCluster, DescribeTopicPartitions."""
 import uuid
 
-from bodies import create
+from harness.bodies import create
 from recording import scenario
 
 ODD_NAMES = ["", ".", "..", "a" * 249, "b" * 250, "with space", "sla/sh", "colon:x", "ünicode", "dots.and_under", "trailing\n",

@@ -1,8 +1,8 @@
 """Transactions: the coordinator's requests in every version, verification, markers and offsets in transactions."""
 import uuid
 
-from bodies import fetch, produce
 from harness.batches import batch
+from harness.bodies import fetch, produce
 from harness.waiting import wait_until
 from recording import scenario
 from scenarios_groups import fetch as offset_fetch

@@ -174,7 +174,7 @@ inline std::map<int, std::set<std::string>> tests_by_requirement(const std::file
     }
   }
   const std::regex of_case("def ((?:s[0-9]+_)+)(\\w+)"), case_number("[0-9]+");
-  for (const auto& entry : std::filesystem::directory_iterator(root / "tests/compat")) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(root / "tests/compat")) {
     if (entry.path().extension() != ".py") continue;
     const std::string text = contents_of(entry.path());
     for (auto i = std::sregex_iterator(text.begin(), text.end(), of_case); i != std::sregex_iterator(); ++i) {

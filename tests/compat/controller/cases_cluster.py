@@ -1,0 +1,181 @@
+"""Several nodes: brokers apart from their controllers, of Moldau and of Apache Kafka, and nodes of both roles."""
+import json
+
+from compat.cli.cases_cli import moldau
+from compat.clients.cases_kcat import kcat, receive, send
+from harness.broker import CONTROLLER_ID
+from harness.cases import case
+from harness.client import Connection, call, new_producer_id
+from harness.cluster import format_storage
+from harness.metadata_log import TOPIC as METADATA
+from harness.waiting import wait_until
+
+PATIENCE_S = 60
+
+
+def member(context, number, voters, kind=None, roles="broker"):
+    """A node of a cluster of several. `voters`: ports of the controllers' listeners, by id."""
+    node = context.new_broker(kind=kind, folder=f"node-{number}")
+    listeners = [f"PLAINTEXT://127.0.0.1:{node.port}"]
+    if "controller" in roles:
+        listeners.append(f"CONTROLLER://127.0.0.1:{node.controller_port}")
+        voters[number] = node.controller_port
+    node.properties.update({"process.roles": roles, "node.id": str(number), "listeners": ",".join(listeners),
+                            "broker.session.timeout.ms": "3000", "broker.heartbeat.interval.ms": "500"})
+    return node
+
+
+def know(nodes, voters):
+    """The nodes are ready to start then."""
+    for node in nodes:
+        node.properties["controller.quorum.voters"] = ",".join(f"{n}@127.0.0.1:{port}" for n, port in voters.items())
+        format_storage(node)
+
+
+def topic(name, partitions=1, factor=1):
+    return {"timeout_ms": 20000, "validate_only": False, "topics": [
+        {"name": name, "num_partitions": partitions, "replication_factor": factor, "assignments": [], "configs": []}]}
+
+
+def create(node, name, **wishes):
+    answer = call(node.port, "CreateTopics", 7, topic(name, **wishes))["topics"][0]
+    assert answer["error_code"] == 0, answer
+    wait_until(lambda: knows(node, name), PATIENCE_S, f"{name} at node {node.properties['node.id']}")
+
+
+def knows(node, name):
+    found = call(node.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
+    return found["error_code"] == 0 and all(p["error_code"] == 0 for p in found["partitions"])
+
+
+def quorum_leader(node):
+    asked = {"topics": [{"topic_name": METADATA, "partitions": [{"partition_index": 0}]}]}
+    answer = call(node.port, "DescribeQuorum", 2, asked)
+    return -1 if answer["error_code"] else answer["topics"][0]["partitions"][0]["leader_id"]
+
+
+def described(broker, *options):
+    """Of `moldau cluster describe`: the exit code, the controller, and of each broker whether it is marked as that."""
+    done = moldau(broker, "cluster", "describe", "--format", "json", *options, check=False)
+    assert ("no active controller is known" in done.stderr) == (done.returncode != 0), done
+    told = json.loads(done.stdout)
+    return done.returncode, told["controller"], [b["controller"] for b in told["brokers"]]
+
+
+def works(context, broker):
+    """What clients do with a broker whose controller is elsewhere."""
+    name = context.topic("made")
+    create(broker, name, partitions=2)
+    again = call(broker.port, "CreateTopics", 7, topic(name))["topics"][0]
+    assert again["error_code"] == 36, again  # TOPIC_ALREADY_EXISTS
+    lines = [f"line-{n}" for n in range(500)]
+    send(broker, name, lines, "-p", "1")
+    assert receive(broker, name, "-p", "1", form="%s\\n") == lines
+    send(broker, context.topic("by-itself"), lines, "-X", "enable.idempotence=true")  # created for the producer
+    assert receive(broker, context.topic("by-itself"), form="%s\\n") == lines
+    assert new_producer_id(broker.port) >= 0
+
+    change = {"validate_only": False, "resources": [{"resource_type": 2, "resource_name": name, "configs": [
+        {"name": "retention.ms", "config_operation": 0, "value": "123456"}]}]}
+    assert call(broker.port, "IncrementalAlterConfigs", 1, change)["responses"][0]["error_code"] == 0
+    asked = {"resources": [{"resource_type": 2, "resource_name": name, "configuration_keys": ["retention.ms"]}]}
+    wait_until(lambda: call(broker.port, "DescribeConfigs", 4, asked)["results"][0]["configs"][0]["value"] == "123456",
+               PATIENCE_S, "the changed configuration")
+
+    growth = {"timeout_ms": 20000, "validate_only": False, "topics": [{"name": name, "count": 3, "assignments": None}]}
+    assert call(broker.port, "CreatePartitions", 3, growth)["results"][0]["error_code"] == 0
+    gone = call(broker.port, "DeleteTopics", 6, {"timeout_ms": 20000, "topics": [{"name": name}]})["responses"][0]
+    assert gone["error_code"] == 0, gone
+    wait_until(lambda: not knows(broker, name), PATIENCE_S, "the topic to be gone")
+
+    group = kcat(broker, "-G", "clustered", "-e", "-q", "-X", "auto.offset.reset=earliest", context.topic("by-itself")).stdout
+    assert group.splitlines() == lines, group[:200]
+
+
+def under(context, controller_kind):
+    controller = context.new_controller({"broker.session.timeout.ms": "3000"}, controller_kind, "controller")
+    format_storage(controller)
+    controller.start()
+    broker = member(context, 1, {})
+    know([broker], {CONTROLLER_ID: controller.port})
+    broker.start()
+    works(context, broker)
+    assert quorum_leader(broker) == CONTROLLER_ID
+    return controller, broker
+
+
+@case(within=300)
+def a_broker_apart_from_its_controller(context):
+    controller, broker = under(context, None)
+    # The controller is away for a while: what clients ask meanwhile waits for it.
+    with Connection(broker.port, PATIENCE_S) as connection:
+        controller.kill9()
+        connection.send("CreateTopics", 7, topic(context.topic("waiting")))
+        controller.start()
+        answer = connection.receive()["topics"][0]
+        assert answer["error_code"] == 0, answer
+    broker.stop()
+    broker.start()
+    assert receive(broker, context.topic("by-itself"), form="%s\\n")[:1] == ["line-0"]
+    broker.kill9()
+    broker.start()
+    assert len(receive(broker, context.topic("by-itself"), form="%s\\n")) == 500
+    assert described(broker) == (0, CONTROLLER_ID, [False])
+    controller.stop()
+    assert described(broker, "--timeout", "3") == (1, None, [False])  # the broker itself names some broker as the controller
+    controller.start()
+    broker.stop()
+    controller.stop()
+
+
+@case(full=True, within=300)
+def a_broker_under_a_kafka_controller(context):
+    controller, broker = under(context, "kafka")
+    broker.stop()
+    del broker.properties["controller.quorum.voters"]
+    broker.properties["controller.quorum.bootstrap.servers"] = f"127.0.0.1:{controller.port}"
+    broker.start()
+    assert len(receive(broker, context.topic("by-itself"), form="%s\\n")) == 500
+    broker.stop()
+
+
+@case(within=300)
+def three_nodes_of_both_roles(context):
+    voters = {}
+    nodes = [member(context, n, voters, roles="broker,controller") for n in (1, 2, 3)]
+    know(nodes, voters)
+    for node in nodes:
+        node.launch()
+    for node in nodes:
+        node.process.wait_for_line("Transitioning from RECOVERY to RUNNING", 120)
+    for number, node in enumerate(nodes):
+        create(node, context.topic(f"of-{number}"), partitions=3)
+        lines = [f"{number}-{n}" for n in range(100)]
+        send(node, context.topic(f"of-{number}"), lines, "-p", "0")
+        for reader in nodes:
+            assert receive(reader, context.topic(f"of-{number}"), "-p", "0", form="%s\\n") == lines
+    leader = quorum_leader(nodes[0])
+    assert leader in voters and all(quorum_leader(node) == leader for node in nodes)
+
+    nodes[leader - 1].kill9()
+    rest = [node for node in nodes if node.alive]
+    wait_until(lambda: quorum_leader(rest[0]) not in (-1, leader), PATIENCE_S, "another leader of the quorum")
+    create(rest[0], context.topic("after"))
+    wait_until(lambda: knows(rest[1], context.topic("after")), PATIENCE_S, "the topic at the other node")
+    nodes[leader - 1].start()
+    wait_until(lambda: knows(nodes[leader - 1], context.topic("after")), PATIENCE_S, "the topic at the node that is back")
+    for node in nodes:
+        node.stop()
+
+
+@case()
+def one_of_several_makes_up_no_id(context):
+    """Each would found a cluster of its own: it waits, says for whom, and can be stopped."""
+    node = context.new_broker(kind="moldau")
+    node.formatted = False
+    node.properties["controller.quorum.voters"] += ",2@127.0.0.1:1"
+    node.launch()
+    node.process.wait_for_line("no response from 2@127.0.0.1:1", 30)
+    assert "Start the missing voters" in node.log_tail(), node.log_tail()
+    assert "version=2" in (node.data / "meta.properties").read_text()
+    node.stop()

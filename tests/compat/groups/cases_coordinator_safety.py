@@ -1,0 +1,74 @@
+"""Coordinators keep their state and make progress where Kafka's do not."""
+import signal
+
+from compat.transactions.cases_transaction_coordinator import STATE, transactional
+from harness.bodies import create
+from harness.bodies_admin import grow
+from harness.cases import case
+from harness.client import call
+from harness.cluster import Cluster
+from harness.waiting import wait_until
+
+OFFSETS = "__consumer_offsets"
+INVALID_PARTITIONS = 37
+
+
+def create_with(broker, name, replicas, partitions=1, **configs):
+    request = create(name, -1, -1, assignments=[{"partition_index": p, "broker_ids": replicas} for p in range(partitions)])
+    request["topics"][0]["configs"] = [{"name": key.replace("_", "."), "value": str(value)} for key, value in configs.items()]
+    created = call(broker.port, "CreateTopics", 7, request)["topics"][0]
+    assert created["error_code"] == 0, created
+
+
+@case()
+def coordinator_topics_cannot_grow(context):
+    broker = Cluster(context, ["moldau"], controller=None).start().brokers[1]
+    for name in OFFSETS, STATE:
+        create_with(broker, name, [1])
+        result = call(broker.port, "CreatePartitions", 3, grow(name, 2, [[1]]))["results"][0]
+        assert result["error_code"] == INVALID_PARTITIONS and "lose their state" in result["error_message"], result
+
+
+@case()
+def an_assignment_may_exceed_max_message_bytes(context):
+    broker = Cluster(context, ["moldau"], controller=None).start().brokers[1]
+    create_with(broker, "t", [1], partitions=50)
+    create_with(broker, OFFSETS, [1], max_message_bytes=200)
+
+    def heartbeat(epoch):
+        response = call(broker.port, "ConsumerGroupHeartbeat", 1, {
+            "group_id": "g", "member_id": "m", "member_epoch": epoch, "rebalance_timeout_ms": 60000,
+            "subscribed_topic_names": ["t"], "topic_partitions": []})
+        return response["error_code"] == 0 and response
+    joined = wait_until(lambda: heartbeat(0), 30, "the join")
+    assert len(joined["assignment"]["topic_partitions"][0]["partitions"]) == 50
+    broker.stop()
+    broker.start()
+    assert wait_until(lambda: heartbeat(joined["member_epoch"]), 30, "the loaded group")["assignment"] == joined["assignment"]
+
+
+@case()
+def a_stalled_follower_delays_only_the_markers_of_its_partitions(context):
+    cluster = Cluster(context, ["moldau"] * 3)
+    for node in cluster.controller, *cluster.brokers.values():
+        node.properties.update({"broker.session.timeout.ms": "120000", "replica.lag.time.max.ms": "120000"})
+    leader, _, follower = cluster.start().brokers.values()
+    for name, replicas in ("stalled", [1, 3]), ("healthy", [1, 2]), (STATE, [2]):
+        create_with(leader, name, replicas)
+    producers = {topic: transactional(leader, topic) for topic in ("stalled", "healthy")}
+    for topic, producer in producers.items():
+        producer.begin_transaction()
+        producer.produce(topic, b"v")
+        assert producer.flush(60) == 0
+
+    def states():
+        response = call(cluster.brokers[2].port, "DescribeTransactions", 0, {"transactional_ids": list(producers)})
+        return [each["transaction_state"] for each in response["transaction_states"]]
+    follower.process.signal(signal.SIGSTOP)
+    try:
+        for producer in producers.values():
+            producer.commit_transaction(30)
+        wait_until(lambda: states() == ["PrepareCommit", "CompleteCommit"], 15, lambda: f"one completed commit: {states()}")
+    finally:
+        follower.process.signal(signal.SIGCONT)
+    wait_until(lambda: states() == ["CompleteCommit"] * 2, 30, "both commits")

@@ -1,0 +1,141 @@
+"""What an operator sees of consumer groups: their lag in /metrics, and their rebalances in the log."""
+import signal
+import time
+
+from cases_group_coordinator import OFFSETS, coordinator, create_on, delete
+from compat.monitoring.cases_admin import metrics
+from harness.batches import batch
+from harness.bodies import produce
+from harness.cases import case
+from harness.client import Connection, call
+from harness.cluster import Cluster
+from harness.waiting import wait_until
+from scenarios_groups import commit, join, leave, sync
+
+ENDS = (10, 20, 30)  # of the partitions of topic t, which brokers 1, 2 and 3 lead
+UNKNOWN = 'moldau_consumergroup_omitted_series{reason="unknown_value"}'
+
+
+def group_series(*nodes):
+    """The kafka_consumergroup_ series of all nodes. No two nodes report the same one."""
+    found = {}
+    for node in nodes:
+        own = {name: value for name, value in metrics(node).items() if name.startswith("kafka_consumergroup_")}
+        assert not own.keys() & found.keys(), (own, found)
+        found |= own
+    return found
+
+
+def expected_series(group, offsets, ends, members=0):
+    """An end of None is unknown."""
+    topic = f'{{consumergroup="{group}",topic="t"}}'
+    series = {f'members{{consumergroup="{group}"}}': members, "current_offset_sum" + topic: sum(offsets)}
+    for partition, (offset, end) in enumerate(zip(offsets, ends, strict=True)):
+        labels = f'{{consumergroup="{group}",partition="{partition}",topic="t"}}'
+        series["current_offset" + labels] = offset
+        if end is not None:
+            series["lag" + labels] = end - offset
+    if None not in ends:
+        series["lag_sum" + topic] = sum(ends) - sum(offsets)
+    return {"kafka_consumergroup_" + name: value for name, value in series.items()}
+
+
+def commit_all(node, group, offsets):
+    def stored():
+        response = call(node.port, "OffsetCommit", 7, commit(group, "t", list(enumerate(offsets))))
+        return not any(p["error_code"] for p in response["topics"][0]["partitions"])
+    wait_until(stored, 60, f"a commit of {group}")
+
+
+def append(node, partition, count):
+    def appended():
+        response = call(node.port, "Produce", 9, produce("t", batch([b"x"] * count), partition=partition))
+        return response["responses"][0]["partition_responses"][0]["error_code"] == 0
+    wait_until(appended, 60, f"an append to t-{partition}")
+
+
+def become_member(node, group):
+    with Connection(node.port) as connection:
+        member = connection.call("JoinGroup", 9, join(group), "shop")["member_id"]
+        joined = connection.call("JoinGroup", 9, join(group, member, session=600_000), "shop")
+        assert connection.call("SyncGroup", 5, sync(group, joined["generation_id"], member), "shop")["error_code"] == 0
+    return member
+
+
+@case()
+def group_lag_is_reported_once_and_survives_a_stalled_leader(context):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"group.initial.rebalance.delay.ms": "0"})
+    for node in cluster.brokers.values():
+        node.properties["broker.session.timeout.ms"] = "20000"  # the stalled broker stays the leader
+        node.properties["broker.crash.detection.enable"] = "false"  # and so does the killed one
+    brokers = cluster.start().brokers
+    create_on(brokers[1], OFFSETS, [1], [2], [3])
+    create_on(brokers[1], "t", [1], [2], [3])
+    for partition, end in enumerate(ENDS):
+        append(brokers[partition + 1], partition, end)
+    groups = {coordinator(brokers[1], group): group for group in "abc"}
+    offsets = {number: [number, 2 * number, 10 * number] for number in brokers}
+    for number, node in brokers.items():
+        commit_all(node, groups[number], offsets[number])
+    become_member(brokers[1], groups[1])
+
+    def expected(numbers, ends):
+        return {name: value for n in numbers for name, value in expected_series(groups[n], offsets[n], ends, int(n == 1)).items()}
+    assert group_series(*brokers.values()) == expected(brokers, ENDS)
+    append(brokers[2], 1, 5)
+    assert group_series(*brokers.values()) == expected(brokers, (10, 25, 30))
+
+    brokers[3].process.signal(signal.SIGSTOP)
+    try:
+        started = time.monotonic()
+        assert group_series(brokers[1]) == expected([1], (10, 25, None))
+        assert time.monotonic() - started < 5
+        assert metrics(brokers[2])[UNKNOWN] == 2
+    finally:
+        brokers[3].process.signal(signal.SIGCONT)
+    wait_until(lambda: group_series(*brokers.values()) == expected(brokers, (10, 25, 30)), 30, "all series again")
+
+    brokers[3].kill9()
+    assert group_series(brokers[1], brokers[2]) == expected([1, 2], (10, 25, None))
+
+
+@case()
+def group_lag_moves_with_the_coordinator(context):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None)
+    brokers = cluster.start().brokers
+    create_on(brokers[1], OFFSETS, [1, 2, 3])
+    create_on(brokers[1], "t", [1, 3, 2])
+    append(brokers[1], 0, 10)
+    commit_all(brokers[1], "g", [4])
+    expected = expected_series("g", [4], [10])
+    assert group_series(*brokers.values()) == group_series(brokers[1]) == expected
+    brokers[1].stop()
+    wait_until(lambda: group_series(brokers[2]) == expected, 30, "the series on the new coordinator")
+    assert group_series(brokers[3]) == {}
+    delete(brokers[2], "t")
+    assert group_series(brokers[2]) == {'kafka_consumergroup_members{consumergroup="g"}': 0}
+
+
+@case()
+def group_rebalances_and_deletions_are_logged_within_a_limit(context):
+    node = context.new_broker({"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1"}, kind="moldau").start()
+    coordinator(node, "g")
+    create_on(node, "t", [coordinator(node, "g")])
+    commit_all(node, "g", [1])
+    member = become_member(node, "g")
+    call(node.port, "LeaveGroup", 5, leave("g", (member, None)))
+    started = time.monotonic()
+    for number in range(200):
+        become_member(node, f"storm\n{number}")
+    intervals = 2 + (time.monotonic() - started) // 10
+    call(node.port, "DeleteGroups", 2, {"groups_names": ["g"]})
+    node.process.wait_for_line('group "g" was deleted with 1 offset by client "raw" at 127.0.0.1', 30)
+    log = node.process.output()
+    who = f'member "{member}" (client "shop" at 127.0.0.1)'
+    for line in (f'group "g" started a rebalance at generation 0: {who} joined; client reason: "a test"',
+                 f'group "g" completed a rebalance: generation 1 has 1 member, protocol "range", leader "{member}"',
+                 f'group "g" started a rebalance at generation 1: {who} left; client reason: "done"',
+                 'group "g" completed a rebalance: generation 2 has 0 members',
+                 r'group "storm\n0" started a rebalance'):
+        assert line in log, line
+    assert log.count("started a rebalance") <= 20 * intervals

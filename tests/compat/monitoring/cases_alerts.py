@@ -1,0 +1,193 @@
+"""Each alert rule against the series of a real outage. promtool gets a healthy scrape for 20 minutes, and then a scrape of the outage.
+
+alert_tests.yml has the timing of the rules, and the events that must not fire them.
+"""
+import contextlib
+import json
+import re
+import resource
+import time
+
+from compat.cli.cases_operator_commands import moldau
+from compat.clients.cases_broken_elsewhere import TwoDirectories
+from compat.monitoring.cases_admin import metrics
+from compat.monitoring.cases_monitoring import RULES, add_tls_listener, commit_offset, promtool
+from compat.node.cases_isolation import create_topic, produce_request
+from harness import batches, bodies
+from harness.broker import CONTROLLER_ID
+from harness.cases import case
+from harness.certificates import Authority
+from harness.client import Connection, call
+from harness.cluster import Cluster
+from harness.processes import free_port
+from harness.stalled_disk import StalledDisk
+from harness.waiting import wait_until
+
+HEALTHY_MINUTES = 20
+FIRING = 'group by (alertname) (ALERTS{alertstate="firing"})'
+outage_case = case(full=True, within=900)
+
+
+class Recorder:
+    """Takes the healthy scrape when it is made."""
+
+    def __init__(self, context, *nodes):
+        self.nodes, self.file = nodes, context.folder / "alerts.json"
+        self.names = set(re.findall(r"\w+", RULES.read_text()))
+        self.healthy, self.output = {}, ""
+        self.healthy = self.expect()
+
+    def scrape(self):
+        samples = {}
+        for node in self.nodes:
+            try:
+                page = {"up": 1, **metrics(node)}
+            except OSError:
+                page = {"up": 0}
+            for series, value in page.items():
+                name, _, labels = series.partition("{")
+                if name in self.names:
+                    start = time.time() if name.endswith("_timestamp_seconds") else 0  # promtool's clock starts at 0
+                    samples[f'{name}{{job="c",instance="{node.folder.name}",{labels or "}"}'] = value - start
+        return samples
+
+    def expect(self, *alerts, minutes=35, unscraped=0, each_minute=lambda: None):
+        """Scrapes until exactly these alerts fire after `minutes` of the present state, which follows `unscraped` minutes without samples.
+        Each minute, counters rise as much as `each_minute` raises them. Returns the scrape."""
+        def matches():
+            first = self.scrape()
+            each_minute()
+            second, inputs = self.scrape(), []
+            for series in {*self.healthy, *second}:
+                values = [f"{self.healthy[series]:f}" if series in self.healthy else "_"] * HEALTHY_MINUTES + ["stale"] * unscraped
+                step = second[series] - first[series] if "_total{" in series and series in first and series in second else 0
+                values.append(f"{second[series]:f}{step:+f}x{minutes}" if series in second else "stale")
+                inputs.append({"series": series, "values": " ".join(values)})
+            check = {"expr": FIRING, "eval_time": f"{HEALTHY_MINUTES + unscraped + minutes}m",
+                     "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1} for alert in alerts]}
+            test = {"interval": "1m", "input_series": inputs, "promql_expr_test": [check]}
+            self.file.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [test]}))
+            done = promtool("test", "rules", self.file, check=False)
+            self.output = done.stdout + done.stderr
+            return done.returncode == 0 and second
+        return wait_until(matches, 60, lambda: self.output)
+
+
+@outage_case
+def alerts_fire_without_a_quorum(context):
+    nodes = list(Cluster(context, ["moldau"] * 3, controller=None).start().brokers.values())
+    recorder = Recorder(context, *nodes)
+    for node in nodes:
+        node.kill9()
+    recorder.expect("MoldauNoActiveController", minutes=1)
+    nodes[0].launch()
+    recorder.expect("MoldauNoActiveController", "MoldauNodeDown", "MoldauNodeNotReady")
+
+
+@outage_case
+def alerts_fire_when_a_broker_is_lost(context):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"enable.under.replicated.topic.creation": "true"}).start()
+    moldau(cluster, "topic create alone --replica-assignment 3")
+    moldau(cluster, "topic create pair --replica-assignment 1:3 --config min.insync.replicas=2")
+    recorder = Recorder(context, *cluster.brokers.values())
+    moldau(cluster, "topic create wide -r 4")
+    cluster.brokers[3].kill9()
+    recorder.expect("MoldauNodeDown", "MoldauBrokerFenced", "MoldauPartitionsOffline", "MoldauPartitionsUnderMinIsr",
+                    "MoldauPartitionsUnderReplicated", "MoldauPlaceholderReplicas")
+
+
+@outage_case
+def alerts_fire_for_an_unclean_election_after_a_long_outage(context):
+    cluster = Cluster(context, ["moldau"] * 2).start()
+    stale, leader = cluster.brokers.values()
+    moldau(cluster, "topic create t --replica-assignment 2:1")
+    recorder = Recorder(context, cluster.controller)
+    for _ in range(2):  # the second time, the counter is 1 both before and after the outage
+        for node in (stale, leader, cluster.controller):
+            node.stop()
+        cluster.controller.start()
+        moldau(stale.start(), "elect unclean t")
+        leader.start()
+        cluster.in_sync("t", 2)
+        recorder.expect("MoldauUncleanLeaderElection", minutes=1, unscraped=20)
+        recorder.healthy = recorder.expect(minutes=16, unscraped=20)
+        recorder.expect(minutes=1, unscraped=20)  # only the scrapes have failed
+        stale, leader = leader, stale
+
+
+@outage_case
+def alerts_fire_for_a_failed_directory(context):
+    node = TwoDirectories(context)
+    recorder = Recorder(context, node.broker)
+    node.take_away()
+    recorder.expect("MoldauLogDirectoryOffline", "MoldauReplicasOffline", "MoldauPartitionsOffline")
+
+
+@outage_case
+def alerts_fire_for_a_stalled_disk(context):
+    broker = context.new_broker({"moldau.lanes": "2"})
+    disk = StalledDisk(broker, broker.data / "t-0")
+    create_topic(broker.start(), 2)
+    recorder = Recorder(context, broker)
+    with Connection(broker.port) as connection, disk.stalled():
+        connection.send("Produce", 9, produce_request(0))
+        recorder.expect("MoldauLaneStalled")
+
+
+@outage_case
+def alerts_fire_for_a_broker_that_cannot_reach_the_controller(context):
+    cluster = Cluster(context, ["moldau"]).start()
+    controller = cluster.controller
+    recorder = Recorder(context, controller, cluster.any_alive())
+    controller.stop()
+    controller.port = port = free_port()  # the broker knows only the old one
+    controller.properties |= {"listeners": f"CONTROLLER://127.0.0.1:{port}", "controller.quorum.voters": f"{CONTROLLER_ID}@127.0.0.1:{port}"}
+    controller.start()
+    recorder.expect("MoldauMetadataStale", "MoldauBrokerFenced")
+
+
+@outage_case
+def alerts_fire_for_refused_records_and_few_descriptors(context):
+    broker = context.new_broker().start()
+    moldau(broker, "topic create t --config max.message.bytes=10")
+    recorder = Recorder(context, broker)
+    recorder.expect("MoldauProduceFailing", each_minute=lambda: call(broker.port, "Produce", 9, produce_request(0)))
+    with contextlib.ExitStack() as stack:
+        for _ in range(200):
+            stack.enter_context(Connection(broker.port)).call("ApiVersions", 0, {})
+        limit = int(metrics(broker)["process_open_fds"]) + 15
+        resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (limit, limit))
+        recorder.expect("MoldauFileDescriptorsLow")
+
+
+@outage_case
+def alerts_fire_when_unfinished_requests_fill_the_memory(context):
+    broker = context.new_broker({"moldau.lanes": "1", "queued.max.request.bytes": "2000000", "socket.request.max.bytes": "1000000"}).start()
+    recorder = Recorder(context, broker)
+    with contextlib.ExitStack() as stack:
+        for _ in range(40):
+            connection = stack.enter_context(Connection(broker.port))
+            connection.send_bytes(connection.frame("Produce", 9, bodies.produce("t", batches.batch([bytes(100_000)])))[:-1])
+        recorder.expect("MoldauRequestMemoryFull")
+
+
+@outage_case
+def alerts_fire_for_a_group_that_stops_committing(context):
+    cluster = Cluster(context, ["moldau"], controller=None, properties={"offsets.topic.num.partitions": "1"}).start()
+    moldau(cluster, "topic create t")
+    moldau(cluster, "produce t", input=b"read\n")
+    wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
+    recorder = Recorder(context, cluster.any_alive())
+    moldau(cluster, "produce t", input=b"unread\n")
+    recorder.expect("MoldauConsumerGroupStalled")
+
+
+@outage_case
+def alerts_fire_for_a_certificate_that_expires(context):
+    authority, broker = Authority(context.folder / "ca"), context.new_broker()
+    add_tls_listener(broker, authority.issue("node"))
+    recorder = Recorder(context, broker.start())
+    authority.issue("node", days=10)
+    recorder.expect("MoldauCertificateExpiring")
+    authority.issue("node", days=1)
+    recorder.expect("MoldauCertificateExpiryImminent")
