@@ -12,7 +12,7 @@ import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE / "wire")]
-pytest.register_assert_rewrite("compat", "harness", "pair", "recording")
+pytest.register_assert_rewrite("compat", "controller_comparison", "harness", "pair", "recording")
 from harness import cases, processes, sanitizers  # noqa: E402
 from harness.broker import KINDS  # noqa: E402
 
@@ -50,7 +50,7 @@ def pytest_cmdline_main(config):
 
 class CaseFile(pytest.Module):
     def _getobj(self):
-        return importlib.import_module(".".join(self.path.resolve().relative_to(HERE).with_suffix("").parts).removeprefix("wire."))
+        return importlib.import_module(".".join(self.path.resolve().relative_to(HERE).with_suffix("").parts))
 
     def collect(self):
         for case in cases.registered[os.path.realpath(self.obj.__file__)]:

@@ -10,6 +10,8 @@ from .messages import uvarint
 
 HEADER = struct.Struct(">qiibIhiqqqhii")
 _TABLE = []
+CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
+TRANSACTIONAL = 0x10  # in a batch's attributes
 for n in range(256):
     c = n
     for _ in range(8):

@@ -2,6 +2,7 @@
 import uuid
 
 NO_ID = uuid.UUID(int=0)
+HELLO = {"client_software_name": "raw", "client_software_version": "1"}
 
 
 def produce(topic, records, *, topic_id=NO_ID, partition=0, acks=-1, transactional_id=None):

@@ -1,6 +1,9 @@
 """The bodies of administrative requests. Fields that a version lacks are dropped by the codec."""
 TOPIC, BROKER, LOGGER, METRICS, GROUP = 2, 4, 8, 16, 32
 SET, DELETE, APPEND, SUBTRACT = 0, 1, 2, 3
+ACL = {"resource_type": 2, "resource_name": "t", "resource_pattern_type": 3, "principal": "User:a", "host": "*", "operation": 3, "permission_type": 3}
+FILTER = {"resource_type_filter": 1, "resource_name_filter": None, "pattern_type_filter": 1, "principal_filter": None, "host_filter": None,
+          "operation": 1, "permission_type": 1}
 
 
 def grow(name, count, assignments=None, validate_only=False, timeout_ms=30000):

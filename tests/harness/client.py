@@ -105,3 +105,22 @@ def new_producer_id(port):
         assert answer["error_code"] in (0, 14), answer
         return None if answer["error_code"] else (answer["producer_id"],)
     return wait_until(given, 30, "a producer id")[0]
+
+
+def framed(body):
+    return struct.pack(">i", len(body)) + body
+
+
+def outcome(port, data, within=5):
+    """`closed`, `silence` or `an answer`."""
+    connection = Connection(port, within)
+    try:
+        connection.send_bytes(data)
+        connection.receive_frame()
+        return "an answer"
+    except Closed:
+        return "closed"
+    except TimeoutError:
+        return "silence"
+    finally:
+        connection.close()

@@ -1,8 +1,10 @@
 """Several nodes, each Moldau or Apache Kafka: brokers apart from the one that is the controller, or nodes of both roles."""
+import contextlib
 import signal
 
 from .broker import CLUSTER_ID, CONTROLLER_ID, MOLDAU
 from .client import Closed, call
+from .metadata_log import TOPIC as METADATA
 from .processes import run
 from .waiting import wait_until
 
@@ -117,3 +119,33 @@ def format_storage(node):
     path = node.folder / "server.properties"
     path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
     run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, "--ignore-formatted", *node.format_arguments], check=True)
+
+
+def quorum_leader(node):
+    asked = {"topics": [{"topic_name": METADATA, "partitions": [{"partition_index": 0}]}]}
+    answer = call(node.port, "DescribeQuorum", 2, asked)
+    return -1 if answer["error_code"] else answer["topics"][0]["partitions"][0]["leader_id"]
+
+
+def replacement_for(context, node, kind):
+    """A node of this kind with the folder, ports and properties of `node`. It is not started."""
+    other = context.new_broker(node.properties, kind=kind, folder=node.folder.name)
+    other.port, other.controller_port = node.port, node.controller_port
+    return other
+
+
+@contextlib.contextmanager
+def stalled(broker):
+    broker.process.signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        broker.process.signal(signal.SIGCONT)
+
+
+def kill_together(*brokers):
+    """None of them takes part in the election that follows the first one's death."""
+    for broker in brokers:
+        broker.process.signal(signal.SIGSTOP)
+    for broker in brokers:
+        broker.kill9()

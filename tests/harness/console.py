@@ -154,3 +154,12 @@ def _closed(schema):
         schema["properties"] = {name: _closed(member) for name, member in schema["properties"].items()}
         schema.setdefault("additionalProperties", False)
     return schema
+
+
+def refusal(method, *arguments, **query):
+    try:
+        response = method(*arguments, **query)
+    except ApiError as error:
+        assert "--" not in error.message and "`moldau" not in error.message, error.message
+        return error.status, error.code
+    raise AssertionError(f"{arguments} succeeded: {response}")

@@ -7,6 +7,7 @@ import subprocess
 import threading
 import time
 
+from . import sasl
 from .sasl import PACKAGE
 
 ISSUER, AUDIENCE = "test-issuer", "kafka"
@@ -132,3 +133,9 @@ class IdentityProvider:
             def log_message(self, *_):
                 pass
         return Handler
+
+
+def login_properties(provider, client, secret=None):
+    return {**sasl.client_properties("OAUTHBEARER"), "sasl.login.callback.handler.class": LOGIN_HANDLER,
+            "sasl.oauthbearer.token.endpoint.url": provider.token_url, "sasl.oauthbearer.client.credentials.client.id": client,
+            "sasl.oauthbearer.client.credentials.client.secret": secret or f"{client}-secret"}

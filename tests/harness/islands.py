@@ -6,13 +6,13 @@ import signal
 import threading
 import unittest
 
-from compat.storage.cases_durability import Load, verify, watermarks
-
 from . import disks, network, rdkafka
 from .broker import MoldauBroker
 from .cases import case
 from .client import Closed, Connection
 from .cluster import format_storage
+from .load import Load, verify
+from .rdkafka import watermarks
 from .waiting import wait_until
 
 NODES = 3

@@ -1,10 +1,9 @@
 """A transactional producer of raw requests. Unlike a client library, it talks to one chosen broker and has no timeouts of its own."""
-from .batches import batch
+from .batches import TRANSACTIONAL, batch
 from .bodies import produce
 from .client import call
 from .waiting import wait_until
 
-TRANSACTIONAL = 0x10  # in a batch's attributes
 # NOT_LEADER_OR_FOLLOWER, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, NOT_ENOUGH_REPLICAS, CONCURRENT_TRANSACTIONS
 RETRIABLE = (6, 14, 15, 16, 19, 51)
 

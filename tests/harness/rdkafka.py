@@ -109,3 +109,66 @@ def refused(call):
     except library().KafkaException as e:
         return code_of(e)
     raise AssertionError("nothing was refused")
+
+
+def messages_to_end(broker, topic):
+    """Every message up to the high watermark: a compacted topic has fewer than its offsets."""
+    c = consumer(broker, enable_partition_eof=True)
+    try:
+        c.assign([library().TopicPartition(topic, 0, 0)])
+        out, ended = [], False
+
+        def at_end():
+            nonlocal ended
+            for message in c.consume(1000, 0.2):
+                if message.error() and message.error().code() == library().KafkaError._PARTITION_EOF:
+                    ended = True
+                elif message.error():
+                    raise library().KafkaException(message.error())
+                else:
+                    out.append(message)
+            return ended
+        wait_until(at_end, 60, f"the end of {topic}")
+        return out
+    finally:
+        c.close()
+
+
+def watermarks(broker, topic, partition):
+    """This call of the client doesn't retry by itself; right after a start a partition may have no leader yet."""
+    c = consumer(broker)
+
+    def answered():
+        try:
+            return c.get_watermark_offsets(library().TopicPartition(topic, partition), timeout=60)
+        except library().KafkaException as e:
+            if not e.args[0].retriable() and code_of(e) != "NOT_LEADER_FOR_PARTITION":
+                raise
+            return None
+    try:
+        return wait_until(answered, 60, "the watermarks")
+    finally:
+        close(c)
+
+
+def read_to_end(cluster, topic, partition, isolation):
+    """The records by offset, and where the partition ends for such a reader."""
+    c = consumer(cluster, isolation_level=isolation, enable_partition_eof=True, log_level=0)
+    found, ends = {}, []
+
+    def at_end():
+        for message in c.consume(1000, 0.2):
+            if message.error() is None:
+                assert message.offset() not in found, f"offset {message.offset()} came twice"
+                found[message.offset()] = message.value()
+            elif message.error().code() == library().KafkaError._PARTITION_EOF:
+                ends.append(message.offset())
+            else:
+                raise library().KafkaException(message.error())
+        return ends
+    try:
+        c.assign([library().TopicPartition(topic, partition, 0)])
+        wait_until(at_end, 60, f"the end of partition {partition} for a {isolation} reader")
+    finally:
+        c.close()
+    return found, ends[-1]

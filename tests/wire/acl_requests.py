@@ -7,12 +7,12 @@ import typing
 import uuid
 
 import requests_controller
-import scenarios_groups as groups
 from harness import bodies
 from harness import bodies_admin as admin
+from harness import bodies_groups as groups
 from harness.acls import EVERY_ACL, acl
 from harness.batches import batch
-from scenarios_consumer_groups import owning
+from harness.bodies_groups import owning
 
 TOPICS = ("t-real", "t-missing", "x-real")
 MISSING_ID = uuid.UUID(int=0x4000 << 64 | 7)

@@ -8,15 +8,16 @@ import contextlib
 import json
 
 import recording
-import scenarios_groups as groups
 from acl_requests import MISSING_ID, ROWS
+from harness import bodies_groups as groups
+from harness import coordinators
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
+from harness.bodies_groups import joining, owning
 from harness.cases import case
 from harness.client import Connection
+from harness.coordinators import coordinator_is_ready
 from harness.messages import Apis, read_response, request_frame
 from harness.waiting import wait_until
-from scenarios_consumer_groups import joining, owning
-from scenarios_transactions import coordinator_is_ready
 
 # The resources that the ACLs name, and the operations on them.
 RESOURCES = {
@@ -98,7 +99,7 @@ class Matrix:
         self.forwarder = Connection(self.node.controller_port)
 
     def _make_groups(self, s):
-        groups.ready(s, "g-real")
+        coordinators.ready(s, "g-real")
         for group in ("g-real", "x-real"):
             for topic in ("t-real", "x-real"):
                 s.prepare("OffsetCommit", 8, groups.commit(group, topic, [(0, 0)]))

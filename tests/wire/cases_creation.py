@@ -10,7 +10,7 @@ import time
 import urllib.request
 
 import recording
-from cases_controller import controller_of, side_by_side
+from controller_comparison import controller_of, side_by_side
 from creations import PROPERTIES, CreationHistory, CreationPlayer
 from fake_brokers import WITHOUT_OTHER_FEATURES, FakeBrokers
 from harness.cases import case

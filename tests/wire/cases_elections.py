@@ -2,12 +2,12 @@
 found dead: brokers ask to be fenced, so that sessions may be long and nothing depends on this machine's speed."""
 import time
 
-from cases_controller import compare, controller_of, side_by_side
+import recording
+from controller_comparison import compare, controller_of, side_by_side
 from fake_brokers import PROPERTIES
 from harness.cases import case
 from harness.waiting import wait_until
 from history_commands import Player
-import recording
 
 # Kafka gives a heartbeat half of the interval to be answered.
 LONG = {**PROPERTIES, "broker.session.timeout.ms": "60000", "broker.heartbeat.interval.ms": "30000"}

@@ -9,9 +9,9 @@ import threading
 import time
 
 from harness.batches import batch, crc32c, read_batches
-from harness.bodies import create, fetch, list_offsets, produce
+from harness.bodies import HELLO, create, fetch, list_offsets, produce
 from harness.cases import case
-from harness.client import Closed, Connection, call
+from harness.client import Closed, Connection, call, framed, outcome
 from harness.launch import pytest_command
 from harness.messages import Apis, decode, request_frame
 from harness.processes import raise_descriptor_limit, run
@@ -19,14 +19,9 @@ from harness.waiting import wait_until
 from junit import read_junit
 from recording import RECORDED, Scenario, scenario
 
-HELLO = {"client_software_name": "raw", "client_software_version": "1"}
 # What Moldau advertises at this stage of its life. Whatever else it advertises has to have Kafka's versions too.
 NEEDED = ("Produce", "Fetch", "ListOffsets", "Metadata", "ApiVersions", "CreateTopics", "DeleteTopics", "InitProducerId",
           "OffsetForLeaderEpoch", "DescribeConfigs", "DescribeCluster", "DescribeTopicPartitions")
-
-
-def framed(body):
-    return struct.pack(">i", len(body)) + body
 
 
 def still_serves(port):
@@ -63,21 +58,6 @@ def D2_unknown_version_of_api_versions(context):
             shown = [(k["api_key"], k["min_version"], k["max_version"]) for k in value["api_keys"]]
             assert (18, 0, 5) in shown, shown
             assert connection.call("ApiVersions", 3, HELLO)["error_code"] == 0, "the connection goes on"
-
-
-def outcome(port, data, within=5):
-    """`closed`, `silence` or `an answer`."""
-    connection = Connection(port, within)
-    try:
-        connection.send_bytes(data)
-        connection.receive_frame()
-        return "an answer"
-    except Closed:
-        return "closed"
-    except TimeoutError:
-        return "silence"
-    finally:
-        connection.close()
 
 
 def good(name="Metadata", version=9, value=None):

@@ -1,40 +1,15 @@
 """Committed offsets when __consumer_offsets grows or cannot be created, and when topics are deleted without a coordinator."""
-from harness.bodies import create
 from harness.bodies_admin import SET, TOPIC, alter, grow, reassign
+from harness.bodies_groups import commit, fetch
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.coordinators import coordinator
+from harness.topics import OFFSETS, create_on, delete_on, topic_metadata
 from harness.waiting import wait_until
-from scenarios_groups import commit, fetch
 
-OFFSETS = "__consumer_offsets"
 GROUPS = [f"group-{n}" for n in range(10)]
 COORDINATOR_NOT_AVAILABLE = 15
-
-
-def create_on(node, name, *replicas):
-    """A topic with one partition for each list of replicas."""
-    assignments = [{"partition_index": p, "broker_ids": r} for p, r in enumerate(replicas)]
-    created = call(node.port, "CreateTopics", 7, create(name, -1, -1, assignments=assignments))["topics"][0]
-    assert created["error_code"] == 0, created
-    wait_until(lambda: described(node, name)["topic_id"] == created["topic_id"], 30, f"topic {name}")
-
-
-def described(node, name):
-    return call(node.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
-
-
-def delete(node, name):
-    deleted = call(node.port, "DeleteTopics", 5, {"topic_names": [name], "timeout_ms": 30000})["responses"][0]
-    assert deleted["error_code"] == 0, deleted
-    wait_until(lambda: described(node, name)["error_code"], 30, f"the deletion of {name}")
-
-
-def coordinator(node, group):
-    def found():
-        response = call(node.port, "FindCoordinator", 3, {"key": group})
-        return response["error_code"] == 0 and response["node_id"]
-    return wait_until(found, 60, f"the coordinator of {group}")
 
 
 def store(node, group, topic, offset, retention=-1):
@@ -64,7 +39,7 @@ def groups_stay_on_their_partitions_when_the_offsets_topic_grows(context):
 
     assert call(brokers[1].port, "CreatePartitions", 3, grow(OFFSETS, 8, [[2]] * 5))["results"][0]["error_code"] == 0
     for node in brokers.values():
-        wait_until(lambda node=node: len(described(node, OFFSETS)["partitions"]) == 8, 30, "the new partitions")
+        wait_until(lambda node=node: len(topic_metadata(node, OFFSETS)["partitions"]) == 8, 30, "the new partitions")
         assert {group: coordinator(node, group) for group in GROUPS} == before
     assert all(offsets(brokers[before[group]], group) == {"t": 7} for group in GROUPS)
 
@@ -94,7 +69,7 @@ def offsets_of_topics_deleted_while_the_coordinator_was_down_are_removed(context
         store(owner, "g", topic, 70, retention=3_600_000 if topic.endswith("without-id") else -1)
     owner.stop()
     for topic in ("recreated", "deleted", "without-id"):
-        delete(other, topic)
+        delete_on(other, topic)
     create_on(other, "recreated", [1])
     assert offsets(owner.start(), "g") == {"kept": 70, "kept-without-id": 70}
 
@@ -113,8 +88,8 @@ def offsets_of_a_deleted_topic_are_removed_below_min_isr(context):
         create_on(owner, topic, [1])
         store(owner, "g", topic, 70)
     follower.stop()
-    wait_until(lambda: described(owner, OFFSETS)["partitions"][0]["isr_nodes"] == [1], 60, "an ISR of one")
-    delete(owner, "deleted")
+    wait_until(lambda: topic_metadata(owner, OFFSETS)["partitions"][0]["isr_nodes"] == [1], 60, "an ISR of one")
+    delete_on(owner, "deleted")
     assert offsets(owner, "g") == {"kept": 70}
 
 

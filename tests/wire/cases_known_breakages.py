@@ -3,17 +3,17 @@ import struct
 import threading
 import time
 
-from cases_frames import HELLO, framed, outcome
 from harness.batches import batch, read_batches
-from harness.bodies import create, epoch_end, fetch, list_offsets, produce
+from harness.bodies import HELLO, create, epoch_end, fetch, list_offsets, produce
 from harness.bodies_admin import TOPIC, describe, replace
+from harness.bodies_groups import beat, commit, join, leave, subscription, sync
+from harness.bodies_groups import fetch as offset_fetch
 from harness.cases import case
-from harness.client import Closed, Connection, call, new_producer_id
+from harness.client import Closed, Connection, call, framed, new_producer_id, outcome
+from harness.coordinators import ready
 from harness.messages import Apis
 from harness.waiting import wait_until
 from recording import Scenario, load
-from scenarios_groups import beat, commit, join, leave, ready, subscription, sync
-from scenarios_groups import fetch as offset_fetch
 
 # Where the default isn't a right request: what has an answer, kinds that mean any.
 RIGHT = {**HELLO, "acks": 1, "resource_type_filter": 1, "pattern_type_filter": 1, "operation": 1, "permission_type": 1}

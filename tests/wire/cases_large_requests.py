@@ -9,6 +9,7 @@ from fake_brokers import ALL_FEATURES
 from harness.batches import batch
 from harness.bodies import create, produce
 from harness.bodies_admin import BROKER, GROUP, TOPIC, grow
+from harness.bodies_groups import commit, join, sync
 from harness.broker import CLUSTER_ID
 from harness.cases import case
 from harness.client import Closed, Connection, call
@@ -16,7 +17,6 @@ from harness.messages import Apis
 from harness.metadata_log import MetadataLog
 from harness.waiting import wait_until
 from large_requests import LargeRequest, arrays
-from scenarios_groups import commit, join, sync
 
 # A quadratic loop over 100,000 entries takes at least 5 s in an optimised build. Slower builds and machines get a multiple
 # of what a plain linear request takes there.

@@ -2,11 +2,11 @@
 import json
 
 from harness.acls import add_users, count_acls, create_acls, log_in
+from harness.bodies_admin import ACL, FILTER
 from harness.cases import case
 from harness.client import Connection
 from harness.waiting import wait_until
 from recording import HOUR_MS, Scenario, compare, load, save
-from scenarios_cluster import ACL, FILTER
 
 USERS = ("alice", "bob", "carol", "dave")
 

@@ -1,8 +1,8 @@
 """Valid requests of consumer groups (KIP-848), for each kind of member. Each request that changes a group has a group of its own."""
+from harness.bodies_groups import commit, joining, owning
+from harness.coordinators import ready
 from pair import Row
 from requests_groups import member_of
-from scenarios_consumer_groups import joining, owning
-from scenarios_groups import commit, ready
 
 # No result depends on the time between two requests.
 PROPERTIES = {"group.consumer.assignment.interval.ms": "0", "group.consumer.session.timeout.ms": "900000",

@@ -1,6 +1,7 @@
 """Right requests of the groups' APIs. Each that changes a group has one of its own."""
+from harness.bodies_groups import beat, commit, fetch, join, leave, sync
+from harness.coordinators import ready
 from pair import Row
-from scenarios_groups import beat, commit, fetch, join, leave, ready, sync
 
 NO_NAMES = ("", None)  # other names would be the same group in later requests, with members that have to be waited for
 SESSIONS = (-1, 0, 5999, 6000, 30000, 1800000, 1800001)

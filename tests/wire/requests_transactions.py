@@ -1,12 +1,11 @@
 """Valid requests of the transaction APIs, in each state of a transaction. A row whose request is already invalid shows the order of
 the checks, because each variation adds a second mistake."""
-from harness.batches import batch
+from harness.batches import TRANSACTIONAL, batch
 from harness.bodies import fetch, produce
+from harness.bodies_groups import fetch as offset_fetch
+from harness.coordinators import coordinator_is_ready, ready
 from harness.waiting import wait_until
 from pair import Row
-from scenarios_groups import fetch as offset_fetch
-from scenarios_groups import ready
-from scenarios_transactions import TRANSACTIONAL, coordinator_is_ready
 
 PROPERTIES = {"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3"}
 TOPIC = "sweep-txn"

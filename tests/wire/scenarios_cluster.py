@@ -1,9 +1,6 @@
 """What concerns the whole cluster: access lists without an authorizer, the quorum, features, quotas."""
+from harness.bodies_admin import ACL, FILTER
 from recording import scenario
-
-ACL = {"resource_type": 2, "resource_name": "t", "resource_pattern_type": 3, "principal": "User:a", "host": "*", "operation": 3, "permission_type": 3}
-FILTER = {"resource_type_filter": 1, "resource_name_filter": None, "pattern_type_filter": 1, "principal_filter": None, "host_filter": None,
-          "operation": 1, "permission_type": 1}
 
 
 @scenario()

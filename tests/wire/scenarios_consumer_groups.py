@@ -1,23 +1,12 @@
 """Consumer groups (KIP-848): heartbeats, offsets, administration, and conversion from and to the classic protocol."""
 import struct
 
+from harness.bodies_groups import beat, commit, fetch, join, joining, leave, owning, subscription, sync
+from harness.coordinators import ready
 from harness.waiting import wait_until
 from recording import scenario
-from scenarios_groups import beat, commit, fetch, join, leave, ready, subscription, sync
 
 GROUP_RESOURCE = 32
-
-
-def joining(group, member, topics, **more):
-    return {"group_id": group, "member_id": member, "member_epoch": 0, "rebalance_timeout_ms": 300000, "subscribed_topic_names": topics,
-            "topic_partitions": [], **more}
-
-
-def owning(group, member, epoch, topic_id=None, partitions=None, **more):
-    """Without `partitions` the member reports no change."""
-    owned = None if partitions is None else [{"topic_id": topic_id, "partitions": partitions}] if partitions else []
-    return {"group_id": group, "member_id": member, "member_epoch": epoch, "rebalance_timeout_ms": -1, "subscribed_topic_names": None,
-            "topic_partitions": owned, **more}
 
 
 def prepare(s, group, **configs):

@@ -1,66 +1,12 @@
 """Groups of the classic protocol: members, offsets, administration; right requests and wrong ones."""
-import struct
 
+from harness.bodies_groups import beat, commit, fetch, join, leave, subscription, sync
 from harness.client import Connection
+from harness.coordinators import ready
 from harness.waiting import wait_until
 from recording import scenario
 
 EVERY_GROUP_API = {"JoinGroup": 9, "SyncGroup": 5, "Heartbeat": 4, "LeaveGroup": 5}
-
-
-def subscription(*topics, version=1):
-    out = struct.pack(">hi", version, len(topics))
-    for t in topics:
-        out += struct.pack(">h", len(t)) + t.encode()
-    return out + struct.pack(">i", -1) + (struct.pack(">i", 0) if version else b"")
-
-
-def join(group, member="", instance=None, protocols=("range",), metadata=b"", protocol_type="consumer", session=30000, rebalance=30000):
-    return {"group_id": group, "session_timeout_ms": session, "rebalance_timeout_ms": rebalance, "member_id": member,
-            "group_instance_id": instance, "protocol_type": protocol_type,
-            "protocols": [{"name": p, "metadata": metadata or p.encode()} for p in protocols], "reason": "a test"}
-
-
-def sync(group, generation, member, assignments=(), instance=None, protocol_type="consumer", protocol="range"):
-    return {"group_id": group, "generation_id": generation, "member_id": member, "group_instance_id": instance,
-            "protocol_type": protocol_type, "protocol_name": protocol,
-            "assignments": [{"member_id": m, "assignment": a} for m, a in assignments]}
-
-
-def beat(group, generation, member, instance=None):
-    return {"group_id": group, "generation_id": generation, "member_id": member, "group_instance_id": instance}
-
-
-def leave(group, *members):
-    return {"group_id": group, "member_id": members[0][0],
-            "members": [{"member_id": m, "group_instance_id": i, "reason": "done"} for m, i in members]}
-
-
-def commit(group, topic, offsets, generation=-1, member="", instance=None, metadata="", epoch=-1, topic_id=None, retention=-1):
-    return {"group_id": group, "generation_id_or_member_epoch": generation, "member_id": member, "group_instance_id": instance,
-            "retention_time_ms": retention,
-            "topics": [{"name": topic, "topic_id": topic_id, "partitions": [
-                {"partition_index": p, "committed_offset": o, "committed_leader_epoch": epoch, "committed_metadata": metadata}
-                for p, o in offsets]}]}
-
-
-def fetch(version, group, topics, stable=False):
-    """`topics`: a list of (name, id, partitions), or None for all."""
-    if version < 8:
-        return {"group_id": group, "require_stable": stable, "topics": None if topics is None else [
-            {"name": n, "partition_indexes": p} for n, _, p in topics]}
-    return {"require_stable": stable, "groups": [{"group_id": group, "topics": None if topics is None else [
-        {"name": n, "topic_id": i, "partition_indexes": p} for n, i, p in topics]}]}
-
-
-def ready(s, group):
-    """Until the group's coordinator is there and has loaded all of its partitions: scenarios use other groups, too."""
-    groups = [group, *map(chr, range(48, 98))]  # one for each of the 50 partitions
-
-    def answers():
-        found = s.prepare("FindCoordinator", 3, {"key": group, "key_type": 0})
-        return found["error_code"] == 0 and not any(g["error_code"] for g in s.prepare("DescribeGroups", 0, {"groups": groups})["groups"])
-    wait_until(answers, 60, f"the coordinator of {group}")
 
 
 def create_group_without_name(s):

@@ -1,25 +1,15 @@
 """Transactions: the coordinator's requests in every version, verification, markers and offsets in transactions."""
 import uuid
 
-from harness.batches import batch
+from harness.batches import TRANSACTIONAL, batch
 from harness.bodies import fetch, produce
+from harness.bodies_groups import fetch as offset_fetch
+from harness.bodies_groups import join, sync
+from harness.coordinators import coordinator_is_ready, ready
 from harness.waiting import wait_until
 from recording import scenario
-from scenarios_groups import fetch as offset_fetch
-from scenarios_groups import join, ready, sync
 
-TRANSACTIONAL = 0x10
 ENDED = ("Empty", "CompleteCommit", "CompleteAbort")
-
-
-def coordinator_is_ready(s):
-    def loaded():
-        found = s.prepare("FindCoordinator", 3, {"key": "any", "key_type": 1})
-        ids = [chr(code) for code in range(48, 98)]  # one for each of the 50 partitions
-        states = s.prepare("DescribeTransactions", 0, {"transactional_ids": ids})["transaction_states"]
-        return found["error_code"] == 0 and all(state["error_code"] == 105 for state in states)
-    wait_until(loaded, 60, "the transaction coordinator")
-    s.producer_id()
 
 
 def sort_rows(value):

@@ -4,22 +4,10 @@ import time
 
 from harness.broker import MOLDAU
 from harness.cases import case
+from harness.commands import answer, lines, moldau
 from harness.processes import run
 from harness.rdkafka import library
 from harness.waiting import wait_until
-
-
-def moldau(broker, *arguments, input=None, check=True):
-    return run([MOLDAU, *arguments, "--bootstrap-server", broker.bootstrap], input=input, check=check, within=60)
-
-
-def answer(broker, *arguments, input=None):
-    return json.loads(moldau(broker, *arguments, "--format", "json", input=input).stdout)
-
-
-def lines(broker, *arguments):
-    """Records, one JSON object each."""
-    return [json.loads(line) for line in moldau(broker, "consume", *arguments, "--format", "json").stdout.splitlines()]
 
 
 @case()

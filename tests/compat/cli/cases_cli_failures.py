@@ -4,24 +4,13 @@ import os
 import signal
 import subprocess
 
-from compat.monitoring.cases_admin import metrics
+from compat.cli.failing_nodes import moldau, three_nodes
+from harness.admin_port import metrics
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.cluster import Cluster
 from harness.processes import Process, run
 from harness.waiting import wait_until
-
-
-def moldau(bootstrap, *arguments, input=None):
-    return run([MOLDAU, *arguments, "-b", bootstrap, "--timeout", "60"], input=input, check=True)
-
-
-def three_nodes(context):
-    """With the topic `t`: three partitions, each led by another node."""
-    cluster = Cluster(context, ["moldau"] * 3, controller=None).start()
-    moldau(cluster.bootstrap, "topic", "create", "t", "--replica-assignment", "1:2:3,2:3:1,3:1:2")
-    cluster.in_sync("t", 3)
-    return cluster
 
 
 @case()

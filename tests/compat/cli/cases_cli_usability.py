@@ -5,12 +5,11 @@ import re
 import signal
 import time
 
-from compat.cli.cases_cli import answer, moldau
-from compat.cli.cases_cli_failures import three_nodes
-from compat.controller.cases_cluster import quorum_leader
+from compat.cli.failing_nodes import three_nodes
 from harness.broker import MOLDAU
 from harness.cases import case
-from harness.cluster import Cluster
+from harness.cluster import Cluster, quorum_leader
+from harness.commands import answer, moldau
 from harness.processes import Process, run
 from harness.rdkafka import library
 from harness.waiting import wait_until

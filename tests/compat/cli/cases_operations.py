@@ -1,18 +1,15 @@
 """Who runs a cluster: `moldau reassign`, `moldau controller`, and /controller on the admin ports."""
 import json
 
-from compat.cli.cases_cli import answer, moldau
-from compat.controller.cases_cluster import quorum_leader
-from compat.controller.cases_requirements import create, delete, whole
-from compat.monitoring.cases_admin import get
 from harness import rdkafka
+from harness.admin_port import get
 from harness.broker import MOLDAU
 from harness.cases import case
-from harness.cluster import Cluster
+from harness.cluster import Cluster, quorum_leader
+from harness.commands import answer, moldau
 from harness.processes import run
+from harness.topics import PATIENCE_S, create, delete, whole
 from harness.waiting import wait_until
-
-PATIENCE_S = 60
 
 
 def admin_ports(cluster):

@@ -2,10 +2,11 @@
 import json
 import re
 
-from compat.clients.cases_kafka_tools import tool
 from harness import rdkafka
 from harness.cases import case
 from harness.client import call
+from harness.commands import written
+from harness.kafka_tools import tool
 from harness.processes import run
 from kafka import kafka
 
@@ -18,13 +19,6 @@ def refused(name, *arguments):
     """What the tool prints where it has to fail."""
     done = run(kafka.tool_command(name, arguments), within=120)
     return done.stdout + done.stderr
-
-
-def written(context, name, value):
-    context.folder.mkdir(parents=True, exist_ok=True)
-    path = context.folder / name
-    path.write_text(json.dumps(value))
-    return path
 
 
 @case(full=True, within=300)

@@ -4,10 +4,10 @@ import os
 import subprocess
 import sys
 
-from compat.monitoring.cases_admin import metrics
+from compat.storage.two_directories import STORAGE_ERROR, TwoDirectories
 from harness import rdkafka
-from harness.batches import batch, read_batches
-from harness.bodies import create, fetch, produce
+from harness.batches import read_batches
+from harness.bodies import create, fetch
 from harness.cases import case
 from harness.client import call
 from harness.processes import Process, free_port
@@ -18,7 +18,6 @@ from recording import Scenario
 from user_cache import install_once
 
 CODECS = {"gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
-STORAGE_ERROR = 56
 
 
 @case()
@@ -118,63 +117,6 @@ def D17_connect_finds_its_topics_compacted(context):
     wrong = Connect(context, broker, "d17-wrong")
     wait_until(lambda: not wrong.process.alive, 240, "the end of the worker")
     assert "'cleanup.policy=delete'" in wrong.process.output(), wrong.process.output()[-3000:]
-
-
-class TwoDirectories:
-    """A node with two log.dirs, and a topic with partitions in both. The second can be taken away, and comes back."""
-
-    def __init__(self, context):
-        self.context, self.topic, self.partitions = context, context.topic(), 6
-        self.broker = context.new_broker({"log.flush.offset.checkpoint.interval.ms": "500", "offsets.topic.num.partitions": "2",
-                                          "broker.heartbeat.interval.ms": "500"})
-        self.second, self.aside = self.broker.folder / "data2", self.broker.folder / "aside"
-        self.broker.properties["log.dirs"] = f"{self.broker.data},{self.second}"
-        self.broker.start()
-        s = Scenario(self.broker)
-        s.topic(self.topic, self.partitions)
-        assert self.refused() == {}
-        self.there = {p for p in range(self.partitions) if (self.second / f"{self.topic}-{p}").exists()}
-        assert 0 < len(self.there) < self.partitions, self.there
-
-    def take_away(self):
-        self.second.rename(self.aside)
-        self.second.write_text("no directory\n")
-
-    def give_back(self):
-        self.second.unlink()
-        self.aside.rename(self.second)
-
-    def refused(self, topic=None):
-        """The partitions that can't be written, with the error of each."""
-        out = {}
-        for p in range(self.partitions):
-            answer = call(self.broker.port, "Produce", 9, produce(topic or self.topic, batch([b"v"], Scenario(self.broker).base_time), partition=p))
-            if code := answer["responses"][0]["partition_responses"][0]["error_code"]:
-                out[p] = code
-        return out
-
-    def described(self):
-        answer = call(self.broker.port, "DescribeLogDirs", 4, {"topics": None})
-        return {d["log_dir"]: (d["error_code"], sum(len(t["partitions"]) for t in d["topics"] if t["name"] == self.topic)) for d in answer["results"]}
-
-    def offline(self):
-        """(directories, replicas) as /metrics tells them."""
-        seen = metrics(self.broker)
-        return seen["kafka_log_logmanager_offlinelogdirectorycount"], seen["kafka_server_replicamanager_offlinereplicacount"]
-
-    def leaderless(self):
-        topics = call(self.broker.port, "Metadata", 12, {"topics": [{"name": self.topic}], "allow_auto_topic_creation": False})["topics"]
-        return {p["partition_index"] for p in topics[0]["partitions"] if p["leader_id"] == -1}
-
-    def check(self, gone):
-        theirs = self.there if gone else set()
-        wait_until(lambda: set(self.refused()) == theirs, 60, lambda: f"{theirs} to be refused, not {self.refused()}")
-        wait_until(lambda: self.leaderless() == theirs, 60, lambda: f"{theirs} to be without a leader, not {self.leaderless()}")
-        row = (STORAGE_ERROR, 0) if gone else (0, len(self.there))
-        assert self.described() == {str(self.broker.data): (0, self.partitions - len(self.there)), str(self.second): row}, self.described()
-        if self.broker.kind == "moldau":
-            assert set(self.refused().values()) <= {STORAGE_ERROR}, self.refused()
-            assert self.offline() == (int(gone), len(theirs)), (self.offline(), theirs)
 
 
 @case(within=240)

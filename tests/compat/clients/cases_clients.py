@@ -1,38 +1,16 @@
 """The same scenarios with every client of tests/clients, with its default settings where a scenario names none. (--all)"""
 from clients.clients import CLIENTS
-from compat.groups.cases_groups import committed
-from compat.storage.cases_durability import Load, verify
+from compat.clients.programs import PROPERTIES, ClientLoad, assert_read, perform, records
 from harness import rdkafka
 from harness.batches import read_batches
 from harness.bodies import fetch
 from harness.cases import case
 from harness.client import call
-from harness.processes import Process, run
+from harness.coordinators import committed
+from harness.load import verify
+from harness.processes import Process
 
-PROPERTIES = {"num.partitions": "3", "group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "5"}  # quick groups
 ATTRIBUTES = {"none": 0, "gzip": 1, "snappy": 2, "lz4": 3, "zstd": 4}
-
-
-def perform(client, broker, *steps):
-    """Runs the client's program; the lines that it printed."""
-    done = run([*client.ready(), broker.bootstrap, *steps], within=100)
-    assert done.returncode == 0, f"{' '.join(steps)} ended with {done.returncode}: {(done.stdout + done.stderr)[-1500:]}"
-    return done.stdout.splitlines()
-
-
-def records(lines):
-    """(partition, offset, key, value) of each record that was read."""
-    fields = [line.split(" ") for line in lines if line.startswith("read ")]
-    return [(int(partition), int(offset), key, value) for _, partition, offset, key, value in fields]
-
-
-def assert_read(got, count):
-    """All that a produce step sent, each once, every partition's in the order of its offsets."""
-    want = {f"key-{n}": f"value-{n}-{'x' * 100}" for n in range(count)}
-    assert len(got) == count and {key: value for _, _, key, value in got} == want, f"{len(got)} records of {count}, {got[:2]}"
-    for partition in {p for p, *_ in got}:
-        offsets = [offset for p, offset, *_ in got if p == partition]
-        assert offsets == sorted(set(offsets)), f"partition {partition}: {offsets}"
 
 
 def default_settings(client, context):
@@ -91,30 +69,6 @@ def too_large_record(client, context):
     assert lines[0].startswith("error ") and client.too_large in lines[0], lines
     assert_read(records(lines), 5)
     broker.stop()
-
-
-class ClientLoad(Load):
-    """The promises of librdkafka's load, from a client's program."""
-
-    def __init__(self, client, context, broker, topic):
-        self.topic, self.stop, self.log = topic, context.folder / "stop", context.folder / "load"
-        self.process = Process([*client.ready(), broker.bootstrap, f"load,{topic},{self.stop}"], self.log)
-
-    def lines(self, word):
-        text = self.process.output()
-        return [line.split(" ", 3)[1:] for line in text[:text.rfind("\n") + 1].splitlines() if line.startswith(f"{word} ")]
-
-    @property
-    def acknowledged(self):
-        return {tuple(map(int, fields)) for fields in self.lines("acknowledged")}
-
-    @property
-    def refused(self):
-        return self.lines("refused")
-
-    def end(self):
-        self.stop.touch()
-        assert self.process.wait(150) == 0, self.process.output()[-2000:]
 
 
 def killed_broker(client, context):

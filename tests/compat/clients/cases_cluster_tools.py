@@ -3,14 +3,13 @@ import json
 import re
 import signal
 
-from compat.clients.cases_kafka_tools import tool
-from compat.controller.cases_requirements import create, folders, whole
-from compat.controller.cases_vacancies import reassign_tool, reassigning, throttled
 from harness import rdkafka
 from harness.broker import CLUSTER_ID
 from harness.cases import case
 from harness.cluster import Cluster
+from harness.kafka_tools import reassign_tool, tool
 from harness.processes import Process
+from harness.topics import create, folders, reassigning, throttled, whole
 from harness.waiting import wait_until
 from kafka import kafka
 

@@ -1,9 +1,9 @@
 """Java's kafka-clients 4.4 with default settings: idempotent producer, acks=all. (--all)"""
 import pathlib
 
-from compat.storage.cases_durability import Load, verify
 from harness import ROOT, rdkafka
 from harness.cases import case
+from harness.load import Load, verify
 from harness.processes import Process, run
 from kafka import kafka
 

@@ -2,22 +2,10 @@
 import json
 import time
 
+from harness.batches import CODECS
 from harness.cases import case
+from harness.commands import kcat, receive, send
 from harness.processes import run
-
-CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
-
-
-def kcat(broker, *arguments, input=None, check=True):
-    return run(["kcat", "-b", broker.bootstrap, *arguments], input=input, check=check, within=60)
-
-
-def send(broker, topic, lines, *arguments):
-    kcat(broker, "-P", "-t", topic, *arguments, input="".join(f"{line}\n" for line in lines).encode())
-
-
-def receive(broker, topic, *arguments, form="%o %s\\n"):
-    return kcat(broker, "-C", "-q", "-e", "-t", topic, "-f", form, *arguments).stdout.splitlines()
 
 
 @case()

@@ -3,10 +3,9 @@ import os
 import time
 
 from harness import rdkafka
+from harness.batches import CODECS
 from harness.cases import case
 from harness.rdkafka import admin, create, library, library_admin, produce_all, producer, read, refused
-
-CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
 
 
 def numbered(count, size=100):

@@ -5,7 +5,7 @@ import json
 import re
 import socket
 
-from compat.security.cases_users import PASSWORD, add_sasl_listener
+from compat.security.users import PASSWORD, add_sasl_listener
 from harness import ROOT, acls
 from harness.cases import case
 from harness.certificates import Authority

@@ -3,19 +3,16 @@ import signal
 import struct
 import time
 
-from cases_group_coordinator import OFFSETS, create_on, delete, described
-from compat.console.cases_console_topics import refusal
-from compat.controller.cases_vacancies import throttled
 from harness.acls import CLUSTER, acl, add_users, create_acls
 from harness.batches import batch
 from harness.bodies import produce
+from harness.bodies_groups import commit, join, joining, sync
 from harness.cases import case
 from harness.client import Connection, call
 from harness.cluster import Cluster
-from harness.console import ApiError, Console
+from harness.console import ApiError, Console, refusal
+from harness.topics import OFFSETS, create_on, delete_on, throttled, topic_metadata
 from harness.waiting import wait_until
-from scenarios_consumer_groups import joining
-from scenarios_groups import commit, join, sync
 
 QUICK = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "2", "transaction.state.log.num.partitions": "2"}
 INVALID = (400, "INVALID_REQUEST")
@@ -98,7 +95,7 @@ def console_shows_groups_of_every_kind(context):
     console = Console(node)
     assert console.get("/groups") == {"matching": 0, "groups": [], "warnings": []}
     assert refusal(console.get, "/group", id="none") == NO_GROUP
-    assert described(node, OFFSETS)["error_code"] == 3
+    assert topic_metadata(node, OFFSETS)["error_code"] == 3
 
     for name in ODD_IDS:
         store(node, name, "orders", 4, 500)
@@ -129,7 +126,7 @@ def console_shows_groups_of_every_kind(context):
 
     assert refusal(console.get, "/group", id="x" * 3000) == refusal(console.get, "/group", id="") == NO_GROUP
     assert refusal(console.get, "/group") == refusal(console.get, "/groups", limit=501) == INVALID
-    delete(node, "orders")
+    delete_on(node, "orders")
     assert lags(console.get("/group", id="classic"))[-1] == ("orders", 1, None, None, None, 0)
     assert console.get("/groups")["matching"] == 7
 

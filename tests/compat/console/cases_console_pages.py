@@ -8,11 +8,11 @@ import os
 import pathlib
 import re
 
-from compat.replication import cases_quorum_acks as quorum_acks
+from compat.replication import quorum_acks
 from harness import ROOT, acls, rdkafka, sasl
 from harness.browser import browser_page, expect
 from harness.cases import case
-from harness.cluster import Cluster
+from harness.cluster import Cluster, kill_together, stalled
 from harness.console import Console
 from harness.waiting import wait_until
 
@@ -135,7 +135,7 @@ def console_shows_a_placeholder_being_filled(context):
 def console_shows_nothing_green_that_it_cannot_check(context):
     cluster = three_nodes(context).start()
     rdkafka.create(cluster, "orders", 3, replicas=3)
-    quorum_acks.kill_together(cluster.brokers[2], cluster.brokers[3])
+    kill_together(cluster.brokers[2], cluster.brokers[3])
     with console_of(cluster.brokers[1]) as page:
         expect(region(page, "Health")).to_contain_text("no working controller")
         expect(page.locator(".broker .badge")).to_have_text(["Unknown"] * 3)
@@ -145,7 +145,7 @@ def console_shows_nothing_green_that_it_cannot_check(context):
         follow(page, "orders")
         expect(page.get_by_text("Leader, silent")).to_have_count(2)
         picture(page, "topic-no-controller")
-        with quorum_acks.stalled(cluster.brokers[1]):
+        with stalled(cluster.brokers[1]):
             expect(page.get_by_role("alert")).to_contain_text("Not up to date. This node is slow to respond.")
 
 
@@ -200,7 +200,7 @@ def console_names_the_slow_replica_and_the_awaited_report(context):
     with console_of(cluster.controller, "controller") as page:
         slow = region(page, "Slow replicas of quorum topics")
         expect(slow).to_contain_text("No replica lags in 1 partition")
-        with quorum_acks.stalled(cluster.brokers[2]):
+        with stalled(cluster.brokers[2]):
             assert quorum_acks.produce(cluster.brokers[1], topic)["error_code"] == 0
             expect(slow.get_by_role("cell")).to_have_text([f"{topic}-0", "Broker 2", "In the ISR", "2", "No response"])
             cluster.brokers[1].kill9()

@@ -3,20 +3,20 @@ import json
 import signal
 import time
 
-from cases_group_coordinator import OFFSETS, create_on
-from compat.monitoring.cases_admin import get
 from harness import released
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
+from harness.admin_port import get
 from harness.batches import batch
 from harness.bodies import fetch, produce
+from harness.bodies_groups import join, joining, leave, owning, subscription, sync
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
 from harness.client import Connection, call
 from harness.cluster import Cluster
+from harness.commands import reasons
 from harness.console import ApiError, Console
+from harness.topics import OFFSETS, create_on
 from harness.waiting import wait_until
-from scenarios_consumer_groups import joining, owning
-from scenarios_groups import join, leave, subscription, sync
 
 QUORUM = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
 STATUS, HISTORY, HEALTH, TRAFFIC = 1, 2, 3, 4
@@ -57,10 +57,6 @@ def refusal(node, path, status, **query):
 def lasting(status):
     """Without the members that change on an idle cluster."""
     return {key: value for key, value in status.items() if key not in ("active_ms", "log_end_offset", "committed_end_offset")}
-
-
-def reasons(verdict):
-    return {reason["reason"] for reason in verdict["reasons"]}
 
 
 def append(node, topic, records):

@@ -2,24 +2,15 @@
 import base64
 import signal
 
-from compat.controller.cases_requirements import create
 from harness.acls import acl, add_users, create_acls
 from harness.batches import batch, record
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
-from harness.console import ApiError, Console
+from harness.console import Console, refusal
 from harness.raw_producer import RawProducer
+from harness.topics import create
 from harness.waiting import wait_until
-
-
-def refusal(method, *arguments, **query):
-    try:
-        response = method(*arguments, **query)
-    except ApiError as error:
-        assert "--" not in error.message and "`moldau" not in error.message, error.message
-        return error.status, error.code
-    raise AssertionError(f"{arguments} succeeded: {response}")
 
 
 def new_topic(console, name, **fields):

@@ -1,16 +1,13 @@
 """Several nodes: brokers apart from their controllers, of Moldau and of Apache Kafka, and nodes of both roles."""
 import json
 
-from compat.cli.cases_cli import moldau
-from compat.clients.cases_kcat import kcat, receive, send
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
 from harness.client import Connection, call, new_producer_id
-from harness.cluster import format_storage
-from harness.metadata_log import TOPIC as METADATA
+from harness.cluster import format_storage, quorum_leader
+from harness.commands import kcat, moldau, receive, send
+from harness.topics import PATIENCE_S, create_unreplicated, knows
 from harness.waiting import wait_until
-
-PATIENCE_S = 60
 
 
 def member(context, number, voters, kind=None, roles="broker"):
@@ -37,23 +34,6 @@ def topic(name, partitions=1, factor=1):
         {"name": name, "num_partitions": partitions, "replication_factor": factor, "assignments": [], "configs": []}]}
 
 
-def create(node, name, **wishes):
-    answer = call(node.port, "CreateTopics", 7, topic(name, **wishes))["topics"][0]
-    assert answer["error_code"] == 0, answer
-    wait_until(lambda: knows(node, name), PATIENCE_S, f"{name} at node {node.properties['node.id']}")
-
-
-def knows(node, name):
-    found = call(node.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
-    return found["error_code"] == 0 and all(p["error_code"] == 0 for p in found["partitions"])
-
-
-def quorum_leader(node):
-    asked = {"topics": [{"topic_name": METADATA, "partitions": [{"partition_index": 0}]}]}
-    answer = call(node.port, "DescribeQuorum", 2, asked)
-    return -1 if answer["error_code"] else answer["topics"][0]["partitions"][0]["leader_id"]
-
-
 def described(broker, *options):
     """Of `moldau cluster describe`: the exit code, the controller, and of each broker whether it is marked as that."""
     done = moldau(broker, "cluster", "describe", "--format", "json", *options, check=False)
@@ -65,7 +45,7 @@ def described(broker, *options):
 def works(context, broker):
     """What clients do with a broker whose controller is elsewhere."""
     name = context.topic("made")
-    create(broker, name, partitions=2)
+    create_unreplicated(broker, name, partitions=2)
     again = call(broker.port, "CreateTopics", 7, topic(name))["topics"][0]
     assert again["error_code"] == 36, again  # TOPIC_ALREADY_EXISTS
     lines = [f"line-{n}" for n in range(500)]
@@ -149,7 +129,7 @@ def three_nodes_of_both_roles(context):
     for node in nodes:
         node.process.wait_for_line("Transitioning from RECOVERY to RUNNING", 120)
     for number, node in enumerate(nodes):
-        create(node, context.topic(f"of-{number}"), partitions=3)
+        create_unreplicated(node, context.topic(f"of-{number}"), partitions=3)
         lines = [f"{number}-{n}" for n in range(100)]
         send(node, context.topic(f"of-{number}"), lines, "-p", "0")
         for reader in nodes:
@@ -160,7 +140,7 @@ def three_nodes_of_both_roles(context):
     nodes[leader - 1].kill9()
     rest = [node for node in nodes if node.alive]
     wait_until(lambda: quorum_leader(rest[0]) not in (-1, leader), PATIENCE_S, "another leader of the quorum")
-    create(rest[0], context.topic("after"))
+    create_unreplicated(rest[0], context.topic("after"))
     wait_until(lambda: knows(rest[1], context.topic("after")), PATIENCE_S, "the topic at the other node")
     nodes[leader - 1].start()
     wait_until(lambda: knows(nodes[leader - 1], context.topic("after")), PATIENCE_S, "the topic at the node that is back")

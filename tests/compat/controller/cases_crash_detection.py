@@ -2,12 +2,11 @@
 import json
 import time
 
-from compat.controller.cases_cluster import quorum_leader
-from compat.controller.cases_requirements import create
-from compat.monitoring.cases_admin import get
 from harness import rdkafka
+from harness.admin_port import get
 from harness.cases import case
-from harness.cluster import Cluster
+from harness.cluster import Cluster, quorum_leader
+from harness.topics import create
 from harness.waiting import wait_until
 
 

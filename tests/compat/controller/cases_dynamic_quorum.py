@@ -2,14 +2,14 @@
 and by Apache Kafka's, with members of either kind. (--all)"""
 import base64
 
-from compat.clients.cases_kafka_tools import tool
-from compat.controller.cases_cluster import PATIENCE_S
-from compat.controller.cases_quorum import Quorum
+from compat.controller.quorum import Quorum
 from harness.broker import CLUSTER_ID, MOLDAU
 from harness.cases import case
 from harness.client import Closed, call
+from harness.kafka_tools import tool
 from harness.metadata_log import TOPIC
 from harness.processes import run
+from harness.topics import PATIENCE_S
 from harness.waiting import wait_until
 from kafka import kafka
 

@@ -2,91 +2,12 @@
 import contextlib
 import shutil
 
-from compat.controller.cases_cluster import PATIENCE_S, create
+from compat.controller.quorum import Quorum
 from harness.cases import case
-from harness.client import Closed, call
 from harness.cluster import format_storage
 from harness.metadata_log import TOPIC
+from harness.topics import PATIENCE_S, create_unreplicated
 from harness.waiting import wait_until
-
-CLUSTER_WIDE = {"resource_type": 4, "resource_name": ""}
-
-
-class Quorum:
-    def __init__(self, context, kinds):
-        self.nodes = {n: context.new_controller(kind=kind, folder=f"controller-{n}") for n, kind in enumerate(kinds, 1)}
-        voters = ",".join(f"{n}@127.0.0.1:{node.port}" for n, node in self.nodes.items())
-        for n, node in self.nodes.items():
-            # A snapshot after a few kilobytes, and nothing kept that it replaces.
-            node.properties.update({"node.id": str(n), "controller.quorum.voters": voters, "metadata.max.retention.bytes": "1",
-                                    "metadata.log.max.record.bytes.between.snapshots": "3000"})
-            format_storage(node)
-        self.values = 0
-
-    def start(self):
-        for node in self.nodes.values():
-            node.launch()
-        return self.active()
-
-    def leader_of(self, node):
-        asked = {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]}
-        try:
-            answer = call(node.port, "DescribeQuorum", 2, asked)
-        except (OSError, Closed):
-            return None
-        found = answer["topics"][0]["partitions"][0] if answer["topics"] else None
-        return found["leader_id"] if answer["error_code"] == 0 and found["error_code"] == 0 else None
-
-    def active(self, but=None):
-        """The number of the one that leads, as it says itself."""
-        def find():
-            for n, node in self.nodes.items():
-                assert node.alive or n == but or not node.process, f"{node.kind} {n} has ended:\n{node.log_tail()}"
-                if node.alive and n != but and self.leader_of(node) == n:
-                    return n
-        return wait_until(find, PATIENCE_S, "a leader of the quorum")
-
-    def leading(self, known):
-        """Who leads now: `known`, unless another one was elected since, as may happen on a machine that is busy."""
-        return next((n for n in (known, *self.nodes) if self.nodes[n].alive and self.leader_of(self.nodes[n]) == n), known)
-
-    def change(self, leader, key="log.retention.ms"):
-        """One record more, committed; its value is the number of changes."""
-        self.values += 1
-        wish = {"config_operation": 0, "name": key, "value": str(self.values)}
-        request = {"validate_only": False, "resources": [{**CLUSTER_WIDE, "configs": [wish]}]}
-
-        def changed():
-            try:
-                answer = call(self.nodes[self.leading(leader)].port, "IncrementalAlterConfigs", 1, request)
-                return answer["responses"][0]["error_code"] == 0
-            except (OSError, Closed):
-                return False
-        wait_until(changed, PATIENCE_S, f"change {self.values} at node {leader}")
-
-    def has_all(self, leader):
-        # Kafka acknowledges a change a little before it shows it.
-        wait_until(lambda: self.shows(self.leading(leader), "log.retention.ms", self.values), PATIENCE_S,
-                   f"change {self.values} to be shown by node {leader}")
-
-    def shows(self, number, key, value):
-        try:
-            answer = call(self.nodes[number].port, "DescribeConfigs", 4, {"resources": [{**CLUSTER_WIDE, "configuration_keys": [key]}]})
-        except (OSError, Closed):
-            return False
-        return [c["value"] for c in answer["results"][0]["configs"]] == [str(value)]
-
-    def caught_up(self, number, leader):
-        def has():
-            now = self.leading(leader)
-            asked = {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]}
-            try:
-                topics = call(self.nodes[now].port, "DescribeQuorum", 2, asked)["topics"]
-            except (OSError, Closed):
-                return False
-            ends = {v["replica_id"]: v["log_end_offset"] for t in topics for v in t["partitions"][0]["current_voters"]}
-            return number in ends and now in ends and ends[number] >= ends[now] - 5  # an idle leader of Apache Kafka writes now and then
-        wait_until(has, PATIENCE_S, f"node {number} to have the log of {leader}")
 
 
 def metadata_files(node, pattern):
@@ -183,5 +104,5 @@ def a_controller_beside_two_of_kafka(context):
 def a_snapshot_is_made_when_the_last_one_is_old(context):
     """Far fewer bytes are committed than make one by size, and then nothing more."""
     node, name = context.new_broker({"metadata.log.max.snapshot.interval.ms": "3000"}).start(), context.topic()
-    create(node, name)
+    create_unreplicated(node, name)
     wait_until(lambda: any(name.encode() in data for data in metadata_files(node, "*.checkpoint")), PATIENCE_S, f"a snapshot with {name}")

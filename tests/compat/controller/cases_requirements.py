@@ -2,67 +2,21 @@
 nodes."""
 import threading
 
-from compat.controller.cases_cluster import quorum_leader
-from compat.monitoring.cases_admin import metrics
-from compat.storage.cases_durability import Load, SteadyLoad, verify
 from harness import rdkafka
+from harness.admin_port import metrics
 from harness.batches import HEADER
 from harness.cases import case
 from harness.client import Closed, call
+from harness.cluster import quorum_leader
+from harness.load import Load, SteadyLoad, verify
+from harness.topics import PATIENCE_S, create, delete, folders, reassigned, whole
 from harness.waiting import wait_until
 
-PATIENCE_S = 60
 GONE_AT_ONCE = {"file.delete.delay.ms": "0"}
-
-
-def create(cluster, name, replicas, partitions=1, configs=None):
-    """`replicas`: of each partition, or how many of each; through the lowest broker that runs."""
-    assigned = isinstance(replicas, list)
-    answer = call(cluster.any_alive().port, "CreateTopics", 7, {
-        "topics": [{"name": name, "num_partitions": -1 if assigned else partitions, "replication_factor": -1 if assigned else replicas,
-                    "assignments": [{"partition_index": i, "broker_ids": replicas} for i in range(partitions)] if assigned else [],
-                    "configs": [{"name": k, "value": v} for k, v in (configs or {}).items()]}],
-        "timeout_ms": 30000, "validate_only": False})["topics"][0]
-    assert answer["error_code"] == 0, answer
-    cluster.wait_for(name, lambda p: p["error_code"] == 0 and p["leader_id"] >= 0, "leaders")
-
-
-def delete(cluster, name):
-    answer = call(cluster.any_alive().port, "DeleteTopics", 5, {"topic_names": [name], "timeout_ms": 30000})
-    assert answer["responses"][0]["error_code"] == 0, answer
-
-
-def reassign(cluster, name, replicas):
-    answer = call(cluster.any_alive().port, "AlterPartitionReassignments", 0, {"timeout_ms": 30000, "topics": [
-        {"name": name, "partitions": [{"partition_index": 0, "replicas": replicas}]}]})
-    assert answer["responses"][0]["partitions"][0]["error_code"] == 0, answer
-
-
-def reassigned(cluster, name, replicas):
-    reassign(cluster, name, replicas)
-    cluster.wait_for(name, lambda p: p["replica_nodes"] == replicas and sorted(p["isr_nodes"]) == sorted(replicas), f"replicas {replicas}")
 
 
 def produce(cluster, name, count=200, **config):
     return rdkafka.produce_all(cluster, name, [{"value": f"value-{n}-" + "x" * 200} for n in range(count)], acks="all", **config)
-
-
-def whole(cluster):
-    """All nodes run, and all ISRs have all replicas."""
-    for node in cluster.brokers.values():
-        if not node.alive:
-            node.start()
-
-    def settled():
-        answer = call(cluster.brokers[1].port, "Metadata", 12, {"topics": None, "allow_auto_topic_creation": False})
-        partitions = [p for t in answer["topics"] for p in t["partitions"]]
-        return len(answer["brokers"]) == 4 and all(len(p["isr_nodes"]) == len(p["replica_nodes"]) for p in partitions)
-    wait_until(settled, PATIENCE_S, "all replicas in sync")
-
-
-def folders(broker, name):
-    """The names of what a broker has of a topic's partition 0, also under the names of logs that are deleted or set aside."""
-    return sorted(p.name for p in broker.data.iterdir() if p.name.startswith(f"{name}-0"))
 
 
 def log_bytes(broker, name):

@@ -1,11 +1,11 @@
 """Elections after all replicas were killed (docs/operate/recover.md#which-replica-leads), on real nodes."""
 import os
 
-from compat.controller.cases_requirements import create
-from compat.replication.cases_quorum_acks import awaited, produce, quorum_topic
+from compat.replication.quorum_acks import awaited, produce, quorum_topic
 from harness import rdkafka
 from harness.cases import case
 from harness.cluster import Cluster
+from harness.topics import create
 from harness.waiting import wait_until
 
 RECORDS = 10

@@ -1,45 +1,26 @@
 """Topics with fewer brokers than replicas (KIP-409), as clients, Kafka's tools and Kafka's own controller see them."""
 import re
-import threading
-import time
 
-from compat.cli.cases_cli import moldau
-from compat.clients.cases_kafka_tools import tool
-from compat.migration.cases_directories import Handover
-from compat.monitoring.cases_admin import metrics
-from compat.storage.cases_durability import Load, SteadyLoad, verify
+from compat.controller.placeholders import OPTION, REPLICAS, Creations, filled, partition, vacancies
 from harness import rdkafka
+from harness.admin_port import metrics
 from harness.broker import MOLDAU
 from harness.cases import case
-from harness.client import Closed, call
-from harness.cluster import Cluster
+from harness.client import call
+from harness.cluster import Cluster, replacement_for
+from harness.commands import moldau
+from harness.kafka_tools import tool
+from harness.load import Load, SteadyLoad, verify
 from harness.processes import run
+from harness.topics import try_create
 from harness.waiting import wait_until
-
-OPTION = "enable.under.replicated.topic.creation"
-
-
-def create(broker, name, factor, version=7, partitions=1):
-    answer = call(broker.port, "CreateTopics", version, {
-        "topics": [{"name": name, "num_partitions": partitions, "replication_factor": factor, "assignments": [], "configs": []}],
-        "timeout_ms": 30000, "validate_only": False})["topics"][0]
-    return answer
-
-
-def partition(broker, name):
-    """Replicas, ISR and offline replicas of its only one; none as long as the broker doesn't know it."""
-    answer = call(broker.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
-    if not answer["partitions"]:
-        return [], [], []
-    found = answer["partitions"][0]
-    return found["replica_nodes"], found["isr_nodes"], found["offline_replicas"]
 
 
 @case()
 def s12_it_appears_under_replicated_until_it_has_its_replicas(context):
     broker = context.new_broker({OPTION: "true"}).start()
     name = context.topic()
-    assert create(broker, name, 3)["error_code"] == 0
+    assert try_create(broker, name, 3)["error_code"] == 0
     wait_until(lambda: partition(broker, name) == ([1, -1, -2], [1], [-1, -2]), 30, "the placeholders to be shown")
     def gauges():
         seen = metrics(broker)
@@ -66,7 +47,7 @@ def s12_it_appears_under_replicated_until_it_has_its_replicas(context):
 def s12_kafka_topics_lists_it(context):
     broker = context.new_broker({OPTION: "true"}).start()
     name, whole = context.topic(), context.topic("whole")
-    assert create(broker, name, 3)["error_code"] == 0 and create(broker, whole, 1)["error_code"] == 0
+    assert try_create(broker, name, 3)["error_code"] == 0 and try_create(broker, whole, 1)["error_code"] == 0
     def listed(which):
         shown = tool("topics", "--bootstrap-server", broker.bootstrap, "--describe", f"--{which}")
         return [topic for topic in (name, whole) if f"Topic: {topic}\t" in shown]
@@ -80,30 +61,29 @@ def s12_kafka_topics_lists_it(context):
 @case(full=True, within=600)
 def s18_kafka_takes_over_a_log_with_placeholders(context):
     """Its parser reads the records, its controller goes on from them, and we go on from what it has made of them."""
-    handover = Handover(context, [context.options.broker])
-    handover.properties[OPTION] = "true"  # Kafka says that it doesn't know it, and starts
+    first = context.new_broker({"transaction.state.log.num.partitions": "1", OPTION: "true"})  # Kafka ignores the unknown option
     name, messages = context.topic(), [{"value": f"value-{n}"} for n in range(300)]
-    broker = handover.node(context.options.broker).start()
-    assert create(broker, name, 3)["error_code"] == 0
+    broker = replacement_for(context, first, context.options.broker).start()
+    assert try_create(broker, name, 3)["error_code"] == 0
     rdkafka.produce_all(broker, name, messages)
     broker.stop()
-    logs = sorted(str(p) for p in (handover.data / "__cluster_metadata-0").glob("*.log"))
+    logs = sorted(str(p) for p in (first.data / "__cluster_metadata-0").glob("*.log"))
     dumped = tool("dump-log", "--cluster-metadata-decoder", "--files", ",".join(logs))
     assert '"replicas":[1,-1,-2],"isr":[1]' in dumped, dumped[-2000:]
 
-    broker = handover.node("kafka").start()
+    broker = replacement_for(context, first, "kafka").start()
     wait_until(lambda: partition(broker, name)[:2] == ([1, -1, -2], [1]), 60, "Kafka to show the placeholders")
     rdkafka.produce_all(broker, name, messages)
     assert len(rdkafka.read(broker, name, 600)) == 600
     fresh = context.topic("of-kafka")
-    assert create(broker, fresh, 1)["error_code"] == 0
+    assert try_create(broker, fresh, 1)["error_code"] == 0
     answer = call(broker.port, "AlterPartitionReassignments", 0, {"timeout_ms": 30000, "topics": [
         {"name": name, "partitions": [{"partition_index": 0, "replicas": [1]}]}]})
     assert answer["responses"][0]["partitions"][0]["error_code"] == 0, answer
     wait_until(lambda: partition(broker, name)[:2] == ([1], [1]), 60, "Kafka to drop the placeholders")
     broker.stop()
 
-    broker = handover.node(context.options.broker).start()
+    broker = replacement_for(context, first, context.options.broker).start()
     wait_until(lambda: partition(broker, name) == ([1], [1], []), 30, "us to read what Kafka has made of it")
     assert len(rdkafka.read(broker, name, 600)) == 600
     broker.stop()
@@ -119,7 +99,7 @@ def s20_requests_are_those_of_kafka(context):
     assert versions(broker) == versions(context.broker)
     for version in range(2, 8):
         name = context.topic(f"v{version}")
-        mine, usual = create(broker, name, 3, version), create(context.broker, name, 1, version)
+        mine, usual = try_create(broker, name, 3, version), try_create(context.broker, name, 1, version)
         assert mine["error_code"] == usual["error_code"] == 0 and mine.keys() == usual.keys(), (mine, usual)
         if version >= 5:
             assert (mine["num_partitions"], mine["replication_factor"]) == (1, 3), mine
@@ -132,91 +112,6 @@ def s20_requests_are_those_of_kafka(context):
 
 
 # ---- clusters
-
-REPLICAS = 3
-RETRIES_S = 30  # an administrator's client goes on for so long
-PASSING = {7, 41}  # REQUEST_TIMED_OUT, NOT_CONTROLLER: what a client tries again
-
-
-class Creations:
-    """A topic, and partitions for an older one, every 200 ms; by a client that retries what clients retry."""
-
-    def __init__(self, cluster, prefix):
-        self.cluster, self.prefix = cluster, prefix
-        self.topics, self.grown, self.failures = [], 0, []
-        self._stop = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True)
-        self._thread.start()
-
-    def _asked(self, ask):
-        """None, or why it failed: it is asked of one broker after the other."""
-        until, seen = time.monotonic() + RETRIES_S, None
-        while time.monotonic() < until:
-            for broker in self.cluster.brokers.values():
-                try:
-                    code = ask(broker)
-                except (OSError, Closed) as e:
-                    seen = repr(e)
-                    continue
-                if code == 0:
-                    return None
-                if code not in PASSING:
-                    return f"error {code}"
-                seen = f"error {code}"
-            self._stop.wait(0.1)
-        return f"not within {RETRIES_S} s: {seen}"
-
-    def _create(self, name):
-        def ask(broker):
-            asked.append(broker)
-            code = create(broker, name, REPLICAS)["error_code"]
-            return 0 if code == 36 and len(asked) > 1 else code  # it was made by the question that got no answer
-        asked = []
-        return self._asked(ask)
-
-    def _grow(self, name):
-        asked = []
-
-        def ask(broker):
-            asked.append(broker)
-            code = call(broker.port, "CreatePartitions", 3, {"timeout_ms": 30000, "validate_only": False, "topics": [
-                {"name": name, "count": 2, "assignments": None}]})["results"][0]["error_code"]
-            return 0 if code == 37 and len(asked) > 1 else code
-        return self._asked(ask)
-
-    def _run(self):
-        while not self._stop.wait(0.2):
-            name = f"{self.prefix}-{len(self.topics)}"
-            why = self._create(name)
-            self.topics.append(name)
-            if why is None and len(self.topics) % 5 == 0:
-                why = self._grow(name)
-                self.grown += 1
-            if why:
-                self.failures.append(f"{name}: {why}")
-
-    def end(self):
-        self._stop.set()
-        self._thread.join(RETRIES_S + 10)
-        return self.topics
-
-
-def vacancies(cluster, topics):
-    found = {}
-    for topic in topics:
-        for index, p in cluster.partitions(topic).items():
-            if min(p["replica_nodes"]) < 0 or len(p["isr_nodes"]) < REPLICAS:
-                found[f"{topic}-{index}"] = p["replica_nodes"], p["isr_nodes"]
-    return found
-
-
-def filled(cluster, topics):
-    left = list(topics)
-
-    def whole():
-        left[:] = [t for t in left if vacancies(cluster, [t])]
-        return not left
-    wait_until(whole, 60, lambda: f"places that nobody has: {vacancies(cluster, left)}")
 
 
 def rolling_restarts(context, nodes, rounds, controller=None):
@@ -276,7 +171,7 @@ def s1_s2_s9_s10_s11_a_place_is_filled_when_a_broker_joins(context):
     first, second, third = cluster.brokers.values()
     cluster.start([1])
     name = context.topic()
-    assert create(first, name, 3)["error_code"] == 0
+    assert try_create(first, name, 3)["error_code"] == 0
     wait_until(lambda: partition(first, name) == ([1, -1, -2], [1], [-1, -2]), 30, "the placeholders to be shown")
     epoch = cluster.partitions(name)[0]["leader_epoch"]
     load = Load(first, name, 1, enable_idempotence=True)  # acks=all

@@ -6,17 +6,17 @@ import re
 import shutil
 import signal
 
-from compat.clients.cases_kafka_tools import tool
-from compat.controller.cases_requirements import create
 from harness import ROOT, rdkafka
 from harness.batches import read_batches
 from harness.broker import CLUSTER_ID, MOLDAU, READY
 from harness.cases import case
 from harness.client import Closed, Connection, call
 from harness.cluster import Cluster
+from harness.kafka_tools import tool
 from harness.kill_at_call import KillAtCall
 from harness.metadata_log import CONTROL_BATCH, MetadataLog, records_of
 from harness.processes import run
+from harness.topics import create
 from harness.waiting import wait_until
 from kafka.kafka import ABSENT
 

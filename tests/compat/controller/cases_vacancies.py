@@ -1,21 +1,19 @@
 """Partitions with vacancies (KIP-409) as others meet them: clients in six languages, Apache Kafka's brokers and tools, and the
 operations that come across them."""
-import json
 import re
 
 from clients.clients import CLIENTS
-from compat.clients.cases_clients import ClientLoad, assert_read, perform, records
-from compat.clients.cases_kafka_tools import tool
-from compat.controller.cases_under_replicated import OPTION, create, partition
-from compat.monitoring.cases_admin import metrics
-from compat.storage.cases_durability import SteadyLoad, verify
+from compat.clients.programs import ClientLoad, assert_read, perform, records
+from compat.controller.placeholders import OPTION, partition
 from harness import rdkafka
+from harness.admin_port import metrics
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
-from harness.processes import run
+from harness.kafka_tools import reassign_tool, tool
+from harness.load import SteadyLoad, verify
+from harness.topics import THROTTLED, reassigning, throttled, try_create
 from harness.waiting import wait_until
-from kafka import kafka
 
 PARTITIONS = 3
 LACKING = 38  # INVALID_REPLICATION_FACTOR
@@ -33,7 +31,7 @@ def growing(context, kinds=("moldau",) * 3, first=(1,), **properties):
 
 def topic_with_vacancies(cluster, name):
     asked = cluster.any_alive()
-    assert create(asked, name, 3, partitions=PARTITIONS)["error_code"] == 0
+    assert try_create(asked, name, 3, partitions=PARTITIONS)["error_code"] == 0
     cluster.wait_for(name, lambda p: p["leader_id"] >= 0 and -1 in p["replica_nodes"], "vacancies to be shown")
 
 
@@ -108,32 +106,11 @@ for one in CLIENTS:
 
 # ---- Apache Kafka's brokers and tools
 
-def reassign_tool(cluster, context, plan, *arguments, check=True):
-    path = context.folder / "plan.json"
-    path.write_text(json.dumps({"version": 1, "partitions": plan}))
-    done = run(kafka.tool_command("reassign-partitions", ["--bootstrap-server", cluster.any_alive().bootstrap,
-                                                          "--reassignment-json-file", path, *arguments]), within=120)
-    assert not check or done.returncode == 0, (done.stdout + done.stderr)[-2000:]
-    return done.stdout + done.stderr
-
-
-THROTTLED = "leader.replication.throttled.replicas"
-
 
 def throttle(broker, topic, replicas):
     answer = call(broker.port, "IncrementalAlterConfigs", 1, {"validate_only": False, "resources": [{
         "resource_type": 2, "resource_name": topic, "configs": [{"name": THROTTLED, "config_operation": 0, "value": replicas}]}]})
     assert answer["responses"][0]["error_code"] == 0, answer
-
-
-def throttled(broker, topic):
-    answer = call(broker.port, "DescribeConfigs", 4, {"resources": [{
-        "resource_type": 2, "resource_name": topic, "configuration_keys": [THROTTLED]}]})
-    return answer["results"][0]["configs"][0]["value"]
-
-
-def reassigning(broker):
-    return call(broker.port, "ListPartitionReassignments", 0, {"timeout_ms": 30000, "topics": None})["topics"]
 
 
 @case(full=True, within=600)

@@ -18,11 +18,11 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 PLANTED = ROOT / "build" / "planted" / "moldau"
 os.environ["MOLDAU"] = str(PLANTED)  # before the harness is imported
 sys.path[0] = str(ROOT / "tests")
-from compat.storage.cases_durability import Load, verify  # noqa: E402
 from harness import rdkafka  # noqa: E402
 from harness.client import Closed  # noqa: E402
 from harness.islands import Islands, Reader, read_records_are_there, why_not  # noqa: E402
 from harness.launch import pytest_command  # noqa: E402
+from harness.load import Load, verify  # noqa: E402
 from harness.waiting import NotInTime, wait_until  # noqa: E402
 
 TOPIC = "planted"

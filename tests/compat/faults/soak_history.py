@@ -5,8 +5,8 @@ import os
 import subprocess
 import threading
 
-from compat.storage.cases_durability import watermarks
 from harness import ROOT, rdkafka
+from harness.rdkafka import watermarks
 from harness.waiting import wait_until
 
 CHECKER = os.environ.get("MOLDAU_SIM", ROOT / "build/release/moldau_sim_run")

@@ -17,14 +17,10 @@ import threading
 import time
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[2])
-sys.path.append(f"{sys.path[0]}/wire")
-from compat.controller.cases_under_replicated import OPTION, REPLICAS, Creations, filled, vacancies  # noqa: E402
-from compat.storage.cases_durability import SteadyLoad, verify  # noqa: E402
-from harness import (
-    cases,  # noqa: E402
-    rdkafka,  # noqa: E402
-)
+from compat.controller.placeholders import OPTION, REPLICAS, Creations, filled, vacancies  # noqa: E402
+from harness import cases, rdkafka  # noqa: E402
 from harness.cluster import Cluster  # noqa: E402
+from harness.load import SteadyLoad, verify  # noqa: E402
 from kafka import kafka  # noqa: E402
 
 kafka.as_shipped = True

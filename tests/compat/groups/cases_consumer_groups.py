@@ -2,18 +2,17 @@
 import contextlib
 
 from clients.clients import CLIENTS
-from compat.cli.cases_cli import answer, moldau
-from compat.clients.cases_clients import assert_read, perform, records
-from compat.groups.cases_group_metrics import group_series
-from compat.groups.cases_groups import committed, coordinator
+from compat.clients.programs import assert_read, perform, records
 from harness import rdkafka, released
+from harness.admin_port import group_series
+from harness.bodies_groups import join, joining, owning, subscription
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
+from harness.commands import answer, moldau
+from harness.coordinators import committed, coordinator
 from harness.processes import run
 from harness.waiting import wait_until
-from scenarios_consumer_groups import joining, owning
-from scenarios_groups import join, subscription
 
 QUICK = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "1", "group.consumer.assignment.interval.ms": "0",
          "group.consumer.min.heartbeat.interval.ms": "100", "group.consumer.heartbeat.interval.ms": "100"}

@@ -1,15 +1,15 @@
 """Coordinators keep their state and make progress where Kafka's do not."""
 import signal
 
-from compat.transactions.cases_transaction_coordinator import STATE, transactional
+from compat.transactions.transactional import transactional
 from harness.bodies import create
 from harness.bodies_admin import grow
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.topics import OFFSETS, STATE
 from harness.waiting import wait_until
 
-OFFSETS = "__consumer_offsets"
 INVALID_PARTITIONS = 37
 
 

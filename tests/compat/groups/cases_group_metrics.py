@@ -2,28 +2,19 @@
 import signal
 import time
 
-from cases_group_coordinator import OFFSETS, coordinator, create_on, delete
-from compat.monitoring.cases_admin import metrics
+from harness.admin_port import group_series, metrics
 from harness.batches import batch
 from harness.bodies import produce
+from harness.bodies_groups import commit, join, leave, sync
 from harness.cases import case
 from harness.client import Connection, call
 from harness.cluster import Cluster
+from harness.coordinators import coordinator
+from harness.topics import OFFSETS, create_on, delete_on
 from harness.waiting import wait_until
-from scenarios_groups import commit, join, leave, sync
 
 ENDS = (10, 20, 30)  # of the partitions of topic t, which brokers 1, 2 and 3 lead
 UNKNOWN = 'moldau_consumergroup_omitted_series{reason="unknown_value"}'
-
-
-def group_series(*nodes):
-    """The kafka_consumergroup_ series of all nodes. No two nodes report the same one."""
-    found = {}
-    for node in nodes:
-        own = {name: value for name, value in metrics(node).items() if name.startswith("kafka_consumergroup_")}
-        assert not own.keys() & found.keys(), (own, found)
-        found |= own
-    return found
 
 
 def expected_series(group, offsets, ends, members=0):
@@ -112,7 +103,7 @@ def group_lag_moves_with_the_coordinator(context):
     brokers[1].stop()
     wait_until(lambda: group_series(brokers[2]) == expected, 30, "the series on the new coordinator")
     assert group_series(brokers[3]) == {}
-    delete(brokers[2], "t")
+    delete_on(brokers[2], "t")
     assert group_series(brokers[2]) == {'kafka_consumergroup_members{consumergroup="g"}': 0}
 
 

@@ -2,35 +2,18 @@
 import struct
 import time
 
-from compat.clients.cases_kafka_tools import tool
-from compat.clients.cases_kcat import kcat, send
 from harness import ROOT, rdkafka
 from harness.cases import case
 from harness.client import Connection, call
+from harness.commands import kcat, send
+from harness.coordinators import committed, coordinator
+from harness.kafka_tools import tool
 from harness.processes import run
 from harness.waiting import wait_until
 from kafka import kafka
 
 GROUPS = ROOT / "tests/compat/java/Groups.java"
 QUICK = {"group.initial.rebalance.delay.ms": "0"}
-
-
-def coordinator(broker, group):
-    def there():
-        return call(broker.port, "FindCoordinator", 3, {"key": group, "key_type": 0})["error_code"] == 0
-    wait_until(there, 60, "the coordinator")
-
-
-def committed(broker, group, topic, partitions):
-    """Offsets by partition, once the coordinator has loaded the group; -1: none."""
-    coordinator(broker, group)
-
-    def answer():
-        got = call(broker.port, "OffsetFetch", 7, {"group_id": group, "topics": [
-            {"name": topic, "partition_indexes": list(range(partitions))}], "require_stable": True})
-        assert got["error_code"] in (0, 14, 16), got
-        return got if got["error_code"] == 0 else None
-    return {p["partition_index"]: p["committed_offset"] for p in wait_until(answer, 60, "the offsets")["topics"][0]["partitions"]}
 
 
 def consume(context, broker, topic, count, group, **options):

@@ -1,10 +1,11 @@
 """Data directories that go from hand to hand: Apache Kafka opens ours, we open Apache Kafka's. (--all)"""
-from compat.clients.cases_kafka_tools import CODECS, records_in
-from compat.transactions.cases_transactions import read_to_end
 from harness import rdkafka
+from harness.batches import CODECS
 from harness.cases import case
 from harness.client import call
+from harness.kafka_tools import records_in
 from harness.raw_producer import RawProducer
+from harness.rdkafka import read_to_end
 from harness.waiting import wait_until
 
 ABANDONED = "abandoned"  # a topic and a transactional id

@@ -1,12 +1,13 @@
 """moldau migrate check: what it finds, and that its commands lead to a node on which Moldau starts."""
-import json
-import shlex
 
+from compat.migration.migrate_check import checks, migrate_check, run_suggested_commands, wait_for_blockers
 from harness import ROOT, rdkafka
 from harness.acls import AUTHORIZER
-from harness.broker import CLUSTER_ID, MOLDAU
+from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
+from harness.cluster import replacement_for
+from harness.kafka_tools import format_at_default_levels
 from harness.processes import free_port, run
 from harness.waiting import wait_until
 from kafka import kafka
@@ -15,51 +16,8 @@ NO_REMOTE_STORAGE = ROOT / "tests/compat/java/NoRemoteStorage.java"
 MEMBER = "bWVtYmVyLW9mLWEtZ3JvdQ"
 
 
-def format_at_default_levels(node):
-    """Formats a Kafka node as its users do: with every feature on."""
-    path = node.folder / "server.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
-    run(kafka.tool_command("storage", ["format", "-t", CLUSTER_ID, "-c", path], node.version or kafka.VERSION), check=True)
-
-
-def replacement_for(context, node, kind):
-    """A node of this kind with the folder, ports and properties of `node`. It is not started."""
-    other = context.new_broker(node.properties, kind=kind, folder=node.folder.name)
-    other.port, other.controller_port = node.port, node.controller_port
-    return other
-
-
-def migrate_check(node, with_file=True):
-    file = ["--config", node.folder / "server.properties"] if with_file else []
-    done = run([MOLDAU, "migrate", "check", "-b", node.bootstrap, "--format", "json", *file])
-    assert done.stdout, done
-    report = json.loads(done.stdout)
-    assert done.returncode == (1 if report["blockers"] else 0) and report["ready"] == (not report["blockers"]), done
-    return report
-
-
-def checks(findings):
-    return {finding["check"] for finding in findings}
-
-
 def messages(findings):
     return "\n".join(finding["message"] for finding in findings)
-
-
-def wait_for_blockers(node, expected):
-    """A broker shows a change a little after it is acknowledged."""
-    def matching():
-        report = migrate_check(node)
-        return report if checks(report["blockers"]) == expected else None
-    return wait_until(matching, 90, lambda: f"the blockers {expected}: {migrate_check(node)['blockers']}")
-
-
-def run_suggested_commands(report):
-    for finding in report["blockers"]:
-        for command in finding["commands"]:
-            program, *arguments = shlex.split(command)
-            tool = program.removeprefix("kafka-").removesuffix(".sh")
-            run([MOLDAU, *arguments] if program == "moldau" else kafka.tool_command(tool, arguments), check=True)
 
 
 def set_quota(node):

@@ -1,15 +1,16 @@
 """The procedure of docs/operate/migrate.md, there and back, under transactions and both kinds of consumer groups. (--all)"""
 import pathlib
 
-from compat.migration.cases_migrate_check import checks, format_at_default_levels, migrate_check, replacement_for, run_suggested_commands, wait_for_blockers
-from compat.transactions.cases_transactions import read_to_end
-from compat.transactions.cases_txn_command import txn
+from compat.migration.migrate_check import checks, migrate_check, run_suggested_commands, wait_for_blockers
 from harness import ROOT, rdkafka
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
-from harness.cluster import Cluster
+from harness.cluster import Cluster, replacement_for
+from harness.commands import txn
+from harness.kafka_tools import format_at_default_levels
 from harness.processes import Process, run
+from harness.rdkafka import read_to_end
 from harness.waiting import wait_until
 from kafka import kafka
 

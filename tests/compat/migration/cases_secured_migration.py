@@ -2,13 +2,12 @@
 import base64
 import json
 
-from compat.migration.cases_migrate_check import replacement_for
-from compat.security.cases_users import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, moldau
+from compat.security.users import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, moldau
 from harness.acls import AUTHORIZER
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.certificates import Authority, write_properties
-from harness.cluster import Cluster
+from harness.cluster import Cluster, replacement_for
 from harness.processes import run
 from harness.waiting import wait_until
 from kafka import kafka

@@ -1,39 +1,11 @@
 """The admin port of a Moldau node: metrics, readiness, liveness."""
 import concurrent.futures
-import http.client
-import re
 import time
 
-from compat.cli.cases_cli import moldau
+from harness.admin_port import get, metrics
 from harness.cases import case
+from harness.commands import moldau
 from harness.waiting import wait_until
-
-
-def get(broker, path):
-    connection = http.client.HTTPConnection("127.0.0.1", broker.admin_port, timeout=30)
-    connection.request("GET", path)
-    response = connection.getresponse()
-    body = response.read().decode()
-    connection.close()
-    return response.status, body
-
-
-LINE = re.compile(r'^([a-zA-Z_:][a-zA-Z0-9_:]*)(\{([a-zA-Z_][a-zA-Z0-9_]*="(\\.|[^"\\])*",?)*\})? ([-+0-9.eE]+|NaN|[+-]Inf)$')
-
-
-def metrics(broker):
-    """Samples by name and labels, as they stand in the text."""
-    status, text = get(broker, "/metrics")
-    assert status == 200
-    samples = {}
-    for line in text.splitlines():
-        if line.startswith("#"):
-            continue
-        assert LINE.match(line), line
-        name, value = line.rsplit(" ", 1)
-        assert name not in samples, name
-        samples[name] = float(value)
-    return samples
 
 
 @case()

@@ -8,19 +8,20 @@ import re
 import resource
 import time
 
-from compat.cli.cases_operator_commands import moldau
-from compat.clients.cases_broken_elsewhere import TwoDirectories
-from compat.monitoring.cases_admin import metrics
-from compat.monitoring.cases_monitoring import RULES, add_tls_listener, commit_offset, promtool
-from compat.node.cases_isolation import create_topic, produce_request
+from compat.monitoring.alert_rules import RULES, add_tls_listener, commit_offset, promtool
+from compat.storage.two_directories import TwoDirectories
 from harness import batches, bodies
+from harness.admin_port import metrics
+from harness.batches import batch
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
 from harness.certificates import Authority
 from harness.client import Connection, call
 from harness.cluster import Cluster
+from harness.commands import moldau_json
 from harness.processes import free_port
 from harness.stalled_disk import StalledDisk
+from harness.topics import create_unreplicated
 from harness.waiting import wait_until
 
 HEALTHY_MINUTES = 20
@@ -87,10 +88,10 @@ def alerts_fire_without_a_quorum(context):
 @outage_case
 def alerts_fire_when_a_broker_is_lost(context):
     cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"enable.under.replicated.topic.creation": "true"}).start()
-    moldau(cluster, "topic create alone --replica-assignment 3")
-    moldau(cluster, "topic create pair --replica-assignment 1:3 --config min.insync.replicas=2")
+    moldau_json(cluster, "topic create alone --replica-assignment 3")
+    moldau_json(cluster, "topic create pair --replica-assignment 1:3 --config min.insync.replicas=2")
     recorder = Recorder(context, *cluster.brokers.values())
-    moldau(cluster, "topic create wide -r 4")
+    moldau_json(cluster, "topic create wide -r 4")
     cluster.brokers[3].kill9()
     recorder.expect("MoldauNodeDown", "MoldauBrokerFenced", "MoldauPartitionsOffline", "MoldauPartitionsUnderMinIsr",
                     "MoldauPartitionsUnderReplicated", "MoldauPlaceholderReplicas")
@@ -100,13 +101,13 @@ def alerts_fire_when_a_broker_is_lost(context):
 def alerts_fire_for_an_unclean_election_after_a_long_outage(context):
     cluster = Cluster(context, ["moldau"] * 2).start()
     stale, leader = cluster.brokers.values()
-    moldau(cluster, "topic create t --replica-assignment 2:1")
+    moldau_json(cluster, "topic create t --replica-assignment 2:1")
     recorder = Recorder(context, cluster.controller)
     for _ in range(2):  # the second time, the counter is 1 both before and after the outage
         for node in (stale, leader, cluster.controller):
             node.stop()
         cluster.controller.start()
-        moldau(stale.start(), "elect unclean t")
+        moldau_json(stale.start(), "elect unclean t")
         leader.start()
         cluster.in_sync("t", 2)
         recorder.expect("MoldauUncleanLeaderElection", minutes=1, unscraped=20)
@@ -127,10 +128,10 @@ def alerts_fire_for_a_failed_directory(context):
 def alerts_fire_for_a_stalled_disk(context):
     broker = context.new_broker({"moldau.lanes": "2"})
     disk = StalledDisk(broker, broker.data / "t-0")
-    create_topic(broker.start(), 2)
+    create_unreplicated(broker.start(), "t", 2)
     recorder = Recorder(context, broker)
     with Connection(broker.port) as connection, disk.stalled():
-        connection.send("Produce", 9, produce_request(0))
+        connection.send("Produce", 9, bodies.produce("t", batch([b"x"])))
         recorder.expect("MoldauLaneStalled")
 
 
@@ -149,9 +150,9 @@ def alerts_fire_for_a_broker_that_cannot_reach_the_controller(context):
 @outage_case
 def alerts_fire_for_refused_records_and_few_descriptors(context):
     broker = context.new_broker().start()
-    moldau(broker, "topic create t --config max.message.bytes=10")
+    moldau_json(broker, "topic create t --config max.message.bytes=10")
     recorder = Recorder(context, broker)
-    recorder.expect("MoldauProduceFailing", each_minute=lambda: call(broker.port, "Produce", 9, produce_request(0)))
+    recorder.expect("MoldauProduceFailing", each_minute=lambda: call(broker.port, "Produce", 9, bodies.produce("t", batch([b"x"]))))
     with contextlib.ExitStack() as stack:
         for _ in range(200):
             stack.enter_context(Connection(broker.port)).call("ApiVersions", 0, {})
@@ -174,11 +175,11 @@ def alerts_fire_when_unfinished_requests_fill_the_memory(context):
 @outage_case
 def alerts_fire_for_a_group_that_stops_committing(context):
     cluster = Cluster(context, ["moldau"], controller=None, properties={"offsets.topic.num.partitions": "1"}).start()
-    moldau(cluster, "topic create t")
-    moldau(cluster, "produce t", input=b"read\n")
+    moldau_json(cluster, "topic create t")
+    moldau_json(cluster, "produce t", input=b"read\n")
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
     recorder = Recorder(context, cluster.any_alive())
-    moldau(cluster, "produce t", input=b"unread\n")
+    moldau_json(cluster, "produce t", input=b"unread\n")
     recorder.expect("MoldauConsumerGroupStalled")
 
 

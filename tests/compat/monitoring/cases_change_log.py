@@ -1,7 +1,7 @@
 """What the log and the metrics say about requests and the changes that they make."""
 import re
 
-from compat.monitoring.cases_admin import metrics
+from harness.admin_port import metrics
 from harness.cases import case
 from harness.client import Connection
 from harness.cluster import Cluster

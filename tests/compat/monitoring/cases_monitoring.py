@@ -1,21 +1,17 @@
 """The series that dashboards and the shipped alert rules read, and the rules themselves."""
 import pathlib
 import re
-import shutil
 
-from compat.cli.cases_operator_commands import moldau
-from compat.monitoring.cases_admin import metrics
+from compat.monitoring.alert_rules import RULES, add_tls_listener, commit_offset, promtool
 from harness import ROOT
+from harness.admin_port import metrics
 from harness.cases import case
 from harness.certificates import Authority
-from harness.client import call
 from harness.cluster import Cluster
-from harness.processes import free_port, run
+from harness.commands import moldau_json
 from harness.waiting import wait_until
-from user_cache import install_once
 
 HERE = pathlib.Path(__file__).resolve().parent
-RULES = ROOT / "packaging/prometheus-alerts.yml"
 UNCLEAN = "kafka_controller_controllerstats_uncleanleaderelections_total"
 
 
@@ -27,28 +23,12 @@ def wanted_series():
     return [(name, set(labels)) for name, *labels in listed] + [(name, set()) for name in sorted(in_rules)]
 
 
-def commit_offset(cluster):
-    """Whether group g has committed an offset of t-0."""
-    node = cluster.any_alive()
-    coordinator = call(node.port, "FindCoordinator", 3, {"key": "g"})
-    if coordinator["error_code"] != 0:
-        return False
-    topics = [{"name": "t", "partitions": [{"partition_index": 0, "committed_offset": 1}]}]
-    response = call(coordinator["port"], "OffsetCommit", 8, {"group_id": "g", "topics": topics})
-    return response["topics"][0]["partitions"][0]["error_code"] == 0
-
-
-def add_tls_listener(broker, identity):
-    broker.properties["listeners"] += f",SSL://127.0.0.1:{free_port()}"
-    broker.properties |= {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL", **identity.key_store()}
-
-
 def used_cluster(context):
     cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"offsets.topic.num.partitions": "1"})
     add_tls_listener(cluster.brokers[1], Authority(context.folder / "ca").issue("node"))
     cluster.start()
-    moldau(cluster, "topic create t --replica-assignment 1:2:3")
-    moldau(cluster, "produce t", input=b"a\nb\n")
+    moldau_json(cluster, "topic create t --replica-assignment 1:2:3")
+    moldau_json(cluster, "produce t", input=b"a\nb\n")
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
     return cluster
 
@@ -68,29 +48,18 @@ def monitoring_finds_each_series_of_the_dashboards_and_alert_rules(context):
 def monitoring_counts_unclean_elections_only(context):
     cluster = Cluster(context, ["moldau"] * 2).start()
     one, two = cluster.brokers.values()
-    moldau(cluster, "topic create t --replica-assignment 1")
-    moldau(cluster, "reassign start t --to 2")
+    moldau_json(cluster, "topic create t --replica-assignment 1")
+    moldau_json(cluster, "reassign start t --to 2")
     cluster.wait_for("t", lambda p: p["replica_nodes"] == [2], "the move")
-    moldau(cluster, "reassign start t --replication-factor 2")
+    moldau_json(cluster, "reassign start t --replication-factor 2")
     cluster.in_sync("t", 2)
     one.stop()
     two.stop()
     one.start()
     assert metrics(cluster.controller)[UNCLEAN] == 0
     assert "unclean election of" not in cluster.controller.log.read_text()
-    moldau(one, "elect unclean t")
+    moldau_json(one, "elect unclean t")
     assert [metrics(node)[UNCLEAN] for node in (cluster.controller, one)] == [1, 0]
-
-
-def promtool(*arguments, check=True):
-    """Debian's package is only unpacked, because installing it may start a server."""
-    def unpack(folder):
-        run(["apt-get", "download", "prometheus"], cwd=folder, within=600, check=True)
-        (package,) = folder.glob("*.deb")
-        run(["dpkg-deb", "--extract", package, folder], within=600, check=True)
-        package.unlink()
-    program = shutil.which("promtool") or install_once("promtool", [], unpack) / "usr/bin/promtool"
-    return run([program, *arguments], check=check)
 
 
 @case(full=True, within=900)

@@ -4,10 +4,10 @@ import http.client
 import json
 import signal
 
-from compat.cli.cases_operator_commands import moldau, reasons
-from compat.monitoring.cases_admin import get
+from harness.admin_port import get
 from harness.cases import case
 from harness.cluster import Cluster
+from harness.commands import moldau_json, reasons
 from harness.islands import Islands, network_case
 from harness.waiting import wait_until
 
@@ -25,8 +25,8 @@ def probes_agree_with_the_commands(context):
     for node in cluster.brokers.values():
         node.properties.update({"broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000"})
     cluster.start()
-    moldau(cluster, "topic create t --replica-assignment 1:2:3 --config min.insync.replicas=2")
-    healthy = moldau(cluster, "cluster health --wait")
+    moldau_json(cluster, "topic create t --replica-assignment 1:2:3 --config min.insync.replicas=2")
+    healthy = moldau_json(cluster, "cluster health --wait")
     for number, node in cluster.brokers.items():
         wait_until(lambda node=node: list(probe(node, "/health").items()) == list(healthy.items()), 60, "the command's output")
         wait_until(lambda node=node: probe(node, "/safe-to-stop")["safe_to_stop"], 60, f"that {number} may stop")
@@ -37,7 +37,7 @@ def probes_agree_with_the_commands(context):
     for node in (cluster.brokers[n] for n in (leader, other, 4)):
         assert not probe(node, "/health")["healthy"]
     wait_until(lambda: reasons(probe(cluster.brokers[4], "/health")) == {"lagging_voter", "unresponsive_broker"}, 60, "the reasons")
-    wait_until(lambda: probe(cluster.brokers[4], f"/safe-to-stop?broker={other}") == moldau(cluster, f"broker safe-to-stop {other}", 1),
+    wait_until(lambda: probe(cluster.brokers[4], f"/safe-to-stop?broker={other}") == moldau_json(cluster, f"broker safe-to-stop {other}", 1),
                60, "the command's output")
 
     # The leader is alone now. Its metadata still shows a full ISR, and for a moment it still leads.
@@ -62,7 +62,7 @@ def probes_of_a_node_that_is_cut_off_say_no(context):
     try:
         islands.start()
         for of_leader in (True, False):
-            leader = moldau(islands, "cluster health --wait")["controller"]
+            leader = moldau_json(islands, "cluster health --wait")["controller"]
             cut_off = leader if of_leader else islands.others(leader)[0]
             wait_until(lambda at=cut_off: status(at, "/safe-to-stop") == 200, 60, "a safe node")
             for other in islands.others(cut_off):

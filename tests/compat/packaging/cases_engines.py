@@ -1,23 +1,23 @@
 """The image under podman, with the variables and scripts that are written for other Kafka images; and the unit under systemd."""
 import os
 import shutil
-import ssl
 import unittest.mock
 
 import pytest
 
+from compat.packaging.logins import PASSWORD, is_served
 from harness import ROOT, kerberos, sasl
 from harness.broker import CLUSTER_ID, MOLDAU, READY
 from harness.cases import case
 from harness.certificates import Authority
-from harness.client import Closed, Connection, call
+from harness.client import Connection, call
+from harness.coordinators import wait_for_coordinators
 from harness.processes import run
 from harness.waiting import wait_until
 from system.engines import LIMITS, SYSTEM_PACKAGES, BootedSystem, Podman, in_network_of, require_root
 from system.machines import debian_root, package
 
 WITHIN = 900
-PASSWORD = 'p"a\\ss$&é'
 BITNAMI = {"KAFKA_CFG_NODE_ID": "0", "KAFKA_CFG_PROCESS_ROLES": "controller,broker", "KAFKA_CFG_CONTROLLER_LISTENER_NAMES": "CONTROLLER",
            "KAFKA_CFG_LISTENERS": "PLAINTEXT://:9092,CONTROLLER://:9093", "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": "0@broker:9093",
            "KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"}
@@ -29,22 +29,6 @@ def round_trip(text, port=9092):
     run([MOLDAU, "topic", "create", *options, "--if-not-exists"], check=True)
     run([MOLDAU, "produce", *options], input=f"{text}\n".encode(), check=True)
     return run([MOLDAU, "consume", *options, "--exit"], check=True).stdout.split()
-
-
-def is_served(port, tls=None, login=None, *credentials, host="127.0.0.1"):
-    try:
-        with Connection(port, host=host, tls=tls) as connection:
-            if login:
-                login(connection, *credentials)
-            return bool(connection.call("Metadata", 12, {"topics": []})["brokers"])
-    except (Closed, ssl.SSLError, ConnectionResetError, sasl.Rejected):
-        return False
-
-
-def wait_for_coordinators(port=9092, host="127.0.0.1"):
-    with Connection(port, host=host) as connection:
-        wait_until(lambda: all(connection.call("FindCoordinator", 3, {"key": "k", "key_type": kind})["error_code"] == 0 for kind in (0, 1)),
-                   60, "the coordinators of groups and transactions")
 
 
 def mount(context, target, files):

@@ -10,11 +10,12 @@ import tarfile
 import time
 import unittest
 
-from compat.packaging.cases_engines import PASSWORD, is_served, wait_for_coordinators
+from compat.packaging.logins import PASSWORD, is_served
 from harness import ROOT, sasl
 from harness.broker import READY
 from harness.cases import case
 from harness.certificates import Authority, write_properties
+from harness.coordinators import wait_for_coordinators
 from harness.islands import network_case
 from harness.network import Network
 from harness.processes import run

@@ -1,13 +1,13 @@
 """A producer's batch is not accepted after an earlier one was refused (docs/internals/producer-order.md)."""
 import time
 
-from compat.controller.cases_requirements import create
 from harness import rdkafka
 from harness.batches import batch
 from harness.bodies import produce
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.topics import create
 from harness.waiting import wait_until
 
 UNKNOWN_TOPIC, TOO_LARGE, RETRY, OUT_OF_ORDER = 3, 10, 19, 45

@@ -1,90 +1,23 @@
 """Quorum acknowledgements (docs/operate/quorum-acks.md) on real nodes."""
 import contextlib
 import itertools
-import json
 import re
-import signal
 import time
 
-from compat.cli.cases_cli import answer, moldau
-from compat.controller.cases_requirements import create, reassign
-from compat.monitoring.cases_admin import metrics
-from compat.replication.cases_replication import move_leaders, records
+from compat.replication.quorum_acks import INVALID_REQUIRED_ACKS, NOT_ENOUGH_REPLICAS, QUORUM, TIMED_OUT
+from compat.replication.quorum_acks import awaited, produce, quorum_topic, start, transitions, wait_for_slack
 from compat.replication.traffic import Java, Librdkafka, nothing_is_lost
-from compat.transactions.cases_transactions import STATE, read_to_end
 from harness import rdkafka, released
-from harness.batches import batch
+from harness.admin_port import metrics
 from harness.broker import MOLDAU
 from harness.cases import case
-from harness.client import Connection, call
-from harness.cluster import Cluster
-from harness.processes import run
+from harness.client import call
+from harness.cluster import Cluster, kill_together, stalled
+from harness.commands import answer, moldau
 from harness.raw_producer import RawProducer
+from harness.rdkafka import read_to_end
+from harness.topics import STATE, create, move_leaders, reassign, replica_logs
 from harness.waiting import wait_until
-
-QUORUM = {"quorum.required.acks": "2"}
-TIMED_OUT, NOT_ENOUGH_REPLICAS, INVALID_REQUIRED_ACKS = 7, 19, 21
-
-
-def start(context, brokers=3, formatted=False, session_ms=None, detect_crashes=True):
-    """The controller is a node of its own, so that any two brokers may be away. A stalled broker stays in the ISR for `session_ms`."""
-    cluster = Cluster(context, ["moldau"] * brokers, formatted=formatted)
-    cluster.controller.properties["broker.crash.detection.enable"] = str(detect_crashes).lower()
-    if session_ms:
-        for node in (cluster.controller, *cluster.brokers.values()):
-            node.properties.update({"broker.session.timeout.ms": str(session_ms), "replica.lag.time.max.ms": str(session_ms)})
-    return cluster.start()
-
-
-def produce(broker, topic, acks=-1, client_id="raw", timeout_ms=20000):
-    with Connection(broker.port) as connection:
-        response = connection.call("Produce", 9, {"transactional_id": None, "acks": acks, "timeout_ms": timeout_ms, "topic_data": [
-            {"name": topic, "partition_data": [{"index": 0, "records": batch([b"x"], int(time.time() * 1000))}]}]}, client_id)
-    return response["responses"][0]["partition_responses"][0]
-
-
-def ask_controller(cluster, *arguments):
-    admin = f"127.0.0.1:{cluster.controller.admin_port}"
-    return json.loads(run([MOLDAU, "controller", *arguments, "--admin", admin, "--format", "json"], check=True).stdout)
-
-
-def transitions(cluster, topic, partition=0):
-    return ask_controller(cluster, "partition", topic, str(partition))["transitions"]
-
-
-def awaited(cluster, topic):
-    return [o["waits_for"] for o in ask_controller(cluster, "status")["operations"] if o.get("topic") == topic]
-
-
-def wait_for_slack(cluster, topic, slack, partition=0):
-    def current():
-        stated = [t["data"].get("slack", -1) for t in transitions(cluster, topic, partition) if "data" in t]
-        return [0, *(s for s in stated if s >= 0)][-1]
-    wait_until(lambda: current() == slack, 30, lambda: f"slack {slack}: {transitions(cluster, topic, partition)}")
-
-
-def quorum_topic(context, cluster, name="quorum", replicas=(1, 2, 3)):
-    topic = context.topic(name)
-    create(cluster, topic, list(replicas), configs=QUORUM)
-    wait_for_slack(cluster, topic, 1)
-    return topic
-
-
-def kill_together(*brokers):
-    """None of them takes part in the election that follows the first one's death."""
-    for broker in brokers:
-        broker.process.signal(signal.SIGSTOP)
-    for broker in brokers:
-        broker.kill9()
-
-
-@contextlib.contextmanager
-def stalled(broker):
-    broker.process.signal(signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        broker.process.signal(signal.SIGCONT)
 
 
 def elections(cluster):
@@ -141,7 +74,7 @@ class Delivery:
 
 def holders(cluster, topic, value):
     """The brokers that have the value in their files."""
-    return [number for number, log in records(cluster, topic, 0).items() if value in log]
+    return [number for number, log in replica_logs(cluster, topic, 0).items() if value in log]
 
 
 def wait_for_waiting_acks(leader):
@@ -313,7 +246,7 @@ def leader_dies_beside_a_stalled_follower(context, clients):
         cluster.brokers[1].start()
     for topic in topics:
         cluster.in_sync(topic, 3)
-        wait_until(lambda topic=topic: len(set(records(cluster, topic, 0).values())) == 1, 30, "equal logs")
+        wait_until(lambda topic=topic: len(set(replica_logs(cluster, topic, 0).values())) == 1, 30, "equal logs")
     assert elections(cluster)["clean"] >= len(topics) and elections(cluster)["unclean"] == 0
 
 

@@ -1,11 +1,12 @@
 """quorum.acks.opt.in (docs/operate/quorum-acks.md) on real nodes."""
 from concurrent.futures import ThreadPoolExecutor
 
-from compat.cli.cases_cli import moldau
-from compat.replication.cases_quorum_acks import TIMED_OUT, produce, quorum_topic, stalled, start
+from compat.replication.quorum_acks import TIMED_OUT, produce, quorum_topic, start
 from harness import rdkafka
 from harness.cases import case
 from harness.client import call
+from harness.cluster import stalled
+from harness.commands import moldau
 
 KEY = "quorum.acks.opt.in"
 

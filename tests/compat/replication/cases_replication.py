@@ -6,54 +6,25 @@ import re
 import shutil
 import subprocess
 
-from compat.cli.cases_cli import moldau
-from compat.clients.cases_kafka_tools import tool
-from compat.controller.cases_requirements import create, reassign
-from compat.storage.cases_durability import Load, verify
 from harness import rdkafka
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster, format_storage
+from harness.commands import moldau
+from harness.kafka_tools import tool
+from harness.load import Load, verify
+from harness.topics import create, move_leaders, reassign, replica_logs
 from harness.waiting import wait_until
 
 PARTITIONS = 4
 
 
-def records(cluster, topic, partition):
-    """The bytes of each broker's log of the partition, by broker."""
-    found = {}
-    for number, broker in cluster.brokers.items():
-        folder = broker.data / f"{topic}-{partition}"
-        found[number] = b"".join(p.read_bytes() for p in sorted(folder.glob("*.log")))
-    return found
-
-
 def logs_are_equal(cluster, topic):
     """After all have stopped: files of the same bytes, whoever wrote them."""
     for partition in range(PARTITIONS):
-        logs = records(cluster, topic, partition)
+        logs = replica_logs(cluster, topic, partition)
         assert all(logs.values()), f"partition {partition}: {({n: len(b) for n, b in logs.items()})}"
         assert len(set(logs.values())) == 1, f"partition {partition}: {({n: len(b) for n, b in logs.items()})}"
-
-
-def move_leaders(cluster, topic, to=None):
-    """Each partition's leadership to its next replica, or to one broker: replicas are reordered, then the preferred one is elected."""
-    def turned(replicas):
-        first = 1 if to is None else replicas.index(to)
-        return replicas[first:] + replicas[:first]
-    target = {i: turned(p["replica_nodes"]) for i, p in cluster.partitions(topic).items()}
-    port = cluster.any_alive().port
-    answer = call(port, "AlterPartitionReassignments", 0, {"timeout_ms": 30000, "topics": [
-        {"name": topic, "partitions": [{"partition_index": i, "replicas": r} for i, r in target.items()]}]})
-    assert answer["error_code"] == 0, answer
-    cluster.wait_for(topic, lambda p: p["replica_nodes"] == target[p["partition_index"]], "reordered replicas")
-
-    def elected():
-        call(port, "ElectLeaders", 2, {"election_type": 0, "topic_partitions": [
-            {"topic": topic, "partitions": list(target)}], "timeout_ms": 30000})
-        now = cluster.partitions(topic)
-        return all(p["leader_id"] == target[i][0] for i, p in now.items())
-    wait_until(elected, 60, "the preferred leaders")
 
 
 def _under_load(cluster, topic, disturb):
@@ -313,8 +284,8 @@ def a_partition_that_cannot_be_followed_holds_up_no_other(context):
     follower.start()
     cluster.in_sync(intact, 2)
     rdkafka.produce_all(cluster, intact, [{"value": str(n)} for n in range(100)], acks="all")
-    assert len(set(records(cluster, intact, 0).values())) == 1
-    assert records(cluster, damaged, 0)[2] == b"" and cluster.partitions(damaged)[0]["isr_nodes"] == [1]
+    assert len(set(replica_logs(cluster, intact, 0).values())) == 1
+    assert replica_logs(cluster, damaged, 0)[2] == b"" and cluster.partitions(damaged)[0]["isr_nodes"] == [1]
     follower.process.wait_for_line(f"{damaged}-0: the records fetched at offset 0 are damaged", 30)
 
 

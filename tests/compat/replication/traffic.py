@@ -7,9 +7,9 @@ import contextlib
 import pathlib
 import threading
 
-from compat.storage.cases_durability import watermarks
 from harness import ROOT, rdkafka
 from harness.processes import Process
+from harness.rdkafka import watermarks
 from harness.waiting import wait_until
 from kafka import kafka
 

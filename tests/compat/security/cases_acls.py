@@ -5,10 +5,10 @@ import re
 import urllib.request
 
 import recording
-import scenarios_groups as groups
-from harness import ROOT, bodies, bodies_admin
+from harness import ROOT, bodies, bodies_admin, coordinators
 from harness.acls import AUTHORIZER, CLUSTER, EVERY_ACL, acl, add_users, count_acls, create_acls, log_in
 from harness.batches import batch
+from harness.bodies_groups import joining, owning
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.certificates import write_properties
@@ -18,7 +18,6 @@ from harness.messages import Apis, request_frame
 from harness.processes import run
 from harness.waiting import wait_until
 from kafka import kafka
-from scenarios_consumer_groups import joining, owning
 
 TOPIC_DENIED = 29
 QUORUM = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
@@ -70,7 +69,7 @@ def acls_limit_regular_expressions_and_automatic_creation(context):
         assert {topic["name"] for topic in s.prepare("Metadata", 1, {"topics": None})["topics"]} == {"orders-a", "orders-b", "new-allowed"}
 
         wait_until(lambda: alice.call("FindCoordinator", 3, {"key": "g"})["error_code"] == 0, 30, "a coordinator without ACLs on its topic")
-        groups.ready(s, "g")
+        coordinators.ready(s, "g")
         member = alice.call("ConsumerGroupHeartbeat", 1, joining("g", "m", None, subscribed_topic_regex="orders.*"))
 
         def assignment():

@@ -9,8 +9,10 @@ import time
 
 import pytest
 
-from compat.monitoring.cases_admin import get, metrics
+from compat.security.sasl_nodes import NO_DELAY, NO_TOPICS, PLAIN_USERS
+from compat.security.sasl_nodes import accepts, command, counted, create_token, jvm_options, rejection, replicate, secured_cluster
 from harness import sasl
+from harness.admin_port import get
 from harness.batches import batch
 from harness.broker import MOLDAU
 from harness.cases import case
@@ -20,10 +22,7 @@ from harness.processes import run
 from harness.sasl import Rejected
 from harness.waiting import wait_until
 
-PLAIN_USERS = {"user_alice": "alice-canary", "user_bob": "bob-canary"}
 ENTRIES = {"PLAIN": PLAIN_USERS, "SCRAM-SHA-256": {}, "SCRAM-SHA-512": {}}
-NO_DELAY = {"connection.failed.authentication.delay.ms": "0"}
-NO_TOPICS = ("Metadata", 12, {"topics": []})
 UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED = 33, 34, 58
 
 
@@ -41,29 +40,6 @@ def start(context, properties=None, entries=None):
     return broker, port
 
 
-def jvm_options(*options):
-    """The environment of a node of either kind, or of a command."""
-    return {**os.environ, "KAFKA_OPTS": " ".join(options), "JDK_JAVA_OPTIONS": " ".join(options)}
-
-
-def rejection(port, mechanism, *credentials, **named):
-    """The error of an authentication that has to fail, and to close the connection."""
-    with Connection(port) as connection:
-        with pytest.raises(Rejected) as rejected:
-            mechanism(connection, *credentials, **named)
-        assert connection.is_closed_by_broker()
-    return rejected.value
-
-
-def accepts(port, mechanism, *credentials, **named):
-    try:
-        connection = sasl.connect(port, mechanism, *credentials, **named)
-    except Rejected:
-        return False
-    with connection:
-        return bool(connection.call(*NO_TOPICS)["brokers"])
-
-
 def add_scram_user(broker, port, user, password):
     salt = os.urandom(16)
     for number, bits in ((1, 256), (2, 512)):
@@ -71,26 +47,6 @@ def add_scram_user(broker, port, user, password):
                      "salted_password": hashlib.pbkdf2_hmac(f"sha{bits}", password.encode(), salt, 4096)}
         assert call(broker.port, "AlterUserScramCredentials", 0, {"upsertions": [upsertion]})["results"][0]["error_code"] == 0
     wait_until(lambda: accepts(port, sasl.scram, user, password, "SCRAM-SHA-512"), 30, "the new user")
-
-
-def create_token(port, lifetime_ms=-1):
-    """Of alice: its id and its password."""
-    with sasl.connect(port, sasl.plain, "alice", "alice-canary") as connection:
-        token = connection.call("CreateDelegationToken", 2, {"max_lifetime_ms": lifetime_ms})
-    assert token["error_code"] == 0, token
-    login = token["token_id"], base64.b64encode(token["hmac"]).decode()
-    wait_until(lambda: accepts(port, sasl.scram, *login, token=True), 30, "the new token")
-    return login
-
-
-def command(context, address, properties, *arguments, environment=None):
-    path = context.folder / "client.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in properties.items()))
-    return run([MOLDAU, *(arguments or ("topic", "list")), "--bootstrap-server", address, "--command-config", path], env=environment)
-
-
-def counted(broker, name):
-    return sum(float(value) for key, value in metrics(broker).items() if key.startswith(f"kafka_server_socket_server_metrics_{name}"))
 
 
 @case()
@@ -378,30 +334,6 @@ def sasl_jaas_file_and_command_errors(context):
         done = command(context, at, properties)
         assert done.returncode == 1 and message in done.stderr, done
         assert counted(broker, "failed_authentication_total") - before <= 1, "the command tried again"
-
-
-def secured_cluster(context, mechanism, login, properties=None, host="127.0.0.1"):
-    """Three nodes, not started, that use SASL on the inter-broker and controller listeners. Clients have a plain one."""
-    cluster = Cluster(context, [context.options.broker] * 3, controller=None, properties={
-        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT", "inter.broker.listener.name": "SASL",
-        "sasl.mechanism.inter.broker.protocol": mechanism, "sasl.mechanism.controller.protocol": mechanism,
-        "listener.name.controller.sasl.enabled.mechanisms": mechanism,
-        f"listener.name.controller.{mechanism.lower()}.sasl.jaas.config": sasl.jaas(mechanism, **login), **(properties or {})})
-    for node in cluster.brokers.values():
-        node.sasl_port = sasl.add_listener(node, {mechanism: login})
-        for key in ("advertised.listeners", "controller.quorum.voters"):
-            node.properties[key] = node.properties[key].replace("127.0.0.1", host)
-    return cluster
-
-
-def replicate(cluster, topic):
-    """Creates a topic through a broker, and writes a record to all three replicas."""
-    node = cluster.brokers[1]
-    new = {"name": topic, "num_partitions": -1, "replication_factor": -1, "configs": [{"name": "min.insync.replicas", "value": "3"}],
-           "assignments": [{"partition_index": 0, "broker_ids": [1, 2, 3]}]}
-    assert call(node.port, "CreateTopics", 5, {"topics": [new], "timeout_ms": 30000})["topics"][0]["error_code"] == 0
-    request = {"acks": -1, "timeout_ms": 30000, "topic_data": [{"name": topic, "partition_data": [{"records": batch([b"x"])}]}]}
-    wait_until(lambda: call(node.port, "Produce", 9, request)["responses"][0]["partition_responses"][0]["error_code"] == 0, 60, "a write")
 
 
 @case()

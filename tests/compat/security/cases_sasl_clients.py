@@ -7,12 +7,11 @@ from unittest import mock
 
 import pytest
 
-from compat.security.cases_sasl import NO_DELAY, PLAIN_USERS, command, create_token, jvm_options, rejection, replicate, secured_cluster
-from compat.security.cases_sasl_oauth import login_properties
+from compat.security.sasl_nodes import NO_DELAY, PLAIN_USERS, command, create_token, jvm_options, rejection, replicate, secured_cluster
 from harness import ROOT, sasl
 from harness.cases import case
 from harness.client import Closed, Connection
-from harness.identity_provider import IdentityProvider
+from harness.identity_provider import IdentityProvider, login_properties
 from harness.kerberos import REALM, SERVICE, GssapiClient, Kdc
 from harness.processes import run
 from harness.venv import site_packages

@@ -4,11 +4,11 @@ import hmac
 import json
 import time
 
-from compat.security.cases_sasl import NO_DELAY, accepts, command, counted, jvm_options, rejection, replicate, secured_cluster
+from compat.security.sasl_nodes import NO_DELAY, accepts, command, counted, jvm_options, rejection, replicate, secured_cluster
 from harness import sasl
 from harness.cases import case
 from harness.client import Connection
-from harness.identity_provider import LOGIN_HANDLER, IdentityProvider, SigningKey, base64url, claims
+from harness.identity_provider import IdentityProvider, SigningKey, base64url, claims, login_properties
 from harness.waiting import wait_until
 
 
@@ -17,12 +17,6 @@ def new_broker(context, provider, properties=None, **jaas_options):
     broker.environment = jvm_options(provider.jvm_option)
     # Apache Kafka logs in on each listener, even if it never connects to it.
     return broker, sasl.add_listener(broker, {"OAUTHBEARER": {"unsecuredLoginStringClaim_sub": "unused", **jaas_options}})
-
-
-def login_properties(provider, client, secret=None):
-    return {**sasl.client_properties("OAUTHBEARER"), "sasl.login.callback.handler.class": LOGIN_HANDLER,
-            "sasl.oauthbearer.token.endpoint.url": provider.token_url, "sasl.oauthbearer.client.credentials.client.id": client,
-            "sasl.oauthbearer.client.credentials.client.secret": secret or f"{client}-secret"}
 
 
 @case()

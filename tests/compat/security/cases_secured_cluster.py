@@ -7,16 +7,16 @@ import types
 import pytest
 
 from clients.clients import CLIENTS
-from compat.clients.cases_clients import PROPERTIES, assert_read, records
-from compat.monitoring.cases_admin import get
-from compat.security.cases_tls import tls_broker
-from compat.storage.cases_durability import SteadyLoad, verify
+from compat.clients.programs import PROPERTIES, assert_read, records
+from compat.security.tls_nodes import tls_broker
 from harness import ROOT, bodies, rdkafka
+from harness.admin_port import get
 from harness.broker import MOLDAU, READY
 from harness.cases import case
 from harness.certificates import RSA, Authority
 from harness.client import call
 from harness.cluster import Cluster
+from harness.load import SteadyLoad, verify
 from harness.processes import free_port, run
 from harness.waiting import wait_until
 

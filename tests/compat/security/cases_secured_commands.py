@@ -2,7 +2,7 @@
 import os
 import shlex
 
-from compat.security.cases_users import PASSWORD, PLAIN_MODULE
+from compat.security.users import PASSWORD, PLAIN_MODULE
 from harness.acls import AUTHORIZER
 from harness.broker import CLUSTER_ID, MOLDAU
 from harness.cases import case

@@ -11,45 +11,21 @@ import warnings
 
 import pytest
 
-from compat.monitoring.cases_admin import metrics
+from compat.security.tls_nodes import PREFIX, alteration, is_served, moldau, set_configs, tls_broker
 from harness import bodies
+from harness.admin_port import metrics
 from harness.batches import batch, read_batches
-from harness.broker import MOLDAU
+from harness.bodies_admin import BROKER, SET
 from harness.cases import case
 from harness.certificates import Authority, openssl, write_properties
 from harness.client import Closed, Connection, call
-from harness.processes import free_port, raise_descriptor_limit, run
+from harness.processes import raise_descriptor_limit, run
 from harness.waiting import wait_until
-
-PREFIX = "listener.name.safe."
-BROKER, SET = 4, 0
-
-
-def tls_broker(context, properties, protocol="SSL", folder="broker", kind=None):
-    """A node that also has the listener SAFE, on `safe_port`. It is not started yet."""
-    broker = context.new_broker(properties, folder=folder, kind=kind)
-    broker.safe_port = free_port()
-    for key in ("listeners", "advertised.listeners"):
-        broker.properties[key] += f",SAFE://127.0.0.1:{broker.safe_port}"
-    broker.properties["listener.security.protocol.map"] = f"PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SAFE:{protocol}"
-    return broker
-
-
-def is_served(broker, tls):
-    try:
-        with Connection(broker.safe_port, tls=tls) as connection:
-            return connection.call("Metadata", 12, {"topics": []})["brokers"][0]["port"] == broker.safe_port
-    except (ssl.SSLError, ConnectionError, Closed):
-        return False
 
 
 def serial_number(broker, authority):
     with Connection(broker.safe_port, tls=authority.client()) as connection:
         return connection.socket.getpeercert()["serialNumber"]
-
-
-def moldau(*arguments, env=None):
-    return run([MOLDAU, *arguments], env={**os.environ, "MOLDAU_CONTEXT": "none", **(env or {})})
 
 
 @case()
@@ -288,15 +264,6 @@ def tls_idle_connections_hold_no_buffers(context):
     idle = resident_after(count, True)
     print(f"bytes of a silent connection: {(silent - warm) // count}; of an idle one: {(idle - silent) // count}")
     assert context.sanitized or (silent - warm < count * 8_000 and idle - silent < count * 30_000)  # the two record buffers take 33,000
-
-
-def alteration(configs):
-    return "IncrementalAlterConfigs", 1, {"resources": [{"resource_type": BROKER, "resource_name": "1", "configs": [
-        {"name": PREFIX + key, "config_operation": SET, "value": str(value)} for key, value in configs.items()]}]}
-
-
-def set_configs(broker, configs):
-    return call(broker.port, *alteration(configs))["responses"][0]
 
 
 @case()

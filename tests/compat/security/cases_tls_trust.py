@@ -6,8 +6,9 @@ import ssl
 
 import pytest
 
-from compat.monitoring.cases_admin import get
-from compat.security.cases_tls import BROKER, SET, is_served, moldau, set_configs, tls_broker
+from compat.security.tls_nodes import is_served, moldau, set_configs, tls_broker
+from harness.admin_port import get
+from harness.bodies_admin import BROKER, SET
 from harness.cases import case
 from harness.certificates import Authority, openssl
 from harness.client import Closed, Connection, call

@@ -1,39 +1,20 @@
 """moldau acl, moldau user and storage format --add-scram; the same with Kafka's tools; a cluster with the first release."""
-import json
 import os
 import pty
 import select
 import subprocess
 
+from compat.security.users import PASSWORD, PLAIN_MODULE, SCRAM_MODULE, add_sasl_listener, moldau
 from harness import acls, released
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
-from harness.processes import free_port, run
+from harness.processes import run
 from harness.waiting import wait_until
 from kafka import kafka
 
 AUTHORIZER = {**acls.AUTHORIZER, "super.users": "User:ANONYMOUS;User:admin"}
-SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule"
-PLAIN_MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule"
-PASSWORD = "canary-password"
-
-
-def add_sasl_listener(node):
-    """With SCRAM, and PLAIN for the user admin. Returns the listener's address."""
-    address = f"127.0.0.1:{free_port()}"
-    node.properties.update({
-        "listeners": f"{node.properties['listeners']},SASL://{address}",
-        "advertised.listeners": f"{node.properties['advertised.listeners']},SASL://{address}",
-        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_PLAINTEXT",
-        "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
-        "listener.name.sasl.plain.sasl.jaas.config": f'{PLAIN_MODULE} required user_admin="{PASSWORD}";',
-        "listener.name.sasl.scram-sha-256.sasl.jaas.config": f"{SCRAM_MODULE} required;",
-        "listener.name.sasl.scram-sha-512.sasl.jaas.config": f"{SCRAM_MODULE} required;",
-        "connection.failed.authentication.delay.ms": "0",
-        "delegation.token.secret.key": PASSWORD})
-    return address
 
 
 def login(context, address, user, password=PASSWORD, mechanism="SCRAM-SHA-512", options=""):
@@ -43,13 +24,6 @@ def login(context, address, user, password=PASSWORD, mechanism="SCRAM-SHA-512", 
     path.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism={mechanism}\n"
                     f'sasl.jaas.config={module} required username="{user}" password="{password}" {options};\n')
     return ["--bootstrap-server", address, "--command-config", str(path)]
-
-
-def moldau(connect, line, code=0, stdin=""):
-    """The rows of the JSON output as tuples, and standard error."""
-    done = run([MOLDAU, *line.split(), *connect, "--format", "json"], input=stdin.encode())
-    assert done.returncode == code and PASSWORD not in done.stdout + done.stderr, done
-    return [tuple(row.values()) for row in json.loads(done.stdout or "[]")], done.stderr
 
 
 @case()

@@ -1,37 +1,16 @@
 """Compaction and retention: what is left of a topic, and whether Apache Kafka and its tools can read it."""
 import random
 
-from compat.clients.cases_kafka_tools import CODECS, records_in
 from harness import rdkafka
+from harness.batches import CODECS
 from harness.cases import case
+from harness.kafka_tools import records_in
+from harness.rdkafka import messages_to_end
 from harness.waiting import wait_until
 
 EAGER = {"log.cleaner.backoff.ms": "500", "log.retention.check.interval.ms": "1000", "log.initial.task.delay.ms": "500"}
 COMPACTED = {"cleanup.policy": "compact", "segment.bytes": "1048576", "min.cleanable.dirty.ratio": "0.01", "file.delete.delay.ms": "500"}
 KEYS = 50
-
-
-def read_to_end(broker, topic):
-    """Every message up to the high watermark: a compacted topic has fewer than its offsets."""
-    c = rdkafka.consumer(broker, enable_partition_eof=True)
-    try:
-        c.assign([rdkafka.library().TopicPartition(topic, 0, 0)])
-        out, ended = [], False
-
-        def at_end():
-            nonlocal ended
-            for message in c.consume(1000, 0.2):
-                if message.error() and message.error().code() == rdkafka.library().KafkaError._PARTITION_EOF:
-                    ended = True
-                elif message.error():
-                    raise rdkafka.library().KafkaException(message.error())
-                else:
-                    out.append(message)
-            return ended
-        wait_until(at_end, 60, f"the end of {topic}")
-        return out
-    finally:
-        c.close()
 
 
 def latest(messages):
@@ -63,12 +42,12 @@ def expected(written):
 def wait_until_compacted(broker, topic, written):
     """Few of the messages outside of the active segment are left, and the old files are gone."""
     folder = broker.data / f"{topic}-0"
-    wait_until(lambda: len(read_to_end(broker, topic)) < len(written) / 3, 60, f"compaction of {topic}")
+    wait_until(lambda: len(messages_to_end(broker, topic)) < len(written) / 3, 60, f"compaction of {topic}")
     wait_until(lambda: not list(folder.glob("*.deleted")), 30, "the old segments' files to be removed")
 
 
 def check(broker, topic, written):
-    got = read_to_end(broker, topic)
+    got = messages_to_end(broker, topic)
     assert latest(got) == expected(written), "the latest values differ"
     originals = dict(written)
     for m in got:

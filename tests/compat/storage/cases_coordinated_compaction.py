@@ -2,17 +2,15 @@
 import signal
 import time
 
-from compat.controller.cases_requirements import create, reassign, reassigned
-from compat.monitoring.cases_admin import metrics
-from compat.replication.cases_replication import move_leaders
-from harness.batches import batch, read_batches
+from harness.admin_port import metrics
+from harness.batches import TRANSACTIONAL, batch, read_batches
 from harness.bodies import produce
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.topics import create, move_leaders, reassign, reassigned
 from harness.waiting import wait_until
 
-TRANSACTIONAL = 0x10
 PRODUCER = {"producer_id": 7, "producer_epoch": 0}
 HELD = 'moldau_compaction_held_removals{topic="t",partition="0"}'
 BROKER = {"log.cleaner.backoff.ms": "100", "transaction.partition.verification.enable": "false"}

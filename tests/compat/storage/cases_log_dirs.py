@@ -3,13 +3,12 @@ import json
 import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from compat.cli.cases_cli import answer, moldau
-from compat.clients.cases_admin_tools import written
-from compat.clients.cases_kafka_tools import tool
 from harness import rdkafka
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.commands import answer, moldau, written
+from harness.kafka_tools import tool
 from harness.waiting import wait_until
 
 RATE = "replica.alter.log.dirs.io.max.bytes.per.second"

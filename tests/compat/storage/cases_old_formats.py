@@ -5,15 +5,14 @@ import struct
 import time
 import zlib
 
-from compat.cli.cases_cli import lines
-from compat.controller.cases_requirements import create, reassigned
-from compat.groups.cases_groups import committed
-from compat.replication.cases_replication import records
-from compat.storage.cases_compaction import read_to_end
 from harness import rdkafka
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.commands import lines
+from harness.coordinators import committed
+from harness.rdkafka import messages_to_end
+from harness.topics import create, reassigned, replica_logs
 from harness.waiting import wait_until
 
 GZIP, APPEND_TIME = 1, 8
@@ -89,15 +88,15 @@ def old_formats_are_compacted_into_format_2(context):
         context, topic, {"cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0"})
     rdkafka.produce_all(broker, topic, [{"key": "z", "value": "9"}])  # begins a segment
     expected = [written[offset] for offset in (2, 3, 5, 6, 7, 8)]
-    wait_until(lambda: len(read_to_end(broker, topic)) == len(expected) + 1, 60, "compaction")
-    assert [(m.offset(), m.key(), m.value(), m.timestamp()[1]) for m in read_to_end(broker, topic)[:-1]] == expected
+    wait_until(lambda: len(messages_to_end(broker, topic)) == len(expected) + 1, 60, "compaction")
+    assert [(m.offset(), m.key(), m.value(), m.timestamp()[1]) for m in messages_to_end(broker, topic)[:-1]] == expected
     broker.stop()
     assert (broker.data / f"{topic}-0" / f"{0:020}.log").read_bytes()[16] == 2
 
 
 def assert_equal_logs(cluster, topic):
     cluster.stop()
-    logs = records(cluster, topic, 0)
+    logs = replica_logs(cluster, topic, 0)
     assert logs[1] == logs[2], {number: len(log) for number, log in logs.items()}
 
 

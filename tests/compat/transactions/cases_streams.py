@@ -2,7 +2,7 @@
 import threading
 
 from clients import clients
-from compat.transactions.cases_transaction_coordinator import PARTITIONS, coordinator, replicated_cluster, values
+from compat.transactions.transactional import PARTITIONS, coordinator, replicated_cluster, values
 from harness import ROOT, rdkafka
 from harness.cases import case
 from harness.processes import Process

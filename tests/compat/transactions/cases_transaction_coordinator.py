@@ -3,9 +3,7 @@ import threading
 import urllib.request
 
 from clients import clients
-from compat.groups.cases_groups import committed
-from compat.replication.cases_replication import move_leaders
-from compat.transactions.cases_transactions import read_to_end
+from compat.transactions.transactional import PARTITIONS, PROPERTIES, REPLICATED, coordinator, replicated_cluster, transactional, values
 from harness import ROOT, rdkafka, released
 from harness.batches import batch
 from harness.bodies import produce
@@ -13,15 +11,11 @@ from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.coordinators import committed
 from harness.processes import run
+from harness.topics import STATE, move_leaders
 from harness.waiting import wait_until
 from kafka import kafka
-
-STATE = "__transaction_state"
-PARTITIONS = 3
-PROPERTIES = {"transaction.state.log.num.partitions": "1", "offsets.topic.num.partitions": "3", "group.initial.rebalance.delay.ms": "0",
-              "transaction.abort.timed.out.transaction.cleanup.interval.ms": "100"}
-REPLICATED = {**PROPERTIES, "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2"}
 
 
 def single_node(context, **more):
@@ -30,22 +24,12 @@ def single_node(context, **more):
     return broker
 
 
-def transactional(target, name="writer", **more):
-    producer = rdkafka.producer(target, transactional_id=name, log_level=0, reconnect_backoff_max_ms=200, **more)
-    producer.init_transactions(60)
-    return producer
-
-
 def begin(producer, value):
     """Leaves a transaction open that has `value` in every partition."""
     producer.begin_transaction()
     for partition in range(PARTITIONS):
         producer.produce("out", value=value.encode(), partition=partition)
     assert producer.flush(60) == 0
-
-
-def values(target, partition, isolation="read_committed", topic="out"):
-    return [value.decode() for _, value in sorted(read_to_end(target, topic, partition, isolation)[0].items())]
 
 
 def wait_for_values(target, wanted):
@@ -173,18 +157,6 @@ def offsets_follow_their_transaction_across_a_restart(context):
     wait_until(lambda: stable_offset() == [(0, 3)], 30, stable_offset)
     wait_for_values(broker, ["up to 1", "up to 3"])
     broker.stop()
-
-
-def replicated_cluster(context, kinds=("moldau",) * 3, controller=None, config=None):
-    cluster = Cluster(context, kinds, controller=controller, properties=REPLICATED).start()
-    wait_until(lambda: all(len(call(b.port, "Metadata", 12, {"topics": []})["brokers"]) == 3 for b in cluster.brokers.values()),
-               90, "three brokers")
-    rdkafka.create(cluster, "out", PARTITIONS, replicas=3, config={"min.insync.replicas": "2", **(config or {})})
-    return cluster
-
-
-def coordinator(cluster):
-    return cluster.brokers[cluster.in_sync(STATE, 3)[0]["leader_id"]]
 
 
 class TransactionLoad:

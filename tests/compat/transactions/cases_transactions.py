@@ -1,16 +1,16 @@
 """Transactions of Apache Kafka's coordinator in partitions that Moldau replicates and leads: batches, markers, the aborted index."""
 import random
 
-from compat.clients.cases_kafka_tools import records_in
-from compat.replication.cases_replication import move_leaders
 from harness import rdkafka
 from harness.cases import case
 from harness.cluster import Cluster
+from harness.kafka_tools import records_in
+from harness.rdkafka import read_to_end
+from harness.topics import STATE, move_leaders
 from harness.waiting import wait_until
 
 KAFKA, MOLDAU = 1, 2
 PARTITIONS = 2
-STATE = "__transaction_state"
 
 
 class Story:
@@ -60,29 +60,6 @@ class Story:
     def last_stable(self, partition):
         """The first record of a transaction that is still open; None: there is none."""
         return min(self.undecided[partition], default=None)
-
-
-def read_to_end(cluster, topic, partition, isolation):
-    """The records by offset, and where the partition ends for such a reader."""
-    consumer = rdkafka.consumer(cluster, isolation_level=isolation, enable_partition_eof=True, log_level=0)
-    found, ends = {}, []
-
-    def at_end():
-        for message in consumer.consume(1000, 0.2):
-            if message.error() is None:
-                assert message.offset() not in found, f"offset {message.offset()} came twice"
-                found[message.offset()] = message.value()
-            elif message.error().code() == rdkafka.library().KafkaError._PARTITION_EOF:
-                ends.append(message.offset())
-            else:
-                raise rdkafka.library().KafkaException(message.error())
-        return ends
-    try:
-        consumer.assign([rdkafka.library().TopicPartition(topic, partition, 0)])
-        wait_until(at_end, 60, f"the end of partition {partition} for a {isolation} reader")
-    finally:
-        consumer.close()
-    return found, ends[-1]
 
 
 def agree(wanted, found, what):

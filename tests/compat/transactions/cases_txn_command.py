@@ -1,30 +1,20 @@
 """moldau txn and kafka-transactions, with an open transaction of librdkafka and hanging ones that raw requests leave behind."""
-import json
-import shlex
 import time
 
-from compat.clients.cases_kafka_tools import tool
-from compat.migration.cases_migrate_check import format_at_default_levels
-from compat.transactions.cases_transactions import read_to_end
 from harness import rdkafka
-from harness.batches import batch
+from harness.batches import TRANSACTIONAL, batch
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call, new_producer_id
 from harness.cluster import Cluster
+from harness.commands import txn
+from harness.kafka_tools import format_at_default_levels, tool
 from harness.processes import run
+from harness.rdkafka import read_to_end
 from harness.waiting import wait_until
 
 TOPIC = "orders"
-TRANSACTIONAL = 0x10  # in a batch's attributes
 HOUR_MS = 3_600_000
-
-
-def txn(cluster, line, code=0):
-    """The command's JSON output, or None, and its standard error."""
-    done = run([MOLDAU, "txn", *shlex.split(line), "-b", cluster.bootstrap, "--format", "json"])
-    assert done.returncode == code, done
-    return json.loads(done.stdout or "null"), done.stderr
 
 
 def kafka_transactions(cluster, line):
