@@ -8,7 +8,7 @@ import time
 
 from figures import Figure, gigabytes, loadgen, millions, notes, with_cpu
 from harness.batches import batch
-from harness.broker import KafkaBroker, MoldauBroker
+from harness.cases import Context
 from harness.client import Closed, call
 from harness.cluster import Cluster
 from harness.waiting import wait_until
@@ -47,19 +47,14 @@ def _created(port, name):
 
 
 class ClusterSubject:
-    """Three nodes; what harness.Cluster asks of a case's context, too."""
+    """Three nodes."""
 
     def __init__(self, name, folder, formatted=True, properties=None):
         self.name, self.folder, self._topics = name, folder, 0
         # Kafka's own defaults for what the tests' clusters have shorter.
         times = {"broker.session.timeout.ms": "9000", "broker.heartbeat.interval.ms": "2000", "replica.lag.time.max.ms": "30000"}
-        self.cluster = Cluster(self, [name] * NODES, controller=None, formatted=formatted)
-        for broker in self.cluster.brokers.values():
-            broker.properties.update({**times, **(properties or {})})
-
-    def new_broker(self, properties=None, kind=None, folder="broker"):
-        make = MoldauBroker if kind == "moldau" else KafkaBroker
-        return make(self.folder / folder, {**PROPERTIES, **(properties or {})})
+        self.cluster = Cluster(Context(None, folder.parent, folder.name), [name] * NODES, controller=None, formatted=formatted,
+                               properties={**PROPERTIES, **times, **(properties or {})})
 
     def start(self):
         self.cluster.start()

@@ -65,15 +65,13 @@ class CaseFile(pytest.Module):
 def as_test(case):
     def test(request, run_folder, shared_kafka):
         context = cases.Context(request.config.option, run_folder, case.name, shared_kafka)
-        with sanitizers.no_reports(run_folder / f"{case.name}.sanitizer"):
+        with sanitizers.no_reports(run_folder / f"{case.name}.sanitizer"), context:
             try:
                 case.function(context)
                 context.stop_default_broker()
             except BaseException:
-                print(f"{context.end()}\ndata and logs are kept in {context.folder}")
+                print(f"data and logs are kept in {context.folder}")
                 raise
-            finally:
-                context.end()
         if not context.options.keep:
             shutil.rmtree(context.folder, ignore_errors=True)
     return test

@@ -5,6 +5,7 @@ import socket
 import sys
 
 from . import ROOT
+from .certificates import write_properties
 from .client import Closed, Connection
 from .metadata_log import MetadataLog
 from .processes import Process, free_port, run
@@ -22,6 +23,9 @@ class Broker:
     kind = "?"
     format_arguments = ()  # for `storage format`, before its first start
     environment = None  # of its process; None: this one's
+    host = "127.0.0.1"
+    wrapper = ()  # the command that runs its program in a network namespace
+    disk = None  # a disks.Disk that holds its data
 
     def __init__(self, folder, properties=None, port=None, controller_port=None):
         self.folder = pathlib.Path(folder).resolve()
@@ -34,7 +38,7 @@ class Broker:
 
     @property
     def bootstrap(self):
-        return f"127.0.0.1:{self.port}"
+        return f"{self.host}:{self.port}"
 
     @property
     def alive(self):
@@ -46,6 +50,13 @@ class Broker:
 
     def log_tail(self, characters=3000):
         return self.log.read_text(errors="replace")[-characters:] if self.log.exists() else ""
+
+    def log_bytes(self, topic, partition=0):
+        return b"".join(p.read_bytes() for p in sorted((self.data / f"{topic}-{partition}").glob("*.log")))
+
+    def call(self, name, version, body):
+        with Connection(self.port, host=self.host) as connection:
+            return connection.call(name, version, body)
 
     def _base_properties(self):
         return {
@@ -63,11 +74,13 @@ class Broker:
             "share.coordinator.state.topic.min.isr": "1",
         }
 
-    def launch(self):
-        """Begins to start; returns at once."""
-        path = self.folder / "server.properties"
-        path.write_text("".join(f"{key}={value}\n" for key, value in self.properties.items()))
-        self.process = Process(self._command(path), self.log, cwd=self.folder, env=self.environment)
+    def write_properties(self):
+        return write_properties(self.folder / "server.properties", self.properties)
+
+    def launch(self, path=None):
+        """Begins to start; returns at once. `path`: a file to use instead of its properties."""
+        command = self._command(path or self.write_properties())
+        self.process = Process([*self.wrapper, *command], self.log, cwd=self.folder, env=self.environment)
 
     def start(self, within=90):
         """Ready when this returns."""
@@ -82,7 +95,7 @@ class Broker:
 
     def _accepts(self):  # Apache Kafka prints the line a little before it listens
         try:
-            socket.create_connection(("127.0.0.1", self.port), 5).close()
+            socket.create_connection((self.host, self.port), 5).close()
             return True
         except OSError:
             if not self.alive:

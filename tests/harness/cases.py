@@ -3,15 +3,14 @@
 A case is a function of one Context. `@case()` belongs to ./dev test, `@case(full=True)` to --all.
 """
 import collections
+import contextlib
 import dataclasses
 import os
 import sys
 import typing
 
 from .broker import CONTROLLERS, KINDS
-from .client import call
 from .cluster import Cluster
-from .waiting import wait_until
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,6 +49,23 @@ class Context:
         self._broker = None
         self._cluster = None
         self._own = []
+        self._resources = contextlib.ExitStack()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, error, *_):
+        """Kills the nodes, then closes their networks and disks. After an error it prints the ends of the nodes' logs."""
+        with self._resources:
+            for node in self._own:
+                if node.alive:
+                    node.kill9()
+        if error:
+            for node in dict.fromkeys(filter(None, [*self._own, self._broker])):
+                print(f"--- log of {node.kind} in {node.folder}\n{node.log_tail()}")
+
+    def close_at_end(self, resource):
+        return self._resources.enter_context(contextlib.closing(resource))
 
     @property
     def sanitized(self):
@@ -74,9 +90,6 @@ class Context:
             inner._own = self._own
             self._cluster = Cluster(inner, [self.options.broker] * 4, controller=None, only_brokers=1,
                                     properties={"enable.under.replicated.topic.creation": "true"}).start()
-            nodes = self._cluster.brokers.values()
-            wait_until(lambda: all(len(call(node.port, "Metadata", 12, {"topics": []})["brokers"]) == 4 for node in nodes),
-                       90, "every node to list four brokers")
         return self._cluster
 
     def new_broker(self, properties=None, kind=None, folder="broker"):
@@ -99,11 +112,3 @@ class Context:
             assert self._broker.alive, "the default broker died"
             if self._broker in self._own:
                 self._broker.stop()
-
-    def end(self):
-        """Kills the case's nodes and returns the ends of their logs."""
-        for node in self._own:
-            if node.alive:
-                node.kill9()
-        nodes = dict.fromkeys(filter(None, [*self._own, self._broker]))
-        return "\n".join(f"--- log of {node.kind} in {node.folder}\n{node.log_tail()}" for node in nodes)

@@ -1,49 +1,71 @@
-"""Several nodes, each Moldau or Apache Kafka: brokers apart from the one that is the controller, or nodes of both roles."""
+"""The one builder of clusters. Each node is Moldau or Apache Kafka."""
 import contextlib
 import signal
 
 from .broker import CLUSTER_ID, CONTROLLER_ID, MOLDAU
-from .client import Closed, call
+from .client import Closed
+from .disks import Disk
 from .metadata_log import TOPIC as METADATA
+from .network import Network
 from .processes import run
+from .topics import topic_metadata
 from .waiting import wait_until
+
+SHORT_SESSION = {"broker.session.timeout.ms": "3000"}
+SHORT_TIMEOUTS = {**SHORT_SESSION, "broker.heartbeat.interval.ms": "500", "replica.lag.time.max.ms": "5000"}
 
 
 class Cluster:
-    """`kinds` of the brokers, whose ids begin at 1. They are started with start(); the case's end ends them.
-    `controller`: the kind of the controller; None: each broker is one, too, but for the last ones that are only `brokers`.
-    `formatted`: otherwise the nodes start with empty directories."""
+    """`kinds`: of the brokers, whose ids begin at 1. start() starts the nodes; the end of the context ends them.
 
-    def __init__(self, context, kinds, controller="moldau", properties=None, only_brokers=0, formatted=True):
+    `controller`: the kind of the only voter, a node of its own. With None the brokers vote, except the last `only_brokers`.
+    `only_controllers`: more voters that are not brokers, as kinds by id.
+    `properties`: for the brokers. `overrides`: for all nodes.
+    `formatted`: otherwise the nodes start with empty directories.
+    `dynamic`: the first voter founds a KIP-853 quorum alone, and the others start as observers.
+    `namespaces`: each broker has an address of its own in `self.network`; needs root and controller=None.
+    `disks`: each broker has a disk that can be filled; needs root."""
+
+    def __init__(self, context, kinds, controller="moldau", properties=None, *, overrides=None, only_brokers=0, only_controllers=None,
+                 formatted=True, dynamic=False, namespaces=False, disks=False):
         self.formatted = formatted
-        self.controller = context.new_controller(kind=controller) if controller else None
-        self.brokers = {}
+        self.network = context.close_at_end(Network(len(kinds))) if namespaces else None
+        self.controller = context.new_controller(SHORT_SESSION, controller) if controller else None
+        self.controllers = {CONTROLLER_ID: self.controller} if controller else {
+            n: context.new_controller(kind=kind, folder=f"controller-{n}") for n, kind in (only_controllers or {}).items()}
+        self.brokers, voters = {}, {}
+        defaults = {**SHORT_TIMEOUTS, "offsets.topic.replication.factor": str(min(3, len(kinds)))}
         for number, kind in enumerate(kinds, 1):
-            broker = context.new_broker(properties, kind=kind, folder=f"broker-{number}")
-            both = not controller and number <= len(kinds) - only_brokers
-            broker.properties.update({
-                "process.roles": "broker,controller" if both else "broker",
-                "node.id": str(number),
-                "listeners": f"PLAINTEXT://127.0.0.1:{broker.port}" + (f",CONTROLLER://127.0.0.1:{broker.controller_port}" if both else ""),
-                "offsets.topic.replication.factor": str(min(3, len(kinds))),
-                "broker.session.timeout.ms": "3000",
-                "broker.heartbeat.interval.ms": "500",
-                "replica.lag.time.max.ms": "5000",
-            })
-            self.brokers[number] = broker
-        voters = {CONTROLLER_ID: self.controller.port} if controller else {
-            n: b.controller_port for n, b in self.brokers.items() if "controller" in b.properties["process.roles"]}
-        for broker in self.brokers.values():
-            broker.properties["controller.quorum.voters"] = ",".join(f"{n}@127.0.0.1:{port}" for n, port in voters.items())
-        for node in (self.controller, *self.brokers.values()):
-            if node and not formatted:
-                node.formatted = False
-        if self.controller:
-            self.controller.properties["broker.session.timeout.ms"] = "3000"
+            broker = self.brokers[number] = context.new_broker(defaults, kind, f"broker-{number}")
+            if namespaces:
+                broker.host, broker.wrapper = self.network.address(number), self.network.command(number, [])
+            if disks:
+                broker.disk = context.close_at_end(Disk(broker.folder / "disk"))
+                broker.data = broker.disk.folder / "data"
+            listener = f"PLAINTEXT://{broker.bootstrap}"
+            broker.properties |= {"process.roles": "broker", "listeners": listener, "advertised.listeners": listener, "log.dirs": str(broker.data)}
+            if not controller and number <= len(kinds) - only_brokers:
+                voters[number] = f"{broker.host}:{broker.controller_port}"
+                broker.properties |= {"process.roles": "broker,controller", "listeners": f"{listener},CONTROLLER://{voters[number]}"}
+            broker.properties |= properties or {}
+        voters |= {n: node.bootstrap for n, node in self.controllers.items()}
+        for number, node in self.nodes.items():
+            node.formatted = formatted
+            node.properties |= {"node.id": str(number), "controller.quorum.voters": ",".join(f"{n}@{at}" for n, at in voters.items())}
+            if dynamic:
+                del node.properties["controller.quorum.voters"]
+                node.properties["controller.quorum.bootstrap.servers"] = ",".join(voters.values())
+                node.properties.setdefault("advertised.listeners", node.properties["listeners"])
+                node.format_arguments = ("--standalone" if number == min(voters) else "--no-initial-controllers",)
+            node.properties |= overrides or {}
+
+    @property
+    def nodes(self):
+        return self.controllers | self.brokers
 
     @property
     def alive(self):
-        return all(node.alive for node in (self.controller, *self.brokers.values()) if node)
+        return all(node.alive for node in self.nodes.values())
 
     @property
     def bootstrap(self):
@@ -51,11 +73,14 @@ class Cluster:
 
     def start(self, numbers=None):
         """All brokers, or those of these numbers; the others are ready to start."""
-        for node in (self.controller, *self.brokers.values()):
-            if node and self.formatted:
+        for node in self.nodes.values():
+            if self.formatted:
                 format_storage(node)
         if self.controller:
             self.controller.start()
+        else:
+            for node in self.controllers.values():
+                node.launch()
         first = [b for n, b in self.brokers.items() if numbers is None or n in numbers]
         for broker in first:
             broker.launch()
@@ -70,9 +95,9 @@ class Cluster:
         ids = {int(broker.properties["node.id"]) for broker in brokers}
 
         def lists_all(broker):
-            return ids <= {listed["node_id"] for listed in call(broker.port, "Metadata", 1, {"topics": []})["brokers"]}
+            return ids <= {listed["node_id"] for listed in broker.call("Metadata", 1, {"topics": []})["brokers"]}
         for broker in brokers:
-            if broker.properties["listeners"].startswith(f"PLAINTEXT://127.0.0.1:{broker.port}"):  # a case may have moved it
+            if broker.properties["listeners"].startswith(f"PLAINTEXT://{broker.bootstrap}"):  # a case may have moved it
                 wait_until(lambda b=broker: lists_all(b), 60, f"brokers {sorted(ids)} in the metadata of each")
 
     def stop(self):
@@ -81,30 +106,31 @@ class Cluster:
                 broker.stop()
             return self.controller.stop()
         # The last ones have no majority left that would let them go in order: all at once.
-        for broker in self.brokers.values():
-            broker.process.signal(signal.SIGTERM)
-        for broker in self.brokers.values():
-            broker.stop()
+        for node in self.nodes.values():
+            node.process.signal(signal.SIGTERM)
+        for node in self.nodes.values():
+            node.stop()
 
     def any_alive(self):
         return next(b for b in self.brokers.values() if b.alive)
 
     def partitions(self, topic, broker=None):
         """By index, as a broker tells, or some that runs: leader, replicas, ISR."""
-        answer = call((broker or self.any_alive()).port, "Metadata", 12,
-                      {"topics": [{"name": topic}],
-                       "allow_auto_topic_creation": False})
-        return {p["partition_index"]: p for p in answer["topics"][0]["partitions"]}
+        return {p["partition_index"]: p for p in topic_metadata(broker or self.any_alive(), topic)["partitions"]}
 
-    def wait_for(self, topic, condition, what, within=60):
-        """Until condition(partition) holds for every partition, as each broker that runs tells: they hear of it one after the other."""
+    def wait_for(self, topic, condition, what, within=60, among=None):
+        """Until condition(partition) holds for every partition in the metadata of each running broker, or of each id in `among`."""
+        seen = None
+
         def holds():
+            nonlocal seen
             try:
-                told = [self.partitions(topic, b) for b in self.brokers.values() if b.alive]
-            except (OSError, Closed):
+                seen = [self.partitions(topic, b) for n, b in self.brokers.items() if (n in among if among else b.alive)]
+            except (OSError, Closed) as error:
+                seen = repr(error)
                 return None
-            return told[0] if all(partitions and all(map(condition, partitions.values())) for partitions in told) else None
-        return wait_until(holds, within, lambda: f"{what}: {self.partitions(topic)}")
+            return seen[0] if all(partitions and all(map(condition, partitions.values())) for partitions in seen) else None
+        return wait_until(holds, within, lambda: f"{what}: {seen}")
 
     def in_sync(self, topic, replicas, within=90):
         return self.wait_for(topic, lambda p: p["leader_id"] >= 0 and len(p["isr_nodes"]) == replicas,
@@ -116,14 +142,13 @@ def format_storage(node):
     if node.kind != "moldau":
         return
     node.folder.mkdir(parents=True, exist_ok=True)
-    path = node.folder / "server.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
+    path = node.write_properties()
     run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, "--ignore-formatted", *node.format_arguments], check=True)
 
 
 def quorum_leader(node):
     asked = {"topics": [{"topic_name": METADATA, "partitions": [{"partition_index": 0}]}]}
-    answer = call(node.port, "DescribeQuorum", 2, asked)
+    answer = node.call("DescribeQuorum", 2, asked)
     return -1 if answer["error_code"] else answer["topics"][0]["partitions"][0]["leader_id"]
 
 
@@ -149,3 +174,8 @@ def kill_together(*brokers):
         broker.process.signal(signal.SIGSTOP)
     for broker in brokers:
         broker.kill9()
+
+
+def long_timeouts(ms):
+    """Overrides with which a stalled broker stays unfenced and in the ISR for that long."""
+    return {"broker.session.timeout.ms": str(ms), "replica.lag.time.max.ms": str(ms)}

@@ -1,22 +1,21 @@
 """Nodes in network namespaces of their own, what can happen to them, and what has to be true afterwards."""
 import functools
-import pathlib
 import shutil
 import signal
 import threading
 import unittest
 
 from . import disks, network, rdkafka
-from .broker import MoldauBroker
 from .cases import case
-from .client import Closed, Connection
-from .cluster import format_storage
+from .cluster import Cluster, format_storage
 from .load import Load, verify
 from .rdkafka import watermarks
 from .waiting import wait_until
 
 NODES = 3
 PATIENCE_S = 90
+PROPERTIES = {"broker.session.timeout.ms": "1500", "broker.heartbeat.interval.ms": "300", "replica.lag.time.max.ms": "3000",
+              "default.replication.factor": str(NODES), "min.insync.replicas": "2"}
 
 
 def why_not(disk=False):
@@ -35,95 +34,38 @@ def network_case(within, disk=False, full=True):
     return register
 
 
-class Islander(MoldauBroker):
-    """A node of a Network, maybe with a disk of its own. `port` is the same on all: they have addresses of their own."""
-
-    def __init__(self, folder, network, number, voters, disk):
-        self.network, self.number = network, number
-        super().__init__(folder, port=9092, controller_port=9093)
-        self.disk = disks.Disk(self.folder / "disk") if disk else None
-        if disk:
-            self.data = self.disk.folder / "data"
-        at = network.address(number)
-        listeners = [f"PLAINTEXT://{at}:9092"] + ([f"CONTROLLER://{at}:9093"] if number in voters else [])
-        self.properties.update({
-            "process.roles": "broker,controller" if number in voters else "broker", "log.dirs": str(self.data),
-            "node.id": str(number), "controller.quorum.voters": ",".join(f"{n}@{network.address(n)}:9093" for n in voters),
-            "listeners": ",".join(listeners), "advertised.listeners": f"PLAINTEXT://{at}:9092",
-            "broker.session.timeout.ms": "1500", "broker.heartbeat.interval.ms": "300", "replica.lag.time.max.ms": "3000",
-            "default.replication.factor": str(NODES), "min.insync.replicas": "2", "offsets.topic.replication.factor": str(NODES)})
-
-    @property
-    def bootstrap(self):
-        return f"{self.network.address(self.number)}:9092"
-
-    def _command(self, path):
-        return self.network.command(self.number, super()._command(path))
-
-    def _accepts(self):
-        return True  # its port isn't on this host
-
-    def log_bytes(self, topic, partition):
-        return b"".join(p.read_bytes() for p in sorted((self.data / f"{topic}-{partition}").glob("*.log")))
-
-
 class Seen:
     """What a client knows that has heard of these nodes only."""
     def __init__(self, nodes):
         self.bootstrap = ",".join(node.bootstrap for node in nodes)
 
 
-class Islands:
-    """`only_brokers`: nodes beyond the first three, which have no vote. `small_disks`: each node has a disk that can be full."""
+class Islands(Cluster):
+    """Faults for a cluster in network namespaces. `only_brokers`: nodes beyond the three voters."""
 
-    def __init__(self, folder, only_brokers=0, small_disks=False, properties=None):
-        self.network = network.Network(NODES + only_brokers)
+    def __init__(self, context, only_brokers=0, **options):
+        super().__init__(context, ["moldau"] * (NODES + only_brokers), None, PROPERTIES, only_brokers=only_brokers, namespaces=True, **options)
         self.stopped = set()
-        self.nodes = {}
-        for n in self.network.spaces:
-            self.nodes[n] = Islander(pathlib.Path(folder) / f"node-{n}", self.network, n, range(1, NODES + 1), small_disks)
-            self.nodes[n].properties.update(properties or {})
 
-    @property
-    def bootstrap(self):
-        return ",".join(node.bootstrap for node in self.nodes.values())
-
-    def start(self):
-        for node in self.nodes.values():
-            format_storage(node)
-            node.launch()
-        for node in self.nodes.values():
-            node.start_waiting()
+    def start(self, numbers=None):
+        super().start(numbers)
         self.admin_client = rdkafka.library_admin().AdminClient({"bootstrap.servers": self.bootstrap, "log_level": 0})
         return self
 
-    def call(self, number, name, version, body):
-        with Connection(9092, 30, self.network.address(number)) as connection:
-            return connection.call(name, version, body)
-
     def seen_by(self, number, topic):
         """Leader and ISR of each partition, as that node says: a client of librdkafka might ask one that is cut off."""
-        with Connection(9092, 5, self.network.address(number)) as connection:
-            found = connection.call("Metadata", 12, {"topics": [{"name": topic}], "allow_auto_topic_creation": False})["topics"][0]
-        return {p["partition_index"]: (p["leader_id"], sorted(p["isr_nodes"])) for p in found["partitions"]}
-
-    def all_see(self, numbers, topic, condition, what):
-        def they_do():
-            try:
-                return all(condition(*p) for n in numbers for p in self.seen_by(n, topic).values())
-            except (OSError, Closed):
-                return False
-        wait_until(they_do, PATIENCE_S, what)
+        return {index: (p["leader_id"], sorted(p["isr_nodes"])) for index, p in self.partitions(topic, self.nodes[number]).items()}
 
     def others(self, number):
         return [n for n in self.nodes if n != number]
 
-    def in_sync(self, topic, replicas=NODES):
-        self.all_see(self.nodes, topic, lambda leader, isr: leader > 0 and len(isr) == replicas, "all replicas in sync")
+    def in_sync(self, topic, replicas=NODES, within=PATIENCE_S):
+        """Every node must respond, so a node that has died fails the case."""
+        return self.wait_for(topic, lambda p: p["leader_id"] > 0 and len(p["isr_nodes"]) == replicas, "all replicas in sync", within, self.nodes)
 
     def leads_no_more(self, number, topic):
-        self.all_see(self.others(number), topic, lambda leader, isr: leader not in (number, -1) and number not in isr,
-                     f"that the others go on without node {number}")
+        self.wait_for(topic, lambda p: p["leader_id"] not in (number, -1) and number not in p["isr_nodes"],
+                      f"that the others go on without node {number}", PATIENCE_S, self.others(number))
 
     # ---- faults; heal() ends all
 
@@ -161,23 +103,6 @@ class Islands:
                 node.disk.give_room()
             if not node.alive:
                 node.launch()
-
-    def stop(self):
-        """In order; the last ones have no majority that would let them go: all at once."""
-        for node in self.nodes.values():
-            node.process.signal(signal.SIGTERM)
-        for node in self.nodes.values():
-            node.stop()
-
-    def close(self):
-        for number in self.stopped:
-            self.nodes[number].process.signal(signal.SIGCONT)
-        for node in self.nodes.values():
-            if node.alive:
-                node.kill9()
-            if node.disk:
-                node.disk.close()
-        self.network.close()
 
 
 class Reader:
@@ -232,35 +157,27 @@ def read_records_are_there(islands, topic, reader):
         assert not gone, f"partition {partition}: {len(gone)} records that were read are gone, the first at offset {min(gone)}"
 
 
-def under_load(folder, topic, disturb, partitions=3, **wishes):
+def under_load(context, topic, disturb, partitions=3, **wishes):
     """`disturb(islands, topic, load)` while clients produce and read; then the history is checked. Returns check_history's line."""
-    islands = Islands(folder, **wishes)
+    islands = Islands(context, **wishes).start()
+    rdkafka.create(islands, topic, partitions, {"min.insync.replicas": "2"}, replicas=NODES)
+    islands.in_sync(topic)
+    # It looks for another leader within seconds: one that is cut off takes its records, and answers in vain.
+    load = Load(islands, topic, partitions, enable_idempotence=True, message_timeout_ms=120000, request_timeout_ms=3000,
+                socket_timeout_ms=5000, topic_metadata_refresh_interval_ms=1000, log_level=0)
+    reader = Reader(islands, topic, partitions)
     try:
-        islands.start()
-        rdkafka.create(islands, topic, partitions, {"min.insync.replicas": "2"}, replicas=NODES)
+        load.wait_for(1000)
+        disturb(islands, topic, load)
+        islands.heal()
         islands.in_sync(topic)
-        # It looks for another leader within seconds: one that is cut off takes its records, and answers in vain.
-        load = Load(islands, topic, partitions, enable_idempotence=True, message_timeout_ms=120000, request_timeout_ms=3000,
-                    socket_timeout_ms=5000, topic_metadata_refresh_interval_ms=1000, log_level=0)
-        reader = Reader(islands, topic, partitions)
-        try:
-            load.wait_for(1000)
-            disturb(islands, topic, load)
-            islands.heal()
-            islands.in_sync(topic)
-            load.wait_for(1000)
-        finally:
-            load.end()
-            reader.end()
-        told = check_history(islands, load, reader)
-        print(f"  {told}", flush=True)
-        return told
-    except BaseException:
-        for node in islands.nodes.values():
-            print(f"--- node {node.number}\n{node.log_tail()}")
-        raise
+        load.wait_for(1000)
     finally:
-        islands.close()
+        load.end()
+        reader.end()
+    told = check_history(islands, load, reader)
+    print(f"  {told}", flush=True)
+    return told
 
 
 # What goes together with another: of three nodes two still have all that counts. Nothing beside what takes a node's data or room.
@@ -305,5 +222,3 @@ def outlast(islands, topic, load, faults, victim=None, other=None, until=lambda:
         load.wait_for(300)
     islands.heal()
     islands.in_sync(topic)
-
-

@@ -53,6 +53,5 @@ def reassign_tool(cluster, context, plan, *arguments, check=True):
 
 def format_at_default_levels(node):
     """Formats a Kafka node as its users do: with every feature on."""
-    path = node.folder / "server.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
+    path = node.write_properties()
     run(kafka.tool_command("storage", ["format", "-t", CLUSTER_ID, "-c", path], node.version or kafka.VERSION), check=True)

@@ -10,7 +10,7 @@ THROTTLED = "leader.replication.throttled.replicas"
 
 
 def topic_metadata(node, name):
-    return call(node.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
+    return node.call("Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
 
 
 def knows(node, name):

@@ -56,8 +56,7 @@ def the_high_watermark_is_checkpointed_at_its_own_interval(context):
 @case()
 def deleted_records_stay_deleted_when_both_replicas_are_killed(context):
     """Stricter than Kafka, which responds before its checkpoint is written."""
-    cluster = Cluster(context, ["moldau"] * 2,
-                      properties={"broker.session.timeout.ms": "3000", "broker.heartbeat.interval.ms": "300"}).start()
+    cluster = Cluster(context, ["moldau"] * 2).start()
     leader = cluster.brokers[1]
     fill(leader, "t", [batch([b"x"] * 10, int(time.time() * 1000))], replicas=[1, 2])
     for offset in (3, 7):

@@ -6,7 +6,7 @@ import signal
 import time
 
 from compat.cli.failing_nodes import three_nodes
-from harness.broker import MOLDAU
+from harness.broker import CONTROLLER_ID, MOLDAU
 from harness.cases import case
 from harness.cluster import Cluster, quorum_leader
 from harness.commands import answer, moldau
@@ -167,9 +167,7 @@ def completion_offers_the_options_of_every_command(context):
 
 @case()
 def describe_and_progress_do_not_wait_for_a_stalled_broker(context):
-    cluster = Cluster(context, ["moldau"] * 2)
-    for node in (cluster.controller, *cluster.brokers.values()):
-        node.properties["broker.session.timeout.ms"] = "120000"
+    cluster = Cluster(context, ["moldau"] * 2, overrides={"broker.session.timeout.ms": "120000"})
     healthy = cluster.start().brokers[1]
     moldau(healthy, "topic", "create", "t", "--replica-assignment", "1,2")
     moldau(healthy, "produce", "t", "-p", "0", input=b"a\n")
@@ -202,14 +200,8 @@ def controller_status_without_an_admin_port_or_a_majority(context):
 
 @case()
 def safe_to_stop_does_not_count_a_controller_that_is_shutting_down(context):
-    cluster = Cluster(context, ["moldau"] * 2, controller=None)
-    controller = context.new_controller(kind="moldau")
-    voters = f"{cluster.brokers[1].properties['controller.quorum.voters']},{controller.properties['controller.quorum.voters']}"
-    for node in (controller, *cluster.brokers.values()):
-        node.properties["controller.quorum.voters"] = voters
-    controller.launch()
-    cluster.start()
+    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_controllers={CONTROLLER_ID: "moldau"}).start()
     moldau(cluster, "broker", "safe-to-stop", "1", "--wait", "--max-wait", "50")
-    controller.process.signal(signal.SIGTERM)
+    cluster.controllers[CONTROLLER_ID].process.signal(signal.SIGTERM)
     done = moldau(cluster, "broker", "safe-to-stop", "1", check=False)
     assert done.returncode == 1 and ("would_lose_quorum" in done.stdout or "no_active_controller" in done.stdout), done

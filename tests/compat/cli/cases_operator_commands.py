@@ -4,9 +4,9 @@ import json
 import signal
 import socket
 
-from harness.broker import CLUSTER_ID, MOLDAU
+from harness.broker import MOLDAU
 from harness.cases import case
-from harness.cluster import Cluster
+from harness.cluster import Cluster, long_timeouts
 from harness.commands import moldau_json, reasons
 from harness.islands import Islands, network_case
 from harness.processes import Process, run
@@ -20,10 +20,7 @@ def throttles(cluster):
 
 @case()
 def health_and_safe_to_stop_notice_a_stalled_node_before_it_is_fenced(context):
-    cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False)
-    for node in cluster.brokers.values():
-        node.properties.update({"broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000"})
-    cluster.start()
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False, overrides=long_timeouts(600_000)).start()
     moldau_json(cluster, "topic create t --replica-assignment 1:2:3 --config quorum.required.acks=2")
     leader = moldau_json(cluster, "cluster health --wait")["controller"]
     stalled, other = (n for n in cluster.brokers if n != leader)
@@ -47,22 +44,18 @@ def health_and_safe_to_stop_notice_a_stalled_node_before_it_is_fenced(context):
 @network_case(within=240)
 def a_node_that_is_cut_off_never_reports_healthy_or_safe(context):
     """The client still reaches it, and its metadata shows no fault. The active controller is cut off first, then a follower."""
-    islands = Islands(context.folder)
-    try:
-        islands.start()
-        for of_leader in (True, False):
-            leader = moldau_json(islands, "cluster health --wait")["controller"]
-            cut_off = leader if of_leader else islands.others(leader)[0]
-            others = islands.others(cut_off)
-            for other in others:
-                islands.network.cut_both(cut_off, other)
-            assert not moldau_json(islands.nodes[cut_off], f"broker safe-to-stop {others[0]}", 1)["safe_to_stop"]
-            assert not moldau_json(islands.nodes[cut_off], "cluster health", 1)["healthy"]
-            wait_until(lambda at=islands.nodes[cut_off]: "fenced_broker" in reasons(moldau_json(at, "cluster health", 1)), 60,
-                       "the view of the majority, through the node that is cut off")
-            islands.network.heal()
-    finally:
-        islands.close()
+    islands = Islands(context).start()
+    for of_leader in (True, False):
+        leader = moldau_json(islands, "cluster health --wait")["controller"]
+        cut_off = leader if of_leader else islands.others(leader)[0]
+        others = islands.others(cut_off)
+        for other in others:
+            islands.network.cut_both(cut_off, other)
+        assert not moldau_json(islands.nodes[cut_off], f"broker safe-to-stop {others[0]}", 1)["safe_to_stop"]
+        assert not moldau_json(islands.nodes[cut_off], "cluster health", 1)["healthy"]
+        wait_until(lambda at=islands.nodes[cut_off]: "fenced_broker" in reasons(moldau_json(at, "cluster health", 1)), 60,
+                   "the view of the majority, through the node that is cut off")
+        islands.network.heal()
 
 
 @case()
@@ -91,14 +84,10 @@ def elect_moves_leaders_and_health_follows(context):
 
 @case()
 def quorum_add_and_remove_change_the_voters(context):
-    cluster = Cluster(context, ["moldau"] * 2, controller=None, formatted=False)
+    cluster = Cluster(context, ["moldau"] * 2, controller=None, dynamic=True)
     one, two = cluster.brokers.values()
-    for node, how in ((one, "--standalone"), (two, "--no-initial-controllers")):
-        del node.properties["controller.quorum.voters"]
+    for node in (one, two):
         node.properties["controller.quorum.bootstrap.servers"] = f"127.0.0.1:{one.controller_port}"
-        path = node.folder / "server.properties"
-        path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
-        run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, how], check=True)
     cluster.start()
 
     def roles():

@@ -43,7 +43,7 @@ def unread_connections(port):
 
 @case()
 def console_of_a_controller_outlasts_a_restart_and_a_move_of_the_broker(context):
-    cluster = Cluster(context, ["moldau"], properties={"broker.heartbeat.interval.ms": "100"}).start()
+    cluster = Cluster(context, ["moldau"]).start()
     console, broker = Console(cluster.controller), cluster.brokers[1]
     wait_until(lambda: not error_of(console.get, "/cluster"), 30, "the broker in the controller's image")
     assert [listed["id"] for listed in console.get("/cluster")["brokers"]] == [1]

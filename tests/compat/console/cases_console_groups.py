@@ -222,9 +222,8 @@ def console_shows_of_groups_and_throttles_what_a_user_may_see(context):
 
 def two_brokers(context):
     """Broker 1 is also the controller. A stalled broker 2 stays unfenced."""
-    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_brokers=1, properties=QUICK)
-    for node in cluster.brokers.values():
-        node.properties.update({"broker.session.timeout.ms": "60000", "broker.crash.detection.enable": "false"})
+    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_brokers=1, properties=QUICK,
+                      overrides={"broker.session.timeout.ms": "60000", "broker.crash.detection.enable": "false"})
     return cluster.start().brokers.values()
 
 

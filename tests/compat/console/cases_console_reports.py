@@ -121,10 +121,7 @@ def console_reports_show_a_killed_broker_with_a_separate_controller(context):
 
 @case(full=True)
 def console_reports_without_a_controller_or_with_a_stopped_broker(context):
-    cluster = Cluster(context, ["moldau"] * 2)
-    for node in (cluster.controller, *cluster.brokers.values()):
-        node.properties["broker.session.timeout.ms"] = "600000"
-    cluster.start()
+    cluster = Cluster(context, ["moldau"] * 2, overrides={"broker.session.timeout.ms": "600000"}).start()
     node = cluster.brokers[1]
     cluster.brokers[2].process.signal(signal.SIGSTOP)
     traffic = Console(node).get("/traffic")

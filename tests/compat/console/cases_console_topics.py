@@ -6,7 +6,7 @@ from harness.acls import acl, add_users, create_acls
 from harness.batches import batch, record
 from harness.cases import case
 from harness.client import call
-from harness.cluster import Cluster
+from harness.cluster import Cluster, long_timeouts
 from harness.console import Console, refusal
 from harness.raw_producer import RawProducer
 from harness.topics import create
@@ -244,10 +244,7 @@ def console_shows_fenced_brokers_placeholders_and_slow_replicas(context):
 
 @case(full=True)
 def console_pages_survive_a_stalled_broker_and_controller(context):
-    cluster = Cluster(context, ["moldau"] * 3, formatted=False)
-    for node in (cluster.controller, *cluster.brokers.values()):
-        node.properties.update({"broker.session.timeout.ms": "60000", "replica.lag.time.max.ms": "60000"})
-    cluster.start()
+    cluster = Cluster(context, ["moldau"] * 3, formatted=False, overrides=long_timeouts(60_000)).start()
     console = Console(cluster.brokers[1], timeout=5)  # less than the console's timeout for a request
     create(cluster, "single", [3])
     create(cluster, "quorum", [1, 2, 3], configs={"quorum.required.acks": "2"})

@@ -4,29 +4,10 @@ import json
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
 from harness.client import Connection, call, new_producer_id
-from harness.cluster import format_storage, quorum_leader
+from harness.cluster import Cluster, quorum_leader
 from harness.commands import kcat, moldau, receive, send
 from harness.topics import PATIENCE_S, create_unreplicated, knows
 from harness.waiting import wait_until
-
-
-def member(context, number, voters, kind=None, roles="broker"):
-    """A node of a cluster of several. `voters`: ports of the controllers' listeners, by id."""
-    node = context.new_broker(kind=kind, folder=f"node-{number}")
-    listeners = [f"PLAINTEXT://127.0.0.1:{node.port}"]
-    if "controller" in roles:
-        listeners.append(f"CONTROLLER://127.0.0.1:{node.controller_port}")
-        voters[number] = node.controller_port
-    node.properties.update({"process.roles": roles, "node.id": str(number), "listeners": ",".join(listeners),
-                            "broker.session.timeout.ms": "3000", "broker.heartbeat.interval.ms": "500"})
-    return node
-
-
-def know(nodes, voters):
-    """The nodes are ready to start then."""
-    for node in nodes:
-        node.properties["controller.quorum.voters"] = ",".join(f"{n}@127.0.0.1:{port}" for n, port in voters.items())
-        format_storage(node)
 
 
 def topic(name, partitions=1, factor=1):
@@ -73,12 +54,7 @@ def works(context, broker):
 
 
 def under(context, controller_kind):
-    controller = context.new_controller({"broker.session.timeout.ms": "3000"}, controller_kind, "controller")
-    format_storage(controller)
-    controller.start()
-    broker = member(context, 1, {})
-    know([broker], {CONTROLLER_ID: controller.port})
-    broker.start()
+    controller, broker = Cluster(context, [context.options.broker], controller_kind).start().nodes.values()
     works(context, broker)
     assert quorum_leader(broker) == CONTROLLER_ID
     return controller, broker
@@ -86,7 +62,7 @@ def under(context, controller_kind):
 
 @case(within=300)
 def a_broker_apart_from_its_controller(context):
-    controller, broker = under(context, None)
+    controller, broker = under(context, context.options.broker)
     # The controller is away for a while: what clients ask meanwhile waits for it.
     with Connection(broker.port, PATIENCE_S) as connection:
         controller.kill9()
@@ -121,13 +97,8 @@ def a_broker_under_a_kafka_controller(context):
 
 @case(within=300)
 def three_nodes_of_both_roles(context):
-    voters = {}
-    nodes = [member(context, n, voters, roles="broker,controller") for n in (1, 2, 3)]
-    know(nodes, voters)
-    for node in nodes:
-        node.launch()
-    for node in nodes:
-        node.process.wait_for_line("Transitioning from RECOVERY to RUNNING", 120)
+    voters = Cluster(context, [context.options.broker] * 3, controller=None).start().brokers
+    nodes = list(voters.values())
     for number, node in enumerate(nodes):
         create_unreplicated(node, context.topic(f"of-{number}"), partitions=3)
         lines = [f"{number}-{n}" for n in range(100)]

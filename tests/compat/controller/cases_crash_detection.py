@@ -13,10 +13,8 @@ from harness.waiting import wait_until
 @case()
 def a_killed_leader_is_replaced_without_its_session_timeout(context):
     """No session can expire during this case. The killed node is also the active controller."""
-    cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False)
-    for node in cluster.brokers.values():
-        node.properties.update({"broker.session.timeout.ms": "600000", "broker.heartbeat.interval.ms": "2000"})
-    cluster.start()
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False,
+                      overrides={"broker.session.timeout.ms": "600000", "broker.heartbeat.interval.ms": "2000"}).start()
     victim = quorum_leader(cluster.brokers[1])
     others = [n for n in (1, 2, 3) if n != victim]
     producer = rdkafka.producer(cluster, enable_idempotence=True)

@@ -3,12 +3,11 @@ and by Apache Kafka's, with members of either kind. (--all)"""
 import base64
 
 from compat.controller.quorum import Quorum
-from harness.broker import CLUSTER_ID, MOLDAU
+from harness.broker import CLUSTER_ID
 from harness.cases import case
 from harness.client import Closed, call
 from harness.kafka_tools import tool
 from harness.metadata_log import TOPIC
-from harness.processes import run
 from harness.topics import PATIENCE_S
 from harness.waiting import wait_until
 from kafka import kafka
@@ -20,28 +19,7 @@ def text_of(uuid):
 
 
 class DynamicQuorum(Quorum):
-    """`formatted`: by whose tool, of each node; the first node begins alone, the others join."""
-
-    def __init__(self, context, kinds, formatted=None):
-        self.nodes = {n: context.new_controller(kind=kind, folder=f"controller-{n}") for n, kind in enumerate(kinds, 1)}
-        servers = ",".join(f"127.0.0.1:{node.port}" for node in self.nodes.values())
-        for n, node in self.nodes.items():
-            del node.properties["controller.quorum.voters"]
-            node.properties.update({"node.id": str(n), "controller.quorum.bootstrap.servers": servers,
-                                    "advertised.listeners": f"CONTROLLER://127.0.0.1:{node.port}",
-                                    "metadata.max.retention.bytes": "1",
-                                    "metadata.log.max.record.bytes.between.snapshots": "3000"})
-            self.format(n, (formatted or kinds)[n - 1], "--standalone" if n == 1 else "--no-initial-controllers")
-        self.values = 0
-
-    def format(self, number, by, *how):
-        node = self.nodes[number]
-        path = node.folder / "server.properties"
-        path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
-        if by == "kafka":
-            kafka.format_storage(path, CLUSTER_ID, *how)
-        else:
-            run([MOLDAU, "storage", "format", "--cluster-id", CLUSTER_ID, "--config", path, *how], check=True)
+    """Reads and changes the voters."""
 
     def directory(self, number):
         lines = (self.nodes[number].data / "meta.properties").read_text().splitlines()
@@ -80,8 +58,11 @@ class DynamicQuorum(Quorum):
                            self.directory(number))
 
 
-def grows_and_moves(context, kinds, formatted=None):
-    quorum = DynamicQuorum(context, kinds, formatted)
+def grows_and_moves(context, kinds, formatted_by_kafka=False):
+    quorum = DynamicQuorum(context, kinds, dynamic=True)
+    for node in quorum.nodes.values():
+        if formatted_by_kafka or node.kind == "kafka":
+            kafka.format_storage(node.write_properties(), CLUSTER_ID, *node.format_arguments)
     quorum.nodes[1].launch()
     leader = quorum.active()
     for _ in range(30):
@@ -116,9 +97,8 @@ def grows_and_moves(context, kinds, formatted=None):
 @case(full=True, within=300)
 def a_static_quorum_becomes_a_dynamic_one(context):
     """kafka-features raises kraft.version; then a voter can go and come."""
-    quorum = Quorum(context, ["moldau", "moldau", "kafka"])
-    quorum.__class__ = DynamicQuorum  # what it will be
-    leader = quorum.start()
+    quorum = DynamicQuorum(context, ["moldau", "moldau", "kafka"])
+    leader = quorum.start().active()
     quorum.change(leader)
     at = ["--bootstrap-controller", f"127.0.0.1:{quorum.nodes[leader].port}"]
 
@@ -156,4 +136,4 @@ def a_dynamic_quorum_of_both_kinds_that_kafka_began(context):
 
 @case(full=True, within=300)
 def a_dynamic_quorum_of_both_kinds_that_moldau_began(context):
-    grows_and_moves(context, ["moldau", "kafka", "moldau"], ["kafka", "kafka", "kafka"])
+    grows_and_moves(context, ["moldau", "kafka", "moldau"], formatted_by_kafka=True)

@@ -19,7 +19,7 @@ def metadata_files(node, pattern):
 
 def leaders_in_turn(context, kinds):
     quorum = Quorum(context, kinds)
-    leader = quorum.start()
+    leader = quorum.start().active()
     seen = set()
     for turn in range(5):
         seen.add(quorum.nodes[leader].kind)

@@ -117,10 +117,7 @@ def s20_requests_are_those_of_kafka(context):
 def rolling_restarts(context, nodes, rounds, controller=None):
     """Topics are created through all of it, under a load with acks=all, and nobody notices. Of more than three brokers the
     others are dead all the time."""
-    cluster = Cluster(context, ["moldau"] * nodes, controller=controller, properties={OPTION: "true", "min.insync.replicas": "2"})
-    if cluster.controller:
-        cluster.controller.properties.update({OPTION: "true", "min.insync.replicas": "2"})
-    cluster.start()
+    cluster = Cluster(context, ["moldau"] * nodes, controller=controller, overrides={OPTION: "true", "min.insync.replicas": "2"}).start()
     for number in range(REPLICAS + 1, nodes + 1):
         cluster.brokers.pop(number).kill9()
     wait_until(lambda: len(call(cluster.brokers[1].port, "Metadata", 12, {"topics": []})["brokers"]) == REPLICAS, 60, "the dead to be fenced")
@@ -166,8 +163,7 @@ def s4_creations_through_rolling_restarts_of_four_with_one_down(context):
 @case(within=300)
 def s1_s2_s9_s10_s11_a_place_is_filled_when_a_broker_joins(context):
     """A cluster of one that grows: producers, consumers and leader epochs notice nothing."""
-    cluster = Cluster(context, ["moldau"] * 3, controller="moldau", properties={OPTION: "true"})
-    cluster.controller.properties[OPTION] = "true"
+    cluster = Cluster(context, ["moldau"] * 3, controller="moldau", overrides={OPTION: "true"})
     first, second, third = cluster.brokers.values()
     cluster.start([1])
     name = context.topic()

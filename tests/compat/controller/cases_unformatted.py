@@ -416,8 +416,7 @@ def a_damaged_meta_properties_is_mended_as_storage_info_says(context):
 
 
 def format_node(node, *arguments):
-    path = node.folder / "server.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
+    path = node.write_properties()
     run([MOLDAU, "storage", "format", "--config", path, *arguments], check=True)
     return path
 
@@ -428,8 +427,7 @@ def format_node(node, *arguments):
 def s31_formatting_without_an_id_leaves_it_to_the_first_leader(context):
     node = context.new_broker()
     node.formatted = False
-    path = node.folder / "server.properties"
-    path.write_text("".join(f"{key}={value}\n" for key, value in node.properties.items()))
+    path = node.write_properties()
     refused = run([MOLDAU, "storage", "format", "--config", path])
     assert refused.returncode == 1 and "has no record for the cluster's id: give --cluster-id" in refused.stderr, refused
     assert not node.data.exists()

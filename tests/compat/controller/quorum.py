@@ -1,28 +1,19 @@
-"""A cluster of controllers only, and operations on its metadata log and its voters."""
+"""A cluster of controllers only, and operations on its metadata log."""
 from harness.client import Closed, call
-from harness.cluster import format_storage
+from harness.cluster import Cluster
 from harness.metadata_log import TOPIC
 from harness.topics import PATIENCE_S
 from harness.waiting import wait_until
 
 CLUSTER_WIDE = {"resource_type": 4, "resource_name": ""}
+# A snapshot after a few kilobytes, and nothing kept that it replaces.
+EARLY_SNAPSHOTS = {"metadata.max.retention.bytes": "1", "metadata.log.max.record.bytes.between.snapshots": "3000"}
 
 
-class Quorum:
-    def __init__(self, context, kinds):
-        self.nodes = {n: context.new_controller(kind=kind, folder=f"controller-{n}") for n, kind in enumerate(kinds, 1)}
-        voters = ",".join(f"{n}@127.0.0.1:{node.port}" for n, node in self.nodes.items())
-        for n, node in self.nodes.items():
-            # A snapshot after a few kilobytes, and nothing kept that it replaces.
-            node.properties.update({"node.id": str(n), "controller.quorum.voters": voters, "metadata.max.retention.bytes": "1",
-                                    "metadata.log.max.record.bytes.between.snapshots": "3000"})
-            format_storage(node)
+class Quorum(Cluster):
+    def __init__(self, context, kinds, **options):
+        super().__init__(context, [], controller=None, only_controllers=dict(enumerate(kinds, 1)), overrides=EARLY_SNAPSHOTS, **options)
         self.values = 0
-
-    def start(self):
-        for node in self.nodes.values():
-            node.launch()
-        return self.active()
 
     def leader_of(self, node):
         asked = {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]}

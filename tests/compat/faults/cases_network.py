@@ -28,7 +28,7 @@ def a_leader_that_hears_nobody_and_one_that_nobody_hears(context):
             for each in (topic, other_topic):
                 islands.in_sync(each)
             load.wait_for(500)
-    under_load(context.folder, context.topic(), disturb)
+    under_load(context, context.topic(), disturb)
 
 
 @network_case(within=400)
@@ -40,7 +40,7 @@ def a_replica_that_was_wiped_never_leads_before_it_has_caught_up(context):
             load.wait_for(500)
             islands.heal()
             islands.in_sync(topic)
-    under_load(context.folder, context.topic(), disturb)
+    under_load(context, context.topic(), disturb)
 
 
 def leader(islands, topic):
@@ -59,7 +59,7 @@ def a_full_disk_of_a_follower_stops_nobody_else(context):
         assert "No space left on device" in node.log_tail(), f"its log doesn't tell why: {node.log_tail(500)}"
         islands.heal()
         islands.in_sync(topic)
-    under_load(context.folder, context.topic(), disturb, partitions=1, small_disks=True)
+    under_load(context, context.topic(), disturb, partitions=1, disks=True)
 
 
 @network_case(within=400, disk=True)
@@ -76,7 +76,7 @@ def a_leader_with_a_full_disk_loses_nothing_and_goes_on_when_there_is_room(conte
         islands.kill(number)
         islands.leads_no_more(number, topic)
         load.wait_for(5000)
-    under_load(context.folder, context.topic(), disturb, partitions=1, small_disks=True)
+    under_load(context, context.topic(), disturb, partitions=1, disks=True)
 
 
 @network_case(within=400, disk=True)
@@ -89,23 +89,23 @@ def a_leader_whose_disk_stays_full_leaves_its_partition_to_another(context):
         load.wait_for(1000)
         islands.heal()
         islands.in_sync(topic)
-    under_load(context.folder, context.topic(), disturb, partitions=1, small_disks=True)
+    under_load(context, context.topic(), disturb, partitions=1, disks=True)
 
 
 @network_case(within=400, disk=True)
 def an_active_controller_without_room_leaves_it_to_another(context):
     def disturb(islands, topic, load):
         asked = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
-        active = islands.call(1, "DescribeQuorum", 1, asked)["topics"][0]["partitions"][0]["leader_id"]
+        active = islands.nodes[1].call("DescribeQuorum", 1, asked)["topics"][0]["partitions"][0]["leader_id"]
         islands.fill_disk(active)
         other = islands.others(active)[0]
 
         def created():  # its records need more room than the last page has
-            answer = islands.call(other, "CreateTopics", 7, {"timeout_ms": 10000, "validate_only": False, "topics": [
+            answer = islands.nodes[other].call("CreateTopics", 7, {"timeout_ms": 10000, "validate_only": False, "topics": [
                 {"name": f"{topic}-many", "num_partitions": 300, "replication_factor": 2, "assignments": [], "configs": []}]})
             return answer["topics"][0]["error_code"] in (0, 36)
         wait_until(created, 60, "a topic, while the disk is full")
-    under_load(context.folder, context.topic(), disturb, partitions=1, small_disks=True)
+    under_load(context, context.topic(), disturb, partitions=1, disks=True)
 
 
 @network_case(within=400)
@@ -115,7 +115,7 @@ def each_node_is_killed_and_stands_still_and_all_restart_in_turn(context):
             for victim in islands.nodes:
                 outlast(islands, topic, load, [fault], victim, until=lambda: islands.leads_no_more(victim, topic))
         outlast(islands, topic, load, ["rolling restart"])
-    under_load(context.folder, context.topic(), disturb)
+    under_load(context, context.topic(), disturb)
 
 
 @network_case(within=600)
@@ -129,4 +129,4 @@ def whatever_fails_between_three_nodes_nothing_acknowledged_is_lost(context):
     def disturb(islands, topic, load):
         for _ in range(rounds):
             one_round(islands, topic, load, choose)
-    under_load(context.folder, context.topic(), disturb)
+    under_load(context, context.topic(), disturb)

@@ -8,7 +8,6 @@ and one of them has to complain. Exits with 1 otherwise.
 """
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -19,6 +18,7 @@ PLANTED = ROOT / "build" / "planted" / "moldau"
 os.environ["MOLDAU"] = str(PLANTED)  # before the harness is imported
 sys.path[0] = str(ROOT / "tests")
 from harness import rdkafka  # noqa: E402
+from harness.cases import Context  # noqa: E402
 from harness.client import Closed  # noqa: E402
 from harness.islands import Islands, Reader, read_records_are_there, why_not  # noqa: E402
 from harness.launch import pytest_command  # noqa: E402
@@ -39,7 +39,7 @@ class Stage:
 
     def __init__(self, islands):
         self.islands = islands
-        answer = islands.call(1, "DescribeQuorum", 2, METADATA)
+        answer = islands.nodes[1].call("DescribeQuorum", 2, METADATA)
         self.keeper = answer["topics"][0]["partitions"][0]["leader_id"]
         self.others = [n for n in (1, 2, 3) if n != self.keeper]
 
@@ -167,10 +167,9 @@ PLAYS = {1: (cut_to_the_high_watermark, PATIENT), 3: (joins_before_the_epoch_beg
 def complaint(number, planted):
     """What the checks say to it; None: nothing."""
     os.environ["MOLDAU_PLANTED_BUG"] = str(number if planted else 0)
-    folder = tempfile.mkdtemp(prefix="moldau-planted-")
     play, properties = PLAYS[number]
-    islands = Islands(folder, only_brokers=1, properties=properties)
-    try:
+    with tempfile.TemporaryDirectory(prefix="moldau-planted-") as folder, Context(None, pathlib.Path(folder), "nodes") as context:
+        islands = Islands(context, only_brokers=1, overrides=properties)
         load, reader = play(islands.start())
         try:
             verify(islands, load, once=False)
@@ -179,9 +178,6 @@ def complaint(number, planted):
         except AssertionError as e:
             return str(e)
         return None
-    finally:
-        islands.close()
-        shutil.rmtree(folder, ignore_errors=True)
 
 
 def controller_histories(planted):

@@ -17,6 +17,7 @@ import time
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[2])
 from compat.faults.soak_history import RecordedClients  # noqa: E402
 from harness import rdkafka  # noqa: E402
+from harness.cases import Context  # noqa: E402
 from harness.islands import ALONE, NODES, one_round, under_load, why_not  # noqa: E402
 
 RECORDED_TOPICS = {"ordinary": {}, "quorum": {"quorum.required.acks": "2"}}
@@ -25,7 +26,7 @@ RECORDED_TOPICS = {"ordinary": {}, "quorum": {"quorum.required.acks": "2"}}
 def create_recorded_topics(islands):
     """Returns their partitions."""
     update = {"feature": "quorum.acks.version", "max_version_level": 1, "upgrade_type": 1}
-    response = islands.call(1, "UpdateFeatures", 2, {"feature_updates": [update]})
+    response = islands.nodes[1].call("UpdateFeatures", 2, {"feature_updates": [update]})
     assert response["error_code"] == 0, response
     for name, config in RECORDED_TOPICS.items():
         rdkafka.create(islands, name, NODES, config, replicas=NODES)
@@ -41,7 +42,7 @@ def main(arguments):
         return 2
     print(f"soak: {minutes:g} minutes, seed {seed}", flush=True)
     choose, rounds, ends = random.Random(seed), 0, time.monotonic() + minutes * 60
-    folder = tempfile.mkdtemp(prefix="moldau-soak-")
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="moldau-soak-"))
 
     def disturb(islands, topic, load):
         nonlocal rounds
@@ -52,9 +53,10 @@ def main(arguments):
                 one_round(islands, topic, load, choose, alone=ALONE)
                 for name in RECORDED_TOPICS:
                     islands.in_sync(name)
-            print("history checker:", clients.check(pathlib.Path(folder) / "history.txt"), flush=True)
+            print("history checker:", clients.check(folder / "history.txt"), flush=True)
     try:
-        told = under_load(folder, "soak", disturb, small_disks=True)
+        with Context(None, folder, "nodes") as context:
+            told = under_load(context, "soak", disturb, disks=True)
     except Exception as e:
         print(f"not ok, seed {seed}, round {rounds}: {type(e).__name__}: {e}\ndata and logs are kept in {folder}", flush=True)
         return 1

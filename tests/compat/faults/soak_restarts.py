@@ -53,10 +53,8 @@ class Result:
 
 
 def restarted(context, kind, rounds, creating, subject):
-    cluster = Cluster(context, [kind] * REPLICAS, controller=None, properties={"min.insync.replicas": "2"})
-    for broker in cluster.brokers.values():
-        broker.properties.update({"moldau": {OPTION: "true"}}.get(kind, {}))
-    cluster.start()
+    cluster = Cluster(context, [kind] * REPLICAS, controller=None, properties={"min.insync.replicas": "2"},
+                      overrides={OPTION: "true"} if kind == "moldau" else {}).start()
     name = context.topic("load")
     rdkafka.create(cluster, name, PARTITIONS, replicas=REPLICAS)
     cluster.in_sync(name, REPLICAS)
@@ -103,11 +101,8 @@ SUBJECTS = {"moldau": ("moldau", False, "Moldau"), "moldau_creating": ("moldau",
 def soak(name, rounds, folder):
     """Runs and checks one subject, and returns its row of the table."""
     kind, creating, subject = SUBJECTS[name]
-    context = cases.Context(argparse.Namespace(broker=kind), folder, f"soak_{name}")
-    try:
+    with cases.Context(argparse.Namespace(broker=kind), folder, f"soak_{name}") as context:
         result = restarted(context, kind, rounds, creating, subject)
-    finally:
-        context.end()
     if kind == "moldau":
         assert not result.failed, result.failed[:3]
         assert not result.refused, f"{len(result.refused)} records were refused: {set(result.refused)}"

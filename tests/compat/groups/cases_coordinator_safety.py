@@ -6,7 +6,7 @@ from harness.bodies import create
 from harness.bodies_admin import grow
 from harness.cases import case
 from harness.client import call
-from harness.cluster import Cluster
+from harness.cluster import Cluster, long_timeouts
 from harness.topics import OFFSETS, STATE
 from harness.waiting import wait_until
 
@@ -49,9 +49,7 @@ def an_assignment_may_exceed_max_message_bytes(context):
 
 @case()
 def a_stalled_follower_delays_only_the_markers_of_its_partitions(context):
-    cluster = Cluster(context, ["moldau"] * 3)
-    for node in cluster.controller, *cluster.brokers.values():
-        node.properties.update({"broker.session.timeout.ms": "120000", "replica.lag.time.max.ms": "120000"})
+    cluster = Cluster(context, ["moldau"] * 3, overrides=long_timeouts(120_000))
     leader, _, follower = cluster.start().brokers.values()
     for name, replicas in ("stalled", [1, 3]), ("healthy", [1, 2]), (STATE, [2]):
         create_with(leader, name, replicas)

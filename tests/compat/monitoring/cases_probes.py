@@ -6,7 +6,7 @@ import signal
 
 from harness.admin_port import get
 from harness.cases import case
-from harness.cluster import Cluster
+from harness.cluster import Cluster, long_timeouts
 from harness.commands import moldau_json, reasons
 from harness.islands import Islands, network_case
 from harness.waiting import wait_until
@@ -21,10 +21,7 @@ def probe(node, path):
 
 @case()
 def probes_agree_with_the_commands(context):
-    cluster = Cluster(context, ["moldau"] * 4, controller=None, only_brokers=1, formatted=False)
-    for node in cluster.brokers.values():
-        node.properties.update({"broker.session.timeout.ms": "600000", "replica.lag.time.max.ms": "600000"})
-    cluster.start()
+    cluster = Cluster(context, ["moldau"] * 4, controller=None, only_brokers=1, formatted=False, overrides=long_timeouts(600_000)).start()
     moldau_json(cluster, "topic create t --replica-assignment 1:2:3 --config min.insync.replicas=2")
     healthy = moldau_json(cluster, "cluster health --wait")
     for number, node in cluster.brokers.items():
@@ -53,21 +50,17 @@ def probes_agree_with_the_commands(context):
 @network_case(within=240)
 def probes_of_a_node_that_is_cut_off_say_no(context):
     """The active controller is cut off first, then a follower."""
-    islands = Islands(context.folder, properties={"moldau.admin.listener": "0.0.0.0:9404"})
+    islands = Islands(context, overrides={"moldau.admin.listener": "0.0.0.0:9404"}).start()
 
     def status(number, path):
         with contextlib.closing(http.client.HTTPConnection(islands.network.address(number), 9404, timeout=30)) as connection:
             connection.request("GET", path)
             return connection.getresponse().status
-    try:
-        islands.start()
-        for of_leader in (True, False):
-            leader = moldau_json(islands, "cluster health --wait")["controller"]
-            cut_off = leader if of_leader else islands.others(leader)[0]
-            wait_until(lambda at=cut_off: status(at, "/safe-to-stop") == 200, 60, "a safe node")
-            for other in islands.others(cut_off):
-                islands.network.cut_both(cut_off, other)
-            assert [status(cut_off, path) for path in ("/safe-to-stop", "/health", "/ready")] == [503, 503, 204]
-            islands.network.heal()
-    finally:
-        islands.close()
+    for of_leader in (True, False):
+        leader = moldau_json(islands, "cluster health --wait")["controller"]
+        cut_off = leader if of_leader else islands.others(leader)[0]
+        wait_until(lambda at=cut_off: status(at, "/safe-to-stop") == 200, 60, "a safe node")
+        for other in islands.others(cut_off):
+            islands.network.cut_both(cut_off, other)
+        assert [status(cut_off, path) for path in ("/safe-to-stop", "/health", "/ready")] == [503, 503, 204]
+        islands.network.heal()

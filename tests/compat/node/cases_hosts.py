@@ -1,5 +1,4 @@
 """Nodes on hosts of their own: empty hosts, wildcards, IPv6 and names with several addresses, as Kafka handles them."""
-import contextlib
 import re
 import socket
 
@@ -7,46 +6,44 @@ from harness import ROOT
 from harness.broker import MOLDAU, READY
 from harness.cases import case
 from harness.client import Connection
+from harness.cluster import Cluster
 from harness.islands import network_case
-from harness.network import Network
-from harness.processes import Process, run
+from harness.processes import run
 from harness.waiting import wait_until
 
 # Runs a command with a host name, an /etc/hosts and a /var/lib of its own.
 AS_HOST = 'hostname "$0" && mount --bind "$1" /etc/hosts && mount --bind "$2" /var/lib && shift 2 && exec "$@"'
 
 
-class Hosts:
+class Hosts(Cluster):
     """Machines a, b and c, which share no loopback. `hosts` is a function of the network that returns more lines for /etc/hosts."""
+    numbers = {"a": 1, "b": 2, "c": 3}
 
-    def __init__(self, folder, network, hosts=lambda network: ""):
-        self.folder, self.network = folder, network
-        self.numbers = {"a": 1, "b": 2, "c": 3}
-        self.nodes = {}
-        for name in self.numbers:
-            (folder / name).mkdir(parents=True)
-        (folder / "hosts").write_text("::1 localhost\n127.0.0.1 localhost\n" + hosts(network) + "".join(
-            f"{network.address(number)} {name}.example {name}\n" for name, number in self.numbers.items()))
-
-    def command(self, name, *command):
-        return self.network.command(self.numbers[name], [
-            "unshare", "--uts", "sh", "-c", AS_HOST, name, self.folder / "hosts", self.folder / name, *command])
+    def __init__(self, context, hosts=lambda network: ""):
+        super().__init__(context, ["moldau"] * 3, controller=None, formatted=False, namespaces=True)
+        self.named = {name: self.brokers[number] for name, number in self.numbers.items()}
+        for name, node in self.named.items():
+            node.data.mkdir()
+            node.wrapper += ["unshare", "--uts", "sh", "-c", AS_HOST, name, context.folder / "hosts", node.data]
+        (context.folder / "hosts").write_text("::1 localhost\n127.0.0.1 localhost\n" + hosts(self.network) + "".join(
+            f"{node.host} {name}.example {name}\n" for name, node in self.named.items()))
 
     def run(self, name, *command, **options):
-        return run(self.command(name, *command), check=True, **options).stdout
+        return run([*self.named[name].wrapper, *command], check=True, **options).stdout
 
     def launch(self, name, properties):
-        path = self.folder / f"{name}.properties"
+        path = self.named[name].folder / "server.properties"
         path.write_text(properties)
-        self.nodes[name] = Process(self.command(name, MOLDAU, "start", path), self.folder / f"{name}.log")
+        self.named[name].launch(path)
 
     def wait_ready(self):
         for node in self.nodes.values():
-            node.wait_for_line(READY, 60)
+            if node.process:
+                node.process.wait_for_line(READY, 60)
 
     def endpoints(self, name, port, endpoint_type):
         """By node id, as DescribeCluster reports them: type 1 for brokers, 2 for controllers."""
-        with Connection(port, host=self.network.address(self.numbers[name])) as connection:
+        with Connection(port, host=self.named[name].host) as connection:
             response = connection.call("DescribeCluster", 1, {"endpoint_type": endpoint_type})
         return {node["broker_id"]: (node["host"], node["port"]) for node in response["brokers"]}
 
@@ -57,21 +54,6 @@ class Hosts:
         assert self.run("c", "kcat", "-b", "b:9092", "-C", "-t", "t", "-e", "-q") == "one\ntwo\n"
 
 
-@contextlib.contextmanager
-def three_hosts(context, **options):
-    network = Network(3)
-    try:
-        hosts = Hosts(context.folder, network, **options)
-        try:
-            yield hosts
-        finally:
-            for name, node in hosts.nodes.items():
-                node.kill9()
-                print(f"--- log of {name}\n{node.output()[-2000:]}")
-    finally:
-        network.close()
-
-
 def first_example(name, number):
     """The first file of docs/start/first-cluster.md, with the node id and the advertised host of this machine."""
     text = re.search(r"```\n(.*?)```", (ROOT / "docs" / "start" / "first-cluster.md").read_text(), re.DOTALL)[1]
@@ -80,31 +62,31 @@ def first_example(name, number):
 
 @network_case(within=120, full=False)
 def the_first_example_of_the_manual_runs_on_three_hosts(context):
-    with three_hosts(context) as hosts:
-        for name, number in hosts.numbers.items():
-            hosts.launch(name, first_example(name, number))
-        hosts.wait_ready()
-        hosts.assert_replicates()
-        voters = {1: ("a", 9093), 2: ("b", 9093), 3: ("c", 9093)}
-        wait_until(lambda: hosts.endpoints("b", 9093, 2) == voters, 30, lambda: hosts.endpoints("b", 9093, 2))
+    hosts = Hosts(context)
+    for name, number in hosts.numbers.items():
+        hosts.launch(name, first_example(name, number))
+    hosts.wait_ready()
+    hosts.assert_replicates()
+    voters = {1: ("a", 9093), 2: ("b", 9093), 3: ("c", 9093)}
+    wait_until(lambda: hosts.endpoints("b", 9093, 2) == voters, 30, lambda: hosts.endpoints("b", 9093, 2))
 
 
 @network_case(within=120, full=False)
 def empty_hosts_are_advertised_by_name_in_a_dynamic_quorum(context):
-    with three_hosts(context) as hosts:
-        for name, number in hosts.numbers.items():
-            text = re.sub(r"advertised.*\n", "", first_example(name, number))
-            text = re.sub(r"controller.quorum.voters.*", "controller.quorum.bootstrap.servers=a:9093", text)
-            if name == "a":
-                (context.folder / "first").write_text(text)
-                hosts.run(name, MOLDAU, "storage", "format", "--standalone", "-t", "bW9sZGF1LXRlc3RzLTAwMQ",
-                          "--release-version", "moldau-1.0-IV0", "-c", context.folder / "first")
-            hosts.launch(name, text + "controller.quorum.auto.join.enable=true\n")
-        hosts.wait_ready()
-        hosts.assert_replicates()
-        for port, endpoint_type in ((9092, 1), (9093, 2)):
-            expected = {number: (f"{name}.example", port) for name, number in hosts.numbers.items()}
-            wait_until(lambda p=port, t=endpoint_type, e=expected: hosts.endpoints("a", p, t) == e, 30, expected)
+    hosts = Hosts(context)
+    for name, number in hosts.numbers.items():
+        text = re.sub(r"advertised.*\n", "", first_example(name, number))
+        text = re.sub(r"controller.quorum.voters.*", "controller.quorum.bootstrap.servers=a:9093", text)
+        if name == "a":
+            (context.folder / "first").write_text(text)
+            hosts.run(name, MOLDAU, "storage", "format", "--standalone", "-t", "bW9sZGF1LXRlc3RzLTAwMQ",
+                      "--release-version", "moldau-1.0-IV0", "-c", context.folder / "first")
+        hosts.launch(name, text + "controller.quorum.auto.join.enable=true\n")
+    hosts.wait_ready()
+    hosts.assert_replicates()
+    for port, endpoint_type in ((9092, 1), (9093, 2)):
+        expected = {number: (f"{name}.example", port) for name, number in hosts.numbers.items()}
+        wait_until(lambda p=port, t=endpoint_type, e=expected: hosts.endpoints("a", p, t) == e, 30, expected)
 
 
 @network_case(within=120, full=False)
@@ -112,26 +94,26 @@ def a_name_whose_first_addresses_are_silent_is_reached(context):
     def silent(network):  # nobody answers ARP for these, which takes 3 s each to find out
         return "".join(f"{network.address(100 + n)} voter-{name}\n" for name in "abc" for n in range(4)) + "".join(
             f"{network.address(number)} voter-{name}\n" for number, name in enumerate("abc", 1))
-    with three_hosts(context, hosts=silent) as hosts:
-        for name, number in hosts.numbers.items():
-            hosts.launch(name, first_example(name, number).replace("@", "@voter-"))
-        hosts.wait_ready()
-        hosts.assert_replicates()
+    hosts = Hosts(context, hosts=silent)
+    for name, number in hosts.numbers.items():
+        hosts.launch(name, first_example(name, number).replace("@", "@voter-"))
+    hosts.wait_ready()
+    hosts.assert_replicates()
 
 
 @network_case(within=60, full=False)
 def the_stock_file_of_kafka_starts_unformatted_and_localhost_is_ipv4(context):
-    with three_hosts(context) as hosts:
-        text = ("process.roles=broker,controller\nnode.id=1\ncontroller.quorum.bootstrap.servers=localhost:9093\n"
-                "listeners=PLAINTEXT://localhost:9092,CONTROLLER://:9093\ncontroller.listener.names=CONTROLLER\n"
-                "advertised.listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093\nlog.dirs=/var/lib/moldau\n")
-        for value in (b"first\n", b"second\n"):
-            hosts.launch("a", text)
-            hosts.wait_ready()
-            hosts.run("a", "kcat", "-b", "127.0.0.1:9092", "-P", "-t", "t", input=value)
-            read = hosts.run("a", "kcat", "-b", "127.0.0.1:9092", "-C", "-t", "t", "-e", "-q")
-            assert hosts.nodes["a"].terminate()[0] == 0
-        assert read == "first\nsecond\n"
+    hosts = Hosts(context)
+    text = ("process.roles=broker,controller\nnode.id=1\ncontroller.quorum.bootstrap.servers=localhost:9093\n"
+            "listeners=PLAINTEXT://localhost:9092,CONTROLLER://:9093\ncontroller.listener.names=CONTROLLER\n"
+            "advertised.listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093\nlog.dirs=/var/lib/moldau\n")
+    for value in (b"first\n", b"second\n"):
+        hosts.launch("a", text)
+        hosts.wait_ready()
+        hosts.run("a", "kcat", "-b", "127.0.0.1:9092", "-P", "-t", "t", input=value)
+        read = hosts.run("a", "kcat", "-b", "127.0.0.1:9092", "-C", "-t", "t", "-e", "-q")
+        assert hosts.named["a"].process.terminate()[0] == 0
+    assert read == "first\nsecond\n"
 
 
 @case()

@@ -5,7 +5,7 @@ import time
 from harness.batches import batch
 from harness.broker import MOLDAU
 from harness.client import Connection
-from harness.cluster import Cluster
+from harness.cluster import Cluster, long_timeouts
 from harness.processes import run
 from harness.topics import create
 from harness.waiting import wait_until
@@ -16,11 +16,8 @@ TIMED_OUT, NOT_ENOUGH_REPLICAS, INVALID_REQUIRED_ACKS = 7, 19, 21
 
 def start(context, brokers=3, formatted=False, session_ms=None, detect_crashes=True):
     """The controller is a node of its own, so that any two brokers may be away. A stalled broker stays in the ISR for `session_ms`."""
-    cluster = Cluster(context, ["moldau"] * brokers, formatted=formatted)
+    cluster = Cluster(context, ["moldau"] * brokers, formatted=formatted, overrides=session_ms and long_timeouts(session_ms))
     cluster.controller.properties["broker.crash.detection.enable"] = str(detect_crashes).lower()
-    if session_ms:
-        for node in (cluster.controller, *cluster.brokers.values()):
-            node.properties.update({"broker.session.timeout.ms": str(session_ms), "replica.lag.time.max.ms": str(session_ms)})
     return cluster.start()
 
 

@@ -1,10 +1,8 @@
 """Transactional producers, and a cluster that replicates their state and the topic `out`."""
 from harness import rdkafka
-from harness.client import call
 from harness.cluster import Cluster
 from harness.rdkafka import read_to_end
 from harness.topics import STATE
-from harness.waiting import wait_until
 
 PARTITIONS = 3
 PROPERTIES = {"transaction.state.log.num.partitions": "1", "offsets.topic.num.partitions": "3", "group.initial.rebalance.delay.ms": "0",
@@ -24,8 +22,6 @@ def values(target, partition, isolation="read_committed", topic="out"):
 
 def replicated_cluster(context, kinds=("moldau",) * 3, controller=None, config=None):
     cluster = Cluster(context, kinds, controller=controller, properties=REPLICATED).start()
-    wait_until(lambda: all(len(call(b.port, "Metadata", 12, {"topics": []})["brokers"]) == 3 for b in cluster.brokers.values()),
-               90, "three brokers")
     rdkafka.create(cluster, "out", PARTITIONS, replicas=3, config={"min.insync.replicas": "2", **(config or {})})
     return cluster
 
