@@ -37,6 +37,14 @@ def case(full=False, within=120, alone=False):
     return register
 
 
+def client_case(client, function, **options):
+    """Registers function(client, context) as a case whose name begins with the client's."""
+    def run(context):
+        function(client, context)
+    run.__name__ = f"{client.name}_{function.__name__}"
+    case(**options)(run)
+
+
 class Context:
     """What a case is given: a default broker or cluster (started at first use), a folder of its own, names that are its own.
     `shared_kafka` returns the Apache Kafka node that cases share, because it takes seconds to start. Moldau's nodes are new

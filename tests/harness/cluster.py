@@ -5,7 +5,7 @@ import signal
 from .broker import CLUSTER_ID, CONTROLLER_ID, MOLDAU
 from .client import Closed
 from .disks import Disk
-from .metadata_log import TOPIC as METADATA
+from .metadata_log import DESCRIBE_QUORUM
 from .network import Network
 from .processes import run
 from .topics import topic_metadata
@@ -147,8 +147,7 @@ def format_storage(node):
 
 
 def quorum_leader(node):
-    asked = {"topics": [{"topic_name": METADATA, "partitions": [{"partition_index": 0}]}]}
-    answer = node.call("DescribeQuorum", 2, asked)
+    answer = node.call("DescribeQuorum", 2, DESCRIBE_QUORUM)
     return -1 if answer["error_code"] else answer["topics"][0]["partitions"][0]["leader_id"]
 
 

@@ -5,6 +5,7 @@ from .batches import read_batches
 from .messages import Apis, decode
 
 TOPIC = "__cluster_metadata"
+DESCRIBE_QUORUM = {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]}
 TOPIC_ID = uuid.UUID(int=1)
 NO_LEADER_CHANGE = -2
 CONTROL_BATCH = 0x20
@@ -172,7 +173,7 @@ class MetadataLog:
         self._epoch = self._leader_epoch()
 
     def _leader_epoch(self):
-        answer = self.connection.call("DescribeQuorum", 2, {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]})
+        answer = self.connection.call("DescribeQuorum", 2, DESCRIBE_QUORUM)
         return answer["topics"][0]["partitions"][0]["leader_epoch"]
 
     def fetch(self, wait_ms=0, **more):

@@ -111,29 +111,6 @@ def refused(call):
     raise AssertionError("nothing was refused")
 
 
-def messages_to_end(broker, topic):
-    """Every message up to the high watermark: a compacted topic has fewer than its offsets."""
-    c = consumer(broker, enable_partition_eof=True)
-    try:
-        c.assign([library().TopicPartition(topic, 0, 0)])
-        out, ended = [], False
-
-        def at_end():
-            nonlocal ended
-            for message in c.consume(1000, 0.2):
-                if message.error() and message.error().code() == library().KafkaError._PARTITION_EOF:
-                    ended = True
-                elif message.error():
-                    raise library().KafkaException(message.error())
-                else:
-                    out.append(message)
-            return ended
-        wait_until(at_end, 60, f"the end of {topic}")
-        return out
-    finally:
-        c.close()
-
-
 def watermarks(broker, topic, partition):
     """This call of the client doesn't retry by itself; right after a start a partition may have no leader yet."""
     c = consumer(broker)
@@ -151,16 +128,15 @@ def watermarks(broker, topic, partition):
         close(c)
 
 
-def read_to_end(cluster, topic, partition, isolation):
-    """The records by offset, and where the partition ends for such a reader."""
-    c = consumer(cluster, isolation_level=isolation, enable_partition_eof=True, log_level=0)
+def _read_all(broker, topic, partition, **config):
+    c = consumer(broker, enable_partition_eof=True, **config)
     found, ends = {}, []
 
     def at_end():
         for message in c.consume(1000, 0.2):
             if message.error() is None:
                 assert message.offset() not in found, f"offset {message.offset()} came twice"
-                found[message.offset()] = message.value()
+                found[message.offset()] = message
             elif message.error().code() == library().KafkaError._PARTITION_EOF:
                 ends.append(message.offset())
             else:
@@ -168,7 +144,18 @@ def read_to_end(cluster, topic, partition, isolation):
         return ends
     try:
         c.assign([library().TopicPartition(topic, partition, 0)])
-        wait_until(at_end, 60, f"the end of partition {partition} for a {isolation} reader")
+        wait_until(at_end, 60, f"the end of {topic}-{partition} for a reader with {config}")
     finally:
         c.close()
     return found, ends[-1]
+
+
+def messages_to_end(broker, topic):
+    """Every message up to the high watermark: a compacted topic has fewer than its offsets."""
+    return list(_read_all(broker, topic, 0)[0].values())
+
+
+def read_to_end(cluster, topic, partition, isolation):
+    """The records by offset, and where the partition ends for such a reader."""
+    found, end = _read_all(cluster, topic, partition, isolation_level=isolation, log_level=0)
+    return {offset: message.value() for offset, message in found.items()}, end

@@ -1,5 +1,6 @@
 """Creates, changes and inspects topics with raw requests."""
 from . import bodies
+from .bodies_admin import DELETE, SET, TOPIC, alter
 from .client import call
 from .waiting import wait_until
 
@@ -14,28 +15,30 @@ def topic_metadata(node, name):
 
 
 def knows(node, name):
-    found = call(node.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
+    found = topic_metadata(node, name)
     return found["error_code"] == 0 and all(p["error_code"] == 0 for p in found["partitions"])
 
 
-def try_create(broker, name, factor, version=7, partitions=1):
-    answer = call(broker.port, "CreateTopics", version, {
-        "topics": [{"name": name, "num_partitions": partitions, "replication_factor": factor, "assignments": [], "configs": []}],
-        "timeout_ms": 30000, "validate_only": False})["topics"][0]
-    return answer
+def try_create(node, name, factor, version=7, partitions=1, **options):
+    """The topic's part of the response. `options`: as in bodies.create()."""
+    return node.call("CreateTopics", version, bodies.create(name, partitions, factor, **options))["topics"][0]
+
+
+def _create(node, name, factor, **options):
+    created = try_create(node, name, factor, **options)
+    assert created["error_code"] == 0, created
+    return created
 
 
 def create_unreplicated(node, name, partitions=1):
-    answer = try_create(node, name, 1, partitions=partitions)
-    assert answer["error_code"] == 0, answer
+    _create(node, name, 1, partitions=partitions)
     wait_until(lambda: knows(node, name), PATIENCE_S, f"{name} at node {node.properties['node.id']}")
 
 
-def create_on(node, name, *replicas):
+def create_on(node, name, *replicas, configs=None):
     """A topic with one partition for each list of replicas."""
     assignments = [{"partition_index": p, "broker_ids": r} for p, r in enumerate(replicas)]
-    created = call(node.port, "CreateTopics", 7, bodies.create(name, -1, -1, assignments=assignments))["topics"][0]
-    assert created["error_code"] == 0, created
+    created = _create(node, name, -1, partitions=-1, assignments=assignments, configs=(configs or {}).items())
     wait_until(lambda: topic_metadata(node, name)["topic_id"] == created["topic_id"], 30, f"topic {name}")
 
 
@@ -47,13 +50,10 @@ def delete_on(node, name):
 
 def create(cluster, name, replicas, partitions=1, configs=None):
     """`replicas`: of each partition, or how many of each; through the lowest broker that runs."""
-    assigned = isinstance(replicas, list)
-    answer = call(cluster.any_alive().port, "CreateTopics", 7, {
-        "topics": [{"name": name, "num_partitions": -1 if assigned else partitions, "replication_factor": -1 if assigned else replicas,
-                    "assignments": [{"partition_index": i, "broker_ids": replicas} for i in range(partitions)] if assigned else [],
-                    "configs": [{"name": k, "value": v} for k, v in (configs or {}).items()]}],
-        "timeout_ms": 30000, "validate_only": False})["topics"][0]
-    assert answer["error_code"] == 0, answer
+    if isinstance(replicas, list):
+        create_on(cluster.any_alive(), name, *[replicas] * partitions, configs=configs)
+    else:
+        _create(cluster.any_alive(), name, replicas, partitions=partitions, configs=(configs or {}).items())
     cluster.wait_for(name, lambda p: p["error_code"] == 0 and p["leader_id"] >= 0, "leaders")
 
 
@@ -93,11 +93,7 @@ def folders(broker, name):
 
 def replica_logs(cluster, topic, partition):
     """The bytes of each broker's log of the partition, by broker."""
-    found = {}
-    for number, broker in cluster.brokers.items():
-        folder = broker.data / f"{topic}-{partition}"
-        found[number] = b"".join(p.read_bytes() for p in sorted(folder.glob("*.log")))
-    return found
+    return {number: broker.log_bytes(topic, partition) for number, broker in cluster.brokers.items()}
 
 
 def move_leaders(cluster, topic, to=None):
@@ -128,3 +124,18 @@ def throttled(broker, topic):
 
 def reassigning(broker):
     return call(broker.port, "ListPartitionReassignments", 0, {"timeout_ms": 30000, "topics": None})["topics"]
+
+
+def append(node, topic, records, partition=0):
+    """Produces a batch, and retries until the node accepts it."""
+    def appended():
+        response = node.call("Produce", 9, bodies.produce(topic, records, partition=partition))
+        return response["responses"][0]["partition_responses"][0]["error_code"] == 0
+    wait_until(appended, PATIENCE_S, f"an append to {topic}-{partition}")
+
+
+def alter_configs(port, name, values, kind=TOPIC):
+    """Sets the values, and deletes those that are None."""
+    changes = [(DELETE if value is None else SET, key, value) for key, value in values.items()]
+    response = call(port, "IncrementalAlterConfigs", 1, alter(kind, name, *changes))
+    assert response["responses"][0]["error_code"] == 0, response

@@ -4,7 +4,7 @@ from compat.clients.programs import PROPERTIES, ClientLoad, assert_read, perform
 from harness import rdkafka
 from harness.batches import read_batches
 from harness.bodies import fetch
-from harness.cases import case
+from harness.cases import client_case
 from harness.client import call
 from harness.coordinators import committed
 from harness.load import verify
@@ -98,13 +98,6 @@ SCENARIOS = (default_settings, group_resumes, each_codec, unknown_topic, too_lar
 QUICK = ("kafka_python_default_settings", "kafka_python_group_resumes")  # so that ./dev test has a client that is not librdkafka
 
 
-def register(client, scenario):
-    def run_scenario(context):
-        scenario(client, context)
-    run_scenario.__name__ = f"{client.name}_{scenario.__name__}"
-    case(full=run_scenario.__name__ not in QUICK, within=900)(run_scenario)  # the first one of a client builds it
-
-
 for one in CLIENTS:
     for scenario in SCENARIOS:
-        register(one, scenario)
+        client_case(one, scenario, full=f"{one.name}_{scenario.__name__}" not in QUICK, within=900)  # the first use builds the client

@@ -1,17 +1,15 @@
 """The console's API for groups, their offsets, transactions and reassignments."""
-import signal
 import struct
 import time
 
 from harness.acls import CLUSTER, acl, add_users, create_acls
 from harness.batches import batch
-from harness.bodies import produce
 from harness.bodies_groups import commit, join, joining, sync
 from harness.cases import case
 from harness.client import Connection, call
-from harness.cluster import Cluster
+from harness.cluster import Cluster, stalled
 from harness.console import ApiError, Console, refusal
-from harness.topics import OFFSETS, create_on, delete_on, throttled, topic_metadata
+from harness.topics import OFFSETS, append, create_on, delete_on, throttled, topic_metadata
 from harness.waiting import wait_until
 
 QUICK = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "2", "transaction.state.log.num.partitions": "2"}
@@ -37,12 +35,6 @@ def eventually(method, *arguments, until=lambda _: True, **query):
             return None
         return found if until(found) else None
     return wait_until(response, 60, lambda: method(*arguments, **query))
-
-
-def append(node, topic, partition, values, times=1):
-    request = produce(topic, batch(values), partition=partition)
-    for _ in range(times):
-        succeeds(node, "Produce", 9, request, lambda response: response["responses"][0]["partition_responses"][0]["error_code"])
 
 
 def store(node, group, topic, *offsets):
@@ -85,7 +77,7 @@ def with_orders(node):
     """Its two partitions end at 10 and 20."""
     create_on(node, "orders", [1], [1])
     for partition, count in enumerate((10, 20)):
-        append(node, "orders", partition, [b"x"] * count)
+        append(node, "orders", batch([b"x"] * count), partition)
     return node
 
 
@@ -232,7 +224,8 @@ def console_plans_throttles_and_cancels_reassignments(context):
     first, _ = two_brokers(context)
     console = Console(first)
     create_on(first, "t", [1], [1])
-    append(first, "t", 0, [b"x" * 100_000], times=60)
+    for records in [batch([b"x" * 100_000])] * 60:
+        append(first, "t", records)
 
     def plan(**request):
         return [(m["partition"], m["current"], m["replicas"]) for m in console.post("/reassignments/plan", request)["moves"]]
@@ -275,8 +268,8 @@ def console_shows_groups_while_a_broker_is_stalled(context):
     console = Console(first)
     create_on(first, OFFSETS, [1], [2])
     create_on(first, "t", [1], [2])
-    append(first, "t", 0, [b"x"] * 10)
-    append(second, "t", 1, [b"x"] * 20)
+    append(first, "t", batch([b"x"] * 10), 0)
+    append(second, "t", batch([b"x"] * 20), 1)
     store(first, "b", "t", 1, 2)  # the hashes of "b" and "a" choose partitions 0 and 1
     store(second, "a", "t", 1, 2)
     eventually(console.get, "/groups", until=lambda page: [g["lag"] for g in page["groups"]] == [27, 27])
@@ -286,8 +279,7 @@ def console_shows_groups_while_a_broker_is_stalled(context):
         result = method(*arguments, **query)
         assert time.monotonic() - began < 7, "it waited for the whole timeout"
         return result
-    second.process.signal(signal.SIGSTOP)
-    try:
+    with stalled(second):
         group = in_time(console.get, "/group", id="b")
         assert lags(group) == [("t", 0, 1, 10, 9, None), ("t", 1, 2, None, None, None)] and "Broker 2" in group["warnings"][0], group
         listed = in_time(console.get, "/groups")
@@ -297,8 +289,6 @@ def console_shows_groups_while_a_broker_is_stalled(context):
         assert in_time(refusal, console.get, "/group", id="a") == unavailable
         assert in_time(refusal, console.post, "/group/offsets/preview", {"to": "latest"}, id="b") == unavailable
         assert in_time(refusal, console.post, "/reassignments", moves(("t", 0, [2]), throttle=5)) == unavailable
-    finally:
-        second.process.signal(signal.SIGCONT)
 
     second.stop()
     eventually(console.get, "/groups", until=lambda page: page["matching"] == 1 and "no leader" in page["warnings"][0])

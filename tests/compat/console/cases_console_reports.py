@@ -7,7 +7,7 @@ from harness import released
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.admin_port import get
 from harness.batches import batch
-from harness.bodies import fetch, produce
+from harness.bodies import fetch
 from harness.bodies_groups import join, joining, leave, owning, subscription, sync
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
@@ -15,7 +15,7 @@ from harness.client import Connection, call
 from harness.cluster import Cluster
 from harness.commands import reasons
 from harness.console import ApiError, Console
-from harness.topics import OFFSETS, create_on
+from harness.topics import OFFSETS, append, create_on
 from harness.waiting import wait_until
 
 QUORUM = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
@@ -57,13 +57,6 @@ def refusal(node, path, status, **query):
 def lasting(status):
     """Without the members that change on an idle cluster."""
     return {key: value for key, value in status.items() if key not in ("active_ms", "log_end_offset", "committed_end_offset")}
-
-
-def append(node, topic, records):
-    def appended():
-        response = call(node.port, "Produce", 9, produce(topic, records))
-        return response["responses"][0]["partition_responses"][0]["error_code"] == 0
-    wait_until(appended, 60, f"an append to {topic}")
 
 
 @case()

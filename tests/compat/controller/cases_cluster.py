@@ -1,18 +1,14 @@
 """Several nodes: brokers apart from their controllers, of Moldau and of Apache Kafka, and nodes of both roles."""
 import json
 
+from harness import bodies
 from harness.broker import CONTROLLER_ID
 from harness.cases import case
 from harness.client import Connection, call, new_producer_id
 from harness.cluster import Cluster, quorum_leader
 from harness.commands import kcat, moldau, receive, send
-from harness.topics import PATIENCE_S, create_unreplicated, knows
+from harness.topics import PATIENCE_S, alter_configs, create_unreplicated, knows
 from harness.waiting import wait_until
-
-
-def topic(name, partitions=1, factor=1):
-    return {"timeout_ms": 20000, "validate_only": False, "topics": [
-        {"name": name, "num_partitions": partitions, "replication_factor": factor, "assignments": [], "configs": []}]}
 
 
 def described(broker, *options):
@@ -27,7 +23,7 @@ def works(context, broker):
     """What clients do with a broker whose controller is elsewhere."""
     name = context.topic("made")
     create_unreplicated(broker, name, partitions=2)
-    again = call(broker.port, "CreateTopics", 7, topic(name))["topics"][0]
+    again = call(broker.port, "CreateTopics", 7, bodies.create(name))["topics"][0]
     assert again["error_code"] == 36, again  # TOPIC_ALREADY_EXISTS
     lines = [f"line-{n}" for n in range(500)]
     send(broker, name, lines, "-p", "1")
@@ -36,9 +32,7 @@ def works(context, broker):
     assert receive(broker, context.topic("by-itself"), form="%s\\n") == lines
     assert new_producer_id(broker.port) >= 0
 
-    change = {"validate_only": False, "resources": [{"resource_type": 2, "resource_name": name, "configs": [
-        {"name": "retention.ms", "config_operation": 0, "value": "123456"}]}]}
-    assert call(broker.port, "IncrementalAlterConfigs", 1, change)["responses"][0]["error_code"] == 0
+    alter_configs(broker.port, name, {"retention.ms": "123456"})
     asked = {"resources": [{"resource_type": 2, "resource_name": name, "configuration_keys": ["retention.ms"]}]}
     wait_until(lambda: call(broker.port, "DescribeConfigs", 4, asked)["results"][0]["configs"][0]["value"] == "123456",
                PATIENCE_S, "the changed configuration")
@@ -66,7 +60,7 @@ def a_broker_apart_from_its_controller(context):
     # The controller is away for a while: what clients ask meanwhile waits for it.
     with Connection(broker.port, PATIENCE_S) as connection:
         controller.kill9()
-        connection.send("CreateTopics", 7, topic(context.topic("waiting")))
+        connection.send("CreateTopics", 7, bodies.create(context.topic("waiting")))
         controller.start()
         answer = connection.receive()["topics"][0]
         assert answer["error_code"] == 0, answer

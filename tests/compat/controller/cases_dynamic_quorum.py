@@ -7,7 +7,7 @@ from harness.broker import CLUSTER_ID
 from harness.cases import case
 from harness.client import Closed, call
 from harness.kafka_tools import tool
-from harness.metadata_log import TOPIC
+from harness.metadata_log import DESCRIBE_QUORUM
 from harness.topics import PATIENCE_S
 from harness.waiting import wait_until
 from kafka import kafka
@@ -26,8 +26,7 @@ class DynamicQuorum(Quorum):
         return next(line.partition("=")[2] for line in lines if line.startswith("directory.id="))
 
     def voters(self, leader):
-        asked = {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]}
-        answer = call(self.nodes[leader].port, "DescribeQuorum", 2, asked)["topics"][0]["partitions"][0]
+        answer = call(self.nodes[leader].port, "DescribeQuorum", 2, DESCRIBE_QUORUM)["topics"][0]["partitions"][0]
         voters = {v["replica_id"]: text_of(v["replica_directory_id"]) for v in answer["current_voters"]}
         assert not voters.keys() & {o["replica_id"] for o in answer["observers"]}, answer
         return voters

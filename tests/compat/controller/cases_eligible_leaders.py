@@ -2,6 +2,7 @@
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
+from harness.topics import alter_configs, create_on
 from harness.waiting import wait_until
 
 
@@ -14,15 +15,12 @@ def follower_rejoins_after_the_elr_is_cleared(context, controller, leader):
     """The leader's AlterPartition succeeds only if it has the same partition epoch as the controller."""
     cluster = Cluster(context, [leader, "moldau"], controller=controller).start()
     first, second = cluster.brokers.values()
-    topic = {"name": "t", "num_partitions": -1, "replication_factor": -1, "assignments": [{"partition_index": 0, "broker_ids": [1, 2]}],
-             "configs": [{"name": "min.insync.replicas", "value": "2"}]}
-    assert call(first.port, "CreateTopics", 7, {"timeout_ms": 30000, "topics": [topic]})["topics"][0]["error_code"] == 0
+    create_on(first, "t", [1, 2], configs={"min.insync.replicas": "2"})
     cluster.in_sync("t", 2)
     second.stop()
     wait_until(lambda: eligible(first) == [2], 60, "broker 2 to be eligible")
 
-    change = {"resource_type": 2, "resource_name": "t", "configs": [{"name": "min.insync.replicas", "config_operation": 0, "value": "1"}]}
-    assert call(first.port, "IncrementalAlterConfigs", 1, {"resources": [change]})["responses"][0]["error_code"] == 0
+    alter_configs(first.port, "t", {"min.insync.replicas": "1"})
     wait_until(lambda: not eligible(first), 60, "an empty ELR")
     second.start()
     cluster.in_sync("t", 2, within=30)

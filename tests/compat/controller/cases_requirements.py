@@ -19,13 +19,9 @@ def produce(cluster, name, count=200, **config):
     return rdkafka.produce_all(cluster, name, [{"value": f"value-{n}-" + "x" * 200} for n in range(count)], acks="all", **config)
 
 
-def log_bytes(broker, name):
-    return b"".join(p.read_bytes() for p in sorted((broker.data / f"{name}-0").glob("*.log")))
-
-
 def has_the_leaders_log(cluster, number, name):
     leader = cluster.partitions(name)[0]["leader_id"]
-    return log_bytes(cluster.brokers[number], name) == log_bytes(cluster.brokers[leader], name) != b""
+    return cluster.brokers[number].log_bytes(name) == cluster.brokers[leader].log_bytes(name) != b""
 
 
 def active_controllers(cluster):
@@ -276,7 +272,7 @@ def s80_a_restarted_follower_goes_on_in_the_current_epoch(context):
     produce(cluster, name)
     for number in (1, 4):
         wait_until(lambda: has_the_leaders_log(cluster, number, name), PATIENCE_S, f"broker {number} to have what the leader has")
-        written = epochs(log_bytes(cluster.brokers[number], name))
+        written = epochs(cluster.brokers[number].log_bytes(name))
         assert written == sorted(written) and len(set(written)) == 2, written
         assert written[0] < written[-1] == partition["leader_epoch"], (written, partition)
     whole(cluster)
@@ -298,7 +294,7 @@ def s83_a_log_that_was_deleted_while_its_broker_was_down_is_set_aside(context):
     cluster, name = context.cluster, context.topic()
     create(cluster, name, [3, 4], configs=GONE_AT_ONCE)
     produce(cluster, name)
-    kept = log_bytes(cluster.brokers[4], name)
+    kept = cluster.brokers[4].log_bytes(name)
     cluster.brokers[4].kill9()
     delete(cluster, name)
     create(cluster, name, [3])  # the name is free at once, and isn't mistaken for the former one

@@ -7,12 +7,12 @@ from compat.clients.programs import ClientLoad, assert_read, perform, records
 from compat.controller.placeholders import OPTION, partition
 from harness import rdkafka
 from harness.admin_port import metrics
-from harness.cases import case
+from harness.cases import case, client_case
 from harness.client import call
 from harness.cluster import Cluster
 from harness.kafka_tools import reassign_tool, tool
 from harness.load import SteadyLoad, verify
-from harness.topics import THROTTLED, reassigning, throttled, try_create
+from harness.topics import THROTTLED, alter_configs, reassigning, throttled, try_create
 from harness.waiting import wait_until
 
 PARTITIONS = 3
@@ -93,24 +93,11 @@ def verify_values(cluster, load, once, leader_only=False):
         assert not once or numbers == sorted(set(numbers)), f"partition {n}: duplicates or a wrong order"
 
 
-def register(client):
-    def run_scenario(context):
-        goes_on_while_vacancies_are_filled(client, context)
-    run_scenario.__name__ = f"{client.name}_{goes_on_while_vacancies_are_filled.__name__}"
-    case(full=True, within=900)(run_scenario)  # the first one of a client builds it
-
-
 for one in CLIENTS:
-    register(one)
+    client_case(one, goes_on_while_vacancies_are_filled, full=True, within=900)  # the first use builds the client
 
 
 # ---- Apache Kafka's brokers and tools
-
-
-def throttle(broker, topic, replicas):
-    answer = call(broker.port, "IncrementalAlterConfigs", 1, {"validate_only": False, "resources": [{
-        "resource_type": 2, "resource_name": topic, "configs": [{"name": THROTTLED, "config_operation": 0, "value": replicas}]}]})
-    assert answer["responses"][0]["error_code"] == 0, answer
 
 
 @case(full=True, within=600)
@@ -142,7 +129,7 @@ def s18_kafkas_broker_and_tools_beside_vacancies(context):
         shown = reassign_tool(cluster, context, plan, "--execute", "--throttle", "50000000", check=False)
         assert "Current partition replica assignment" in shown and "Timed out waiting for a node assignment" in shown, shown
         assert -1 in cluster.partitions(name)[0]["replica_nodes"] and not reassigning(first), cluster.partitions(name)
-        throttle(first, name, "0:1,0:2,0:-1")
+        alter_configs(first.port, name, {THROTTLED: "0:1,0:2,0:-1"})
         assert throttled(first, name) == "0:1,0:2", "what no broker has isn't kept"
         second.stop()
         second.start()  # it doesn't start with a list that it finds wrong
@@ -176,21 +163,16 @@ def s18_kafkas_broker_and_tools_beside_vacancies(context):
 
 # ---- the operations that come across them
 
-def creating(broker, name, factor, validate_only=False, configs=()):
-    return call(broker.port, "CreateTopics", 7, {"topics": [{
-        "name": name, "num_partitions": 1, "replication_factor": factor, "assignments": [],
-        "configs": [{"name": k, "value": v} for k, v in configs]}], "timeout_ms": 30000, "validate_only": validate_only})["topics"][0]
-
 
 @case()
 def s6_s8_s12_operations_beside_vacancies(context):
     """On one node of three: elections, changes of replicas and partitions, validation alone, deletion."""
     broker = context.new_broker({OPTION: "true"}).start()
     port, name = broker.port, context.topic()
-    assert creating(broker, name, 3, validate_only=True)["replication_factor"] == 3
-    assert creating(broker, name, 3, validate_only=True, configs=[("min.insync.replicas", "2")])["error_code"] == LACKING
+    assert try_create(broker, name, 3, validate_only=True)["replication_factor"] == 3
+    assert try_create(broker, name, 3, validate_only=True, configs=[("min.insync.replicas", "2")])["error_code"] == LACKING
     assert name not in rdkafka.admin(broker).list_topics(timeout=30).topics, "nothing was created"
-    assert creating(broker, name, 3)["error_code"] == 0
+    assert try_create(broker, name, 3)["error_code"] == 0
     wait_until(lambda: partition(broker, name) == ([1, -1, -2], [1], [-1, -2]), 30, "the placeholders to be shown")
 
     for kind, code in ((0, 84), (1, 84)):  # ELECTION_NOT_NEEDED
@@ -216,7 +198,7 @@ def s6_s8_s12_operations_beside_vacancies(context):
 
     answer = call(port, "DeleteTopics", 5, {"topic_names": [name], "timeout_ms": 30000})
     assert answer["responses"][0]["error_code"] == 0, answer
-    assert creating(broker, name, 3)["error_code"] == 0, "the name is free at once"
+    assert try_create(broker, name, 3)["error_code"] == 0, "the name is free at once"
     assert metrics(broker)[gauge + "replicacount"] == 2
     broker.stop()
     broker.start()

@@ -3,7 +3,7 @@ import threading
 import time
 
 from harness.client import Closed, call
-from harness.topics import try_create
+from harness.topics import topic_metadata, try_create
 from harness.waiting import wait_until
 
 OPTION = "enable.under.replicated.topic.creation"
@@ -14,7 +14,7 @@ PASSING = {7, 41}  # REQUEST_TIMED_OUT, NOT_CONTROLLER: what a client tries agai
 
 def partition(broker, name):
     """Replicas, ISR and offline replicas of its only one; none as long as the broker doesn't know it."""
-    answer = call(broker.port, "Metadata", 12, {"topics": [{"name": name}], "allow_auto_topic_creation": False})["topics"][0]
+    answer = topic_metadata(broker, name)
     if not answer["partitions"]:
         return [], [], []
     found = answer["partitions"][0]

@@ -1,7 +1,7 @@
 """A cluster of controllers only, and operations on its metadata log."""
 from harness.client import Closed, call
 from harness.cluster import Cluster
-from harness.metadata_log import TOPIC
+from harness.metadata_log import DESCRIBE_QUORUM
 from harness.topics import PATIENCE_S
 from harness.waiting import wait_until
 
@@ -16,9 +16,8 @@ class Quorum(Cluster):
         self.values = 0
 
     def leader_of(self, node):
-        asked = {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]}
         try:
-            answer = call(node.port, "DescribeQuorum", 2, asked)
+            answer = call(node.port, "DescribeQuorum", 2, DESCRIBE_QUORUM)
         except (OSError, Closed):
             return None
         found = answer["topics"][0]["partitions"][0] if answer["topics"] else None
@@ -66,9 +65,8 @@ class Quorum(Cluster):
     def caught_up(self, number, leader):
         def has():
             now = self.leading(leader)
-            asked = {"topics": [{"topic_name": TOPIC, "partitions": [{"partition_index": 0}]}]}
             try:
-                topics = call(self.nodes[now].port, "DescribeQuorum", 2, asked)["topics"]
+                topics = call(self.nodes[now].port, "DescribeQuorum", 2, DESCRIBE_QUORUM)["topics"]
             except (OSError, Closed):
                 return False
             ends = {v["replica_id"]: v["log_end_offset"] for t in topics for v in t["partitions"][0]["current_voters"]}

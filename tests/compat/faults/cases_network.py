@@ -5,6 +5,7 @@ import random
 
 from harness import rdkafka
 from harness.islands import Seen, network_case, one_round, outlast, under_load
+from harness.metadata_log import DESCRIBE_QUORUM
 from harness.waiting import wait_until
 
 
@@ -95,8 +96,7 @@ def a_leader_whose_disk_stays_full_leaves_its_partition_to_another(context):
 @network_case(within=400, disk=True)
 def an_active_controller_without_room_leaves_it_to_another(context):
     def disturb(islands, topic, load):
-        asked = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
-        active = islands.nodes[1].call("DescribeQuorum", 1, asked)["topics"][0]["partitions"][0]["leader_id"]
+        active = islands.nodes[1].call("DescribeQuorum", 1, DESCRIBE_QUORUM)["topics"][0]["partitions"][0]["leader_id"]
         islands.fill_disk(active)
         other = islands.others(active)[0]
 

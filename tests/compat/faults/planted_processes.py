@@ -23,6 +23,7 @@ from harness.client import Closed  # noqa: E402
 from harness.islands import Islands, Reader, read_records_are_there, why_not  # noqa: E402
 from harness.launch import pytest_command  # noqa: E402
 from harness.load import Load, verify  # noqa: E402
+from harness.metadata_log import DESCRIBE_QUORUM  # noqa: E402
 from harness.waiting import NotInTime, wait_until  # noqa: E402
 
 TOPIC = "planted"
@@ -31,7 +32,6 @@ BIG = 900_000  # bytes of one record: it takes a slow node long to fetch it
 SLOW = 60  # KB a second
 PATIENT = {"replica.fetch.wait.max.ms": "2500", "replica.lag.time.max.ms": "8000",  # see `promised`
            "broker.crash.detection.enable": "false"}  # scripts slow a follower down between a kill and the election
-METADATA = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
 
 
 class Stage:
@@ -39,7 +39,7 @@ class Stage:
 
     def __init__(self, islands):
         self.islands = islands
-        answer = islands.nodes[1].call("DescribeQuorum", 2, METADATA)
+        answer = islands.nodes[1].call("DescribeQuorum", 2, DESCRIBE_QUORUM)
         self.keeper = answer["topics"][0]["partitions"][0]["leader_id"]
         self.others = [n for n in (1, 2, 3) if n != self.keeper]
 

@@ -1,30 +1,21 @@
 """Coordinators keep their state and make progress where Kafka's do not."""
-import signal
 
 from compat.transactions.transactional import transactional
-from harness.bodies import create
 from harness.bodies_admin import grow
 from harness.cases import case
 from harness.client import call
-from harness.cluster import Cluster, long_timeouts
-from harness.topics import OFFSETS, STATE
+from harness.cluster import Cluster, long_timeouts, stalled
+from harness.topics import OFFSETS, STATE, create_on
 from harness.waiting import wait_until
 
 INVALID_PARTITIONS = 37
-
-
-def create_with(broker, name, replicas, partitions=1, **configs):
-    request = create(name, -1, -1, assignments=[{"partition_index": p, "broker_ids": replicas} for p in range(partitions)])
-    request["topics"][0]["configs"] = [{"name": key.replace("_", "."), "value": str(value)} for key, value in configs.items()]
-    created = call(broker.port, "CreateTopics", 7, request)["topics"][0]
-    assert created["error_code"] == 0, created
 
 
 @case()
 def coordinator_topics_cannot_grow(context):
     broker = Cluster(context, ["moldau"], controller=None).start().brokers[1]
     for name in OFFSETS, STATE:
-        create_with(broker, name, [1])
+        create_on(broker, name, [1])
         result = call(broker.port, "CreatePartitions", 3, grow(name, 2, [[1]]))["results"][0]
         assert result["error_code"] == INVALID_PARTITIONS and "lose their state" in result["error_message"], result
 
@@ -32,8 +23,8 @@ def coordinator_topics_cannot_grow(context):
 @case()
 def an_assignment_may_exceed_max_message_bytes(context):
     broker = Cluster(context, ["moldau"], controller=None).start().brokers[1]
-    create_with(broker, "t", [1], partitions=50)
-    create_with(broker, OFFSETS, [1], max_message_bytes=200)
+    create_on(broker, "t", *[[1]] * 50)
+    create_on(broker, OFFSETS, [1], configs={"max.message.bytes": "200"})
 
     def heartbeat(epoch):
         response = call(broker.port, "ConsumerGroupHeartbeat", 1, {
@@ -52,7 +43,7 @@ def a_stalled_follower_delays_only_the_markers_of_its_partitions(context):
     cluster = Cluster(context, ["moldau"] * 3, overrides=long_timeouts(120_000))
     leader, _, follower = cluster.start().brokers.values()
     for name, replicas in ("stalled", [1, 3]), ("healthy", [1, 2]), (STATE, [2]):
-        create_with(leader, name, replicas)
+        create_on(leader, name, replicas)
     producers = {topic: transactional(leader, topic) for topic in ("stalled", "healthy")}
     for topic, producer in producers.items():
         producer.begin_transaction()
@@ -62,11 +53,8 @@ def a_stalled_follower_delays_only_the_markers_of_its_partitions(context):
     def states():
         response = call(cluster.brokers[2].port, "DescribeTransactions", 0, {"transactional_ids": list(producers)})
         return [each["transaction_state"] for each in response["transaction_states"]]
-    follower.process.signal(signal.SIGSTOP)
-    try:
+    with stalled(follower):
         for producer in producers.values():
             producer.commit_transaction(30)
         wait_until(lambda: states() == ["PrepareCommit", "CompleteCommit"], 15, lambda: f"one completed commit: {states()}")
-    finally:
-        follower.process.signal(signal.SIGCONT)
     wait_until(lambda: states() == ["CompleteCommit"] * 2, 30, "both commits")

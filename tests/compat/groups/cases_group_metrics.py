@@ -1,16 +1,14 @@
 """What an operator sees of consumer groups: their lag in /metrics, and their rebalances in the log."""
-import signal
 import time
 
 from harness.admin_port import group_series, metrics
 from harness.batches import batch
-from harness.bodies import produce
 from harness.bodies_groups import commit, join, leave, sync
 from harness.cases import case
 from harness.client import Connection, call
-from harness.cluster import Cluster
+from harness.cluster import Cluster, stalled
 from harness.coordinators import coordinator
-from harness.topics import OFFSETS, create_on, delete_on
+from harness.topics import OFFSETS, append, create_on, delete_on
 from harness.waiting import wait_until
 
 ENDS = (10, 20, 30)  # of the partitions of topic t, which brokers 1, 2 and 3 lead
@@ -38,13 +36,6 @@ def commit_all(node, group, offsets):
     wait_until(stored, 60, f"a commit of {group}")
 
 
-def append(node, partition, count):
-    def appended():
-        response = call(node.port, "Produce", 9, produce("t", batch([b"x"] * count), partition=partition))
-        return response["responses"][0]["partition_responses"][0]["error_code"] == 0
-    wait_until(appended, 60, f"an append to t-{partition}")
-
-
 def become_member(node, group):
     with Connection(node.port) as connection:
         member = connection.call("JoinGroup", 9, join(group), "shop")["member_id"]
@@ -63,7 +54,7 @@ def group_lag_is_reported_once_and_survives_a_stalled_leader(context):
     create_on(brokers[1], OFFSETS, [1], [2], [3])
     create_on(brokers[1], "t", [1], [2], [3])
     for partition, end in enumerate(ENDS):
-        append(brokers[partition + 1], partition, end)
+        append(brokers[partition + 1], "t", batch([b"x"] * end), partition)
     groups = {coordinator(brokers[1], group): group for group in "abc"}
     offsets = {number: [number, 2 * number, 10 * number] for number in brokers}
     for number, node in brokers.items():
@@ -73,17 +64,14 @@ def group_lag_is_reported_once_and_survives_a_stalled_leader(context):
     def expected(numbers, ends):
         return {name: value for n in numbers for name, value in expected_series(groups[n], offsets[n], ends, int(n == 1)).items()}
     assert group_series(*brokers.values()) == expected(brokers, ENDS)
-    append(brokers[2], 1, 5)
+    append(brokers[2], "t", batch([b"x"] * 5), 1)
     assert group_series(*brokers.values()) == expected(brokers, (10, 25, 30))
 
-    brokers[3].process.signal(signal.SIGSTOP)
-    try:
+    with stalled(brokers[3]):
         started = time.monotonic()
         assert group_series(brokers[1]) == expected([1], (10, 25, None))
         assert time.monotonic() - started < 5
         assert metrics(brokers[2])[UNKNOWN] == 2
-    finally:
-        brokers[3].process.signal(signal.SIGCONT)
     wait_until(lambda: group_series(*brokers.values()) == expected(brokers, (10, 25, 30)), 30, "all series again")
 
     brokers[3].kill9()
@@ -96,7 +84,7 @@ def group_lag_moves_with_the_coordinator(context):
     brokers = cluster.start().brokers
     create_on(brokers[1], OFFSETS, [1, 2, 3])
     create_on(brokers[1], "t", [1, 3, 2])
-    append(brokers[1], 0, 10)
+    append(brokers[1], "t", batch([b"x"] * 10), 0)
     commit_all(brokers[1], "g", [4])
     expected = expected_series("g", [4], [10])
     assert group_series(*brokers.values()) == group_series(brokers[1]) == expected

@@ -8,6 +8,7 @@ from harness.cases import case
 from harness.client import Connection, call
 from harness.processes import run
 from harness.stalled_disk import StalledDisk
+from harness.topics import alter_configs
 from harness.waiting import wait_until
 
 MESSAGE_TOO_LARGE = 10
@@ -24,11 +25,6 @@ def produce_error(response):
 def create_topic(broker, partitions):
     topic = {"name": "t", "num_partitions": partitions, "replication_factor": 1}
     assert call(broker.port, "CreateTopics", 7, {"timeout_ms": 30000, "topics": [topic]})["topics"][0]["error_code"] == 0
-
-
-def set_topic_config(port, key, value):
-    resource = {"resource_type": 2, "resource_name": "t", "configs": [{"name": key, "config_operation": 0, "value": value}]}
-    assert call(port, "IncrementalAlterConfigs", 1, {"resources": [resource]})["responses"][0]["error_code"] == 0
 
 
 def metrics_text(broker):
@@ -50,8 +46,8 @@ def a_stalled_append_holds_up_only_its_lane_and_is_reported(context):
             lane = broker.process.output().split(" is stalled")[0].split()[-1]
             for _ in range(4):  # new connections, whichever lane's turn it is
                 assert produce_error(call(broker.port, "Produce", 9, produce_request(1))) == 0
-            set_topic_config(broker.controller_port, "retention.ms", "86400000")
-            set_topic_config(broker.port, "max.message.bytes", "10")  # the other lane applies it meanwhile
+            alter_configs(broker.controller_port, "t", {"retention.ms": "86400000"})
+            alter_configs(broker.port, "t", {"max.message.bytes": "10"})  # the other lane applies it meanwhile
             assert produce_error(call(broker.port, "Produce", 9, produce_request(1))) == MESSAGE_TOO_LARGE
             assert f'moldau_lane_stalled{{lane="{lane}"}} 1' in metrics_text(broker)
         assert produce_error(held.receive()) == 0
@@ -80,7 +76,7 @@ def stalled_flushes_do_not_hold_up_the_metadata_log(context):
         with disk.stalled(syncs_only=True):
             held.send("Produce", 9, request)
             wait_until(lambda: all(size > before for size, before in zip(sizes(), first_sizes, strict=True)), 30, "the appends")
-            set_topic_config(broker.controller_port, "retention.ms", "86400000")
+            alter_configs(broker.controller_port, "t", {"retention.ms": "86400000"})
         assert produce_error(held.receive()) == 0
 
 

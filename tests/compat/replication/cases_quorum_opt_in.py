@@ -4,9 +4,9 @@ from concurrent.futures import ThreadPoolExecutor
 from compat.replication.quorum_acks import TIMED_OUT, produce, quorum_topic, start
 from harness import rdkafka
 from harness.cases import case
-from harness.client import call
 from harness.cluster import stalled
 from harness.commands import moldau
+from harness.topics import alter_configs
 
 KEY = "quorum.acks.opt.in"
 
@@ -27,8 +27,6 @@ def with_opt_in_plain_acks_all_waits_for_a_stalled_follower(context):
         assert produce(leader, topic, client_id="java-quorum.required.acks=2")["error_code"] == 0
         assert len(rdkafka.read(leader, topic, 5)) == 5, "records are visible after k copies"
         assert not waiting.done()
-        response = call(leader.port, "IncrementalAlterConfigs", 1, {"resources": [
-            {"resource_type": 2, "resource_name": topic, "configs": [{"name": KEY, "config_operation": 0, "value": "false"}]}]})
-        assert response["responses"][0]["error_code"] == 0
+        alter_configs(leader.port, topic, {KEY: "false"})
         assert waiting.result()["error_code"] == 0
         assert sorted(cluster.partitions(topic, leader)[0]["isr_nodes"]) == [1, 2, 3]

@@ -13,7 +13,7 @@ from harness.cluster import Cluster, format_storage
 from harness.commands import moldau
 from harness.kafka_tools import tool
 from harness.load import Load, verify
-from harness.topics import create, move_leaders, reassign, replica_logs
+from harness.topics import alter_configs, create, move_leaders, reassign, replica_logs
 from harness.waiting import wait_until
 
 PARTITIONS = 4
@@ -137,12 +137,7 @@ def one_kafka_broker_under_a_moldau_controller(context):
 
 
 def alter(cluster, kind, name, values):
-    """Values that are None are deleted."""
-    configs = [{"name": k, "config_operation": 1 if v is None else 0, "value": v} for k, v in values.items()]
-    broker = cluster.brokers[int(name)] if kind == 4 else cluster.any_alive()
-    answer = call(broker.port, "IncrementalAlterConfigs", 1, {
-        "validate_only": False, "resources": [{"resource_type": kind, "resource_name": name, "configs": configs}]})
-    assert answer["responses"][0]["error_code"] == 0, answer
+    alter_configs((cluster.brokers[int(name)] if kind == 4 else cluster.any_alive()).port, name, values, kind)
 
 
 @case()

@@ -12,7 +12,7 @@ from compat.security.tls_nodes import tls_broker
 from harness import ROOT, bodies, rdkafka
 from harness.admin_port import get
 from harness.broker import MOLDAU, READY
-from harness.cases import case
+from harness.cases import case, client_case
 from harness.certificates import RSA, Authority
 from harness.client import call
 from harness.cluster import Cluster
@@ -151,13 +151,6 @@ def connects_with_tls_and_scram(client, context):
     assert_read(records(done.stdout.splitlines()), 500)
 
 
-def register(client):
-    def function(context):
-        connects_with_tls_and_scram(client, context)
-    function.__name__ = f"{client.name}_connects_with_tls_and_scram"
-    case(full=True, within=2000)(function)  # the first use builds the client
-
-
 for each in CLIENTS:
     if each.name in ("java_4_4", "confluent", "franz_go", "sarama", "kafka_python", "kafkajs"):
-        register(each)
+        client_case(each, connects_with_tls_and_scram, full=True, within=2000)  # the first use builds the client

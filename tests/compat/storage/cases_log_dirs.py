@@ -4,11 +4,13 @@ import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import rdkafka
+from harness.bodies_admin import BROKER
 from harness.cases import case
 from harness.client import call
 from harness.cluster import Cluster
 from harness.commands import answer, moldau, written
 from harness.kafka_tools import tool
+from harness.topics import alter_configs
 from harness.waiting import wait_until
 
 RATE = "replica.alter.log.dirs.io.max.bytes.per.second"
@@ -94,9 +96,7 @@ def log_dirs_change_with_moldau_reassign(context):
     assert refused.returncode == 1 and "LOG_DIR_NOT_FOUND" in refused.stderr, refused.stderr
     assert source in refused.stderr and target in refused.stderr, refused.stderr
 
-    changed = call(broker.port, "IncrementalAlterConfigs", 1, {"resources": [
-        {"resource_type": 4, "resource_name": "1", "configs": [{"name": RATE, "config_operation": 0, "value": "1"}]}]})
-    assert changed["responses"][0]["error_code"] == 0
+    alter_configs(broker.port, "1", {RATE: "1"}, BROKER)
     answer(broker, "reassign", "start", "--file", there)
     assert located(broker, topic) == {source: False, target: True}
     assert answer(broker, "reassign", "progress", "--file", there)[0]["state"] == "running"

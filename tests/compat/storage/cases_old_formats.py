@@ -12,7 +12,7 @@ from harness.cluster import Cluster
 from harness.commands import lines
 from harness.coordinators import committed
 from harness.rdkafka import messages_to_end
-from harness.topics import create, reassigned, replica_logs
+from harness.topics import alter_configs, create, reassigned, replica_logs
 from harness.waiting import wait_until
 
 GZIP, APPEND_TIME = 1, 8
@@ -147,10 +147,7 @@ def follower_catches_up_after_limits_were_lowered(context):
     leader, follower = start_with_follower_stopped(cluster, topic, {"max.message.bytes": "4000000"})
     rdkafka.produce_all(leader, topic, [{"value": "x" * 1500000}] * 3, message_max_bytes=2000000, compression_type="none")
     lowered = {"segment.bytes": "1048576", "max.message.bytes": "100", "segment.index.bytes": "24"}
-    altered = call(leader.port, "IncrementalAlterConfigs", 1, {"validate_only": False, "resources": [
-        {"resource_type": 2, "resource_name": topic,
-         "configs": [{"name": name, "config_operation": 0, "value": value} for name, value in lowered.items()]}]})
-    assert altered["responses"][0]["error_code"] == 0, altered
+    alter_configs(leader.port, topic, lowered)
     follower.start()
     cluster.in_sync(topic, 2)
     assert_equal_logs(cluster, topic)

@@ -3,6 +3,7 @@ from harness.admin_port import metrics
 from harness.batches import batch
 from harness.bodies import produce
 from harness.client import call
+from harness.topics import topic_metadata
 from harness.waiting import wait_until
 from recording import Scenario
 
@@ -52,8 +53,7 @@ class TwoDirectories:
         return seen["kafka_log_logmanager_offlinelogdirectorycount"], seen["kafka_server_replicamanager_offlinereplicacount"]
 
     def leaderless(self):
-        topics = call(self.broker.port, "Metadata", 12, {"topics": [{"name": self.topic}], "allow_auto_topic_creation": False})["topics"]
-        return {p["partition_index"] for p in topics[0]["partitions"] if p["leader_id"] == -1}
+        return {p["partition_index"] for p in topic_metadata(self.broker, self.topic)["partitions"] if p["leader_id"] == -1}
 
     def check(self, gone):
         theirs = self.there if gone else set()
