@@ -64,8 +64,11 @@ std::vector<ErrorCode> marker_errors(const std::vector<PendingMarker>& items,
 
 }  // namespace
 
-MarkerSender::MarkerSender(const ChannelParts& parts)
-    : LeaderChannel(parts, fmt::format("broker-{}-txn-marker-sender", parts.self.value)) {}
+MarkerSender::MarkerSender(const ChannelParts& parts, ports::TransactionsPort& local,
+                           metrics::TransactionCounts& counts)
+    : LeaderChannel(parts, fmt::format("broker-{}-txn-marker-sender", parts.self.value)),
+      local_(local),
+      counts_(counts) {}
 
 void MarkerSender::deliver(const TransactionMarker& marker, const std::vector<NamedPartition>& partitions,
                            io::Lifetime::Watch sender, io::Task done) {
@@ -101,12 +104,12 @@ std::vector<PendingMarker> MarkerSender::take(std::deque<PendingMarker>& queue) 
   return items;
 }
 
-void MarkerSender::send(ports::Peer* peer, const std::vector<PendingMarker>& items, ports::ErrorsDone done) {
+void MarkerSender::send(ports::Peer* peer, const std::vector<PendingMarker>& items, ErrorsDone done) {
   if (!peer) {
     std::vector<ports::PartitionMarker> markers;
     markers.reserve(items.size());
     for (const PendingMarker& item : items) markers.push_back({item.partition, item.transaction->marker});
-    return parts().local.write_markers(parts().lane, std::move(markers), deferred(std::move(done)));
+    return local_.write_markers(parts().lane, std::move(markers), deferred(std::move(done)));
   }
   ports::ask<WriteTxnMarkersRequest>(
       *peer, markers_request(items), parts().request_timeout,
@@ -124,7 +127,7 @@ void MarkerSender::on_result(PendingMarker item, ErrorCode error) {
     return;
   }
   reached<"transaction marker retried">();
-  ++parts().counts.marker_retries;
+  ++counts_.marker_retries;
   const Duration backoff = from_ms(kFirstMarkerBackoffMs << std::min(item.failures, kMaxBackoffDoublings));
   item.failures = std::min(item.failures + 1, kFailuresBeforeWarning);
   if (item.failures == kFailuresBeforeWarning) {

@@ -2,7 +2,9 @@
 // until its leader acknowledges the marker, the topic is deleted, or the shard that sent it is unloaded.
 // Owner: one lane.
 #pragma once
-#include "coordinator/transaction/driver/leader_channel.h"
+#include "coordinator/runtime/leader_channel.h"
+#include "coordinator/transaction/transaction_counts.h"
+#include "ports/transactions.h"
 
 namespace moldau {
 
@@ -20,7 +22,7 @@ struct PendingMarker {
 
 class MarkerSender final : public LeaderChannel<PendingMarker> {
  public:
-  explicit MarkerSender(const ChannelParts& parts);
+  MarkerSender(const ChannelParts& parts, ports::TransactionsPort& local, metrics::TransactionCounts& counts);
 
   // `done` runs once all partitions have the marker, unless `sender` ends first. Without partitions it runs at once.
   void deliver(const TransactionMarker& marker, const std::vector<NamedPartition>& partitions,
@@ -29,8 +31,11 @@ class MarkerSender final : public LeaderChannel<PendingMarker> {
  private:
   std::expected<ItemDestination, ErrorCode> destination_of(const PendingMarker& item) const override;
   std::vector<PendingMarker> take(std::deque<PendingMarker>& queue) const override;
-  void send(ports::Peer* peer, const std::vector<PendingMarker>& items, ports::ErrorsDone done) override;
+  void send(ports::Peer* peer, const std::vector<PendingMarker>& items, ErrorsDone done) override;
   void on_result(PendingMarker item, ErrorCode error) override;
+
+  ports::TransactionsPort& local_;  // gets the items for this broker
+  metrics::TransactionCounts& counts_;
 };
 
 }  // namespace moldau

@@ -73,14 +73,13 @@ TransactionCoordinator::TransactionCoordinator(Parts parts)
     const ChannelParts channel{*lane,
                                p_.runtime.logger(),
                                p_.peers,
-                               *this,
-                               state.counts,
                                p_.self,
                                p_.options.listener,
                                p_.options.request_timeout,
                                internal_limit("marker connections per broker", kMaxChannelConnections)};
-    state.markers = std::make_unique<MarkerSender>(channel);
-    state.verifier = std::make_unique<TransactionVerifier>(channel, p_.options.add_backoff);
+    state.markers = std::make_unique<MarkerSender>(channel, *this, state.counts);
+    state.verifier =
+        std::make_unique<TransactionVerifier>(channel, *this, state.counts, p_.options.add_backoff);
     p_.partitions.lane(lanes_.size() - 1).host()->verify_transaction =
         [&verifier = *state.verifier](TransactionalWriter writer, NamedPartition partition,
                                       std::move_only_function<void(ErrorCode)> done) {

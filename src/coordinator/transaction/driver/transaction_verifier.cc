@@ -79,8 +79,11 @@ ErrorCode code_for_writer(ErrorCode error) {
 
 }  // namespace
 
-TransactionVerifier::TransactionVerifier(const ChannelParts& parts, Backoff backoff)
+TransactionVerifier::TransactionVerifier(const ChannelParts& parts, ports::TransactionsPort& local,
+                                         metrics::TransactionCounts& counts, Backoff backoff)
     : LeaderChannel(parts, fmt::format("AddPartitionsManager-client-{}", parts.self.value)),
+      local_(local),
+      counts_(counts),
       backoff_(backoff) {}
 
 void TransactionVerifier::verify(TransactionalWriter writer, NamedPartition partition,
@@ -94,7 +97,7 @@ std::expected<ItemDestination, ErrorCode> TransactionVerifier::destination_of(
   const TopicImage* topic = image().topic(kTransactionStateTopic);
   if (!topic || topic->partitions.empty()) return std::unexpected(ErrorCode::kLeaderNotAvailable);
   const PartitionRegistration* partition =
-      topic->partition(parts().local.partition_for(parts().lane, *topic, item.writer.transactional_id));
+      topic->partition(local_.partition_for(parts().lane, *topic, item.writer.transactional_id));
   if (!partition) return std::unexpected(ErrorCode::kLeaderNotAvailable);
   return destination(*topic, *partition);
 }
@@ -119,7 +122,7 @@ std::vector<PendingVerification> TransactionVerifier::take(std::deque<PendingVer
 }
 
 void TransactionVerifier::send(ports::Peer* peer, const std::vector<PendingVerification>& items,
-                               ports::ErrorsDone done) {
+                               ErrorsDone done) {
   std::vector<AddPartitions> transactions = by_transaction(items);
   if (peer) {
     return ports::ask<AddPartitionsToTxnRequest>(
@@ -135,7 +138,7 @@ void TransactionVerifier::send(ports::Peer* peer, const std::vector<PendingVerif
   io::gather<std::vector<ErrorCode>>(
       parts().lane, lanes,
       [this, &transactions](size_t i, auto reply) {  // runs before gather() returns
-        parts().local.add_partitions(parts().lane, std::move(transactions[i]), std::move(reply));
+        local_.add_partitions(parts().lane, std::move(transactions[i]), std::move(reply));
       },
       [done = deferred(std::move(done))](const std::vector<std::vector<ErrorCode>>& results) mutable {
         std::vector<ErrorCode> errors;
@@ -149,7 +152,7 @@ void TransactionVerifier::on_result(PendingVerification item, ErrorCode error) {
   if (error == ErrorCode::kConcurrentTransactions && item.writer.mode == AddMode::kImplicit &&
       parts().lane.clock().now() < item.retry_until)
     return submit_after(backoff_.interval, std::move(item));
-  if (error != ErrorCode::kNone) ++parts().counts.verification_failures;
+  if (error != ErrorCode::kNone) ++counts_.verification_failures;
   item.done(code_for_writer(error));
 }
 

@@ -2,7 +2,9 @@
 // (KIP-890). A leader needs this before the first write of each transaction.
 // Owner: one lane.
 #pragma once
-#include "coordinator/transaction/driver/leader_channel.h"
+#include "coordinator/runtime/leader_channel.h"
+#include "coordinator/transaction/transaction_counts.h"
+#include "ports/transactions.h"
 
 namespace moldau {
 
@@ -19,7 +21,8 @@ class TransactionVerifier final : public LeaderChannel<PendingVerification> {
     Duration interval;  // add.partitions.to.txn.retry.backoff.ms
     Duration total;     // add.partitions.to.txn.retry.backoff.max.ms
   };
-  TransactionVerifier(const ChannelParts& parts, Backoff backoff);
+  TransactionVerifier(const ChannelParts& parts, ports::TransactionsPort& local,
+                      metrics::TransactionCounts& counts, Backoff backoff);
 
   // `done` runs in a later task. It gets the coordinator's code, with INVALID_PRODUCER_EPOCH for PRODUCER_FENCED, or
   // COORDINATOR_NOT_AVAILABLE or NETWORK_EXCEPTION.
@@ -29,10 +32,11 @@ class TransactionVerifier final : public LeaderChannel<PendingVerification> {
  private:
   std::expected<ItemDestination, ErrorCode> destination_of(const PendingVerification& item) const override;
   std::vector<PendingVerification> take(std::deque<PendingVerification>& queue) const override;
-  void send(ports::Peer* peer, const std::vector<PendingVerification>& items,
-            ports::ErrorsDone done) override;
+  void send(ports::Peer* peer, const std::vector<PendingVerification>& items, ErrorsDone done) override;
   void on_result(PendingVerification item, ErrorCode error) override;
 
+  ports::TransactionsPort& local_;  // gets the items for this broker
+  metrics::TransactionCounts& counts_;
   const Backoff backoff_;
 };
 

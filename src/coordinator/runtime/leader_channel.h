@@ -19,15 +19,13 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "coordinator/transaction/connection_slots.h"
-#include "coordinator/transaction/transaction_counts.h"
+#include "coordinator/runtime/connection_slots.h"
 #include "io/lifetime.h"
 #include "io/logger.h"
 #include "metadata/cluster_image.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
 #include "ports/peer.h"
-#include "ports/transactions.h"
 
 namespace moldau {
 
@@ -35,8 +33,6 @@ struct ChannelParts {
   io::Lane& lane;
   io::Logger& logger;
   ports::PeersPort& peers;
-  ports::TransactionsPort& local;  // gets the items for this broker
-  metrics::TransactionCounts& counts;
   BrokerId self;
   std::string listener;  // inter.broker.listener.name
   Duration request_timeout;
@@ -84,12 +80,14 @@ class LeaderChannel {
   }
 
  protected:
+  using ErrorsDone = std::move_only_function<void(std::vector<ErrorCode>)>;
+
   // With an error, the item is not sent and on_result() gets that code, which may be NONE.
   virtual std::expected<ItemDestination, ErrorCode> destination_of(const Item& item) const = 0;
   // Removes the items of one request from a queue that is not empty.
   virtual std::vector<Item> take(std::deque<Item>& queue) const = 0;
   // `peer` is null for this broker. `items` is valid until `done`, which gets a code for each and does not run inside send().
-  virtual void send(ports::Peer* peer, const std::vector<Item>& items, ports::ErrorsDone done) = 0;
+  virtual void send(ports::Peer* peer, const std::vector<Item>& items, ErrorsDone done) = 0;
   virtual void on_result(Item item, ErrorCode error) = 0;
 
   const ChannelParts& parts() const { return p_; }
@@ -118,7 +116,7 @@ class LeaderChannel {
   }
 
   // For send(): a local call may complete at once.
-  ports::ErrorsDone deferred(ports::ErrorsDone done) {
+  ErrorsDone deferred(ErrorsDone done) {
     return [&lane = p_.lane, done = std::move(done)](std::vector<ErrorCode> errors) mutable {
       lane.post([done = std::move(done), errors = std::move(errors)]() mutable { done(std::move(errors)); });
     };

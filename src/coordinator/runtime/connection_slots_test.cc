@@ -1,4 +1,4 @@
-#include "coordinator/transaction/connection_slots.h"
+#include "coordinator/runtime/connection_slots.h"
 
 #include <gtest/gtest.h>
 
