@@ -14,8 +14,7 @@ namespace {
 using protocol::FindCoordinatorRequest;
 using protocol::FindCoordinatorResponse;
 
-enum class KeyType : int8_t { kGroup = 0, kTransaction = 1, kShare = 2 };
-
+constexpr int8_t kShareKeyType = 2;
 constexpr int16_t kFirstWithSeveralKeys = 4;  // KIP-699
 constexpr int16_t kFirstWithShareKeys = 6;
 constexpr Duration kCreationWait = std::chrono::seconds(5);
@@ -26,49 +25,51 @@ struct Found {
   const RegisteredListener* at = nullptr;
 };
 
-// Empty: this type of key has no coordinator now.
-std::string_view coordinator_topic(const Services& services, const io::Lane& lane, int8_t type) {
-  if (type == static_cast<int8_t>(KeyType::kGroup)) return kConsumerOffsetsTopic;
-  if (type == static_cast<int8_t>(KeyType::kTransaction) && services.broker->transactions.available(lane))
-    return kTransactionStateTopic;
-  return {};
-}
+// A type of key that has a coordinator.
+struct KeyType {
+  int8_t id;
+  ResourceType resource;  // the client needs DESCRIBE on the key
+  std::string_view topic;
+  bool (*available)(const Services&, const io::Lane&);
+  PartitionId (*partition_for)(const Services&, const io::Lane&, const TopicImage&, std::string_view key);
+};
 
-Found find_leader(const Services& services, const Call& call, int8_t type, std::string_view key) {
-  const Found unavailable{ErrorCode::kCoordinatorNotAvailable};
-  const ClusterImage& image = services.image(call.lane());
-  const TopicImage* topic = image.topic(coordinator_topic(services, call.lane(), type));
-  if (!topic || topic->partitions.empty()) return unavailable;
-  const PartitionId index = type == static_cast<int8_t>(KeyType::kGroup)
-                                ? services.broker->groups.partition_for(call.lane(), *topic, key)
-                                : services.broker->transactions.partition_for(call.lane(), *topic, key);
-  const PartitionRegistration* partition = topic->partition(index);
-  const BrokerRegistration* broker = partition ? image.broker(partition->leader) : nullptr;
-  if (!broker || broker->fenced) return unavailable;
-  const RegisteredListener* at = broker->listener(call.client().listener);
-  return at ? Found{ErrorCode::kNone, partition->leader, at} : unavailable;
-}
+constexpr KeyType kKeyTypes[] = {
+    {0, ResourceType::kGroup, kConsumerOffsetsTopic, [](const Services&, const io::Lane&) { return true; },
+     [](const Services& s, const io::Lane& lane, const TopicImage& topic, std::string_view key) {
+       return s.broker->groups.partition_for(lane, topic, key);
+     }},
+    {1, ResourceType::kTransactionalId, kTransactionStateTopic,
+     [](const Services& s, const io::Lane& lane) { return s.broker->transactions.available(lane); },
+     [](const Services& s, const io::Lane& lane, const TopicImage& topic, std::string_view key) {
+       return s.broker->transactions.partition_for(lane, topic, key);
+     }},
+};
 
 struct CoordinatorKey {
   std::string text;
   ErrorCode denial = ErrorCode::kNone;
 };
 
-CoordinatorKey authorized_key(const Access& access, int8_t type, std::string_view key) {
-  const bool is_group = type == static_cast<int8_t>(KeyType::kGroup);
-  if (!is_group && type != static_cast<int8_t>(KeyType::kTransaction)) return {std::string(key)};
-  const ResourceType resource = is_group ? ResourceType::kGroup : ResourceType::kTransactionalId;
-  return {std::string(key),
-          access.allows(AclOperation::kDescribe, resource, key) ? ErrorCode::kNone : denial(resource).code};
+// `type` is null if it is unknown. Then every key is denied.
+CoordinatorKey authorized_key(const Access& access, const KeyType* type, std::string_view key) {
+  if (!type) return {std::string(key), ErrorCode::kInvalidRequest};
+  const bool allowed = access.allows(AclOperation::kDescribe, type->resource, key);
+  return {std::string(key), allowed ? ErrorCode::kNone : denial(type->resource).code};
 }
 
-Found find(const Services& services, const Call& call, int8_t type, const CoordinatorKey& key) {
+Found find(const Services& services, const Call& call, const KeyType* type, const CoordinatorKey& key) {
   if (key.denial != ErrorCode::kNone) return {key.denial};
-  switch (static_cast<KeyType>(type)) {
-    case KeyType::kGroup:
-    case KeyType::kTransaction: return find_leader(services, call, type, key.text);
-    default: return {ErrorCode::kInvalidRequest};
-  }
+  const Found unavailable{ErrorCode::kCoordinatorNotAvailable};
+  const ClusterImage& image = services.image(call.lane());
+  const TopicImage* topic = image.topic(type->topic);
+  if (!type->available(services, call.lane()) || !topic || topic->partitions.empty()) return unavailable;
+  const PartitionId index = type->partition_for(services, call.lane(), *topic, key.text);
+  const PartitionRegistration* partition = topic->partition(index);
+  const BrokerRegistration* broker = partition ? image.broker(partition->leader) : nullptr;
+  if (!broker || broker->fenced) return unavailable;
+  const RegisteredListener* at = broker->listener(call.client().listener);
+  return at ? Found{ErrorCode::kNone, partition->leader, at} : unavailable;
 }
 
 // Whatever has a node, a host, a port and an error.
@@ -82,7 +83,7 @@ void fill(Place& place, const Found& found) {
   place.port = found.at->port;
 }
 
-void answer(Services& services, Call& call, int8_t type, const std::vector<CoordinatorKey>& keys) {
+void answer(Services& services, Call& call, const KeyType* type, const std::vector<CoordinatorKey>& keys) {
   FindCoordinatorResponse response;
   if (call.version() < kFirstWithSeveralKeys) {
     fill(response, find(services, call, type, keys.front()));
@@ -102,8 +103,9 @@ void answer(Services& services, Call& call, int8_t type, const std::vector<Coord
 void handle_find_coordinator(Services& services, Call call) {
   const auto request = call.decode<FindCoordinatorRequest>();
   if (!request) return;
-  const int8_t type = request->key_type;
-  if (type == static_cast<int8_t>(KeyType::kShare) && call.version() >= kFirstWithShareKeys &&
+  const KeyType* type = std::ranges::find(kKeyTypes, request->key_type, &KeyType::id);
+  if (type == std::end(kKeyTypes)) type = nullptr;
+  if (request->key_type == kShareKeyType && call.version() >= kFirstWithShareKeys &&
       !require(services, call, AclOperation::kClusterAction, ResourceType::kCluster, kClusterResource))
     return;
   const Access access(services, call);
@@ -114,15 +116,14 @@ void handle_find_coordinator(Services& services, Call call) {
   // The internal topic is created in this broker's name, and only for a client that may use it.
   const bool any_allowed = std::ranges::find(keys, ErrorCode::kNone, &CoordinatorKey::denial) != keys.end();
   io::Lane& lane = call.lane();
-  const std::string_view topic = coordinator_topic(services, lane, type);
-  if (topic.empty() || !any_allowed || services.image(lane).topic(topic))
+  if (!any_allowed || !type->available(services, lane) || services.image(lane).topic(type->topic))
     return answer(services, call, type, keys);
 
   auto respond = [&services, type, keys = std::move(keys)](Call& open) {
     answer(services, open, type, keys);
   };
   auto waiting = WaitingCall::start(std::move(call), kCreationWait, respond);
-  create_missing_topics(services, {.lane = &lane}, {topic}, [waiting, respond = std::move(respond)] {
+  create_missing_topics(services, {.lane = &lane}, {type->topic}, [waiting, respond = std::move(respond)] {
     if (Call* open = waiting->settle()) respond(*open);
   });
 }
