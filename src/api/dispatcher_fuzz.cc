@@ -85,11 +85,17 @@ void answer_all(TestBench& bench, uint8_t manner) {
   }
   TestGroups& g = bench.groups;
   // Its answer names the groups that were asked for: an empty one is never given.
-  for (auto& asked : std::exchange(g.fetches, {})) asked.refuse(ErrorCode::kNotCoordinator);
-  answer_each(g.joins, manner), answer_each(g.syncs, manner), answer_each(g.heartbeats, manner);
-  answer_each(g.leaves, manner), answer_each(g.commits, manner), answer_each(g.offset_deletions, manner);
-  answer_each(g.descriptions, manner), answer_each(g.deletions, manner);
-  answer_each(g.listings, manner);
+  for (auto& asked : std::exchange(g.asked<protocol::OffsetFetchRequest>(), {}))
+    asked.refuse(ErrorCode::kNotCoordinator);
+  answer_each(g.asked<protocol::JoinGroupRequest>(), manner);
+  answer_each(g.asked<protocol::SyncGroupRequest>(), manner);
+  answer_each(g.asked<protocol::HeartbeatRequest>(), manner);
+  answer_each(g.asked<protocol::LeaveGroupRequest>(), manner);
+  answer_each(g.asked<protocol::OffsetCommitRequest>(), manner);
+  answer_each(g.asked<protocol::OffsetDeleteRequest>(), manner);
+  answer_each(g.asked<protocol::DescribeGroupsRequest>(), manner);
+  answer_each(g.asked<protocol::DeleteGroupsRequest>(), manner);
+  answer_each(g.asked<protocol::ListGroupsRequest>(), manner);
   bench.runtime.settle();
 }
 

@@ -16,7 +16,7 @@ TEST(Repeats, AFewGetAResultEachAndManyGetOne) {
     request.groups.emplace_back("h");
     bench.send(request, 5);
     const std::vector<std::string_view> once = {"g", "h"};
-    EXPECT_EQ(bench.groups.descriptions.at(0).request.message.groups,
+    EXPECT_EQ(bench.groups.asked<protocol::DescribeGroupsRequest>().at(0).request.message.groups,
               repeats > kMaxRepeats ? once : request.groups);
   }
 }
@@ -31,7 +31,7 @@ TEST(Repeats, OffsetFetchKeepsEachGroupsPartitionOnce) {
   }
   request.groups.insert(request.groups.end(), 20, {.group_id = "g", .topics = std::nullopt});
   bench.send(request, 9);
-  const auto& groups = bench.groups.fetches.at(0).request.message.groups;
+  const auto& groups = bench.groups.asked<protocol::OffsetFetchRequest>().at(0).request.message.groups;
   ASSERT_EQ(groups.size(), 3u);
   EXPECT_EQ(groups[0].topics->at(0).partition_indexes, std::vector<int32_t>{3});
   EXPECT_EQ(groups[1].topics->at(0).partition_indexes, std::vector<int32_t>{3});

@@ -1,5 +1,6 @@
 // For tests: a groups port that notes what it is asked; the test answers.
 #pragma once
+#include <map>
 #include <vector>
 
 #include "api/test_asked.h"
@@ -15,32 +16,29 @@ class TestGroups final : public ports::GroupsPort {
     return PartitionId(coordinator_partition(group, static_cast<int32_t>(offsets_topic.partitions.size())));
   }
 
-#define MOLDAU_TEST_GROUP_CALL(method, name, list)                                         \
-  void method(ports::RequestContext context, ports::Kept<protocol::name##Request> request, \
-              ports::Answer<protocol::name##Response> answer) override {                   \
-    list.push_back({std::move(context), std::move(request), std::move(answer)});           \
-  }                                                                                        \
-  std::vector<Asked<protocol::name##Request, protocol::name##Response>> list;
-
-  MOLDAU_TEST_GROUP_CALL(join, JoinGroup, joins)
-  MOLDAU_TEST_GROUP_CALL(sync, SyncGroup, syncs)
-  MOLDAU_TEST_GROUP_CALL(heartbeat, Heartbeat, heartbeats)
-  MOLDAU_TEST_GROUP_CALL(leave, LeaveGroup, leaves)
-  MOLDAU_TEST_GROUP_CALL(commit, OffsetCommit, commits)
-  MOLDAU_TEST_GROUP_CALL(delete_offsets, OffsetDelete, offset_deletions)
-  MOLDAU_TEST_GROUP_CALL(fetch, OffsetFetch, fetches)
-  MOLDAU_TEST_GROUP_CALL(describe, DescribeGroups, descriptions)
-  MOLDAU_TEST_GROUP_CALL(remove, DeleteGroups, deletions)
-  MOLDAU_TEST_GROUP_CALL(list, ListGroups, listings)
-  MOLDAU_TEST_GROUP_CALL(consumer_heartbeat, ConsumerGroupHeartbeat, consumer_heartbeats)
-  MOLDAU_TEST_GROUP_CALL(describe_consumers, ConsumerGroupDescribe, consumer_descriptions)
-#undef MOLDAU_TEST_GROUP_CALL
-
-  void commit_in_transaction(ports::RequestContext context, TransactionalWriter,
-                             ports::Kept<protocol::OffsetCommitRequest> request,
-                             ports::Answer<protocol::OffsetCommitResponse> answer) override {
-    commit(std::move(context), std::move(request), std::move(answer));
+  void execute(ports::GroupCommand command) override {
+    const protocol::MessageInfo* type = &command.request.message.info();
+    lists_[type].first.push_back(std::move(command));
   }
+
+  // The requests of one API, in order.
+  template <protocol::Message Request>
+  std::vector<Asked<Request>>& asked() {
+    auto& [commands, typed] = lists_[&Request::kInfo];
+    if (!typed) typed = std::make_shared<std::vector<Asked<Request>>>();
+    auto& list = *static_cast<std::vector<Asked<Request>>*>(typed.get());
+    for (ports::GroupCommand& command : std::exchange(commands, {}))
+      list.push_back({std::move(command.context), ports::from_any<Request>(std::move(command.request)),
+                      [answer = std::move(command.answer)](auto response) mutable {
+                        if (!response) return answer(std::unexpected(response.error()));
+                        answer(ports::to_any(std::move(*response)));
+                      }});
+    return list;
+  }
+
+ private:
+  std::map<const protocol::MessageInfo*, std::pair<std::vector<ports::GroupCommand>, std::shared_ptr<void>>>
+      lists_;
 };
 
 }  // namespace moldau::api::testing

@@ -7,25 +7,10 @@
 #pragma once
 #include <utility>
 
-#include "ports/request_context.h"
-#include "protocol/any_message.h"
+#include "ports/kept_any.h"
 #include "protocol/api_keys.h"
 
 namespace moldau::ports {
-
-using KeptAny = Kept<protocol::AnyMessage>;
-
-template <protocol::Message T>
-KeptAny to_any(Kept<T> kept) {
-  KeptAny any{protocol::AnyMessage(T::kInfo), std::move(kept.frame), std::move(kept.arena)};
-  any.message.as<T>() = std::move(kept.message);
-  return any;
-}
-
-template <protocol::Message T>
-Kept<T> from_any(KeptAny any) {
-  return {std::move(any.message.as<T>()), std::move(any.frame), std::move(any.arena)};
-}
 
 struct ControllerCommand {
   RequestContext context;
@@ -56,11 +41,7 @@ class ControllerPort {
   // execute() for a caller that knows the request's type.
   template <protocol::Message Request>
   void submit(RequestContext context, Kept<Request> request, Answer<typename Request::Response> answer) {
-    execute({std::move(context), to_any(std::move(request)),
-             [answer = std::move(answer)](Result<KeptAny> response) mutable {
-               if (!response) return answer(std::unexpected(std::move(response).error()));
-               answer(from_any<typename Request::Response>(std::move(*response)));
-             }});
+    execute({std::move(context), to_any(std::move(request)), accept_any(std::move(answer))});
   }
 };
 

@@ -4,11 +4,11 @@
 // is one for the whole request: NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, or why the records
 // could not be stored. JoinGroup and SyncGroup may be answered minutes later.
 #pragma once
-#include <string>
+#include <optional>
 
 #include "base/transaction.h"
 #include "metadata/cluster_image.h"
-#include "ports/request_context.h"
+#include "ports/kept_any.h"
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/consumer_group_heartbeat.h"
 #include "protocol/messages/delete_groups.h"
@@ -24,6 +24,20 @@
 
 namespace moldau::ports {
 
+// What the handlers ensure, whatever the version:
+//   LeaveGroup      `members` is filled in.
+//   OffsetFetch     `groups` is filled in, and topics have names.
+//   OffsetCommit    Topics are known to exist, and have names and ids.
+//   ConsumerGroup*  group.version allows them. They fail with UNSUPPORTED_VERSION if the broker's configuration does not.
+// If a request names several groups, each has its own error in the response.
+struct GroupCommand {
+  RequestContext context;
+  KeptAny request;
+  Answer<protocol::AnyMessage> answer;
+  // Makes an OffsetCommit a TxnOffsetCommit. The context has the OffsetCommit version with the same error codes.
+  std::optional<TransactionalWriter> writer;
+};
+
 class GroupsPort {
  public:
   virtual ~GroupsPort() = default;
@@ -33,41 +47,15 @@ class GroupsPort {
   virtual PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
                                     std::string_view group) const = 0;
 
-  virtual void join(RequestContext, Kept<protocol::JoinGroupRequest>,
-                    Answer<protocol::JoinGroupResponse>) = 0;
-  virtual void sync(RequestContext, Kept<protocol::SyncGroupRequest>,
-                    Answer<protocol::SyncGroupResponse>) = 0;
-  virtual void heartbeat(RequestContext, Kept<protocol::HeartbeatRequest>,
-                         Answer<protocol::HeartbeatResponse>) = 0;
-  // `members` is filled in, whatever the version.
-  virtual void leave(RequestContext, Kept<protocol::LeaveGroupRequest>,
-                     Answer<protocol::LeaveGroupResponse>) = 0;
-  // Its errors have messages. It and describe_consumers fail with UNSUPPORTED_VERSION if the broker's configuration turns the
-  // protocol off; group.version is the caller's to check.
-  virtual void consumer_heartbeat(RequestContext, Kept<protocol::ConsumerGroupHeartbeatRequest>,
-                                  Answer<protocol::ConsumerGroupHeartbeatResponse>) = 0;
-  // Topics are known to exist, and have names and ids.
-  virtual void commit(RequestContext, Kept<protocol::OffsetCommitRequest>,
-                      Answer<protocol::OffsetCommitResponse>) = 0;
-  // Like commit(), for TxnOffsetCommit. The context has the OffsetCommit version with the same error codes.
-  virtual void commit_in_transaction(RequestContext, TransactionalWriter, Kept<protocol::OffsetCommitRequest>,
-                                     Answer<protocol::OffsetCommitResponse>) = 0;
-  virtual void delete_offsets(RequestContext, Kept<protocol::OffsetDeleteRequest>,
-                              Answer<protocol::OffsetDeleteResponse>) = 0;
+  virtual void execute(GroupCommand command) = 0;
 
-  // For several groups, which may be on several lanes: each has its own error in the response.
-  // `groups` is filled in, whatever the version; topics have names.
-  virtual void fetch(RequestContext, Kept<protocol::OffsetFetchRequest>,
-                     Answer<protocol::OffsetFetchResponse>) = 0;
-  virtual void describe(RequestContext, Kept<protocol::DescribeGroupsRequest>,
-                        Answer<protocol::DescribeGroupsResponse>) = 0;
-  virtual void describe_consumers(RequestContext, Kept<protocol::ConsumerGroupDescribeRequest>,
-                                  Answer<protocol::ConsumerGroupDescribeResponse>) = 0;
-  virtual void remove(RequestContext, Kept<protocol::DeleteGroupsRequest>,
-                      Answer<protocol::DeleteGroupsResponse>) = 0;
-  // All groups of this broker that pass the request's filters.
-  virtual void list(RequestContext, Kept<protocol::ListGroupsRequest>,
-                    Answer<protocol::ListGroupsResponse>) = 0;
+  // execute() for a caller that knows the request's type.
+  template <protocol::Message Request>
+  void submit(RequestContext context, Kept<Request> request, Answer<typename Request::Response> answer,
+              std::optional<TransactionalWriter> writer = std::nullopt) {
+    execute(
+        {std::move(context), to_any(std::move(request)), accept_any(std::move(answer)), std::move(writer)});
+  }
 };
 
 }  // namespace moldau::ports

@@ -55,7 +55,7 @@ void handle_consumer_group_heartbeat(Services& services, Call call) {
   ports::RequestContext context = call.context();
   context.topic_access = Access(services, call).visible_topics();  // for the member's regular expression
   ports::Kept<ConsumerGroupHeartbeatRequest> kept{std::move(*request), call.take_frame(), {}};
-  services.broker->groups.consumer_heartbeat(
+  services.broker->groups.submit(
       std::move(context), std::move(kept),
       [call = std::move(call)](Result<ports::Kept<ConsumerGroupHeartbeatResponse>> result) mutable {
         if (result) return call.reply(result->message);
@@ -75,19 +75,19 @@ void handle_consumer_group_describe(Services& services, Call call) {
   const bool operations = request->include_authorized_operations;
   ports::RequestContext context = call.context();
   ports::Kept<ConsumerGroupDescribeRequest> kept{std::move(*request), call.frame(), {}};
-  services.broker->groups.describe_consumers(
-      std::move(context), std::move(kept),
-      [&services, call = std::move(call), operations,
-       denied = std::move(denied)](Result<ports::Kept<ConsumerGroupDescribeResponse>> result) mutable {
-        if (!result) return call.refuse(result.error());
-        const Access access(services, call);
-        for (auto& group : result->message.groups)
-          if (operations && group.error_code == 0)
-            group.authorized_operations = access.group_operations(group.group_id);
-        if (access.has_authorizer()) hide_forbidden_assignments(access, result->message);
-        add_denied_groups(denied, result->message.groups);
-        call.reply(result->message);
-      });
+  services.broker->groups.submit(std::move(context), std::move(kept),
+                                 [&services, call = std::move(call), operations, denied = std::move(denied)](
+                                     Result<ports::Kept<ConsumerGroupDescribeResponse>> result) mutable {
+                                   if (!result) return call.refuse(result.error());
+                                   const Access access(services, call);
+                                   for (auto& group : result->message.groups)
+                                     if (operations && group.error_code == 0)
+                                       group.authorized_operations = access.group_operations(group.group_id);
+                                   if (access.has_authorizer())
+                                     hide_forbidden_assignments(access, result->message);
+                                   add_denied_groups(denied, result->message.groups);
+                                   call.reply(result->message);
+                                 });
 }
 
 }  // namespace moldau::api

@@ -22,7 +22,7 @@ void handle_list_groups(Services& services, Call call) {
   if (!request) return;
   ports::RequestContext context = call.context();
   ports::Kept<ListGroupsRequest> kept{std::move(*request), call.take_frame(), {}};
-  services.broker->groups.list(
+  services.broker->groups.submit(
       std::move(context), std::move(kept),
       [&services, call = std::move(call)](Result<ports::Kept<protocol::ListGroupsResponse>> answer) mutable {
         if (!answer) return call.refuse_whole({answer.error().code});
@@ -44,18 +44,17 @@ void handle_describe_groups(Services& services, Call call) {
   const bool operations = request->include_authorized_operations;
   ports::RequestContext context = call.context();
   ports::Kept<DescribeGroupsRequest> kept{std::move(*request), call.frame(), {}};
-  services.broker->groups.describe(
-      std::move(context), std::move(kept),
-      [&services, call = std::move(call), operations,
-       denied = std::move(denied)](Result<ports::Kept<DescribeGroupsResponse>> answer) mutable {
-        if (!answer) return call.refuse(answer.error());
-        const Access access(services, call);
-        for (auto& group : answer->message.groups)
-          if (operations && group.error_code == 0)
-            group.authorized_operations = access.group_operations(group.group_id);
-        add_denied_groups(denied, answer->message.groups);
-        call.reply(answer->message);
-      });
+  services.broker->groups.submit(std::move(context), std::move(kept),
+                                 [&services, call = std::move(call), operations, denied = std::move(denied)](
+                                     Result<ports::Kept<DescribeGroupsResponse>> answer) mutable {
+                                   if (!answer) return call.refuse(answer.error());
+                                   const Access access(services, call);
+                                   for (auto& group : answer->message.groups)
+                                     if (operations && group.error_code == 0)
+                                       group.authorized_operations = access.group_operations(group.group_id);
+                                   add_denied_groups(denied, answer->message.groups);
+                                   call.reply(answer->message);
+                                 });
 }
 
 void handle_delete_groups(Services& services, Call call) {
@@ -67,7 +66,7 @@ void handle_delete_groups(Services& services, Call call) {
       Access(services, call).take_denied(AclOperation::kDelete, ResourceType::kGroup, request->groups_names);
   ports::RequestContext context = call.context();
   ports::Kept<DeleteGroupsRequest> kept{std::move(*request), call.frame(), {}};
-  services.broker->groups.remove(std::move(context), std::move(kept),
+  services.broker->groups.submit(std::move(context), std::move(kept),
                                  [call = std::move(call), denied = std::move(denied)](
                                      Result<ports::Kept<protocol::DeleteGroupsResponse>> answer) mutable {
                                    if (!answer) return call.refuse({answer.error().code});

@@ -16,11 +16,11 @@ void add_denied_groups(const std::vector<std::string>& denied, std::vector<Group
 }
 
 // Submits the request unchanged, and replies with the coordinator's response or the API's top-level error.
-template <protocol::Message Request, class Method>
-void submit_to_coordinator(Services& services, Method method, Call call, Request request) {
+template <protocol::Message Request>
+void submit_to_coordinator(Services& services, Call call, Request request) {
   ports::RequestContext context = call.context();
   ports::Kept<Request> kept{std::move(request), call.take_frame(), {}};
-  (services.broker->groups.*method)(
+  services.broker->groups.submit(
       std::move(context), std::move(kept),
       [call = std::move(call)](Result<ports::Kept<typename Request::Response>> answer) mutable {
         if (answer) return call.reply(answer->message);

@@ -78,7 +78,7 @@ TEST(JoinGroup, GoesToTheCoordinatorInEveryVersion) {
     request.session_timeout_ms = 7000;
     if (version > 0) request.rebalance_timeout_ms = 9000;
     const uint64_t ticket = bench.send(request, version);
-    auto& asked = bench.groups.joins.at(0);
+    auto& asked = bench.groups.asked<JoinGroupRequest>().at(0);
     EXPECT_EQ(asked.context.client_host(), "/127.0.0.1");
     EXPECT_EQ(asked.context.client_id, "client");
     EXPECT_EQ(asked.request.message.rebalance_timeout_ms, version == 0 ? 7000 : 9000);
@@ -98,7 +98,7 @@ TEST(Heartbeat, IsWellWhileTheGroupIsLoaded) {
   for (const auto& [error, told] :
        {std::pair(ErrorCode::kCoordinatorLoadInProgress, 0), std::pair(ErrorCode::kNotCoordinator, 16)}) {
     const uint64_t ticket = bench.send(request, 4);
-    bench.groups.heartbeats.back().refuse(error);
+    bench.groups.asked<protocol::HeartbeatRequest>().back().refuse(error);
     EXPECT_EQ(bench.answer<protocol::HeartbeatResponse>(ticket, 4).error_code, told);
   }
 }
@@ -107,9 +107,9 @@ TEST(SyncGroup, NeedsTypeAndProtocolFromVersion5On) {
   TestBench bench;
   const protocol::SyncGroupRequest request{.group_id = "g"};
   EXPECT_EQ(bench.ask(request, 5).error_code, 23);
-  EXPECT_TRUE(bench.groups.syncs.empty());
+  EXPECT_TRUE(bench.groups.asked<protocol::SyncGroupRequest>().empty());
   bench.send(request, 4);
-  EXPECT_EQ(bench.groups.syncs.size(), 1u);
+  EXPECT_EQ(bench.groups.asked<protocol::SyncGroupRequest>().size(), 1u);
 }
 
 TEST(LeaveGroup, OfOneMemberSpeaksForItBeforeVersion3) {
@@ -121,7 +121,7 @@ TEST(LeaveGroup, OfOneMemberSpeaksForItBeforeVersion3) {
     else
       request.members.push_back({.member_id = "m"});
     const uint64_t ticket = bench.send(request, version);
-    auto& asked = bench.groups.leaves.at(0);
+    auto& asked = bench.groups.asked<LeaveGroupRequest>().at(0);
     ASSERT_EQ(asked.request.message.members.size(), 1u);
     EXPECT_EQ(asked.request.message.members[0].member_id, "m");
     LeaveGroupResponse response;
@@ -157,9 +157,9 @@ OffsetCommitRequest commit(int16_t version) {
 
 TEST_F(GroupOffsetsTest, CommitsOfWhatIsntThereAreAnsweredAtOnceAndTheOthersByTheCoordinator) {
   for (int16_t version = 2; version <= 10; ++version) {
-    bench.groups.commits.clear();
+    bench.groups.asked<OffsetCommitRequest>().clear();
     const uint64_t ticket = bench.send(commit(version), version);
-    auto& asked = bench.groups.commits.at(0);
+    auto& asked = bench.groups.asked<OffsetCommitRequest>().at(0);
     const auto& topics = asked.request.message.topics;
     ASSERT_EQ(topics.size(), 2u);
     EXPECT_EQ(topics[0].name, "t");
@@ -185,11 +185,11 @@ TEST_F(GroupOffsetsTest, ATopicTwiceHasTwoRowsUnlessSomethingOfTheRequestIsMissi
   request.topics.push_back({.name = "u", .partitions = {{.partition_index = 0}}});
   request.topics.push_back({.name = "u", .partitions = {{.partition_index = 1}}});
   uint64_t ticket = bench.send(request, 8);
-  bench.groups.commits.at(0).refuse(ErrorCode::kNotCoordinator);
+  bench.groups.asked<OffsetCommitRequest>().at(0).refuse(ErrorCode::kNotCoordinator);
   EXPECT_EQ(bench.answer<OffsetCommitResponse>(ticket, 8).topics.size(), 2u);
   request.topics.push_back({.name = "none", .partitions = {}});
   ticket = bench.send(request, 8);
-  bench.groups.commits.at(1).refuse(ErrorCode::kNotCoordinator);
+  bench.groups.asked<OffsetCommitRequest>().at(1).refuse(ErrorCode::kNotCoordinator);
   const auto joined = bench.answer<OffsetCommitResponse>(ticket, 8);
   ASSERT_EQ(joined.topics.size(), 2u);
   EXPECT_TRUE(joined.topics[0].partitions.empty());
@@ -201,12 +201,12 @@ TEST_F(GroupOffsetsTest, ACommitOfNothingThatIsThereNeedsNoCoordinator) {
   EXPECT_TRUE(bench.ask(request, 8).topics.empty());
   request.topics.push_back({.name = "none", .partitions = {{.partition_index = 0}}});
   EXPECT_EQ(bench.ask(request, 8).topics.at(0).partitions.at(0).error_code, 3);
-  EXPECT_TRUE(bench.groups.commits.empty());
+  EXPECT_TRUE(bench.groups.asked<OffsetCommitRequest>().empty());
 }
 
 TEST_F(GroupOffsetsTest, FetchesHaveOneFormForTheCoordinator) {
   for (int16_t version = 1; version <= 10; ++version) {
-    bench.groups.fetches.clear();
+    bench.groups.asked<OffsetFetchRequest>().clear();
     OffsetFetchRequest request;
     if (version < 8) {
       request.group_id = "g";
@@ -220,7 +220,7 @@ TEST_F(GroupOffsetsTest, FetchesHaveOneFormForTheCoordinator) {
       if (version == 10) group.topics->push_back({.topic_id = topic_id(9), .partition_indexes = {3}});
     }
     const uint64_t ticket = bench.send(request, version);
-    auto& asked = bench.groups.fetches.at(0);
+    auto& asked = bench.groups.asked<OffsetFetchRequest>().at(0);
     const auto& group = asked.request.message.groups.at(0);
     EXPECT_EQ(group.group_id, "g");
     ASSERT_EQ(group.topics->size(), 1u);
@@ -244,7 +244,7 @@ TEST_F(GroupOffsetsTest, FetchesHaveOneFormForTheCoordinator) {
 
 TEST_F(GroupOffsetsTest, AGroupsErrorStandsWhereTheVersionHasAPlaceForIt) {
   for (int16_t version : {1, 2, 7, 8}) {
-    bench.groups.fetches.clear();
+    bench.groups.asked<OffsetFetchRequest>().clear();
     OffsetFetchRequest request;
     request.group_id = "g";
     request.topics->push_back({"t", {0}});
@@ -252,7 +252,7 @@ TEST_F(GroupOffsetsTest, AGroupsErrorStandsWhereTheVersionHasAPlaceForIt) {
     const uint64_t ticket = bench.send(request, version);
     OffsetFetchResponse response;
     response.groups.push_back({.group_id = "g", .topics = {}, .error_code = 14});
-    bench.groups.fetches.at(0).succeed(response);
+    bench.groups.asked<OffsetFetchRequest>().at(0).succeed(response);
     const auto got = bench.answer<OffsetFetchResponse>(ticket, version);
     EXPECT_EQ(version == 1   ? got.topics.at(0).partitions.at(0).error_code
               : version == 8 ? got.groups.at(0).error_code
@@ -267,13 +267,13 @@ TEST_F(GroupOffsetsTest, DeletionsOfWhatIsntThereAreAnsweredAtOnceUnlessTheGroup
   uint64_t ticket = bench.send(request, 0);
   OffsetDeleteResponse response;
   response.topics.push_back({"t", {{0, 86}}});
-  bench.groups.offset_deletions.at(0).succeed(response);
+  bench.groups.asked<OffsetDeleteRequest>().at(0).succeed(response);
   auto got = bench.answer<OffsetDeleteResponse>(ticket, 0);
   ASSERT_EQ(got.topics.size(), 1u);
   EXPECT_EQ(got.topics[0].partitions.at(0).error_code, 3);
   EXPECT_EQ(got.topics[0].partitions.at(1).error_code, 86);
   ticket = bench.send(request, 0);
-  bench.groups.offset_deletions.at(1).refuse(ErrorCode::kNotCoordinator);
+  bench.groups.asked<OffsetDeleteRequest>().at(1).refuse(ErrorCode::kNotCoordinator);
   got = bench.answer<OffsetDeleteResponse>(ticket, 0);
   EXPECT_EQ(got.error_code, 16);
   EXPECT_TRUE(got.topics.empty());
@@ -284,11 +284,12 @@ TEST(GroupAdministration, PassesFiltersOnAndNamesGroupsOnce) {
   protocol::ListGroupsRequest list;
   list.types_filter = {"share", "Classic"};
   bench.send(list, 5);
-  EXPECT_EQ(bench.groups.listings.size(), 1u);
+  EXPECT_EQ(bench.groups.asked<protocol::ListGroupsRequest>().size(), 1u);
   protocol::DeleteGroupsRequest remove;
   remove.groups_names = {"a", "b", "a"};
   bench.send(remove, 2);
-  EXPECT_EQ(bench.groups.deletions.at(0).request.message.groups_names.size(), 2u);
+  EXPECT_EQ(bench.groups.asked<protocol::DeleteGroupsRequest>().at(0).request.message.groups_names.size(),
+            2u);
 }
 
 TEST(NewProtocol, IsRefusedAsInAClusterWithoutIt) {

@@ -26,7 +26,7 @@ void handle_join_group(Services& services, Call call) {
   if (!request) return;
   if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
   if (call.version() == 0) request->rebalance_timeout_ms = request->session_timeout_ms;
-  submit_to_coordinator(services, &ports::GroupsPort::join, std::move(call), std::move(*request));
+  submit_to_coordinator(services, std::move(call), std::move(*request));
 }
 
 void handle_sync_group(Services& services, Call call) {
@@ -36,14 +36,14 @@ void handle_sync_group(Services& services, Call call) {
   if (call.version() >= kFirstWithProtocol && (!request->protocol_type || !request->protocol_name))
     return call.refuse_whole({ErrorCode::kInconsistentGroupProtocol});
   if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
-  submit_to_coordinator(services, &ports::GroupsPort::sync, std::move(call), std::move(*request));
+  submit_to_coordinator(services, std::move(call), std::move(*request));
 }
 
 void handle_heartbeat(Services& services, Call call) {
   auto request = call.decode<HeartbeatRequest>();
   if (!request) return;
   if (!require(services, call, AclOperation::kRead, ResourceType::kGroup, request->group_id)) return;
-  submit_to_coordinator(services, &ports::GroupsPort::heartbeat, std::move(call), std::move(*request));
+  submit_to_coordinator(services, std::move(call), std::move(*request));
 }
 
 void handle_leave_group(Services& services, Call call) {
@@ -54,7 +54,7 @@ void handle_leave_group(Services& services, Call call) {
   if (call.version() < kFirstWithMembers) request->members.push_back({.member_id = request->member_id});
   ports::RequestContext context = call.context();
   ports::Kept<LeaveGroupRequest> kept{std::move(*request), call.take_frame(), {}};
-  services.broker->groups.leave(
+  services.broker->groups.submit(
       std::move(context), std::move(kept),
       [call = std::move(call)](Result<ports::Kept<LeaveGroupResponse>> answer) mutable {
         if (!answer) return call.refuse_whole(answer.error());

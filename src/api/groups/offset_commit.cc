@@ -182,14 +182,15 @@ void handle_txn_offset_commit(Services& services, Call call) {
       std::string(request->transactional_id),
       {ProducerId(request->producer_id), ProducerEpoch(request->producer_epoch)},
       call.version() >= kFirstTxnCommitWithImplicitAdd ? AddMode::kImplicit : AddMode::kVerify};
-  services.broker->groups.commit_in_transaction(
-      std::move(context), std::move(writer), std::move(kept),
+  services.broker->groups.submit(
+      std::move(context), std::move(kept),
       [&services, call = std::move(call),
        results = std::move(results)](Result<ports::Kept<OffsetCommitResponse>> answer) mutable {
         if (!answer) return refuse_txn_commit(services, call, answer.error().code);
         results.merge(std::move(answer->message));
         reply_to_txn_commit(call, results.response());
-      });
+      },
+      std::move(writer));
 }
 
 void handle_offset_commit(Services& services, Call call) {
@@ -201,7 +202,7 @@ void handle_offset_commit(Services& services, Call call) {
   if (kept.message.topics.empty()) return call.reply(results.response());
 
   ports::RequestContext context = call.context();
-  services.broker->groups.commit(std::move(context), std::move(kept),
+  services.broker->groups.submit(std::move(context), std::move(kept),
                                  [&services, call = std::move(call), results = std::move(results)](
                                      Result<ports::Kept<OffsetCommitResponse>> answer) mutable {
                                    if (!answer) return refuse_commit(services, call, answer.error());

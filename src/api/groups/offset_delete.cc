@@ -68,7 +68,7 @@ void handle_offset_delete(Services& services, Call call) {
   ports::Kept<OffsetDeleteRequest> kept{std::move(*request), call.take_frame(), {}};
   const Buffer frame = kept.frame;
   ports::RequestContext context = call.context();
-  services.broker->groups.delete_offsets(
+  services.broker->groups.submit(
       std::move(context), std::move(kept),
       [call = std::move(call), frame,
        response = std::move(response)](Result<ports::Kept<OffsetDeleteResponse>> answer) mutable {

@@ -175,7 +175,7 @@ void handle_offset_fetch(Services& services, Call call) {
                                  call.version() >= kFirstWithTopicIds, kept);
   const Buffer frame = kept.frame;
   ports::RequestContext context = call.context();
-  services.broker->groups.fetch(
+  services.broker->groups.submit(
       std::move(context), std::move(kept),
       [&services, call = std::move(call), one, asked, frame,
        refused = std::move(refused)](Result<ports::Kept<OffsetFetchResponse>> answer) mutable {

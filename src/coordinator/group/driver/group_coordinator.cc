@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "ports/self_contained.h"
+#include "base/ascii.h"
 
 namespace moldau {
 namespace {
@@ -14,13 +14,6 @@ constexpr size_t kItemsPerSample = 8192;  // groups and offsets; well under a mi
 
 int16_t code(ErrorCode error) {
   return static_cast<int16_t>(error);
-}
-
-std::string lower_case(std::string_view name) {
-  std::string text(name);
-  std::ranges::transform(text, text.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return text;
 }
 
 bool is_state_name(std::string_view lower) {
@@ -51,8 +44,21 @@ GroupTypes wanted_types(const std::vector<std::string_view>& names) {
   return {wants("classic"), wants("consumer")};
 }
 
-GroupClient client_of(const ports::RequestContext& caller) {
-  return {caller.client_id, caller.client_host(), caller.version, false, caller.topic_access};
+GroupClient client_of(const ports::RequestContext& caller, bool transactional = false) {
+  return {caller.client_id, caller.client_host(), caller.version, transactional, caller.topic_access};
+}
+
+template <class Response>
+Result<ports::KeptAny> perform_outcome(HostedGroups& groups, ShardOperation& operation,
+                                       Outcome<Response> outcome) {
+  TRY(groups.perform(operation, std::move(outcome.effects)));
+  return kept_response(std::move(outcome.response));
+}
+
+template <class T>
+Result<ports::KeptAny> perform_outcome(HostedGroups& groups, ShardOperation& operation, Result<T> outcome) {
+  if (!outcome) return std::unexpected(outcome.error());
+  return perform_outcome(groups, operation, std::move(*outcome));
 }
 
 }  // namespace
@@ -82,142 +88,109 @@ void GroupCoordinator::apply(ImageChange change, io::Task done) {
   done();
 }
 
+void GroupCoordinator::execute(Command command) {
+  using namespace protocol;
+  dispatch<HeartbeatRequest, ConsumerGroupHeartbeatRequest, OffsetCommitRequest, OffsetFetchRequest,
+           JoinGroupRequest, SyncGroupRequest, LeaveGroupRequest, OffsetDeleteRequest, DescribeGroupsRequest,
+           ConsumerGroupDescribeRequest, DeleteGroupsRequest, ListGroupsRequest>(command);
+}
+
+template <class Request, class... Others>
+void GroupCoordinator::dispatch(Command& command) {
+  if constexpr (sizeof...(Others) > 0)
+    if (&command.request.message.info() != &Request::kInfo) return dispatch<Others...>(command);
+  const Request& request = command.request.message.as<Request>();
+  serve(request, std::move(command));
+}
+
 // ---- requests about one group
 
-void GroupCoordinator::join(ports::RequestContext caller, ports::Kept<protocol::JoinGroupRequest> request,
-                            ports::Answer<protocol::JoinGroupResponse> answer) {
-  io::Lane& from = *caller.lane;
-  const ShardPlace place = shards_.place_of(from, request.message.group_id);
+// plan(groups, client, callback, moment) parks the callback and returns Effects.
+template <class Plan>
+void GroupCoordinator::park(std::string_view group, Command command, Plan plan) {
+  io::Lane& from = *command.context.lane;
   shards_.start(
-      from, place,
-      [this, caller = std::move(caller), request = std::move(request)](
-          HostedGroups& groups, ShardOperation& operation, HostedGroups::JoinCallback reply) {
-        const CallId call = groups.park(std::move(reply));
-        (void)groups.perform(operation, groups.shard().join(request.message, client_of(caller), call,
-                                                            runtime_.random().uuid(), operation.now()));
+      from, shards_.place_of(from, group),
+      [caller = std::move(command.context), request = std::move(command.request), plan](
+          HostedGroups& groups, ShardOperation& operation, HostedGroups::Callback reply) {
+        (void)groups.perform(operation, plan(groups, client_of(caller), std::move(reply), operation.now()));
       },
-      std::move(answer));
+      std::move(command.answer));
 }
 
-void GroupCoordinator::sync(ports::RequestContext caller, ports::Kept<protocol::SyncGroupRequest> request,
-                            ports::Answer<protocol::SyncGroupResponse> answer) {
-  const ShardPlace place = shards_.place_of(*caller.lane, request.message.group_id);
-  shards_.start(
-      *caller.lane, place,
-      [request = std::move(request)](HostedGroups& groups, ShardOperation& operation,
-                                     HostedGroups::SyncCallback reply) {
-        (void)groups.perform(
-            operation, groups.shard().sync(request.message, groups.park(std::move(reply)), operation.now()));
-      },
-      std::move(answer));
+void GroupCoordinator::serve(const protocol::JoinGroupRequest& request, Command command) {
+  park(request.group_id, std::move(command), [&](auto& groups, const auto& client, auto reply, Moment now) {
+    const CallId call = groups.park_join(std::move(reply));
+    return groups.shard().join(request, client, call, runtime_.random().uuid(), now);
+  });
 }
 
-// plan(groups, request, client, moment) -> Outcome<Response>
-template <class Request, class Plan>
-void GroupCoordinator::operate(ports::RequestContext caller, ports::Kept<Request> request,
-                               ports::Answer<typename Request::Response> answer, Plan plan) {
-  io::Lane& from = *caller.lane;
-  const ShardPlace place = shards_.place_of(from, request.message.group_id);
-  shards_.run(
-      from, place,
-      [caller = std::move(caller), request = std::move(request), plan](
-          HostedGroups& groups,
-          ShardOperation& operation) -> Result<ports::Kept<typename Request::Response>> {
-        auto outcome = plan(groups, request.message, client_of(caller), operation.now());
-        TRY(groups.perform(operation, std::move(outcome.effects)));
-        return ports::self_contained(std::move(outcome.response));
-      },
-      std::move(answer));
+void GroupCoordinator::serve(const protocol::SyncGroupRequest& request, Command command) {
+  park(request.group_id, std::move(command), [&](auto& groups, const auto&, auto reply, Moment now) {
+    return groups.shard().sync(request, groups.park_sync(std::move(reply)), now);
+  });
 }
 
-void GroupCoordinator::heartbeat(ports::RequestContext caller,
-                                 ports::Kept<protocol::HeartbeatRequest> request,
-                                 ports::Answer<protocol::HeartbeatResponse> answer) {
-  operate(std::move(caller), std::move(request), std::move(answer),
-          [](HostedGroups& groups, const auto& message, const GroupClient&, Moment now) {
-            Outcome<protocol::HeartbeatResponse> out;
-            out.response.error_code = code(groups.shard().heartbeat(message, now));
-            return out;
-          });
+// plan(groups, client, moment) returns an Outcome, or a Result of one.
+template <class Plan>
+void GroupCoordinator::operate(std::string_view group, Command command, Plan plan) {
+  io::Lane& from = *command.context.lane;
+  const ShardPlace place = shards_.place_of(from, group);
+  // One type for all plans, so that the runtime's templates are compiled once.
+  std::move_only_function<Result<ports::KeptAny>(HostedGroups&, ShardOperation&)> run =
+      [caller = std::move(command.context), request = std::move(command.request),
+       transactional = command.writer.has_value(), plan](HostedGroups& groups, ShardOperation& operation) {
+        return perform_outcome(groups, operation,
+                               plan(groups, client_of(caller, transactional), operation.now()));
+      };
+  if (!command.writer) return shards_.run(from, place, std::move(run), std::move(command.answer));
+  shards_.run_in_transaction(from, place, std::move(*command.writer), std::move(run),
+                             std::move(command.answer));
 }
 
-void GroupCoordinator::leave(ports::RequestContext caller, ports::Kept<protocol::LeaveGroupRequest> request,
-                             ports::Answer<protocol::LeaveGroupResponse> answer) {
-  operate(std::move(caller), std::move(request), std::move(answer),
-          [](HostedGroups& groups, const auto& message, const GroupClient&, Moment now) {
-            return groups.shard().leave(message, now);
-          });
+void GroupCoordinator::serve(const protocol::HeartbeatRequest& request, Command command) {
+  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto&, Moment now) {
+    return Outcome<protocol::HeartbeatResponse>{{.error_code = code(groups.shard().heartbeat(request, now))}};
+  });
 }
 
-void GroupCoordinator::consumer_heartbeat(ports::RequestContext caller,
-                                          ports::Kept<protocol::ConsumerGroupHeartbeatRequest> request,
-                                          ports::Answer<protocol::ConsumerGroupHeartbeatResponse> answer) {
-  if (!consumer_options_.enabled) return answer(fail(ErrorCode::kUnsupportedVersion));
-  if (const Status valid = consumer::check_heartbeat(request.message, caller.version, consumer_options_);
-      !valid)
-    return answer(std::unexpected(valid.error()));
-  io::Lane& from = *caller.lane;
-  const ShardPlace place = shards_.place_of(from, request.message.group_id);
-  shards_.run(
-      from, place,
-      [this, caller = std::move(caller), request = std::move(request)](
-          HostedGroups& groups,
-          ShardOperation& operation) -> Result<ports::Kept<protocol::ConsumerGroupHeartbeatResponse>> {
-        const Uuid fresh = request.message.member_id.empty() ? runtime_.random().uuid() : Uuid();
-        TRY_ASSIGN(auto outcome, groups.shard().consumer_heartbeat(request.message, client_of(caller), fresh,
-                                                                   operation.now()));
-        TRY(groups.perform(operation, std::move(outcome.effects)));
-        return ports::self_contained(std::move(outcome.response));
-      },
-      std::move(answer));
+void GroupCoordinator::serve(const protocol::LeaveGroupRequest& request, Command command) {
+  operate(request.group_id, std::move(command),
+          [&](HostedGroups& groups, const auto&, Moment now) { return groups.shard().leave(request, now); });
 }
 
-void GroupCoordinator::commit(ports::RequestContext caller,
-                              ports::Kept<protocol::OffsetCommitRequest> request,
-                              ports::Answer<protocol::OffsetCommitResponse> answer) {
-  operate(std::move(caller), std::move(request), std::move(answer),
-          [](HostedGroups& groups, const auto& message, const GroupClient& client, Moment now) {
-            return groups.shard().commit(message, client, now, groups.deleted_topics());
-          });
+void GroupCoordinator::serve(const protocol::ConsumerGroupHeartbeatRequest& request, Command command) {
+  if (!consumer_options_.enabled) return command.answer(fail(ErrorCode::kUnsupportedVersion));
+  const Status valid = consumer::check_heartbeat(request, command.context.version, consumer_options_);
+  if (!valid) return command.answer(std::unexpected(valid.error()));
+  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
+    const Uuid fresh = request.member_id.empty() ? runtime_.random().uuid() : Uuid();
+    return groups.shard().consumer_heartbeat(request, client, fresh, now);
+  });
 }
 
-void GroupCoordinator::commit_in_transaction(ports::RequestContext caller, TransactionalWriter writer,
-                                             ports::Kept<protocol::OffsetCommitRequest> request,
-                                             ports::Answer<protocol::OffsetCommitResponse> answer) {
-  io::Lane& from = *caller.lane;
-  const ShardPlace place = shards_.place_of(from, request.message.group_id);
-  shards_.run_in_transaction(
-      from, place, std::move(writer),
-      [caller = std::move(caller), request = std::move(request)](
-          HostedGroups& groups,
-          ShardOperation& operation) -> Result<ports::Kept<protocol::OffsetCommitResponse>> {
-        GroupClient client = client_of(caller);
-        client.transactional = true;
-        auto outcome =
-            groups.shard().commit(request.message, client, operation.now(), groups.deleted_topics());
-        TRY(groups.perform(operation, std::move(outcome.effects)));
-        return ports::self_contained(std::move(outcome.response));
-      },
-      std::move(answer));
+void GroupCoordinator::serve(const protocol::OffsetCommitRequest& request, Command command) {
+  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
+    return groups.shard().commit(request, client, now, groups.deleted_topics());
+  });
 }
 
-void GroupCoordinator::delete_offsets(ports::RequestContext caller,
-                                      ports::Kept<protocol::OffsetDeleteRequest> request,
-                                      ports::Answer<protocol::OffsetDeleteResponse> answer) {
-  operate(std::move(caller), std::move(request), std::move(answer),
-          [](HostedGroups& groups, const auto& message, const GroupClient& client, Moment) {
-            return groups.shard().delete_offsets(message, client);
-          });
+void GroupCoordinator::serve(const protocol::OffsetDeleteRequest& request, Command command) {
+  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment) {
+    return groups.shard().delete_offsets(request, client);
+  });
 }
 
 // ---- requests about several groups
 
-// plan(hosted, index, arena, effects) returns the Piece of the response for one group. `done` gets the pieces in the order of
-// `groups`; their views are valid during that call. A group whose shard has failed gets a piece with its id and the error.
-template <class Piece, class Plan, class Done>
-void GroupCoordinator::each_group(io::Lane& from, const std::vector<std::string_view>& groups, Plan plan,
-                                  Done done) {
+// plan(hosted, index, arena, effects) returns the piece of the response for one group. `finish` makes the response from the pieces,
+// which are in the order of `groups`. A group whose shard has failed gets a piece with its id and the error.
+template <class Plan, class Finish>
+void GroupCoordinator::each_group(const std::vector<std::string_view>& groups, Command command, Plan plan,
+                                  Finish finish) {
+  using Piece = std::invoke_result_t<Plan, HostedGroups&, size_t, Arena&, Effects&>;
   using Planned = Outcome<std::vector<Piece>>;
+  io::Lane& from = *command.context.lane;
   shards_.run_for_keys<Planned>(
       from, groups,
       [plan = std::move(plan)](HostedGroups& hosted, ShardOperation& operation,
@@ -228,7 +201,7 @@ void GroupCoordinator::each_group(io::Lane& from, const std::vector<std::string_
         TRY(hosted.perform(operation, std::exchange(out.effects, {})));
         return out;
       },
-      [groups, done = std::move(done)](auto results) mutable {
+      [groups, command = std::move(command), finish](auto results) mutable {
         std::vector<Piece> pieces(groups.size());
         for (auto& [indexes, result] : results) {
           for (size_t i = 0; i < indexes.size(); ++i) {
@@ -241,98 +214,63 @@ void GroupCoordinator::each_group(io::Lane& from, const std::vector<std::string_
             }
           }
         }
-        done(std::move(pieces));
+        command.answer(kept_response(finish(std::move(pieces))));
       });
 }
 
-// In the next four, `done` keeps the request alive for the plan.
-void GroupCoordinator::fetch(ports::RequestContext caller, ports::Kept<protocol::OffsetFetchRequest> request,
-                             ports::Answer<protocol::OffsetFetchResponse> answer) {
-  using Piece = protocol::OffsetFetchResponse::OffsetFetchResponseGroup;
-  auto kept = std::make_unique<decltype(request)>(std::move(request));
-  const auto& message = kept->message;
+void GroupCoordinator::serve(const protocol::OffsetFetchRequest& request, Command command) {
   std::vector<std::string_view> groups;
-  for (const auto& group : message.groups) groups.push_back(group.group_id);
-  each_group<Piece>(
-      *caller.lane, groups,
-      [&message](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
-        return hosted.shard().fetch(message.groups[i], message.require_stable, arena);
-      },
-      [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
-        // Older consumers know no other code that makes them look for the coordinator again.
-        for (Piece& piece : pieces)
-          if (piece.error_code == code(ErrorCode::kCoordinatorNotAvailable))
-            piece.error_code = code(ErrorCode::kNotCoordinator);
-        answer(ports::self_contained(protocol::OffsetFetchResponse{.groups = std::move(pieces)}));
-      });
+  for (const auto& group : request.groups) groups.push_back(group.group_id);
+  const auto plan = [&](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
+    return hosted.shard().fetch(request.groups[i], request.require_stable, arena);
+  };
+  each_group(groups, std::move(command), plan, [](auto pieces) {
+    // Older consumers know no other code that makes them look for the coordinator again.
+    for (auto& piece : pieces)
+      if (piece.error_code == code(ErrorCode::kCoordinatorNotAvailable))
+        piece.error_code = code(ErrorCode::kNotCoordinator);
+    return protocol::OffsetFetchResponse{.groups = std::move(pieces)};
+  });
 }
 
-void GroupCoordinator::describe(ports::RequestContext caller,
-                                ports::Kept<protocol::DescribeGroupsRequest> request,
-                                ports::Answer<protocol::DescribeGroupsResponse> answer) {
-  using Piece = protocol::DescribeGroupsResponse::DescribedGroup;
-  auto kept = std::make_unique<decltype(request)>(std::move(request));
-  const auto& groups = kept->message.groups;
-  const bool rebalances = kept->message.report_rebalances;
-  each_group<Piece>(
-      *caller.lane, groups,
-      [&groups, version = caller.version, rebalances](HostedGroups& hosted, size_t i, Arena& arena,
-                                                      Effects&) {
-        return rebalances ? hosted.describe_rebalances(groups[i], arena)
-                          : hosted.shard().describe(groups[i], version, arena);
-      },
-      [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
-        answer(ports::self_contained(protocol::DescribeGroupsResponse{.groups = std::move(pieces)}));
-      });
+void GroupCoordinator::serve(const protocol::DescribeGroupsRequest& request, Command command) {
+  const auto plan = [&, version = command.context.version](auto& hosted, size_t i, Arena& arena, Effects&) {
+    return request.report_rebalances ? hosted.describe_rebalances(request.groups[i], arena)
+                                     : hosted.shard().describe(request.groups[i], version, arena);
+  };
+  each_group(request.groups, std::move(command), plan,
+             [](auto pieces) { return protocol::DescribeGroupsResponse{.groups = std::move(pieces)}; });
 }
 
-void GroupCoordinator::describe_consumers(ports::RequestContext caller,
-                                          ports::Kept<protocol::ConsumerGroupDescribeRequest> request,
-                                          ports::Answer<protocol::ConsumerGroupDescribeResponse> answer) {
-  if (!consumer_options_.enabled) return answer(fail(ErrorCode::kUnsupportedVersion));
-  using Piece = consumer::DescribedGroup;
-  auto kept = std::make_unique<decltype(request)>(std::move(request));
-  const auto& groups = kept->message.group_ids;
-  each_group<Piece>(
-      *caller.lane, groups,
-      [&groups](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
-        return hosted.shard().describe_consumers(groups[i], arena);
-      },
-      [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
-        // As in Kafka, whichever broker gets the request refuses the empty id, and lists it first.
-        for (Piece& piece : pieces)
-          if (piece.group_id.empty()) piece = {.error_code = code(ErrorCode::kInvalidGroupId)};
-        std::ranges::stable_partition(pieces, [](const Piece& piece) { return piece.group_id.empty(); });
-        answer(ports::self_contained(protocol::ConsumerGroupDescribeResponse{.groups = std::move(pieces)}));
-      });
+void GroupCoordinator::serve(const protocol::ConsumerGroupDescribeRequest& request, Command command) {
+  if (!consumer_options_.enabled) return command.answer(fail(ErrorCode::kUnsupportedVersion));
+  const auto plan = [&](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
+    return hosted.shard().describe_consumers(request.group_ids[i], arena);
+  };
+  each_group(request.group_ids, std::move(command), plan, [](auto pieces) {
+    // As in Kafka, whichever broker gets the request refuses the empty id, and lists it first.
+    for (auto& piece : pieces)
+      if (piece.group_id.empty()) piece = {.error_code = code(ErrorCode::kInvalidGroupId)};
+    std::ranges::stable_partition(pieces, [](const auto& piece) { return piece.group_id.empty(); });
+    return protocol::ConsumerGroupDescribeResponse{.groups = std::move(pieces)};
+  });
 }
 
-void GroupCoordinator::remove(ports::RequestContext caller,
-                              ports::Kept<protocol::DeleteGroupsRequest> request,
-                              ports::Answer<protocol::DeleteGroupsResponse> answer) {
-  using Piece = protocol::DeleteGroupsResponse::DeletableGroupResult;
-  auto kept = std::make_unique<decltype(request)>(std::move(request));
-  const auto& groups = kept->message.groups_names;
-  each_group<Piece>(
-      *caller.lane, groups,
-      [&groups, caller](HostedGroups& hosted, size_t i, Arena&, Effects& effects) {
-        return hosted.shard().remove_group(groups[i], effects, client_of(caller));
-      },
-      [kept = std::move(kept), answer = std::move(answer)](std::vector<Piece> pieces) mutable {
-        answer(ports::self_contained(protocol::DeleteGroupsResponse{.results = std::move(pieces)}));
-      });
+void GroupCoordinator::serve(const protocol::DeleteGroupsRequest& request, Command command) {
+  const auto plan = [&, caller = command.context](HostedGroups& hosted, size_t i, Arena&, Effects& effects) {
+    return hosted.shard().remove_group(request.groups_names[i], effects, client_of(caller));
+  };
+  each_group(request.groups_names, std::move(command), plan,
+             [](auto pieces) { return protocol::DeleteGroupsResponse{.results = std::move(pieces)}; });
 }
 
-void GroupCoordinator::list(ports::RequestContext caller, ports::Kept<protocol::ListGroupsRequest> request,
-                            ports::Answer<protocol::ListGroupsResponse> answer) {
+void GroupCoordinator::serve(const protocol::ListGroupsRequest& request, Command command) {
   using Listed = Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>>;
   shards_.run_at_each<Listed>(
-      *caller.lane, shards_.led_places(*caller.lane),
-      [states = wanted_states(request.message.states_filter),
-       types = wanted_types(request.message.types_filter)](HostedGroups& groups, ShardOperation&, size_t) {
-        return groups.shard().list(states, types);
-      },
-      [answer = std::move(answer)](const std::vector<Result<Listed>>& shards) mutable {
+      *command.context.lane, shards_.led_places(*command.context.lane),
+      [states = wanted_states(request.states_filter), types = wanted_types(request.types_filter)](
+          HostedGroups& groups, ShardOperation&, size_t) { return groups.shard().list(states, types); },
+      [answer = std::move(command.answer)](const std::vector<Result<Listed>>& shards) mutable {
         protocol::ListGroupsResponse response;
         for (const Result<Listed>& shard : shards) {
           if (shard)
@@ -340,7 +278,7 @@ void GroupCoordinator::list(ports::RequestContext caller, ports::Kept<protocol::
           else if (shard.error().code != ErrorCode::kNotCoordinator)  // the next coordinator lists its groups
             return answer(fail(shard.error().code));
         }
-        answer(ports::self_contained(std::move(response)));
+        answer(kept_response(std::move(response)));
       });
 }
 

@@ -40,33 +40,7 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   // ports::GroupsPort
   PartitionId partition_for(const io::Lane& lane, const TopicImage& offsets_topic,
                             std::string_view group) const override;
-  void join(ports::RequestContext, ports::Kept<protocol::JoinGroupRequest>,
-            ports::Answer<protocol::JoinGroupResponse>) override;
-  void sync(ports::RequestContext, ports::Kept<protocol::SyncGroupRequest>,
-            ports::Answer<protocol::SyncGroupResponse>) override;
-  void heartbeat(ports::RequestContext, ports::Kept<protocol::HeartbeatRequest>,
-                 ports::Answer<protocol::HeartbeatResponse>) override;
-  void leave(ports::RequestContext, ports::Kept<protocol::LeaveGroupRequest>,
-             ports::Answer<protocol::LeaveGroupResponse>) override;
-  void consumer_heartbeat(ports::RequestContext, ports::Kept<protocol::ConsumerGroupHeartbeatRequest>,
-                          ports::Answer<protocol::ConsumerGroupHeartbeatResponse>) override;
-  void commit(ports::RequestContext, ports::Kept<protocol::OffsetCommitRequest>,
-              ports::Answer<protocol::OffsetCommitResponse>) override;
-  void commit_in_transaction(ports::RequestContext, TransactionalWriter,
-                             ports::Kept<protocol::OffsetCommitRequest>,
-                             ports::Answer<protocol::OffsetCommitResponse>) override;
-  void delete_offsets(ports::RequestContext, ports::Kept<protocol::OffsetDeleteRequest>,
-                      ports::Answer<protocol::OffsetDeleteResponse>) override;
-  void fetch(ports::RequestContext, ports::Kept<protocol::OffsetFetchRequest>,
-             ports::Answer<protocol::OffsetFetchResponse>) override;
-  void describe(ports::RequestContext, ports::Kept<protocol::DescribeGroupsRequest>,
-                ports::Answer<protocol::DescribeGroupsResponse>) override;
-  void describe_consumers(ports::RequestContext, ports::Kept<protocol::ConsumerGroupDescribeRequest>,
-                          ports::Answer<protocol::ConsumerGroupDescribeResponse>) override;
-  void remove(ports::RequestContext, ports::Kept<protocol::DeleteGroupsRequest>,
-              ports::Answer<protocol::DeleteGroupsResponse>) override;
-  void list(ports::RequestContext, ports::Kept<protocol::ListGroupsRequest>,
-            ports::Answer<protocol::ListGroupsResponse>) override;
+  void execute(ports::GroupCommand command) override;
 
   // ImageSubscriber
   std::string_view name() const override { return "groups"; }
@@ -75,11 +49,29 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
  private:
   struct Sampling;
 
-  template <class Request, class Plan>
-  void operate(ports::RequestContext caller, ports::Kept<Request> request,
-               ports::Answer<typename Request::Response> answer, Plan plan);
-  template <class Piece, class Plan, class Done>
-  void each_group(io::Lane& from, const std::vector<std::string_view>& groups, Plan plan, Done done);
+  // Each serves the command whose request is the first argument. The request lives as long as the command.
+  using Command = ports::GroupCommand;
+  void serve(const protocol::JoinGroupRequest&, Command);
+  void serve(const protocol::SyncGroupRequest&, Command);
+  void serve(const protocol::HeartbeatRequest&, Command);
+  void serve(const protocol::LeaveGroupRequest&, Command);
+  void serve(const protocol::ConsumerGroupHeartbeatRequest&, Command);
+  void serve(const protocol::OffsetCommitRequest&, Command);
+  void serve(const protocol::OffsetDeleteRequest&, Command);
+  void serve(const protocol::OffsetFetchRequest&, Command);
+  void serve(const protocol::DescribeGroupsRequest&, Command);
+  void serve(const protocol::ConsumerGroupDescribeRequest&, Command);
+  void serve(const protocol::DeleteGroupsRequest&, Command);
+  void serve(const protocol::ListGroupsRequest&, Command);
+
+  template <class Request, class... Others>
+  void dispatch(Command& command);
+  template <class Plan>
+  void park(std::string_view group, Command command, Plan plan);
+  template <class Plan>
+  void operate(std::string_view group, Command command, Plan plan);
+  template <class Plan, class Finish>
+  void each_group(const std::vector<std::string_view>& groups, Command command, Plan plan, Finish finish);
   void sample_from(const std::shared_ptr<Sampling>& sampling, ShardPlace place, std::string from);
 
   io::Runtime& runtime_;

@@ -7,7 +7,6 @@
 
 #include "base/assert.h"
 #include "base/java_text.h"
-#include "ports/self_contained.h"
 
 namespace moldau {
 namespace {
@@ -26,13 +25,13 @@ void log_event(io::Logger& logger, const GroupEvent& event) {
   }  // NOLINTEND(bugprone-branch-clone)
 }
 
-template <class Value, class Replies>
-void respond_to_parked(ShardOperation& operation, absl::btree_map<CallId, ShardReply<Value>>& parked,
+template <class Replies>
+void respond_to_parked(ShardOperation& operation, absl::btree_map<CallId, HostedGroups::Callback>& parked,
                        Replies& replies) {
   for (auto& reply : replies) {
     auto call = parked.extract(reply.call);
     ASSERT(!call.empty(), "GS3: one reply for each call");
-    operation.respond<Value>(std::move(call.mapped()), ports::self_contained(std::move(reply.response)));
+    operation.respond<ports::KeptAny>(std::move(call.mapped()), kept_response(std::move(reply.response)));
   }
 }
 
@@ -78,16 +77,6 @@ protocol::DescribeGroupsResponse::DescribedGroup HostedGroups::describe_rebalanc
   for (const RebalanceHistory::Entry& entry : rebalances_.of(group))
     out.rebalances.push_back({entry.at_ms, entry.epoch, arena.keep(entry.reason)});
   return out;
-}
-
-CallId HostedGroups::park(JoinCallback callback) {
-  joins_.emplace(++last_call_, std::move(callback));
-  return last_call_;
-}
-
-CallId HostedGroups::park(SyncCallback callback) {
-  syncs_.emplace(++last_call_, std::move(callback));
-  return last_call_;
 }
 
 GroupSamples HostedGroups::sample(std::string_view from, size_t max_items) const {

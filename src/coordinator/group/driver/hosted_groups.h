@@ -11,14 +11,19 @@
 #include "coordinator/group/rebalance_history.h"
 #include "coordinator/runtime/shard.h"
 #include "io/logger.h"
-#include "ports/kept.h"
+#include "ports/kept_any.h"
+#include "ports/self_contained.h"
 
 namespace moldau {
 
+template <protocol::Message Response>
+ports::KeptAny kept_response(Response response) {
+  return ports::to_any(ports::self_contained(std::move(response)));
+}
+
 class HostedGroups final : public Shard {
  public:
-  using JoinCallback = ShardReply<ports::Kept<protocol::JoinGroupResponse>>;
-  using SyncCallback = ShardReply<ports::Kept<protocol::SyncGroupResponse>>;
+  using Callback = ShardReply<ports::KeptAny>;
 
   static constexpr size_t kMaxRebalanceBytes = 16 << 20;  // of all shards together
 
@@ -32,8 +37,8 @@ class HostedGroups final : public Shard {
   // Fails with the code for the client if the records could not be appended.
   Status perform(ShardOperation& operation, Effects effects);
   // Keeps a callback until an effect has the reply for the returned id.
-  CallId park(JoinCallback callback);
-  CallId park(SyncCallback callback);
+  CallId park_join(Callback reply) { return joins_.emplace(++last_call_, std::move(reply)).first->first; }
+  CallId park_sync(Callback reply) { return syncs_.emplace(++last_call_, std::move(reply)).first->first; }
   // The topics of the last change that deleted any, sorted. Request handlers learn of a deletion later than the shard.
   const std::vector<Uuid>& deleted_topics() const { return deleted_topics_; }
   GroupSamples sample(std::string_view from, size_t max_items) const;
@@ -64,8 +69,8 @@ class HostedGroups final : public Shard {
   RebalanceHistory rebalances_;
   std::vector<Uuid> deleted_topics_;
   CallId last_call_ = 0;
-  absl::btree_map<CallId, JoinCallback> joins_;  // ordered, so that a simulator seed replays
-  absl::btree_map<CallId, SyncCallback> syncs_;
+  absl::btree_map<CallId, Callback> joins_;  // ordered, so that a simulator seed replays
+  absl::btree_map<CallId, Callback> syncs_;
 };
 
 }  // namespace moldau
