@@ -116,7 +116,8 @@ consumer::DescribedGroup GroupShard::describe_consumers(std::string_view group, 
 
 void GroupShard::remove_consumers(const consumer::Departure& departure, Moment now, Effects& out) {
   const consumer::ConsumerGroup& group = *consumers_.find(departure.group);
-  for (const std::string& id : departure.members) consumers_.timers().cancel_rebalance(group.id(), id);
+  for (const std::string& id : departure.members)
+    consumers_.timers().cancel(consumer::kRebalanceTimers, group.id(), id);
   if (auto downgrade =
           downgrade_group(group, departure.members, consumers_.cluster(), options_.max_size, now.wall_ms)) {
     add_records(downgrade->records, out);
@@ -232,7 +233,7 @@ Effects GroupShard::consumer_write_stored(const ConsumerGroupWrite& what, ErrorC
   // These may be left from the time before the group was upgraded.
   for (const Timer timer : {Timer::kJoin, Timer::kInitialJoin, Timer::kSync}) cancel(timer, group);
   for (const auto& [id, member] : group.members()) {
-    consumers_.timers().cancel_rebalance(group.id(), id);
+    consumers_.timers().cancel(consumer::kRebalanceTimers, group.id(), id);
     expect_heartbeat(group, id, member.session_timeout_ms, now);
   }
   if (!what.rebalance_cause.empty()) prepare_rebalance(group, what.rebalance_cause, now, out);

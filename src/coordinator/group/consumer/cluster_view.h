@@ -7,18 +7,10 @@
 
 #include "coordinator/group/consumer/consumer_group.h"
 #include "coordinator/group/consumer/consumer_options.h"
-
-namespace moldau {
-class ClusterImage;
-struct ClusterDelta;
-struct TopicImage;
-}  // namespace moldau
+#include "coordinator/group/membership/topic_hashes.h"
+#include "metadata/cluster_delta.h"
 
 namespace moldau::consumer {
-
-// Kafka's hash of a topic's id, name, partition count and racks (KIP-1101). It must be the same bit for bit: a group rebalances
-// when its coordinator computes another hash than the stored one.
-int64_t topic_hash(const TopicImage& topic, const ClusterImage& image);
 
 class ClusterView {
  public:
@@ -30,8 +22,9 @@ class ClusterView {
   // The offset of the last image that may have had a new topic.
   int64_t last_topic_creation() const { return last_topic_creation_; }
 
-  // The hash over the subscribed topics that exist; 0 if there is none.
-  int64_t metadata_hash(const ConsumerGroup& group);
+  int64_t metadata_hash(const ConsumerGroup& group) {
+    return hashes_.combined(group.subscribed_topics(), *image_);
+  }
   // Whether the group's stored hash is outdated. Cheap while neither the group's epoch nor a topic has changed.
   bool has_new_metadata(const ConsumerGroup& group);
   void forget_group(std::string_view group);
@@ -45,7 +38,7 @@ class ClusterView {
   Options options_;
   std::shared_ptr<const ClusterImage> image_;
   int64_t last_topic_creation_ = -1;
-  std::map<Uuid, int64_t> topic_hashes_;
+  TopicHashes hashes_;
   // The epoch and hash that were found up to date since the last change of a topic.
   std::map<std::string, std::pair<int32_t, int64_t>, std::less<>> checked_groups_;
 };

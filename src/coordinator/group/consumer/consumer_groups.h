@@ -13,10 +13,22 @@
 
 #include "coordinator/group/consumer/cluster_view.h"
 #include "coordinator/group/consumer/consumer_records.h"
-#include "coordinator/group/consumer/member_timers.h"
 #include "coordinator/group/consumer/regex_resolver.h"
+#include "coordinator/group/membership/member_timers.h"
 
 namespace moldau::consumer {
+
+enum class Timer : uint8_t {
+  kSession,
+  kRevocation,  // the member has to give up partitions
+  kJoin,        // a classic member has to send JoinGroup
+  kSync,        // a classic member has to send SyncGroup
+  kAssignment,  // of a group: classic members' heartbeats do not compute the target assignment themselves
+  kRegex,       // of the shard: the next slice of the RegexResolver
+};
+using MemberTimers = moldau::MemberTimers<Timer>;
+// Cancelled for a member that is being removed. Its session stays, in case the removal cannot be stored.
+inline constexpr auto kRebalanceTimers = {Timer::kRevocation, Timer::kJoin, Timer::kSync};
 
 // The sender of a request.
 struct Client {

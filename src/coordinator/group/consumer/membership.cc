@@ -36,7 +36,7 @@ void replace_static_member(GroupDraft& draft, MemberTimers& timers, std::string_
   const std::string* holder = instance_id ? draft.group().static_member(*instance_id) : nullptr;
   if (!holder) return;
   const std::string old_id = *holder;
-  timers.cancel_rebalance(draft.group().id(), old_id);
+  timers.cancel(kRebalanceTimers, draft.group().id(), old_id);
   draft.replace_member(old_id, member_id);
 }
 

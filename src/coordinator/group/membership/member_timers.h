@@ -1,4 +1,4 @@
-// MemberTimers: the deadlines of one shard's consumer groups. They are not stored.
+// MemberTimers: the deadlines of one shard's groups of one kind, which names them with the enum `Timer`. They are not stored.
 //
 // A plan sets them before its records are appended, and the append may fail. So a deadline that passes is checked against the
 // group before it has any effect.
@@ -8,17 +8,9 @@
 
 #include "coordinator/common/deadline_queue.h"
 
-namespace moldau::consumer {
+namespace moldau {
 
-enum class Timer : uint8_t {
-  kSession,
-  kRevocation,  // the member has to give up partitions
-  kJoin,        // a classic member has to send JoinGroup
-  kSync,        // a classic member has to send SyncGroup
-  kAssignment,  // of a group: classic members' heartbeats do not compute the target assignment themselves
-  kRegex,       // of the shard: the next slice of the RegexResolver
-};
-
+template <class Timer>
 class MemberTimers {
  public:
   struct Key {
@@ -38,9 +30,8 @@ class MemberTimers {
   void cancel(Timer timer, std::string_view group, std::string_view member) {
     deadlines_.cancel({timer, std::string(group), std::string(member)});
   }
-  // For a member that is being removed. Its session stays, in case the removal cannot be stored.
-  void cancel_rebalance(std::string_view group, std::string_view member) {
-    for (const Timer timer : {Timer::kRevocation, Timer::kJoin, Timer::kSync}) cancel(timer, group, member);
+  void cancel(std::initializer_list<Timer> timers, std::string_view group, std::string_view member) {
+    for (const Timer timer : timers) cancel(timer, group, member);
   }
 
   std::optional<Instant> next() const { return deadlines_.next(); }
@@ -50,4 +41,4 @@ class MemberTimers {
   DeadlineQueue<Key> deadlines_;
 };
 
-}  // namespace moldau::consumer
+}  // namespace moldau
