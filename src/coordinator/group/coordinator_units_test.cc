@@ -6,9 +6,9 @@
 
 #include "base/java_text.h"
 #include "coordinator/common/deadline_queue.h"
-#include "coordinator/group/group_record.h"
-#include "coordinator/group/offset_store.h"
-#include "coordinator/group/subscription.h"
+#include "coordinator/group/classic/subscription.h"
+#include "coordinator/group/group_shard.h"
+#include "coordinator/group/offsets/offset_store.h"
 
 namespace moldau {
 namespace {
@@ -51,13 +51,15 @@ TEST(GroupRecord, HasTheBytesThatKafkaWrites) {
 }
 
 TEST(GroupRecord, WhatItCantReadIsAnError) {
-  EXPECT_FALSE(decode_group_record({}, std::nullopt));
-  EXPECT_FALSE(decode_group_record(as_bytes(std::string_view("\0\2\0\5ab", 6)), std::nullopt));
-  EXPECT_FALSE(
-      decode_group_record(as_bytes(std::string_view("\0\2\0\1a", 5)), as_bytes(std::string_view("\0\7", 2))));
-  const auto other = decode_group_record(as_bytes(std::string_view("\0\5\0\1a", 5)), std::nullopt);
+  const auto replay = [](Bytes key, std::optional<Bytes> value) {
+    return GroupShard(GroupOptions()).replay(key, value, Offset(0));
+  };
+  EXPECT_FALSE(replay({}, std::nullopt));
+  EXPECT_FALSE(replay(as_bytes(std::string_view("\0\2\0\5ab", 6)), std::nullopt));
+  EXPECT_FALSE(replay(as_bytes(std::string_view("\0\2\0\1a", 5)), as_bytes(std::string_view("\0\7", 2))));
+  const auto other = group_record_type(as_bytes(std::string_view("\0\5\0\1a", 5)));
   ASSERT_TRUE(other);
-  EXPECT_EQ(std::get<OtherRecord>(*other).type, 5);
+  EXPECT_EQ(std::to_underlying(*other), 5);
 }
 
 TEST(PartitionOffsets, BehavesAsAnOrderedMapForAnyPartitionNumbers) {

@@ -9,16 +9,18 @@ namespace {
 using namespace moldau;
 
 void check(const GroupShard& shard) {
-  for (const auto& [id, group] : shard.groups()) {
+  for (const auto& [id, any] : shard.groups().all()) {
+    const auto* group = dynamic_cast<const ClassicGroup*>(any.get());
+    if (!group) continue;
     std::map<std::string, std::string, std::less<>> assignment;
-    for (const auto& [member, m] : group.members()) assignment.emplace(member, m.assignment);
-    const GroupRecord record = group_record(id, group.to_record(assignment));
+    for (const auto& [member, m] : group->members()) assignment.emplace(member, m.assignment);
+    const GroupRecord record = group_record(id, group->to_record(assignment));
     GroupShard again({});
     ASSERT(again.replay(as_bytes(record.key), as_bytes(*record.value), Offset(0)),
            "what is written can be read");
-    ASSERT(again.groups().contains(id), "under its name");
-    const ClassicGroup& other = again.groups().find(id)->second;
-    ASSERT(other.size() == group.size() && other.leader() == group.leader(), "and is the same");
+    ASSERT(again.groups().find<ClassicGroup>(id), "under its name");
+    const ClassicGroup& other = *again.groups().find<ClassicGroup>(id);
+    ASSERT(other.size() == group->size() && other.leader() == group->leader(), "and is the same");
   }
 }
 

@@ -7,12 +7,13 @@ namespace moldau {
 GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_t max_items) {
   GroupSamples out;
   size_t items = 0;
-  AnyGroup at = shard.first_group(from);
-  for (; at && items < max_items; at = shard.next_group(at), ++items) {
+  const auto& groups = shard.groups().all();
+  auto at = groups.lower_bound(from);
+  for (; at != groups.end() && items < max_items; ++at, ++items) {
     GroupSample& group = out.groups.emplace_back();
-    group.id = at.id();
-    group.members = static_cast<int64_t>(at.size());
-    const OffsetStore::Topics* topics = shard.offsets().of_group(at.id());
+    group.id = at->first;
+    group.members = static_cast<int64_t>(at->second->size());
+    const OffsetStore::Topics* topics = shard.offsets().of_group(at->first);
     if (!topics) continue;
     for (const auto& [name, partitions] : *topics) {
       GroupSample::Topic& topic = group.topics.emplace_back();
@@ -27,7 +28,7 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
       items += partitions.size();
     }
   }
-  if (at) out.next = at.id();
+  if (at != groups.end()) out.next = at->first;
   return out;
 }
 

@@ -1,160 +1,149 @@
 #include "coordinator/group/group_shard.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/assert.h"
-#include "coordinator/group/group_replies.h"
+#include "coordinator/group/classic/group_replies.h"
 
 namespace moldau {
 
-void add_group_tombstones(AnyGroup group, std::vector<GroupRecord>& records) {
-  if (group.consumer) return consumer::add_tombstones(*group.consumer, records);
-  records.push_back(group_tombstone(group.id()));
-}
+GroupShard::GroupShard(const GroupOptions& options)
+    : offset_manager_(groups_, offsets_, options.offsets),
+      classic_(add_kind<ClassicKind>(options.classic)),
+      consumers_(add_kind<consumer::ConsumerKind>(classic_, options.consumer)) {}
 
-ClassicGroup* GroupShard::find(std::string_view group) {
-  const auto at = groups_.find(group);
-  return at == groups_.end() ? nullptr : &at->second;
-}
-
-const ClassicGroup* GroupShard::find(std::string_view group) const {
-  const auto at = groups_.find(group);
-  return at == groups_.end() ? nullptr : &at->second;
-}
-
-AnyGroup GroupShard::first_group(std::string_view from) const {
-  const auto classic = groups_.lower_bound(from);
-  const auto consumer = consumers_.all().lower_bound(from);
-  if (consumer != consumers_.all().end() && (classic == groups_.end() || consumer->first < classic->first))
-    return {.consumer = &consumer->second};
-  return {.classic = classic == groups_.end() ? nullptr : &classic->second};
+GroupKind& GroupShard::adopt(std::unique_ptr<GroupKind> kind) {
+  for (const protocol::GroupRecordType type : kind->record_types()) {
+    ASSERT(!kind_by_record_.contains(type), "a record type belongs to one kind of group");
+    kind_by_record_[type] = kind.get();
+  }
+  return *kinds_.emplace_back(std::move(kind));
 }
 
 // ---- replay
 
 Status GroupShard::replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId producer) {
-  TRY_ASSIGN(const AnyGroupRecord record, decode_group_record(key, value));
-  if (const auto* o = std::get_if<OffsetRecordView>(&record)) {
-    if (o->value) {
-      ensure_group(o->key.group);
-      offsets_.put(o->key, *o->value, offset, producer);
-    } else {
-      offsets_.remove(o->key);
-    }
+  using enum protocol::GroupRecordType;
+  TRY_ASSIGN(const auto type, group_record_type(key));
+  if (type == kOffsetCommit) return replay_offset(OffsetRecordView::decode(key, value), offset, producer);
+  if (type == kLegacyOffsetCommit) return replay_offset(decode_legacy_offset(key, value), offset, producer);
+  ensured_group_.reset();
+  const auto kind = kind_by_record_.find(type);
+  return kind == kind_by_record_.end() ? Status() : kind->second->replay(type, key, value);
+}
+
+Status GroupShard::replay_offset(const Result<OffsetRecordView>& record, Offset offset, ProducerId producer) {
+  if (!record) return std::unexpected(record.error());
+  if (!record->value) {
+    offsets_.remove(record->key);
     return {};
   }
-  ensured_group_.reset();
-  if (const auto* g = std::get_if<GroupRecordView>(&record)) {
-    const auto at = groups_.find(g->key.group);
-    if (at != groups_.end()) groups_.erase(at);
-    consumers_.erase(g->key.group);
-    if (g->value)
-      groups_.emplace(std::string(g->key.group), ClassicGroup::from_record(g->key.group, *g->value));
-  } else {
-    return replay_consumer_record(std::get<OtherRecord>(record).type, key, value);
+  // Offsets without a group are those of a simple consumer, which has no membership: a group is made for it.
+  if (const std::string_view group = record->key.group; ensured_group_ != group) {
+    if (!groups_.find(group)) groups_.put(std::make_unique<ClassicGroup>(std::string(group)));
+    ensured_group_ = group;
   }
-  return {};
-}
-
-// Offsets without a group are those of a simple consumer, which has no membership: a group is made for it.
-void GroupShard::ensure_group(std::string_view group) {
-  if (ensured_group_ == group) return;
-  if (!find_any(group)) groups_.try_emplace(std::string(group), std::string(group));
-  ensured_group_ = group;
-}
-
-Status GroupShard::replay_consumer_record(int16_t type, Bytes key, std::optional<Bytes> value) {
-  TRY_ASSIGN(const auto change, consumer::decode_record(type, key, value));
-  if (!change) return {};
-  // After compaction a group's offsets can come first, and have created a classic group.
-  if (const auto at = groups_.find(change->group); at != groups_.end() && change->creates_group)
-    groups_.erase(at);
-  consumers_.replay(*change);
+  offsets_.put(record->key, *record->value, offset, producer);
   return {};
 }
 
 Effects GroupShard::loaded(Moment now) {
   Effects out;
-  for (auto& [id, group] : groups_) {
-    for (const auto& [member_id, member] : group.members())
-      expect_heartbeat(group, member_id, member.session_timeout_ms, now);
-    // Only if group.max.size was lowered: members get the chance to commit before some of them have to go.
-    if (group.size() > static_cast<size_t>(options_.max_size))
-      prepare_rebalance(group, "it has more members than group.max.size", now, out);
-  }
-  for (const auto& [id, group] : consumers_.all()) consumers_.start_timers(group, now.now);
-  deadlines_.set({Timer::kOffsets, {}, {}}, now.now + options_.offsets_check_interval);
+  for (const auto& kind : kinds_) kind->loaded(now, out);
+  offset_manager_.schedule_expiry(now.now);
   return out;
+}
+
+// ---- requests
+
+Effects GroupShard::join(const protocol::JoinGroupRequest& request, const GroupClient& client, CallId call,
+                         const Uuid& fresh, Moment now) {
+  if (request.group_id.empty()) return refused_join(call, request.member_id, ErrorCode::kInvalidGroupId);
+  if (request.session_timeout_ms < classic_.options().min_session_timeout_ms ||
+      request.session_timeout_ms > classic_.options().max_session_timeout_ms)
+    return refused_join(call, request.member_id, ErrorCode::kInvalidSessionTimeout);
+  const Group* any = groups_.find(request.group_id);
+  const auto* group = dynamic_cast<const consumer::ConsumerGroup*>(any);
+  if (group && !group->is_empty()) return consumers_.join(*group, request, client, call, fresh, now);
+  if (any && !group && !dynamic_cast<const ClassicGroup*>(any))
+    return refused_join(call, request.member_id, ErrorCode::kInconsistentGroupProtocol);
+  return classic_.join(request, client, call, fresh, now);
+}
+
+Effects GroupShard::sync(const protocol::SyncGroupRequest& request, CallId call, Moment now) {
+  if (request.group_id.empty()) return refused_sync(call, ErrorCode::kInvalidGroupId);
+  const auto* group = groups_.find<consumer::ConsumerGroup>(request.group_id);
+  return group ? consumers_.sync(*group, request, call, now) : classic_.sync(request, call);
+}
+
+ErrorCode GroupShard::heartbeat(const protocol::HeartbeatRequest& request, Moment now) {
+  if (request.group_id.empty()) return ErrorCode::kInvalidGroupId;
+  const auto* group = groups_.find<consumer::ConsumerGroup>(request.group_id);
+  return group ? consumers_.heartbeat(*group, request, now) : classic_.heartbeat(request, now);
+}
+
+Outcome<protocol::LeaveGroupResponse> GroupShard::leave(const protocol::LeaveGroupRequest& request,
+                                                        Moment now) {
+  if (request.group_id.empty()) return {{.error_code = static_cast<int16_t>(ErrorCode::kInvalidGroupId)}};
+  const auto* group = groups_.find<consumer::ConsumerGroup>(request.group_id);
+  return group ? consumers_.leave(*group, request, now) : classic_.leave(request, now);
+}
+
+Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::OffsetCommitRequest& request,
+                                                           const GroupClient& client, Moment now,
+                                                           const std::vector<Uuid>& deleted_topics) {
+  const Committer committer{request.member_id, request.group_instance_id,
+                            request.generation_id_or_member_epoch, client.version, client.transactional};
+  const auto permit = offset_manager_.permit_commit(request.group_id, committer);
+  if (permit && !client.transactional) classic_.extend_session(request.group_id, request.member_id, now);
+  return offset_manager_.commit(request, permit, client.version, now, deleted_topics);
+}
+
+GroupShard::Listed GroupShard::list(const Filter& states, const Filter& types) const {
+  Listed out;
+  for (const auto& [id, group] : groups_.all()) {
+    const auto [type, state, protocol_type] = group->listing();
+    if (!states.empty() && !states.contains(lower_case(state))) continue;
+    if (!types.empty() && !types.contains(lower_case(type))) continue;
+    out.response.push_back({.group_id = out.arena.keep(id),
+                            .protocol_type = out.arena.keep(std::string(protocol_type)),
+                            .group_state = state,
+                            .group_type = type});
+  }
+  std::ranges::stable_partition(out.response, [](const auto& g) { return g.group_type != "classic"; });
+  return out;
+}
+
+protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(
+    std::string_view group, Effects& out, const GroupClient& client) const {
+  const Group* found = groups_.find(group);
+  if (!found) return {group, static_cast<int16_t>(ErrorCode::kGroupIdNotFound)};
+  if (!found->is_empty()) return {group, static_cast<int16_t>(ErrorCode::kNonEmptyGroup)};
+  const size_t before = out.records.size();
+  out.replay = true;
+  out.atomic = false;  // they may exceed one batch; a group's own tombstone follows those of its offsets
+  offset_manager_.add_tombstones(group, out.records);
+  out.events.push_back(group_deleted(group, out.records.size() - before, client));
+  found->add_tombstones(out.records);
+  return {group};
 }
 
 // ---- deadlines
 
-void GroupShard::expect(Timer timer, const ClassicGroup& group, int32_t within_ms, Moment now) {
-  deadlines_.set({timer, group.id(), {}}, now.now + from_ms(within_ms));
-}
-
-void GroupShard::cancel(Timer timer, const ClassicGroup& group) {
-  deadlines_.cancel({timer, group.id(), {}});
-}
-
-void GroupShard::expect_heartbeat(const ClassicGroup& group, std::string_view member_id, int32_t within_ms,
-                                  Moment now) {
-  deadlines_.set({Timer::kHeartbeat, group.id(), std::string(member_id)}, now.now + from_ms(within_ms));
-}
-
-void GroupShard::forget_heartbeat(const ClassicGroup& group, std::string_view member_id) {
-  deadlines_.cancel({Timer::kHeartbeat, group.id(), std::string(member_id)});
-}
-
 std::optional<Instant> GroupShard::next_deadline() const {
-  const auto classic = deadlines_.next(), consumer = consumers_.next_deadline();
-  return classic && (!consumer || *classic <= *consumer) ? classic : consumer;
+  std::optional<Instant> first = offset_manager_.next_deadline();
+  for (const auto& kind : kinds_)
+    if (const auto next = kind->next_deadline(); next && (!first || *next < *first)) first = next;
+  return first;
 }
 
 Effects GroupShard::expire(Moment now) {
-  if (next_deadline() != deadlines_.next()) return expire_consumers(now);
-  Effects out;
-  const std::optional<Deadline> due = deadlines_.take_due(now.now);
-  if (!due) return out;
-  if (due->timer == Timer::kOffsets) {
-    const bool all = expire_some_offsets(now, out);
-    deadlines_.set(*due, all ? now.now + options_.offsets_check_interval : now.now);
-    return out;
-  }
-  ClassicGroup* group = find(due->group);
-  if (!group) return out;  // deleted meanwhile
-  switch (due->timer) {
-    case Timer::kHeartbeat: expire_member(*group, due->member, now, out); break;
-    case Timer::kInitialJoin: extend_initial_rebalance(*group, now, out); break;
-    case Timer::kJoin: complete_join(*group, now, out); break;
-    case Timer::kSync: remove_unsynced(*group, now, out); break;
-    case Timer::kOffsets: break;
-  }
-  return out;
-}
-
-Effects GroupShard::stored(const Storing& what, ErrorCode error, Moment now) {
-  if (const auto* assignment = std::get_if<NewAssignment>(&what))
-    return assignment_stored(*assignment, error, now);
-  if (const auto* member = std::get_if<NewStaticMember>(&what))
-    return static_member_stored(*member, error, now);
-  if (const auto* write = std::get_if<ConsumerGroupWrite>(&what))
-    return consumer_write_stored(*write, error, now);
-  // A group whose first record isn't there doesn't exist; whoever made it begins anew.
-  Effects out;
-  const NewGroup& made = std::get<NewGroup>(what);
-  if (error == ErrorCode::kNone) {
-    consumers_.erase(made.group);  // an empty consumer group that it replaces
-  } else {
-    const auto at = groups_.find(made.group);
-    ASSERT(at != groups_.end(), "it was made by the operation that has just failed");
-    for (const auto& [id, member] : at->second.members()) forget_heartbeat(at->second, id);
-    for (const auto& id : at->second.pending_joins()) forget_heartbeat(at->second, id);
-    for (const Timer timer : {Timer::kJoin, Timer::kInitialJoin, Timer::kSync}) cancel(timer, at->second);
-    groups_.erase(at);
-    out.joins.push_back(join_error(made.call, "", storing_error(error)));
-  }
-  return out;
+  const std::optional<Instant> first = next_deadline();
+  if (!first || *first > now.now) return {};
+  if (first == offset_manager_.next_deadline()) return offset_manager_.expire(now);
+  return (*std::ranges::find(kinds_, first, &GroupKind::next_deadline))->expire(now);
 }
 
 }  // namespace moldau

@@ -20,10 +20,10 @@ struct Chance {
 class World {
  public:
   explicit World(uint64_t seed) : chance_(seed) {
-    options_.initial_rebalance_delay_ms = static_cast<int32_t>(chance_.below(3)) * 1000;
-    options_.max_size = chance_.percent(30) ? 2 : 100;
-    options_.offsets_retention_ms = 60'000;
-    options_.offsets_check_interval = std::chrono::seconds(20);
+    options_.classic.initial_rebalance_delay_ms = static_cast<int32_t>(chance_.below(3)) * 1000;
+    options_.classic.max_size = chance_.percent(30) ? 2 : 100;
+    options_.offsets.retention_ms = 60'000;
+    options_.offsets.check_interval = std::chrono::seconds(20);
     shard_ = std::make_unique<GroupShard>(options_);
     perform(shard_->loaded(now_));
   }
@@ -52,7 +52,8 @@ class World {
           perform(std::move(removal));
         }
         if (chance_.percent(10))
-          perform(shard_->forget_topics([](std::string_view name, const Uuid&) { return name == "u"; }));
+          perform(shard_->offset_manager().forget_topics(
+              [](std::string_view name, const Uuid&) { return name == "u"; }));
         return;
       default:
         if (chance_.percent(5)) restart();
@@ -67,12 +68,13 @@ class World {
     EXPECT_TRUE(open_.empty()) << open_.size() << " calls weren't answered";
   }
   void check_replay() const {
-    const GroupShard again = replayed();
-    EXPECT_EQ(again.offsets().groups(), shard_->offsets().groups());
-    for (const auto& [id, group] : shard_->groups()) {
-      ASSERT_TRUE(again.groups().contains(id)) << id;
+    const auto again = replayed();
+    EXPECT_EQ(again->offsets().groups(), shard_->offsets().groups());
+    for (const auto& [id, any] : shard_->groups().all()) {
+      const auto& group = dynamic_cast<const ClassicGroup&>(*any);
+      ASSERT_TRUE(again->groups().find(id)) << id;
       if (!group.is(GroupState::kStable)) continue;
-      const ClassicGroup& other = again.groups().find(id)->second;
+      const ClassicGroup& other = *again->groups().find<ClassicGroup>(id);
       EXPECT_EQ(other.generation(), group.generation());
       EXPECT_EQ(other.leader(), group.leader());
       EXPECT_EQ(other.protocol_name(), group.protocol_name());
@@ -80,22 +82,22 @@ class World {
       for (const auto& [member, m] : group.members())
         EXPECT_EQ(other.members().find(member)->second.assignment, m.assignment);
     }
-    for (const auto& [id, group] : again.groups()) EXPECT_TRUE(shard_->groups().contains(id)) << id;
+    for (const auto& [id, group] : again->groups().all()) EXPECT_TRUE(shard_->groups().find(id)) << id;
   }
   int stable_times() const { return stable_times_; }
 
  private:
-  GroupShard replayed() const {
-    GroupShard shard(options_);
+  std::unique_ptr<GroupShard> replayed() const {
+    auto shard = std::make_unique<GroupShard>(options_);
     for (size_t i = 0; i < log_.size(); ++i) {
       const auto& r = log_[i];
       const auto bytes = r.value ? std::optional(as_bytes(*r.value)) : std::nullopt;
-      EXPECT_TRUE(shard.replay(as_bytes(r.key), bytes, Offset(static_cast<int64_t>(i))));
+      EXPECT_TRUE(shard->replay(as_bytes(r.key), bytes, Offset(static_cast<int64_t>(i))));
     }
     return shard;
   }
   void restart() {
-    shard_ = std::make_unique<GroupShard>(replayed());
+    shard_ = replayed();
     open_.clear();  // their owner answers them
     perform(shard_->loaded(now_));
   }
@@ -111,8 +113,6 @@ class World {
           ASSERT_TRUE(shard_->replay(as_bytes(r.key), bytes, Offset(static_cast<int64_t>(log_.size()) - 1)));
         }
       }
-      if (stored != ErrorCode::kNone && effects.storing && std::holds_alternative<NewGroup>(*effects.storing))
-        effects.joins.clear();
       for (const JoinReply& j : effects.joins) {
         EXPECT_EQ(open_.erase(j.call), 1u) << "a call is answered twice";
         if (!j.response.member_id.empty()) ids_.insert(std::string(j.response.member_id));
@@ -121,13 +121,14 @@ class World {
         EXPECT_EQ(open_.erase(s.call), 1u) << "a call is answered twice";
         stable_times_ += s.response.error_code == 0;
       }
-      if (!effects.storing) break;
-      effects = shard_->stored(*std::exchange(effects.storing, std::nullopt), stored, now_);
+      if (!effects.then) break;
+      effects = effects.then(stored, now_);
     }
     check_counts();
   }
   void check_counts() const {
-    for (const auto& [id, group] : shard_->groups()) {
+    for (const auto& [id, any] : shard_->groups().all()) {
+      const auto& group = dynamic_cast<const ClassicGroup&>(*any);
       size_t awaiting = 0;
       for (const auto& [member, m] : group.members()) {
         awaiting += m.awaiting_join.has_value();
@@ -141,10 +142,7 @@ class World {
       if (group.leader()) EXPECT_TRUE(group.members().contains(*group.leader()));
     }
   }
-  const ClassicGroup* group() const {
-    const auto at = shard_->groups().find("g");
-    return at == shard_->groups().end() ? nullptr : &at->second;
-  }
+  const ClassicGroup* group() const { return shard_->groups().find<ClassicGroup>("g"); }
   int32_t generation() const { return group() ? group()->generation() : 0; }
   std::string_view someone() {
     static constexpr std::string_view kNobody = "nobody";

@@ -28,7 +28,8 @@ TEST(GroupShard, DeletingATopicKeepsTheOffsetsOfItsSuccessor) {
   GroupShard shard({});
   replay_all(shard, shard.commit(commit_of(kOldTopicId, 0), kTestClient, {}).effects);
   replay_all(shard, shard.commit(commit_of(kNewTopicId, 1), kTestClient, {}).effects);
-  replay_all(shard, shard.forget_topics([](std::string_view, const Uuid& id) { return id == kOldTopicId; }));
+  replay_all(shard, shard.offset_manager().forget_topics(
+                        [](std::string_view, const Uuid& id) { return id == kOldTopicId; }));
   EXPECT_EQ(shard.offsets().find("g", "t", 0), nullptr);
   EXPECT_NE(shard.offsets().find("g", "t", 1), nullptr);
 }
@@ -38,9 +39,9 @@ TEST(GroupShard, AnOffsetAfterItsGroupsTombstoneCreatesTheGroupAgain) {
   const Effects commit = shard.commit(commit_of(kOldTopicId, 0), kTestClient, {}).effects;
   replay_all(shard, commit);
   ASSERT_TRUE(shard.replay(as_bytes(group_tombstone("g").key), std::nullopt, Offset(1)));
-  EXPECT_FALSE(shard.find_any("g"));
+  EXPECT_FALSE(shard.groups().find("g"));
   replay_all(shard, commit);
-  EXPECT_TRUE(shard.find_any("g"));
+  EXPECT_TRUE(shard.groups().find("g"));
 }
 
 TEST(GroupShard, ACommitThatRacesWithTheDeletionOfItsTopicStoresNothing) {
@@ -53,7 +54,7 @@ TEST(GroupShard, ACommitThatRacesWithTheDeletionOfItsTopicStoresNothing) {
 }
 
 TEST(GroupShard, ANegativeMetadataLimitAllowsOnlyNull) {
-  GroupShard shard({.offset_metadata_max_length = -1});
+  GroupShard shard({.offsets = {.metadata_max_length = -1}});
   auto request = commit_of(kOldTopicId, 0);
   const auto error = [&] {
     return static_cast<ErrorCode>(
@@ -66,7 +67,7 @@ TEST(GroupShard, ANegativeMetadataLimitAllowsOnlyNull) {
 }
 
 TEST(GroupShard, ASilentStaticMemberWithoutRebalanceTimeoutCausesNoBusyLoop) {
-  GroupShard shard({.initial_rebalance_delay_ms = 0});
+  GroupShard shard({.classic = {.initial_rebalance_delay_ms = 0}});
   protocol::JoinGroupRequest request;
   request.group_id = "g";
   request.session_timeout_ms = 60'000;
@@ -77,12 +78,12 @@ TEST(GroupShard, ASilentStaticMemberWithoutRebalanceTimeoutCausesNoBusyLoop) {
   shard.join(request, kTestClient, 1, {1, 1}, {});
   request.group_instance_id = "leaving";
   shard.join(request, kTestClient, 2, {2, 2}, {});
-  while (shard.groups().at("g").is(GroupState::kPreparingRebalance)) shard.expire({});
+  while (shard.groups().find<ClassicGroup>("g")->is(GroupState::kPreparingRebalance)) shard.expire({});
   protocol::LeaveGroupRequest leave{.group_id = "g"};
   leave.members.push_back({.group_instance_id = "leaving"});
   shard.leave(leave, {});
   shard.expire({});
-  ASSERT_TRUE(shard.groups().at("g").is(GroupState::kPreparingRebalance));
+  ASSERT_TRUE(shard.groups().find<ClassicGroup>("g")->is(GroupState::kPreparingRebalance));
   EXPECT_GT(shard.next_deadline(), Instant{});
 }
 

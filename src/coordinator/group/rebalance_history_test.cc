@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "coordinator/group/group_events.h"
+#include "coordinator/group/common/group_events.h"
 
 namespace moldau {
 namespace {

@@ -47,7 +47,8 @@ Status check_classic_join(const ConsumerGroup& group, const Options& options,
 }
 
 Status plan_classic_join(ConsumerGroups& groups, GroupDraft& draft, const protocol::JoinGroupRequest& request,
-                         std::string_view member_id, const Client& client, bool keep_target, Moment now) {
+                         std::string_view member_id, const GroupClient& client, bool keep_target,
+                         Moment now) {
   ClusterView& cluster = groups.cluster();
   const ConsumerGroup& group = draft.group();
   if (request.group_instance_id && !request.member_id.empty())

@@ -15,7 +15,7 @@ Status check_classic_join(const ConsumerGroup& group, const Options& options,
                           const protocol::JoinGroupRequest& request, std::string_view member_id);
 // `member_id` is the request's, or a new one if it has none. With `keep_target` no target assignment is computed.
 Status plan_classic_join(ConsumerGroups& groups, GroupDraft& draft, const protocol::JoinGroupRequest& request,
-                         std::string_view member_id, const Client& client, bool keep_target, Moment now);
+                         std::string_view member_id, const GroupClient& client, bool keep_target, Moment now);
 
 // Returns the member's embedded assignment.
 Result<std::string> classic_sync(ConsumerGroups& groups, const ConsumerGroup& group,

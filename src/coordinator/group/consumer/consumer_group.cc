@@ -2,8 +2,17 @@
 
 #include <utility>
 
+#include "base/planted_bug.h"
+#include "coordinator/group/consumer/consumer_records.h"
+
 namespace moldau::consumer {
 namespace {
+
+constexpr int16_t kFirstCommitWithMemberEpoch = 9;
+
+ErrorCode wrong_epoch(const Member& member) {
+  return member.metadata->classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
+}
 
 // Counts the values of `after` that `before` lacks, and the reverse. Both are sorted.
 template <class Key>
@@ -62,6 +71,53 @@ std::string ConsumerGroup::preferred_assignor() const {
     most = count;
   });
   return preferred;
+}
+
+void ConsumerGroup::add_tombstones(std::vector<CoordinatorRecord>& records) const {
+  consumer::add_tombstones(*this, records);
+}
+
+Result<CommitPermit> ConsumerGroup::permit_commit(const Committer& committer) const {
+  if (committer.epoch < 0 && size() == 0) return CommitPermit();
+  // A producer from before KIP-447 does not say whose offsets it commits.
+  if (committer.transactional && committer.epoch == -1 && committer.member_id.empty() &&
+      !committer.instance_id)
+    return CommitPermit();
+  const Member* member = members_.find(committer.member_id);
+  if (!member && is_planted(PlantedBug::kRemovedMemberCommits)) return CommitPermit();
+  if (!member) return fail(ErrorCode::kUnknownMemberId);
+  if (!committer.transactional && !member->metadata->classic &&
+      committer.version < kFirstCommitWithMemberEpoch)
+    return fail(ErrorCode::kUnsupportedVersion);
+  if (committer.epoch == member->current->epoch) return CommitPermit();
+  if (committer.epoch > member->current->epoch) return fail(wrong_epoch(*member));
+  // A member that sends an older epoch may commit the partitions that it has owned since then (KIP-1251).
+  return [member, epoch = committer.epoch](const TopicPartition& partition) {
+    const OwnedPartition* owned = member->current->owned(partition);
+    return owned && owned->epoch <= epoch ? ErrorCode::kNone : wrong_epoch(*member);
+  };
+}
+
+// Administrators send neither a member id nor an epoch.
+ErrorCode ConsumerGroup::check_offset_fetch(std::optional<std::string_view> member_id, int32_t epoch) const {
+  if (!member_id && epoch < 0) return ErrorCode::kNone;
+  const Member* member = member_id ? members_.find(*member_id) : nullptr;
+  if (!member) return ErrorCode::kUnknownMemberId;
+  return epoch == member->current->epoch ? ErrorCode::kNone : wrong_epoch(*member);
+}
+
+std::optional<WallMs> ConsumerGroup::unchanged_since(WallMs now) const {
+  bool settled = has_assignment_time();
+  members().for_each([&](const std::string& /*id*/, const Member& member) {
+    if (!member.metadata->regex.empty() && !resolved(member.metadata->regex)) settled = false;
+  });
+  return settled ? assigned_at() : now;
+}
+
+// An empty group stores `now` as the time of its empty assignment.
+std::optional<CoordinatorRecord> ConsumerGroup::unchanged_since_record(WallMs now) const {
+  if (size() > 0 || has_assignment_time()) return std::nullopt;
+  return assignment_epoch_record(id(), epoch(), now);
 }
 
 void ConsumerGroup::set_epoch(int32_t epoch, int64_t metadata_hash) {

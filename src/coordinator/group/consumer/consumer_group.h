@@ -11,6 +11,7 @@
 
 #include "base/persistent_map.h"
 #include "base/time.h"
+#include "coordinator/group/common/group.h"
 #include "coordinator/group/consumer/consumer_member.h"
 
 namespace moldau::consumer {
@@ -46,7 +47,7 @@ struct ResolvedRegex {
   WallMs timestamp = 0;
 };
 
-class ConsumerGroup {
+class ConsumerGroup final : public Group {
  public:
   template <class Value>
   using Shared = PersistentMap<std::string, std::shared_ptr<const Value>>;
@@ -54,7 +55,15 @@ class ConsumerGroup {
 
   explicit ConsumerGroup(std::string id) : id_(std::move(id)) {}
 
-  const std::string& id() const { return id_; }
+  const std::string& id() const override { return id_; }
+  Listing listing() const override { return {"consumer", name_of(state()), "consumer"}; }
+  void add_tombstones(std::vector<CoordinatorRecord>& records) const override;
+  Result<CommitPermit> permit_commit(const Committer& committer) const override;
+  ErrorCode check_offset_fetch(std::optional<std::string_view> member_id, int32_t epoch) const override;
+  bool is_subscribed_to(std::string_view topic) const override { return topics_.of(topic) > 0; }
+  std::optional<WallMs> unchanged_since(WallMs now) const override;
+  std::optional<CoordinatorRecord> unchanged_since_record(WallMs now) const override;
+
   State state() const;
   int32_t epoch() const { return epoch_; }
   int64_t metadata_hash() const { return metadata_hash_; }
@@ -63,7 +72,7 @@ class ConsumerGroup {
   bool has_partition_metadata_record() const { return has_partition_metadata_record_; }
 
   const PersistentMap<std::string, Member>& members() const { return members_; }
-  size_t size() const { return members_.size(); }
+  size_t size() const override { return members_.size(); }
   const Member* member(std::string_view id) const { return members_.find(id); }
   // The id of the static member; null if there is none.
   const std::string* static_member(std::string_view instance_id) const {
@@ -94,6 +103,7 @@ class ConsumerGroup {
   void set_resolved(std::string_view regex, std::shared_ptr<const ResolvedRegex> resolved);
 
  private:
+  bool has_assignment_time() const { return assignment_epoch_ >= epoch_ && assigned_at_ != 0; }
   Member existing_or_new(const std::string& member_id);
   void index_metadata(const std::string& member_id, const MemberMetadata& metadata, int32_t by);
   void index_current(const CurrentAssignment& before, const CurrentAssignment& after);

@@ -15,28 +15,6 @@ constexpr int32_t kRegexPauseMs = 1;
 
 }  // namespace
 
-const ConsumerGroup* ConsumerGroups::find(std::string_view group) const {
-  const auto at = groups_.find(group);
-  return at == groups_.end() ? nullptr : &at->second;
-}
-
-void ConsumerGroups::replay(const GroupChange& change) {
-  if (!change.apply) return erase(change.group);
-  auto at = groups_.find(change.group);
-  if (at == groups_.end()) {
-    if (!change.creates_group) return;  // compaction has removed the rest
-    at = groups_.emplace(change.group, ConsumerGroup(std::string(change.group))).first;
-  }
-  change.apply(at->second);
-}
-
-void ConsumerGroups::erase(std::string_view group) {
-  cluster_.forget_group(group);
-  if (const auto at = groups_.find(group); at != groups_.end()) groups_.erase(at);
-}
-
-// ---- deadlines
-
 int32_t ConsumerGroups::session_timeout_ms(const ConsumerGroup& group, const Member& member) const {
   const auto& classic = member.metadata->classic;
   return classic ? classic->session_timeout_ms : cluster_.session_timeout_ms(group.id());
@@ -55,8 +33,8 @@ void ConsumerGroups::extend_session(const ConsumerGroup& group, std::string_view
               now + from_ms(session_timeout_ms(group, *group.member(member_id))));
 }
 
-void ConsumerGroups::refresh_regex(const ConsumerGroup& group, const std::string& regex, const Client& client,
-                                   Moment now) {
+void ConsumerGroups::refresh_regex(const ConsumerGroup& group, const std::string& regex,
+                                   const GroupClient& client, Moment now) {
   if (regex.empty()) return;
   regexes_.refresh(group, regex, client.topic_access, cluster_, now.wall_ms);
   if (regexes_.next()) timers_.set_if_absent(Timer::kRegex, {}, {}, now.now);

@@ -1,13 +1,12 @@
-// ConsumerGroups: the consumer groups (KIP-848) of one shard, with what their plans share.
+// ConsumerGroups: what the plans of one shard's consumer groups (KIP-848) share: metadata, deadlines and searches for topics.
 //
 // Invariants
-//   NS1  only replay() and erase() change a group
+//   NS1  only replay_record() changes a group
 //   NS2  a partition is in the current assignment of at most one member, apart from the middle of a replay
 //   NS3  each member of a loaded group has a session deadline
 //
-// Owner: the GroupShard, which also decides whether a group id belongs to a classic group.
+// Owner: the ConsumerKind.
 #pragma once
-#include <map>
 #include <string>
 #include <variant>
 
@@ -30,13 +29,6 @@ using MemberTimers = moldau::MemberTimers<Timer>;
 // Cancelled for a member that is being removed. Its session stays, in case the removal cannot be stored.
 inline constexpr auto kRebalanceTimers = {Timer::kRevocation, Timer::kJoin, Timer::kSync};
 
-// The sender of a request.
-struct Client {
-  std::string_view id;
-  std::string_view host;
-  std::shared_ptr<const TopicAccess> topic_access;  // null: it may describe all topics
-};
-
 // Members that a request or a deadline removes. The caller plans the removal, because it may turn the group into a classic one.
 struct Departure {
   std::string group;
@@ -46,22 +38,18 @@ struct Departure {
 
 class ConsumerGroups {
  public:
-  explicit ConsumerGroups(Options options) : cluster_(std::move(options)) {}
+  ConsumerGroups(const GroupMap& groups, Options options) : groups_(groups), cluster_(std::move(options)) {}
 
-  const std::map<std::string, ConsumerGroup, std::less<>>& all() const { return groups_; }
-  const ConsumerGroup* find(std::string_view group) const;
+  const ConsumerGroup* find(std::string_view group) const { return groups_.find<ConsumerGroup>(group); }
   ClusterView& cluster() { return cluster_; }
   const ClusterView& cluster() const { return cluster_; }
   MemberTimers& timers() { return timers_; }
 
-  void replay(const GroupChange& change);
-  // For a record of a classic group, which replaces whatever had its id.
-  void erase(std::string_view group);
-
   // Starts the deadlines of all members: after loading, or when a classic group becomes this one.
   void start_timers(const ConsumerGroup& group, Instant now);
   void extend_session(const ConsumerGroup& group, std::string_view member_id, Instant now);
-  void refresh_regex(const ConsumerGroup& group, const std::string& regex, const Client& client, Moment now);
+  void refresh_regex(const ConsumerGroup& group, const std::string& regex, const GroupClient& client,
+                     Moment now);
 
   std::optional<Instant> next_deadline() const { return timers_.next(); }
   // Handles one deadline that has passed.
@@ -73,7 +61,7 @@ class ConsumerGroups {
   Expiry expire_member(const ConsumerGroup& group, const MemberTimers::Key& due, Instant now);
   Expiry resolve_regex(Instant now);
 
-  std::map<std::string, ConsumerGroup, std::less<>> groups_;
+  const GroupMap& groups_;
   ClusterView cluster_;
   MemberTimers timers_;
   RegexResolver regexes_;

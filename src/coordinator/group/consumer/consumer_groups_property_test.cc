@@ -15,7 +15,7 @@ constexpr std::array kTopics{"t0", "t1", "t2", "u0"};
 
 // Everything that the shard has of the consumer group.
 std::vector<CoordinatorRecord> contents(const GroupShard& shard) {
-  const ConsumerGroup* group = shard.consumer_groups().find("g");
+  const ConsumerGroup* group = shard.groups().find<ConsumerGroup>("g");
   if (!group) return {};
   std::vector<CoordinatorRecord> out{
       epoch_record("g", group->epoch(), group->metadata_hash()),
@@ -93,19 +93,18 @@ class RandomGroup {
 
   // A client that the coordinator has removed does not count: its commits are refused.
   void check_owners() {
-    const AnyGroup group = bench_.shard().find_any("g");
+    const auto* classic = bench_.shard().groups().find<ClassicGroup>("g");
+    const ConsumerGroup* group = bench_.group();
     std::set<TopicPartition> used, stored;
     for (const ModelClient& client : clients_) {
-      if (!group || !(group.classic ? group.classic->members().contains(client.id)
-                                    : group.consumer->member(client.id) != nullptr))
-        continue;
+      if (!(classic ? classic->members().contains(client.id) : group && group->member(client.id))) continue;
       for (const TopicPartition& partition : client.owned)
         ASSERT_TRUE(used.insert(partition).second) << client.id;
     }
-    if (!group.consumer) return;
-    group.consumer->members().for_each([&](const std::string& id, const Member& member) {
+    if (!group) return;
+    group->members().for_each([&](const std::string& id, const Member& member) {
       for (const TopicPartition& partition : member.current->all_owned())
-        ASSERT_TRUE(stored.insert(partition).second && group.consumer->is_owned(partition)) << id;
+        ASSERT_TRUE(stored.insert(partition).second && group->is_owned(partition)) << id;
     });
   }
 

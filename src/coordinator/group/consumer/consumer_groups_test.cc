@@ -129,8 +129,8 @@ TEST(ConsumerGroups, TakeOverTheRecordsOfKafka40) {
 
 GroupOptions short_retention() {
   GroupOptions options;
-  options.offsets_retention_ms = 10'000;
-  options.offsets_check_interval = std::chrono::seconds(5);
+  options.offsets.retention_ms = 10'000;
+  options.offsets.check_interval = std::chrono::seconds(5);
   return options;
 }
 
@@ -185,7 +185,7 @@ TEST(ConsumerGroups, ExpireOnlyOffsetsOfUnsubscribedTopicsAndThenTheEmptyGroup) 
   const size_t before = bench.log.size();
   bench.wait_ms(5000);
   EXPECT_EQ(record_types(bench, before), (std::vector{-1, -6, -4, -3}));
-  EXPECT_FALSE(bench.shard().find_any("g"));
+  EXPECT_FALSE(bench.shard().groups().find("g"));
 }
 
 TEST(RegularExpressions, FollowNewTopicsAndLoseTheirRecordWithTheLastSubscriber) {
@@ -247,7 +247,7 @@ TEST(Conversion, ChangesNothingIfItsRecordsAreRefused) {
   EXPECT_NE(bench.heartbeat(Bench::joining("m", {"a"})).error_code, 0);
   EXPECT_EQ(bench.joins.at(waiting).error, ErrorCode::kRebalanceInProgress);
   EXPECT_FALSE(bench.group());
-  EXPECT_EQ(bench.shard().groups().at("g").size(), 1u);
+  EXPECT_EQ(bench.shard().groups().find<ClassicGroup>("g")->size(), 1u);
 }
 
 TEST(Conversion, RebalancesEvenIfTheCoordinatorMovesRightAfterADowngrade) {
@@ -257,7 +257,7 @@ TEST(Conversion, RebalancesEvenIfTheCoordinatorMovesRightAfterADowngrade) {
   bench.wait_ms(1000);
   const JoinResult joined = bench.joins.at(bench.classic_join("", {"a"}));
   bench.heartbeat(Bench::owning("m", kLeaveEpoch, {}));
-  EXPECT_EQ(bench.shard().groups().at("g").size(), 1u);
+  EXPECT_EQ(bench.shard().groups().find<ClassicGroup>("g")->size(), 1u);
   bench.reload();
   bench.wait_ms(20'000);
   EXPECT_EQ(bench.classic_heartbeat(joined.member_id, joined.generation), ErrorCode::kNone);

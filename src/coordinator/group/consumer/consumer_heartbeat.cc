@@ -66,13 +66,14 @@ Status check_instance_is_released(const ConsumerGroup& group, InstanceId instanc
 
 // Most heartbeats have only the member's id and epoch, and perhaps its partitions.
 bool may_change_metadata(const MemberMetadata& member, const HeartbeatRequest& request,
-                         const Client& client) {
+                         const GroupClient& client) {
   return request.rack_id || request.rebalance_timeout_ms != -1 || request.server_assignor ||
          request.subscribed_topic_names || request.subscribed_topic_regex || member.classic ||
          member.client_id != client.id || member.client_host != client.host;
 }
 
-MemberMetadata with_request(MemberMetadata member, const HeartbeatRequest& request, const Client& client) {
+MemberMetadata with_request(MemberMetadata member, const HeartbeatRequest& request,
+                            const GroupClient& client) {
   if (request.instance_id) member.instance_id = request.instance_id;
   if (request.rack_id) member.rack_id = request.rack_id;
   if (request.rebalance_timeout_ms != -1) member.rebalance_timeout_ms = request.rebalance_timeout_ms;
@@ -128,7 +129,7 @@ Status check_heartbeat(const HeartbeatRequest& request, int16_t version, const O
 
 Result<HeartbeatResponse> plan_heartbeat(ConsumerGroups& groups, GroupDraft& draft,
                                          const HeartbeatRequest& request, std::string_view member_id,
-                                         const Client& client, Moment now) {
+                                         const GroupClient& client, Moment now) {
   ClusterView& cluster = groups.cluster();
   const ConsumerGroup& group = draft.group();
   TRY(check_capacity(group, cluster.options(), member_id, request.instance_id));

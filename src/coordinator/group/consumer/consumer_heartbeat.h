@@ -16,7 +16,7 @@ Status check_heartbeat(const HeartbeatRequest& request, int16_t version, const O
 // For a member epoch of 0 or more. `member_id` is the request's, or a new one if it has none. The response points to it.
 Result<HeartbeatResponse> plan_heartbeat(ConsumerGroups& groups, GroupDraft& draft,
                                          const HeartbeatRequest& request, std::string_view member_id,
-                                         const Client& client, Moment now);
+                                         const GroupClient& client, Moment now);
 
 // For a negative member epoch. A static member that will return stays in the group, and gives no Departure.
 Result<std::optional<Departure>> plan_leave(GroupDraft& draft, const HeartbeatRequest& request);

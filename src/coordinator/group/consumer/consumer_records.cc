@@ -9,7 +9,6 @@
 #include "protocol/coordinator/consumer_group_regular_expression.h"
 #include "protocol/coordinator/consumer_group_target_assignment_member.h"
 #include "protocol/coordinator/consumer_group_target_assignment_metadata.h"
-#include "protocol/frame.h"
 
 namespace moldau::consumer {
 namespace {
@@ -31,16 +30,9 @@ using RegexValue = protocol::ConsumerGroupRegularExpressionValue;
 
 // ---- writing
 
-template <class T>
-std::string encoded(const T& message) {
-  protocol::Encoder out(128);
-  protocol::encode_framed(message, 0, out);
-  return std::string(as_text(out.view()));
-}
-
 template <class Key>
 CoordinatorRecord tombstone(const Key& key) {
-  return {encoded(key), std::nullopt};
+  return {record_bytes(key), std::nullopt};
 }
 
 MetadataValue to_value(const MemberMetadata& member) {
@@ -87,7 +79,7 @@ RegexValue to_value(const ResolvedRegex& resolved) {
 template <class Key, class State>
 CoordinatorRecord record_or_tombstone(const Key& key, const State* state) {
   if (!state) return tombstone(key);
-  return {encoded(key), encoded(to_value(*state))};
+  return {record_bytes(key), record_bytes(to_value(*state))};
 }
 
 // ---- reading
@@ -147,32 +139,58 @@ auto shared_state(const std::optional<Value>& value) {
   return value ? std::make_shared<const State>(from_value(*value)) : nullptr;
 }
 
-// `apply(group, key, value)` is called when the change is applied.
 template <class Key, class Value, class Apply>
-Result<std::optional<GroupChange>> decode_change(Bytes key_bytes, std::optional<Bytes> value_bytes,
-                                                 Apply apply) {
-  Key key;
-  protocol::Decoder key_in(key_bytes);
-  TRY(protocol::decode_framed(key_in, key));
-  std::optional<Value> value;
-  if (value_bytes) {
-    protocol::Decoder value_in(*value_bytes);
-    TRY(protocol::decode_framed(value_in, value.emplace()));
-  }
-  GroupChange change{key.group_id, value.has_value(), {}};
-  if (value || !std::is_same_v<Key, EpochKey>)
-    change.apply = [key, value = std::move(value), apply](ConsumerGroup& group) { apply(group, key, value); };
-  return std::optional(std::move(change));
+Status replay_as(GroupMap& groups, Bytes key, std::optional<Bytes> value) {
+  TRY_ASSIGN(const auto record, (GroupRecordView<Key, Value>::decode(key, value)));
+  const std::string_view id = record.key.group_id;
+  auto* group = groups.find<ConsumerGroup>(id);
+  if (!group && !value) return {};  // compaction has removed the rest
+  // After compaction a group's offsets can come first, and have created a classic group. This replaces it.
+  if (!group) group = &groups.put(std::make_unique<ConsumerGroup>(std::string(id)));
+  if (!value && std::is_same_v<Key, EpochKey>)
+    groups.remove(id);
+  else
+    Apply()(*group, record.key, record.value);
+  return {};
 }
+
+struct Replayer {
+  protocol::GroupRecordType type;
+  Status (*replay)(GroupMap& groups, Bytes key, std::optional<Bytes> value);
+};
+
+// `Apply` is called with the group, the key and the optional value.
+template <class Key, class Value, class Apply>
+constexpr Replayer replayer(Apply /*apply*/) {
+  return {Key::kType, replay_as<Key, Value, Apply>};
+}
+
+constexpr Replayer kReplayers[] = {
+    replayer<EpochKey, EpochValue>(
+        [](auto& group, auto&, auto& v) { group.set_epoch(v->epoch, v->metadata_hash); }),
+    replayer<AssignmentEpochKey, AssignmentEpochValue>([](auto& group, auto&, auto& v) {
+      group.set_assignment_epoch(v ? v->assignment_epoch : -1, v ? v->assignment_timestamp : 0);
+    }),
+    replayer<PartitionMetadataKey, PartitionMetadataValue>(
+        [](auto& group, auto&, auto& v) { group.set_partition_metadata_record(v.has_value()); }),
+    replayer<MetadataKey, MetadataValue>(
+        [](auto& group, auto& k, auto& v) { group.set_metadata(k.member_id, shared_state(v)); }),
+    replayer<CurrentKey, CurrentValue>(
+        [](auto& group, auto& k, auto& v) { group.set_current(k.member_id, shared_state(v)); }),
+    replayer<TargetKey, TargetValue>(
+        [](auto& group, auto& k, auto& v) { group.set_target(k.member_id, shared_state(v)); }),
+    replayer<RegexKey, RegexValue>(
+        [](auto& group, auto& k, auto& v) { group.set_resolved(k.regular_expression, shared_state(v)); }),
+};
 
 }  // namespace
 
 CoordinatorRecord epoch_record(std::string_view group, int32_t epoch, int64_t metadata_hash) {
-  return {encoded(EpochKey{group}), encoded(EpochValue{epoch, metadata_hash})};
+  return {record_bytes(EpochKey{group}), record_bytes(EpochValue{epoch, metadata_hash})};
 }
 
 CoordinatorRecord assignment_epoch_record(std::string_view group, int32_t epoch, WallMs assigned_at) {
-  return {encoded(AssignmentEpochKey{group}), encoded(AssignmentEpochValue{epoch, assigned_at})};
+  return {record_bytes(AssignmentEpochKey{group}), record_bytes(AssignmentEpochValue{epoch, assigned_at})};
 }
 
 CoordinatorRecord partition_metadata_tombstone(std::string_view group) {
@@ -216,45 +234,15 @@ void add_tombstones(const ConsumerGroup& group, std::vector<CoordinatorRecord>& 
   records.push_back(tombstone(EpochKey{id}));
 }
 
-Result<std::optional<GroupChange>> decode_record(int16_t type, Bytes key, std::optional<Bytes> value) {
-  switch (static_cast<protocol::GroupRecordType>(type)) {
-    case EpochKey::kType:
-      return decode_change<EpochKey, EpochValue>(key, value,
-                                                 [](ConsumerGroup& group, const auto&, const auto& v) {
-                                                   group.set_epoch(v->epoch, v->metadata_hash);
-                                                 });
-    case AssignmentEpochKey::kType:
-      return decode_change<AssignmentEpochKey, AssignmentEpochValue>(
-          key, value, [](ConsumerGroup& group, const auto&, const auto& v) {
-            group.set_assignment_epoch(v ? v->assignment_epoch : -1, v ? v->assignment_timestamp : 0);
-          });
-    case PartitionMetadataKey::kType:
-      return decode_change<PartitionMetadataKey, PartitionMetadataValue>(
-          key, value, [](ConsumerGroup& group, const auto&, const auto& v) {
-            group.set_partition_metadata_record(v.has_value());
-          });
-    case MetadataKey::kType:
-      return decode_change<MetadataKey, MetadataValue>(
-          key, value, [](ConsumerGroup& group, const auto& k, const auto& v) {
-            group.set_metadata(k.member_id, shared_state(v));
-          });
-    case CurrentKey::kType:
-      return decode_change<CurrentKey, CurrentValue>(key, value,
-                                                     [](ConsumerGroup& group, const auto& k, const auto& v) {
-                                                       group.set_current(k.member_id, shared_state(v));
-                                                     });
-    case TargetKey::kType:
-      return decode_change<TargetKey, TargetValue>(key, value,
-                                                   [](ConsumerGroup& group, const auto& k, const auto& v) {
-                                                     group.set_target(k.member_id, shared_state(v));
-                                                   });
-    case RegexKey::kType:
-      return decode_change<RegexKey, RegexValue>(key, value,
-                                                 [](ConsumerGroup& group, const auto& k, const auto& v) {
-                                                   group.set_resolved(k.regular_expression, shared_state(v));
-                                                 });
-    default: return std::optional<GroupChange>();
-  }
+std::vector<protocol::GroupRecordType> record_types() {
+  std::vector<protocol::GroupRecordType> types;
+  for (const Replayer& known : kReplayers) types.push_back(known.type);
+  return types;
+}
+
+Status replay_record(GroupMap& groups, protocol::GroupRecordType type, Bytes key,
+                     std::optional<Bytes> value) {
+  return std::ranges::find(kReplayers, type, &Replayer::type)->replay(groups, key, value);
 }
 
 }  // namespace moldau::consumer

@@ -1,13 +1,11 @@
 // The records of consumer groups in __consumer_offsets, as Kafka 4.4 writes them. A null value gives a tombstone.
 #pragma once
-#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
 
-#include "base/bytes.h"
-#include "base/result.h"
-#include "coordinator/common/shard_write.h"
+#include "coordinator/group/common/group_map.h"
+#include "coordinator/group/common/group_record.h"
 #include "coordinator/group/consumer/consumer_group.h"
 
 namespace moldau::consumer {
@@ -25,14 +23,8 @@ CoordinatorRecord regex_record(std::string_view group, std::string_view regex, c
 // Appends the tombstones that remove the group. Kafka fails to load them in any other order.
 void add_tombstones(const ConsumerGroup& group, std::vector<CoordinatorRecord>& records);
 
-// A decoded record. Its views point into the key.
-struct GroupChange {
-  std::string_view group;
-  bool creates_group = false;                 // it has a value
-  std::function<void(ConsumerGroup&)> apply;  // empty: the record removes the group
-};
-
-// Nullopt if the record is not one of a consumer group. Errors: CORRUPT_MESSAGE, UNSUPPORTED_VERSION.
-Result<std::optional<GroupChange>> decode_record(int16_t type, Bytes key, std::optional<Bytes> value);
+std::vector<protocol::GroupRecordType> record_types();
+// For a record of one of these types. Errors: CORRUPT_MESSAGE, UNSUPPORTED_VERSION.
+Status replay_record(GroupMap& groups, protocol::GroupRecordType type, Bytes key, std::optional<Bytes> value);
 
 }  // namespace moldau::consumer

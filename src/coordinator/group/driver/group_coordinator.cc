@@ -1,7 +1,7 @@
 #include "coordinator/group/driver/group_coordinator.h"
 
 #include <algorithm>
-#include <set>
+#include <ranges>
 #include <utility>
 
 #include "base/ascii.h"
@@ -16,32 +16,33 @@ int16_t code(ErrorCode error) {
   return static_cast<int16_t>(error);
 }
 
-bool is_state_name(std::string_view lower) {
-  constexpr GroupState kStates[] = {GroupState::kEmpty, GroupState::kPreparingRebalance,
-                                    GroupState::kCompletingRebalance, GroupState::kStable};
-  constexpr consumer::State kConsumerStates[] = {consumer::State::kAssigning, consumer::State::kReconciling};
-  const auto has_name = [&](auto state) { return lower_case(name_of(state)) == lower; };
-  return std::ranges::any_of(kStates, has_name) || std::ranges::any_of(kConsumerStates, has_name);
+// The states and types of groups that Kafka's protocol defines.
+constexpr std::string_view kFilterNames[] = {"empty",
+                                             "preparingrebalance",
+                                             "completingrebalance",
+                                             "stable",
+                                             "assigning",
+                                             "reconciling",
+                                             "notready",
+                                             "classic",
+                                             "consumer",
+                                             "share",
+                                             "streams"};
+
+std::string_view without_blanks(std::string_view name) {
+  while (!name.empty() && static_cast<unsigned char>(name.front()) <= ' ') name.remove_prefix(1);
+  while (!name.empty() && static_cast<unsigned char>(name.back()) <= ' ') name.remove_suffix(1);
+  return name;
 }
 
-// The states of a ListGroups filter in lower case, each once. All names that are no state become "", which matches no group.
-std::vector<std::string> wanted_states(const std::vector<std::string_view>& names) {
-  std::set<std::string> out;
-  for (std::string_view name : names) {
-    while (!name.empty() && static_cast<unsigned char>(name.front()) <= ' ') name.remove_prefix(1);
-    while (!name.empty() && static_cast<unsigned char>(name.back()) <= ' ') name.remove_suffix(1);
+// All unknown names become "", which matches no group. That bounds the size of a filter.
+GroupShard::Filter list_filter(const auto& names) {
+  GroupShard::Filter out;
+  for (const std::string_view name : names) {
     std::string text = lower_case(name);
-    out.insert(is_state_name(text) ? std::move(text) : "");
+    out.insert(std::ranges::count(kFilterNames, text) > 0 ? std::move(text) : "");
   }
-  return {out.begin(), out.end()};
-}
-
-GroupTypes wanted_types(const std::vector<std::string_view>& names) {
-  const auto wants = [&](std::string_view type) {
-    return names.empty() ||
-           std::ranges::any_of(names, [&](std::string_view name) { return lower_case(name) == type; });
-  };
-  return {wants("classic"), wants("consumer")};
+  return out;
 }
 
 GroupClient client_of(const ports::RequestContext& caller, bool transactional = false) {
@@ -165,7 +166,7 @@ void GroupCoordinator::serve(const protocol::ConsumerGroupHeartbeatRequest& requ
   if (!valid) return command.answer(std::unexpected(valid.error()));
   operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
     const Uuid fresh = request.member_id.empty() ? runtime_.random().uuid() : Uuid();
-    return groups.shard().consumer_heartbeat(request, client, fresh, now);
+    return groups.shard().consumers().heartbeat(request, client, fresh, now);
   });
 }
 
@@ -177,7 +178,7 @@ void GroupCoordinator::serve(const protocol::OffsetCommitRequest& request, Comma
 
 void GroupCoordinator::serve(const protocol::OffsetDeleteRequest& request, Command command) {
   operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment) {
-    return groups.shard().delete_offsets(request, client);
+    return groups.shard().offset_manager().delete_offsets(request, client);
   });
 }
 
@@ -222,7 +223,7 @@ void GroupCoordinator::serve(const protocol::OffsetFetchRequest& request, Comman
   std::vector<std::string_view> groups;
   for (const auto& group : request.groups) groups.push_back(group.group_id);
   const auto plan = [&](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
-    return hosted.shard().fetch(request.groups[i], request.require_stable, arena);
+    return hosted.shard().offset_manager().fetch(request.groups[i], request.require_stable, arena);
   };
   each_group(groups, std::move(command), plan, [](auto pieces) {
     // Older consumers know no other code that makes them look for the coordinator again.
@@ -236,7 +237,7 @@ void GroupCoordinator::serve(const protocol::OffsetFetchRequest& request, Comman
 void GroupCoordinator::serve(const protocol::DescribeGroupsRequest& request, Command command) {
   const auto plan = [&, version = command.context.version](auto& hosted, size_t i, Arena& arena, Effects&) {
     return request.report_rebalances ? hosted.describe_rebalances(request.groups[i], arena)
-                                     : hosted.shard().describe(request.groups[i], version, arena);
+                                     : hosted.shard().classic().describe(request.groups[i], version, arena);
   };
   each_group(request.groups, std::move(command), plan,
              [](auto pieces) { return protocol::DescribeGroupsResponse{.groups = std::move(pieces)}; });
@@ -245,7 +246,7 @@ void GroupCoordinator::serve(const protocol::DescribeGroupsRequest& request, Com
 void GroupCoordinator::serve(const protocol::ConsumerGroupDescribeRequest& request, Command command) {
   if (!consumer_options_.enabled) return command.answer(fail(ErrorCode::kUnsupportedVersion));
   const auto plan = [&](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
-    return hosted.shard().describe_consumers(request.group_ids[i], arena);
+    return hosted.shard().consumers().describe(request.group_ids[i], arena);
   };
   each_group(request.group_ids, std::move(command), plan, [](auto pieces) {
     // As in Kafka, whichever broker gets the request refuses the empty id, and lists it first.
@@ -265,11 +266,13 @@ void GroupCoordinator::serve(const protocol::DeleteGroupsRequest& request, Comma
 }
 
 void GroupCoordinator::serve(const protocol::ListGroupsRequest& request, Command command) {
-  using Listed = Outcome<std::vector<protocol::ListGroupsResponse::ListedGroup>>;
+  using Listed = GroupShard::Listed;
   shards_.run_at_each<Listed>(
       *command.context.lane, shards_.led_places(*command.context.lane),
-      [states = wanted_states(request.states_filter), types = wanted_types(request.types_filter)](
-          HostedGroups& groups, ShardOperation&, size_t) { return groups.shard().list(states, types); },
+      [states = list_filter(request.states_filter | std::views::transform(without_blanks)),
+       types = list_filter(request.types_filter)](HostedGroups& groups, ShardOperation&, size_t) {
+        return groups.shard().list(states, types);
+      },
       [answer = std::move(command.answer)](const std::vector<Result<Listed>>& shards) mutable {
         protocol::ListGroupsResponse response;
         for (const Result<Listed>& shard : shards) {

@@ -42,17 +42,13 @@ Status HostedGroups::perform(ShardOperation& operation, Effects effects) {
   for (;;) {
     const ErrorCode stored = operation.append(effects);
     if (!first) first = stored;
-    if (stored != ErrorCode::kNone && effects.storing && std::holds_alternative<NewGroup>(*effects.storing)) {
-      effects.joins.clear();
-      effects.events.clear();
-    }
     // A change of membership takes effect even if its record is not stored. A change that is replayed does not.
     for (GroupEvent& event : effects.events)
       note_event(event, stored == ErrorCode::kNone || !effects.replay, operation.now().wall_ms);
     respond_to_parked(operation, joins_, effects.joins);
     respond_to_parked(operation, syncs_, effects.syncs);
-    if (!effects.storing) break;
-    effects = shard_.stored(*std::exchange(effects.storing, std::nullopt), stored, operation.now());
+    if (!effects.then) break;
+    effects = effects.then(stored, operation.now());
     if (stored != ErrorCode::kNone && effects.replay)
       first.reset();  // other records replace the refused ones
   }
@@ -64,7 +60,7 @@ void HostedGroups::note_event(GroupEvent& event, bool took_effect, WallMs now) {
   if (took_effect) log_event(logger_, event);
   if (!event.group) return;
   // A write that is not atomic may have removed the group before it failed.
-  if (!shard_.find_any(*event.group)) return rebalances_.forget(*event.group);
+  if (!shard_.groups().find(*event.group)) return rebalances_.forget(*event.group);
   if (took_effect && event.rebalance)
     rebalances_.add(*event.group, {now, event.rebalance->epoch, std::move(event.rebalance->cause)});
 }
@@ -73,7 +69,7 @@ protocol::DescribeGroupsResponse::DescribedGroup HostedGroups::describe_rebalanc
                                                                                    Arena& arena) const {
   protocol::DescribeGroupsResponse::DescribedGroup out;
   out.group_id = group;
-  if (!shard_.find_any(group)) out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
+  if (!shard_.groups().find(group)) out.error_code = static_cast<int16_t>(ErrorCode::kGroupIdNotFound);
   for (const RebalanceHistory::Entry& entry : rebalances_.of(group))
     out.rebalances.push_back({entry.at_ms, entry.epoch, arena.keep(entry.reason)});
   return out;
@@ -90,7 +86,7 @@ GroupSamples HostedGroups::sample(std::string_view from, size_t max_items) const
 
 void HostedGroups::on_loaded(ShardOperation& operation, const ImageChange& change) {
   shard_.on_image(change.image, *change.delta);
-  if (const size_t groups = shard_.groups().size() + shard_.consumer_groups().all().size(); groups > 0)
+  if (const size_t groups = shard_.groups().all().size(); groups > 0)
     logger_.info("coordinator", fmt::format("loaded {} groups and {} offsets from {}", groups,
                                             shard_.offsets().size(), identity_.name));
   (void)perform(operation, shard_.loaded(operation.now()));
@@ -125,8 +121,8 @@ bool HostedGroups::note_deleted_topics(const ClusterDelta& delta) {
 // The tombstones may be refused, for example below min.insync.replicas. The offsets must not be served even then, so they are
 // removed from memory. The next load finds them again and writes the tombstones.
 void HostedGroups::remove_offsets(ShardOperation& operation, const IsTopicDeleted& is_deleted) {
-  if (perform(operation, shard_.forget_topics(is_deleted))) return;
-  for (const CoordinatorRecord& tombstone : shard_.forget_topics(is_deleted).records) {
+  if (perform(operation, shard_.offset_manager().forget_topics(is_deleted))) return;
+  for (const CoordinatorRecord& tombstone : shard_.offset_manager().forget_topics(is_deleted).records) {
     const Status replayed = shard_.replay(as_bytes(tombstone.key), std::nullopt, Offset(-1));
     ASSERT(replayed, "a shard can replay the records that it planned");
   }

@@ -121,14 +121,12 @@ class GroupScenario {
     for (;;) {
       const ErrorCode stored = append(effects);
       if (!first) first = stored;
-      if (stored != ErrorCode::kNone && effects.storing && std::holds_alternative<NewGroup>(*effects.storing))
-        effects.joins.clear();
       if (show_events_)
         for (const GroupEvent& e : effects.events) events_ += "log: " + e.text + "\n";
       for (const JoinReply& j : effects.joins) print_join(j);
       for (const SyncReply& s : effects.syncs) print_sync(s);
-      if (!effects.storing) return *first;
-      effects = shard_->stored(*std::exchange(effects.storing, std::nullopt), stored, now_);
+      if (!effects.then) return *first;
+      effects = effects.then(stored, now_);
     }
   }
 
@@ -137,22 +135,22 @@ class GroupScenario {
   static std::string_view text(const std::optional<std::string_view>& t) { return t ? *t : "-"; }
   void print_record(const GroupRecord& r) {
     const auto bytes = r.value ? std::optional(as_bytes(*r.value)) : std::nullopt;
-    const auto record = decode_group_record(as_bytes(r.key), bytes);
-    if (!record) return void(out_ << "undecodable: " << record.error().message << "\n");
-    if (const auto* o = std::get_if<OffsetRecordView>(&*record)) {
+    if (const auto o = OffsetRecordView::decode(as_bytes(r.key), bytes)) {
       out_ << (o->value ? "Offset " : "Tombstone of Offset ") << o->key.group << " " << o->key.topic << "-"
            << o->key.partition;
       if (o->value) out_ << " " << o->value->offset;
       if (o->value && !o->value->metadata.empty()) out_ << " '" << o->value->metadata << "'";
       if (o->value && o->value->expire_timestamp != -1)
         out_ << " expires=" << o->value->expire_timestamp / 1000;
-    } else if (const auto* g = std::get_if<GroupRecordView>(&*record)) {
+    } else if (const auto g = ClassicRecordView::decode(as_bytes(r.key), bytes)) {
       out_ << (g->value ? "Group " : "Tombstone of Group ") << g->key.group;
       if (g->value) {
         out_ << " generation=" << g->value->generation << " protocol=" << text(g->value->protocol)
              << " leader=" << text(g->value->leader);
         for (const auto& m : g->value->members) out_ << " " << m.member_id << ":" << as_text(m.assignment);
       }
+    } else {
+      out_ << "undecodable: " << g.error().message;
     }
     out_ << "\n";
   }
@@ -202,11 +200,11 @@ class GroupScenario {
     out_ << "unknown command\n";
   }
   void option() {
-    options_.max_size = static_cast<int32_t>(number("max_size", options_.max_size));
-    options_.initial_rebalance_delay_ms = static_cast<int32_t>(number("delay", 3)) * 1000;
-    options_.offsets_retention_ms = number("retention", 604800) * 1000;
-    options_.offsets_check_interval = std::chrono::seconds(number("check", 600));
-    options_.offset_metadata_max_length = static_cast<int32_t>(number("metadata", 4096));
+    options_.classic.max_size = static_cast<int32_t>(number("max_size", options_.classic.max_size));
+    options_.classic.initial_rebalance_delay_ms = static_cast<int32_t>(number("delay", 3)) * 1000;
+    options_.offsets.retention_ms = number("retention", 604800) * 1000;
+    options_.offsets.check_interval = std::chrono::seconds(number("check", 600));
+    options_.offsets.metadata_max_length = static_cast<int32_t>(number("metadata", 4096));
     start();
   }
   CallId call() {
@@ -337,7 +335,7 @@ class GroupScenario {
     for (size_t i = 0; i < topics.size(); ++i)
       request.topics->push_back({names[i], {}, {partition_of(topics[i]).second}});
     Arena arena;
-    const auto fetched = shard_->fetch(request, has("stable"), arena);
+    const auto fetched = shard_->offset_manager().fetch(request, has("stable"), arena);
     for (const auto& t : fetched.topics) {
       for (const auto& p : t.partitions) {
         out_ << "=> " << t.name << "-" << p.partition_index << " " << p.committed_offset;
@@ -357,7 +355,7 @@ class GroupScenario {
     size_t i = 0;
     for (const std::string& w : words_)
       if (w.find('-') != w.npos) request.topics.push_back({topics[i++], {{partition_of(w).second}}});
-    auto forgotten = shard_->delete_offsets(request, {"admin", "/1.2.3.4"});
+    auto forgotten = shard_->offset_manager().delete_offsets(request, {"admin", "/1.2.3.4"});
     perform(std::move(forgotten.effects));
     if (forgotten.response.error_code)
       return print_error(static_cast<ErrorCode>(forgotten.response.error_code));
@@ -373,14 +371,14 @@ class GroupScenario {
     print_error(static_cast<ErrorCode>(removed.error_code));
   }
   void delete_topics() {
-    perform(shard_->forget_topics([this](std::string_view name, const Uuid&) {
+    perform(shard_->offset_manager().forget_topics([this](std::string_view name, const Uuid&) {
       return std::ranges::find(words_, name) != words_.end();
     }));
   }
   void describe() {
     Arena arena;
     const std::string id = words_.empty() ? "g" : words_[0];
-    const auto g = shard_->describe(id, 6, arena);
+    const auto g = shard_->classic().describe(id, 6, arena);
     out_ << "=> " << g.group_id << " " << g.group_state;
     if (g.error_code) out_ << " " << error_name(static_cast<ErrorCode>(g.error_code));
     if (!g.protocol_type.empty()) out_ << " type=" << g.protocol_type << " protocol=" << g.protocol_data;
@@ -391,7 +389,7 @@ class GroupScenario {
     out_ << "\n";
   }
   void list() {
-    const auto listed = shard_->list(words_);
+    const auto listed = shard_->list({words_.begin(), words_.end()});
     for (const auto& g : listed.response)
       out_ << "=> " << g.group_id << " " << g.group_state << " " << g.protocol_type << "\n";
   }

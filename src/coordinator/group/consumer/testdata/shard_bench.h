@@ -32,7 +32,7 @@ class ShardBench {
   }
 
   GroupShard& shard() { return *shard_; }
-  const ConsumerGroup* group() const { return shard_->consumer_groups().find("g"); }
+  const ConsumerGroup* group() const { return shard_->groups().find<ConsumerGroup>("g"); }
   const ClusterImage& image() const { return *change_.image; }
   Moment now() const { return now_; }
 
@@ -93,13 +93,11 @@ class ShardBench {
         log.push_back(effects.records[i]);
         if (effects.replay) replay(*shard_, log.size() - 1);
       }
-      if (fails && effects.storing && std::holds_alternative<NewGroup>(*effects.storing))
-        effects.joins.clear();
       if (!fails)
         for (const GroupEvent& event : effects.events) events.push_back(event.text);
       keep_replies(effects);
-      if (!effects.storing) return storing_error(*first);
-      effects = shard_->stored(*std::exchange(effects.storing, std::nullopt), stored, now_);
+      if (!effects.then) return storing_error(*first);
+      effects = effects.then(stored, now_);
       if (fails && effects.replay) first.reset();
     }
   }
@@ -131,7 +129,7 @@ class ShardBench {
   }
   // Errors are in the response's error code.
   HeartbeatResponse heartbeat(const HeartbeatRequest& request) {
-    auto outcome = shard_->consumer_heartbeat(request, {"c", "/h", 1}, {}, now_);
+    auto outcome = shard_->consumers().heartbeat(request, {"c", "/h", 1}, {}, now_);
     const ErrorCode error = outcome ? perform(std::move(outcome->effects)) : outcome.error().code;
     if (error != ErrorCode::kNone) return {.error_code = static_cast<int16_t>(error)};
     return outcome->response;

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "coordinator/group/partition_offsets.h"
+#include "coordinator/group/offsets/partition_offsets.h"
 #include "protocol/coordinator/offset_commit.h"
 
 namespace moldau {

@@ -3,7 +3,7 @@
 #include <optional>
 #include <span>
 
-#include "coordinator/group/classic_group.h"
+#include "coordinator/group/classic/classic_group.h"
 #include "coordinator/group/consumer/cluster_view.h"
 #include "coordinator/group/consumer/group_draft.h"
 

@@ -1,4 +1,4 @@
-#include "coordinator/group/partition_offsets.h"
+#include "coordinator/group/offsets/partition_offsets.h"
 
 #include <algorithm>
 

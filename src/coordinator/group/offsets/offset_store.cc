@@ -1,4 +1,4 @@
-#include "coordinator/group/offset_store.h"
+#include "coordinator/group/offsets/offset_store.h"
 
 #include <utility>
 

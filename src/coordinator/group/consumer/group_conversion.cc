@@ -1,4 +1,4 @@
-#include "coordinator/group/group_conversion.h"
+#include "coordinator/group/consumer/group_conversion.h"
 
 #include <set>
 #include <utility>

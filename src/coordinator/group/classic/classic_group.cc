@@ -1,10 +1,11 @@
-#include "coordinator/group/classic_group.h"
+#include "coordinator/group/classic/classic_group.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/assert.h"
-#include "coordinator/group/subscription.h"
+#include "coordinator/group/classic/subscription.h"
 
 namespace moldau {
 
@@ -192,11 +193,54 @@ void ClassicGroup::find_subscribed_topics() {
   subscribed_ = std::move(topics);
 }
 
+// ---- offsets
+
+Result<CommitPermit> ClassicGroup::permit_commit(const Committer& committer) const {
+  if (committer.epoch < 0 && is(GroupState::kEmpty)) return {};
+  if (committer.epoch >= 0 || !committer.member_id.empty() || committer.instance_id) {
+    if (const ErrorCode error = validate(committer.member_id, committer.instance_id, committer.epoch);
+        error != ErrorCode::kNone)
+      return fail(error);
+    if (committer.epoch != generation()) return fail(ErrorCode::kIllegalGeneration);
+  } else if (!committer.transactional) {
+    return fail(ErrorCode::kUnknownMemberId);  // others are members
+  }
+  if (committer.transactional) return {};
+  // Its partitions may belong to another member by now.
+  if (is(GroupState::kCompletingRebalance)) return fail(ErrorCode::kRebalanceInProgress);
+  return {};
+}
+
+// Only consumers report which topics they read.
+ErrorCode ClassicGroup::check_offset_delete() const {
+  return is_empty() || uses_consumer_protocol() ? ErrorCode::kNone : ErrorCode::kNonEmptyGroup;
+}
+
+std::optional<WallMs> ClassicGroup::unchanged_since(WallMs /*now*/) const {
+  const bool knows_topics =
+      !protocol_type_ || (is(GroupState::kStable) && uses_consumer_protocol() && subscribed_);
+  if (!knows_topics && !is_empty()) return std::nullopt;
+  return state_since_.value_or(std::numeric_limits<WallMs>::min());
+}
+
 bool ClassicGroup::is_subscribed_to(std::string_view topic) const {
   return subscribed_ ? subscribed_->contains(topic) : uses_consumer_protocol();
 }
 
 // ---- as records and answers have it
+
+GroupRecord group_record(std::string_view group, const protocol::GroupMetadataValue& value) {
+  constexpr int16_t kValueVersion = 3;
+  return {record_bytes(protocol::GroupMetadataKey{group}), record_bytes(value, kValueVersion)};
+}
+
+GroupRecord group_tombstone(std::string_view group) {
+  return {record_bytes(protocol::GroupMetadataKey{group}), std::nullopt};
+}
+
+Group::Listing ClassicGroup::listing() const {
+  return {"classic", name_of(state_), protocol_type_ ? std::string_view(*protocol_type_) : ""};
+}
 
 protocol::GroupMetadataValue ClassicGroup::to_record(
     const std::map<std::string, std::string, std::less<>>& assignment) const {

@@ -1,7 +1,7 @@
 // Answers to JoinGroup and SyncGroup, which outlive the operation that makes them: their texts are copied.
 #pragma once
-#include "coordinator/group/classic_group.h"
-#include "coordinator/group/effects.h"
+#include "coordinator/group/classic/classic_group.h"
+#include "coordinator/group/common/effects.h"
 
 namespace moldau {
 
@@ -13,8 +13,9 @@ inline JoinReply join_error(CallId call, std::string_view member_id, ErrorCode e
   return reply;
 }
 
-// The generation that the group is in, without its members.
-inline JoinReply join_answer(CallId call, const ClassicGroup& group, std::string_view member_id) {
+// The generation that the group is in.
+inline JoinReply join_answer(CallId call, const ClassicGroup& group, std::string_view member_id,
+                             bool with_members = false) {
   JoinReply reply{call, {}, {}};
   auto& r = reply.response;
   r.member_id = reply.arena.keep(std::string(member_id));
@@ -23,6 +24,7 @@ inline JoinReply join_answer(CallId call, const ClassicGroup& group, std::string
   if (group.protocol_name()) r.protocol_name = reply.arena.keep(*group.protocol_name());
   if (group.protocol_type()) r.protocol_type = reply.arena.keep(*group.protocol_type());
   if (group.leader()) r.leader = reply.arena.keep(*group.leader());
+  if (with_members) r.members = group.joined_members(reply.arena);
   return reply;
 }
 
@@ -38,6 +40,17 @@ inline SyncReply sync_answer(CallId call, const ClassicGroup& group, const Class
   if (group.protocol_type()) reply.response.protocol_type = reply.arena.keep(*group.protocol_type());
   reply.response.assignment = reply.arena.keep_bytes(member.assignment);
   return reply;
+}
+
+inline Effects refused_join(CallId call, std::string_view member_id, ErrorCode error, Effects out = {}) {
+  out.joins.push_back(join_error(call, member_id, error));
+  return out;
+}
+
+inline Effects refused_sync(CallId call, ErrorCode error) {
+  Effects out;
+  out.syncs.push_back(sync_error(call, error));
+  return out;
 }
 
 }  // namespace moldau

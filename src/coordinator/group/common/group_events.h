@@ -6,15 +6,9 @@
 #include <string>
 #include <string_view>
 
-namespace moldau {
+#include "coordinator/group/common/group.h"
 
-class ClassicGroup;
-struct ClassicMember;
-struct GroupClient;
-namespace consumer {
-class ConsumerGroup;
-struct RebalanceCause;
-}  // namespace consumer
+namespace moldau {
 
 struct GroupEvent {
   // Each kind has its own rate limit, so that a storm of rebalances hides no deletion.
@@ -34,22 +28,19 @@ struct GroupEvent {
 
 // `action`, followed by the reason that the client sent (KIP-800), if any.
 std::string with_client_reason(std::string action, std::optional<std::string_view> client_reason);
-// `member "M" (client "C" at HOST) ACTION`, followed by the reason that the client sent (KIP-800).
-std::string member_cause(const ClassicMember& member, std::string_view action,
-                         std::optional<std::string_view> client_reason = std::nullopt);
-// The same for `count` members, of which only the first is named.
-std::string members_cause(const ClassicMember& first, size_t count, std::string_view action,
-                          std::optional<std::string_view> client_reason = std::nullopt);
-std::string cause_text(const consumer::RebalanceCause& cause);
+// `member "M" (client "C" at HOST) ACTION`. Only the first of `count` members is named.
+std::string member_action(std::string_view id, std::string_view client_id, std::string_view host,
+                          std::string_view action, size_t count = 1);
 
 // ---- events
 
-GroupEvent rebalance_started(const ClassicGroup& group, std::string_view cause);
-GroupEvent rebalance_completed(const ClassicGroup& group);  // the group is Stable or Empty
-GroupEvent rebalance_started(const consumer::ConsumerGroup& group, const consumer::RebalanceCause& cause);
-GroupEvent rebalance_completed(const consumer::ConsumerGroup& group, std::string_view assignor);
+GroupEvent classic_rebalance_started(const Group& group, int32_t generation, std::string_view cause);
+GroupEvent classic_rebalance_completed(const Group& group, int32_t generation, std::string_view protocol,
+                                       std::string_view leader);
+GroupEvent rebalance_started(const Group& group, int32_t epoch, const std::string& cause);
+GroupEvent rebalance_completed(const Group& group, int32_t epoch, std::string_view assignor);
 GroupEvent group_converted(std::string_view group, std::string_view protocol, size_t members);
-GroupEvent members_removed(const ClassicGroup& group, std::string_view cause);
+GroupEvent members_removed(const Group& group, int32_t generation, std::string_view cause);
 GroupEvent group_deleted(std::string_view group, size_t offsets, const GroupClient& client);
 GroupEvent offsets_deleted(std::string_view group, size_t offsets, const GroupClient& client);
 GroupEvent offsets_of_deleted_topics_removed(std::string_view group, size_t offsets);

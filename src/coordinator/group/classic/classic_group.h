@@ -8,7 +8,7 @@
 //   PreparingRebalance   Empty                the same, and no member is left
 //   CompletingRebalance  Stable               the leader's assignment is stored
 //
-// There is no object for a group in state Dead: it is gone. GroupShard changes groups; here is only what concerns one group
+// There is no object for a group in state Dead: it is gone. ClassicKind changes groups; here is only what concerns one group
 // and keeps its counts right.
 //
 // Invariants
@@ -27,7 +27,7 @@
 #include "base/arena.h"
 #include "base/error_code.h"
 #include "base/time.h"
-#include "coordinator/group/effects.h"
+#include "coordinator/group/common/effects.h"
 #include "protocol/coordinator/group_metadata.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/join_group.h"
@@ -59,15 +59,31 @@ struct ClassicMember {
   std::optional<int32_t> loaded_generation;
 
   const ClassicProtocol* protocol(std::string_view name) const;
+  // For the log: what the member did, and the reason that its client sent (KIP-800).
+  std::string cause(std::string_view action, std::optional<std::string_view> reason, size_t count = 1) const {
+    return with_client_reason(member_action(id, client_id, client_host, action, count), reason);
+  }
 };
 
-class ClassicGroup {
+using ClassicRecordView = GroupRecordView<protocol::GroupMetadataKey, protocol::GroupMetadataValue>;
+GroupRecord group_record(std::string_view group, const protocol::GroupMetadataValue& value);
+GroupRecord group_tombstone(std::string_view group);
+
+class ClassicGroup final : public Group {
  public:
   using Members = std::map<std::string, ClassicMember, std::less<>>;
 
   explicit ClassicGroup(std::string id) : id_(std::move(id)) {}
 
-  const std::string& id() const { return id_; }
+  const std::string& id() const override { return id_; }
+  Listing listing() const override;
+  bool is_empty() const override { return is(GroupState::kEmpty); }
+  void add_tombstones(std::vector<GroupRecord>& out) const override { out.push_back(group_tombstone(id_)); }
+  Result<CommitPermit> permit_commit(const Committer& committer) const override;
+  ErrorCode check_offset_delete() const override;
+  bool is_subscribed_to(std::string_view topic) const override;
+  std::optional<WallMs> unchanged_since(WallMs now) const override;
+
   GroupState state() const { return state_; }
   GroupState previous_state() const { return previous_state_; }
   bool is(GroupState state) const { return state_ == state; }
@@ -76,14 +92,11 @@ class ClassicGroup {
   const std::optional<std::string>& protocol_name() const { return protocol_name_; }
   const std::optional<std::string>& leader() const { return leader_; }
   bool is_leader(std::string_view member_id) const { return leader_ && *leader_ == member_id; }
-  std::optional<WallMs> state_since() const {
-    return state_since_;
-  }  // nullopt: from a record that doesn't say
   bool uses_consumer_protocol() const { return protocol_type_ && *protocol_type_ == "consumer"; }
 
   // ---- members
   const Members& members() const { return members_; }
-  size_t size() const { return members_.size(); }
+  size_t size() const override { return members_.size(); }
   ClassicMember* member(std::string_view member_id);
   const std::string* static_member(std::string_view instance_id) const;  // its member id; null: none
   size_t awaiting_joins() const { return awaiting_joins_; }
@@ -123,9 +136,6 @@ class ClassicGroup {
   void begin_generation(WallMs now);
   // Of those protocols that all members have, the one that most of them like best; at least one member.
   std::string choose_protocol() const;
-  // Of consumers that told it in a way we can read: the topics they consume. nullopt: unknown.
-  const std::optional<std::set<std::string, std::less<>>>& subscribed_topics() const { return subscribed_; }
-  bool is_subscribed_to(std::string_view topic) const;
 
   // The initial rebalance waits for more members, again and again.
   bool member_was_added = false;
@@ -147,7 +157,7 @@ class ClassicGroup {
   std::string id_;
   GroupState state_ = GroupState::kEmpty;
   GroupState previous_state_ = GroupState::kEmpty;
-  std::optional<WallMs> state_since_;
+  std::optional<WallMs> state_since_;  // nullopt: from a record that doesn't say
   int32_t generation_ = 0;
   std::optional<std::string> protocol_type_;  // nullopt: nobody has ever joined, or a simple group
   std::optional<std::string> protocol_name_;
@@ -158,7 +168,7 @@ class ClassicGroup {
   size_t awaiting_joins_ = 0;
   std::set<std::string, std::less<>> pending_joins_;
   std::set<std::string, std::less<>> pending_syncs_;
-  std::optional<std::set<std::string, std::less<>>> subscribed_;
+  std::optional<std::set<std::string, std::less<>>> subscribed_;  // topics; nullopt: unknown
 };
 
 }  // namespace moldau

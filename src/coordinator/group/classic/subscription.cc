@@ -1,4 +1,4 @@
-#include "coordinator/group/subscription.h"
+#include "coordinator/group/classic/subscription.h"
 
 #include "protocol/codec.h"
 #include "protocol/data/consumer_protocol_subscription.h"

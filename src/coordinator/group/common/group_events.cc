@@ -1,27 +1,25 @@
-#include "coordinator/group/group_events.h"
+#include "coordinator/group/common/group_events.h"
 
 #include <fmt/format.h>
 
 #include <limits>
 
-#include "coordinator/group/group_shard.h"
-
 namespace moldau {
 namespace {
 
-constexpr size_t kMaxQuotedBytes = 255;  // Java clients shorten their reasons to this length
+constexpr size_t kMaxClientTextBytes = 255;  // Java clients shorten their reasons to this length
 
 // The logger escapes control characters.
 std::string in_quotes(std::string_view text) {
   // A UTF-8 character has up to three continuation bytes, and is not split.
-  size_t end = kMaxQuotedBytes;
-  while (end < text.size() && end > kMaxQuotedBytes - 3 && (text[end] & 0xc0) == 0x80) --end;
+  size_t end = kMaxClientTextBytes;
+  while (end < text.size() && end > kMaxClientTextBytes - 3 && (text[end] & 0xc0) == 0x80) --end;
   std::string out = "\"";
   for (const char c : text.substr(0, end)) {
     if (c == '"' || c == '\\') out += '\\';
     out += c;
   }
-  return out + (text.size() > kMaxQuotedBytes ? "\"..." : "\"");
+  return out + (text.size() > kMaxClientTextBytes ? "\"..." : "\"");
 }
 
 std::string counted(size_t count, std::string_view noun) {
@@ -30,7 +28,7 @@ std::string counted(size_t count, std::string_view noun) {
 
 std::string client_text(std::string_view id, std::string_view host) {
   if (host.starts_with('/')) host.remove_prefix(1);
-  return fmt::format("client {} at {}", in_quotes(id), host.substr(0, kMaxQuotedBytes));
+  return fmt::format("client {} at {}", in_quotes(id), host.substr(0, kMaxClientTextBytes));
 }
 
 }  // namespace
@@ -40,54 +38,39 @@ std::string with_client_reason(std::string action, std::optional<std::string_vie
   return action;
 }
 
-std::string member_cause(const ClassicMember& member, std::string_view action,
-                         std::optional<std::string_view> client_reason) {
-  return members_cause(member, 1, action, client_reason);
-}
-
-std::string members_cause(const ClassicMember& first, size_t count, std::string_view action,
-                          std::optional<std::string_view> client_reason) {
-  std::string out =
-      fmt::format("member {} ({})", in_quotes(first.id), client_text(first.client_id, first.client_host));
+std::string member_action(std::string_view id, std::string_view client_id, std::string_view host,
+                          std::string_view action, size_t count) {
+  std::string out = fmt::format("member {} ({})", in_quotes(id), client_text(client_id, host));
   if (count > 1) out += " and " + counted(count - 1, "other member");
-  (out += ' ') += action;
-  return with_client_reason(std::move(out), client_reason);
+  return (out += ' ') += action;
 }
 
-GroupEvent rebalance_started(const ClassicGroup& group, std::string_view cause) {
-  const int32_t next = group.generation() == std::numeric_limits<int32_t>::max() ? 1 : group.generation() + 1;
+GroupEvent classic_rebalance_started(const Group& group, int32_t generation, std::string_view cause) {
+  const int32_t next = generation == std::numeric_limits<int32_t>::max() ? 1 : generation + 1;
   return {GroupEvent::Kind::kRebalanceStarted,
-          fmt::format("group {} started a rebalance at generation {}: {}", in_quotes(group.id()),
-                      group.generation(), cause),
+          fmt::format("group {} started a rebalance at generation {}: {}", in_quotes(group.id()), generation,
+                      cause),
           group.id(), GroupEvent::Rebalance{next, std::string(cause)}};
 }
 
-GroupEvent rebalance_completed(const ClassicGroup& group) {
+GroupEvent classic_rebalance_completed(const Group& group, int32_t generation, std::string_view protocol,
+                                       std::string_view leader) {
   std::string text = fmt::format("group {} completed a rebalance: generation {} has {}",
-                                 in_quotes(group.id()), group.generation(), counted(group.size(), "member"));
+                                 in_quotes(group.id()), generation, counted(group.size(), "member"));
   if (group.size() > 0)
-    text += fmt::format(", protocol {}, leader {}", in_quotes(group.protocol_name().value_or("")),
-                        in_quotes(group.leader().value_or("")));
+    text += fmt::format(", protocol {}, leader {}", in_quotes(protocol), in_quotes(leader));
   return {GroupEvent::Kind::kRebalanceCompleted, std::move(text)};
 }
 
-std::string cause_text(const consumer::RebalanceCause& cause) {
-  if (!cause.member) return cause.action;
-  return fmt::format("member {} ({}) {}", in_quotes(cause.member_id),
-                     client_text(cause.member->client_id, cause.member->client_host), cause.action);
+GroupEvent rebalance_started(const Group& group, int32_t epoch, const std::string& cause) {
+  return {GroupEvent::Kind::kRebalanceStarted,
+          fmt::format("group {} started a rebalance to epoch {}: {}", in_quotes(group.id()), epoch, cause),
+          group.id(), GroupEvent::Rebalance{epoch, cause}};
 }
 
-GroupEvent rebalance_started(const consumer::ConsumerGroup& group, const consumer::RebalanceCause& cause) {
-  const std::string text = cause_text(cause);
-  return {
-      GroupEvent::Kind::kRebalanceStarted,
-      fmt::format("group {} started a rebalance to epoch {}: {}", in_quotes(group.id()), group.epoch(), text),
-      group.id(), GroupEvent::Rebalance{group.epoch(), text}};
-}
-
-GroupEvent rebalance_completed(const consumer::ConsumerGroup& group, std::string_view assignor) {
+GroupEvent rebalance_completed(const Group& group, int32_t epoch, std::string_view assignor) {
   std::string text = fmt::format("group {} completed a rebalance: epoch {} has {}", in_quotes(group.id()),
-                                 group.epoch(), counted(group.size(), "member"));
+                                 epoch, counted(group.size(), "member"));
   if (group.size() > 0) text += ", assignor " + in_quotes(assignor);
   return {GroupEvent::Kind::kRebalanceCompleted, std::move(text)};
 }
@@ -98,10 +81,10 @@ GroupEvent group_converted(std::string_view group, std::string_view protocol, si
                       counted(members, "member"))};
 }
 
-GroupEvent members_removed(const ClassicGroup& group, std::string_view cause) {
+GroupEvent members_removed(const Group& group, int32_t generation, std::string_view cause) {
   return {GroupEvent::Kind::kMembersRemoved,
           fmt::format("group {} removed members during the rebalance at generation {}: {}",
-                      in_quotes(group.id()), group.generation(), cause)};
+                      in_quotes(group.id()), generation, cause)};
 }
 
 GroupEvent group_deleted(std::string_view group, size_t offsets, const GroupClient& client) {

@@ -1,10 +1,10 @@
-// Offsets: OffsetCommit, OffsetFetch, OffsetDelete, and what becomes of offsets that nobody needs any more (KIP-211).
+#include "coordinator/group/offsets/offset_manager.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/java_text.h"
 #include "base/simulation_hooks.h"
-#include "coordinator/group/group_shard.h"
 
 namespace moldau {
 namespace {
@@ -39,48 +39,26 @@ void fill(const CommittedOffset& from, protocol::OffsetFetchResponse::OffsetFetc
 
 // ---- committing
 
-Result<consumer::CommitPermit> GroupShard::permit_commit(const consumer::Committer& committer, Moment now) {
-  ClassicGroup* group = find(committer.group_id);
-  if (!group) {
-    if (const auto* consumers = consumers_.find(committer.group_id))
-      return consumer::permit_commit(*consumers, committer);
-    // A consumer without membership, or an administrator: a group is made for the offsets.
-    if (committer.epoch < 0) return {};
-    return fail(committer.version >= kFirstCommitWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
-                                                                     : ErrorCode::kIllegalGeneration);
-  }
-  if (committer.epoch < 0 && group->is(GroupState::kEmpty)) return {};
-  if (committer.epoch >= 0 || !committer.member_id.empty() || committer.instance_id) {
-    if (const ErrorCode error = group->validate(committer.member_id, committer.instance_id, committer.epoch);
-        error != ErrorCode::kNone)
-      return fail(error);
-    if (committer.epoch != group->generation()) return fail(ErrorCode::kIllegalGeneration);
-  } else if (!committer.transactional) {
-    return fail(ErrorCode::kUnknownMemberId);  // others are members
-  }
-  if (committer.transactional) return {};
-  // Its partitions may belong to another member by now.
-  if (group->is(GroupState::kCompletingRebalance)) return fail(ErrorCode::kRebalanceInProgress);
-  if (const ClassicMember* member = group->member(committer.member_id))
-    expect_heartbeat(*group, member->id, member->session_timeout_ms, now);
-  return {};
+Result<CommitPermit> OffsetManager::permit_commit(std::string_view group, const Committer& committer) const {
+  if (const Group* found = groups_.find(group)) return found->permit_commit(committer);
+  // A consumer without membership, or an administrator: a group is made for the offsets.
+  if (committer.epoch < 0) return {};
+  return fail(committer.version >= kFirstCommitWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
+                                                                   : ErrorCode::kIllegalGeneration);
 }
 
-Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::OffsetCommitRequest& request,
-                                                           const GroupClient& client, Moment now,
-                                                           const std::vector<Uuid>& deleted_topics) {
+Outcome<protocol::OffsetCommitResponse> OffsetManager::commit(const protocol::OffsetCommitRequest& request,
+                                                              const Result<CommitPermit>& permit,
+                                                              int16_t version, Moment now,
+                                                              const std::vector<Uuid>& deleted_topics) const {
   const auto refuse = [&](ErrorCode error) {
     Outcome<protocol::OffsetCommitResponse> refused;
     // Only a producer gets here with a version that lacks this code.
-    if (error == ErrorCode::kStaleMemberEpoch && client.version < kFirstCommitWithGroupIdNotFound)
+    if (error == ErrorCode::kStaleMemberEpoch && version < kFirstCommitWithGroupIdNotFound)
       error = ErrorCode::kIllegalGeneration;
     fail_all(request, error, refused.response);
     return refused;
   };
-  const auto permit =
-      permit_commit({request.group_id, request.member_id, request.group_instance_id,
-                     request.generation_id_or_member_epoch, client.version, client.transactional},
-                    now);
   if (!permit) return refuse(permit.error().code);
   Outcome<protocol::OffsetCommitResponse> out;
   out.effects.replay = true;
@@ -90,12 +68,13 @@ Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::Offse
     answered.topic_id = topic.topic_id;
     for (const auto& p : topic.partitions) {
       const std::string_view metadata = p.committed_metadata.value_or("");
-      const bool too_long = p.committed_metadata &&
-                            std::cmp_greater(java_length(metadata), options_.offset_metadata_max_length);
+      const bool too_long =
+          p.committed_metadata && std::cmp_greater(java_length(metadata), options_.metadata_max_length);
       const ErrorCode error = too_long ? ErrorCode::kOffsetMetadataTooLarge : ErrorCode::kNone;
       answered.partitions.push_back({p.partition_index, static_cast<int16_t>(error)});
       if (too_long) continue;
-      if (const ErrorCode stale = permit->check({topic.topic_id, PartitionId(p.partition_index)});
+      const TopicPartition partition{topic.topic_id, PartitionId(p.partition_index)};
+      if (const ErrorCode stale = *permit ? (*permit)(partition) : ErrorCode::kNone;
           stale != ErrorCode::kNone)
         return refuse(stale);
       if (std::ranges::binary_search(deleted_topics, topic.topic_id)) continue;
@@ -115,15 +94,14 @@ Outcome<protocol::OffsetCommitResponse> GroupShard::commit(const protocol::Offse
 
 // ---- fetching
 
-protocol::OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
+protocol::OffsetFetchResponse::OffsetFetchResponseGroup OffsetManager::fetch(
     const protocol::OffsetFetchRequest::OffsetFetchRequestGroup& request, bool require_stable,
     Arena& arena) const {
   protocol::OffsetFetchResponse::OffsetFetchResponseGroup out;
   out.group_id = request.group_id;
-  const AnyGroup group = find_any(request.group_id);
-  if (group.consumer)
-    out.error_code = static_cast<int16_t>(
-        consumer::check_offset_fetch(*group.consumer, request.member_id, request.member_epoch));
+  const Group* group = groups_.find(request.group_id);
+  if (group)
+    out.error_code = static_cast<int16_t>(group->check_offset_fetch(request.member_id, request.member_epoch));
   if (out.error_code != 0) return out;
   const OffsetStore::Topics* committed = group ? offsets_.of_group(request.group_id) : nullptr;
   const auto answer = [&](std::string_view topic, int32_t partition, const CommittedOffset* offset,
@@ -162,7 +140,7 @@ protocol::OffsetFetchResponse::OffsetFetchResponseGroup GroupShard::fetch(
 
 // ---- deleting
 
-Outcome<protocol::OffsetDeleteResponse> GroupShard::delete_offsets(
+Outcome<protocol::OffsetDeleteResponse> OffsetManager::delete_offsets(
     const protocol::OffsetDeleteRequest& request, const GroupClient& client) const {
   Outcome<protocol::OffsetDeleteResponse> out;
   const auto refuse = [&](ErrorCode error) {
@@ -170,16 +148,14 @@ Outcome<protocol::OffsetDeleteResponse> GroupShard::delete_offsets(
     return std::move(out);
   };
   if (request.group_id.empty()) return refuse(ErrorCode::kInvalidGroupId);
-  const AnyGroup group = find_any(request.group_id);
+  const Group* group = groups_.find(request.group_id);
   if (!group) return refuse(ErrorCode::kGroupIdNotFound);
-  // Of members that aren't consumers nobody knows what they read.
-  if (group.classic && !group.is_empty() && !group.classic->uses_consumer_protocol())
-    return refuse(ErrorCode::kNonEmptyGroup);
+  if (const ErrorCode error = group->check_offset_delete(); error != ErrorCode::kNone) return refuse(error);
   out.effects.replay = true;
   for (const auto& topic : request.topics) {
     auto& answered = out.response.topics.emplace_back();
     answered.name = topic.name;
-    const bool subscribed = group.is_subscribed_to(topic.name);
+    const bool subscribed = group->is_subscribed_to(topic.name);
     for (const auto& p : topic.partitions) {
       auto& answer = answered.partitions.emplace_back();
       answer.partition_index = p.partition_index;
@@ -195,7 +171,7 @@ Outcome<protocol::OffsetDeleteResponse> GroupShard::delete_offsets(
   return out;
 }
 
-Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
+Effects OffsetManager::forget_topics(const IsTopicDeleted& is_deleted) const {
   Effects out;
   out.atomic = false;
   out.replay = true;
@@ -222,18 +198,34 @@ Effects GroupShard::forget_topics(const IsTopicDeleted& is_deleted) const {
   return out;
 }
 
+void OffsetManager::add_tombstones(std::string_view group, std::vector<GroupRecord>& records) const {
+  if (const OffsetStore::Topics* committed = offsets_.of_group(group)) {
+    for (const auto& [topic, partitions] : *committed)
+      for (const auto& [partition, offset] : partitions.all())
+        records.push_back(offset_tombstone(group, topic, partition));
+  }
+  offsets_.each_pending(group, [&](std::string_view topic, int32_t partition) {
+    if (!offsets_.find(group, topic, partition)) records.push_back(offset_tombstone(group, topic, partition));
+  });
+}
+
 // ---- expiry
 
+// No record says when a topic lost its last subscriber, but that was no later than the group's last rebalance. The first check that
+// finds the topic unsubscribed remembers that time, so that later rebalances do not postpone the expiry.
+WallMs OffsetManager::unsubscribed_since(const std::string& group, const std::string& topic,
+                                         WallMs last_change) {
+  std::pair key(group, topic);
+  const auto known = previous_check_.extract(key);
+  return current_check_[std::move(key)] = known ? known.mapped() : last_change;
+}
+
 // True: nothing is left of the group's offsets.
-bool GroupShard::expire_group_offsets(AnyGroup group, WallMs now, std::vector<GroupRecord>& records) {
+bool OffsetManager::expire_group_offsets(const Group& group, WallMs now, std::vector<GroupRecord>& records) {
   const OffsetStore::Topics* committed = offsets_.of_group(group.id());
   if (!committed) return !offsets_.has_pending(group.id());
-  const ClassicGroup* classic = group.classic;
-  const bool knows_topics =
-      !classic || !classic->protocol_type() ||
-      (classic->is(GroupState::kStable) && classic->uses_consumer_protocol() && classic->subscribed_topics());
-  if (!knows_topics && !group.is_empty()) return false;
-  const WallMs last_change = classic ? unchanged_since(*classic) : unchanged_since(*group.consumer, now);
+  const std::optional<WallMs> last_change = group.unchanged_since(now);
+  if (!last_change) return false;
   bool all = true;
   for (const auto& [topic, partitions] : *committed) {
     if (group.is_subscribed_to(topic)) {
@@ -241,11 +233,11 @@ bool GroupShard::expire_group_offsets(AnyGroup group, WallMs now, std::vector<Gr
       continue;
     }
     const WallMs unused_since =
-        group.is_empty() ? last_change : retention_.unsubscribed_since(group.id(), topic, last_change);
+        group.is_empty() ? *last_change : unsubscribed_since(group.id(), topic, *last_change);
     for (const auto& [partition, offset] : partitions.all()) {
       const WallMs since = std::max(unused_since, offset.committed_ms);
       const bool expired = offset.expires_ms != -1 ? now >= offset.expires_ms
-                                                   : ms_between(since, now) >= options_.offsets_retention_ms;
+                                                   : ms_between(since, now) >= options_.retention_ms;
       if (expired && !offsets_.is_pending(group.id(), topic, partition))
         records.push_back(offset_tombstone(group.id(), topic, partition));
       else
@@ -255,25 +247,30 @@ bool GroupShard::expire_group_offsets(AnyGroup group, WallMs now, std::vector<Gr
   return all && !offsets_.has_pending(group.id());
 }
 
-// Some groups at a time, so that the lane isn't held up. False: there are more.
-bool GroupShard::expire_some_offsets(Moment now, Effects& out) {
+// Some groups at a time, so that the lane isn't held up.
+Effects OffsetManager::expire(Moment now) {
+  Effects out;
   out.atomic = false;
   out.replay = true;
-  AnyGroup group = first_group(expired_up_to_);
+  const auto& groups = groups_.all();
+  auto at = groups.lower_bound(expired_up_to_);
   const int max_groups = internal_limit("groups per offset expiry", kGroupsPerExpiry);
-  for (int looked_at = 0; group && looked_at < max_groups; group = next_group(group), ++looked_at) {
+  for (int looked_at = 0; at != groups.end() && looked_at < max_groups; ++at, ++looked_at) {
+    const Group& group = *at->second;
     const size_t before = out.records.size();
     const bool removed = expire_group_offsets(group, now.wall_ms, out.records) && group.is_empty();
     if (const size_t expired = out.records.size() - before; expired > 0 || removed)
       out.events.push_back(offsets_expired(group.id(), expired, removed));
-    if (removed) add_group_tombstones(group, out.records);
-    if (removed || !group.consumer) continue;
-    if (auto record = empty_since_record(*group.consumer, now.wall_ms))
+    if (removed)
+      group.add_tombstones(out.records);
+    else if (auto record = group.unchanged_since_record(now.wall_ms))
       out.records.push_back(std::move(*record));
   }
-  if (!group) retention_.end_check();
-  expired_up_to_ = group ? group.id() : std::string();
-  return !group;
+  const bool done = at == groups.end();
+  if (done) previous_check_ = std::exchange(current_check_, {});
+  expired_up_to_ = done ? std::string() : at->first;
+  next_check_ = done ? now.now + options_.check_interval : now.now;
+  return out;
 }
 
 }  // namespace moldau
