@@ -87,5 +87,74 @@ TEST(GroupShard, ASilentStaticMemberWithoutRebalanceTimeoutCausesNoBusyLoop) {
   EXPECT_GT(shard.next_deadline(), Instant{});
 }
 
+// A kind of group with one record, whose key is a type followed by the group's id. Its one member leaves at a deadline.
+const GroupRecord kToyRecord{{0, 99, 'g'}, "value"};
+
+struct ToyGroup final : Group {
+  const std::string& id() const override { return name; }
+  Listing listing() const override { return {"toy", is_empty() ? "Empty" : "Playing", ""}; }
+  size_t size() const override { return members; }
+  void add_tombstones(std::vector<GroupRecord>& out) const override { out.push_back({kToyRecord.key}); }
+  Result<CommitPermit> permit_commit(const Committer& committer) const override {
+    return committer.member_id == "player" ? Result<CommitPermit>() : fail(ErrorCode::kUnknownMemberId);
+  }
+  bool is_subscribed_to(std::string_view) const override { return !is_empty(); }
+  std::optional<WallMs> unchanged_since(WallMs now) const override { return now; }
+
+  std::string name = "g";
+  size_t members = 1;
+};
+
+struct ToyKind final : GroupKind {
+  explicit ToyKind(GroupMap& map) : groups(map) {}
+  std::vector<protocol::GroupRecordType> record_types() const override {
+    return {protocol::GroupRecordType{99}};
+  }
+  Status replay(protocol::GroupRecordType, Bytes, std::optional<Bytes> value) override {
+    groups.remove("g");
+    if (value) groups.put(std::make_unique<ToyGroup>());
+    return {};
+  }
+  void loaded(Moment now, Effects&) override { deadline = now.now + from_ms(5); }
+  std::optional<Instant> next_deadline() const override { return deadline; }
+  Effects expire(Moment) override {
+    deadline.reset();
+    groups.find<ToyGroup>("g")->members = 0;
+    return {};
+  }
+
+  GroupMap& groups;
+  std::optional<Instant> deadline;
+};
+
+TEST(GroupShard, ANewKindOfGroupNeedsOneRegistration) {
+  GroupShard shard({});
+  shard.add_kind<ToyKind>();
+  replay_all(shard, {{.records = {kToyRecord}}});
+  shard.loaded({});
+  EXPECT_EQ(shard.list({"playing"}, {"toy"}).response.size(), 1u);
+
+  auto commit = commit_of(kOldTopicId, 0);
+  EXPECT_TRUE(shard.commit(commit, kTestClient, {}).effects.records.empty());
+  commit.member_id = "player";
+  replay_all(shard, shard.commit(commit, kTestClient, {}).effects);
+  EXPECT_EQ(shard.offsets().size(), 1u);
+
+  // Members of other kinds cannot take over the id.
+  const Effects join = shard.join({.group_id = "g", .session_timeout_ms = 10'000}, kTestClient, 1, {}, {});
+  EXPECT_TRUE(join.records.empty());
+  EXPECT_EQ(ErrorCode{join.joins.at(0).response.error_code}, ErrorCode::kInconsistentGroupProtocol);
+  EXPECT_FALSE(shard.consumers().heartbeat({.group_id = "g", .member_id = "m"}, kTestClient, {}, {}));
+
+  Effects removal;
+  EXPECT_EQ(ErrorCode{shard.remove_group("g", removal).error_code}, ErrorCode::kNonEmptyGroup);
+  ASSERT_EQ(shard.next_deadline(), Instant() + from_ms(5));
+  shard.expire({*shard.next_deadline()});
+  EXPECT_EQ(shard.remove_group("g", removal).error_code, 0);
+  replay_all(shard, removal);
+  EXPECT_TRUE(shard.list({}).response.empty());
+  EXPECT_EQ(shard.offsets().size(), 0u);
+}
+
 }  // namespace
 }  // namespace moldau
