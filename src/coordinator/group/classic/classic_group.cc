@@ -56,7 +56,8 @@ ErrorCode ClassicGroup::validate(std::string_view member_id,
       return may_be_newer ? ErrorCode::kUnknownMemberId : ErrorCode::kFencedInstanceId;
     }
   }
-  return members_.contains(member_id) ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
+  if (!members_.contains(member_id)) return ErrorCode::kUnknownMemberId;
+  return generation && *generation != generation_ ? ErrorCode::kIllegalGeneration : ErrorCode::kNone;
 }
 
 bool ClassicGroup::supports(
@@ -198,10 +199,8 @@ void ClassicGroup::find_subscribed_topics() {
 Result<CommitPermit> ClassicGroup::permit_commit(const Committer& committer) const {
   if (committer.epoch < 0 && is(GroupState::kEmpty)) return {};
   if (committer.epoch >= 0 || !committer.member_id.empty() || committer.instance_id) {
-    if (const ErrorCode error = validate(committer.member_id, committer.instance_id, committer.epoch);
-        error != ErrorCode::kNone)
-      return fail(error);
-    if (committer.epoch != generation()) return fail(ErrorCode::kIllegalGeneration);
+    const ErrorCode error = validate(committer.member_id, committer.instance_id, committer.epoch);
+    if (error != ErrorCode::kNone) return fail(error);
   } else if (!committer.transactional) {
     return fail(ErrorCode::kUnknownMemberId);  // others are members
   }

@@ -43,6 +43,17 @@ struct ClassicProtocol {
   bool operator==(const ClassicProtocol&) const = default;
 };
 
+// The protocols of a request or a record. Each name once: a protocol that is named twice would count for two members.
+template <class Protocols>
+std::vector<ClassicProtocol> distinct_protocols(const Protocols& protocols) {
+  std::vector<ClassicProtocol> out;
+  std::set<std::string_view> names;
+  for (const auto& p : protocols)
+    if (names.insert(p.name).second)
+      out.push_back({std::string(p.name), std::string(p.metadata.begin(), p.metadata.end())});
+  return out;
+}
+
 struct ClassicMember {
   std::string id;
   std::optional<std::string> instance_id;  // of a static member (KIP-345)
@@ -103,7 +114,7 @@ class ClassicGroup final : public Group {
   bool all_joined() const { return members_.size() == awaiting_joins_ && pending_joins_.empty(); }
   int32_t rebalance_timeout_ms() const;  // the longest of the members'
 
-  // None, UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID if somebody else goes under the instance id by now.
+  // None, UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, or FENCED_INSTANCE_ID if somebody else goes under the instance id by now.
   // `generation` is empty for a request that has none.
   ErrorCode validate(std::string_view member_id, const std::optional<std::string_view>& instance_id,
                      std::optional<int32_t> generation = std::nullopt) const;

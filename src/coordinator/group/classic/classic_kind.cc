@@ -23,20 +23,8 @@ bool contradicts(const std::optional<std::string_view>& said, const std::optiona
   return said && real && *said != *real;
 }
 
-// Each name once: a protocol that is named twice would count for two members.
-std::vector<ClassicProtocol> protocols_of(const protocol::JoinGroupRequest& request) {
-  std::vector<ClassicProtocol> out;
-  out.reserve(request.protocols.size());
-  std::set<std::string_view> names;
-  for (const auto& p : request.protocols) {
-    if (!names.insert(p.name).second) continue;
-    out.push_back({std::string(p.name), std::string(as_text(p.metadata))});
-  }
-  return out;
-}
-
 bool same_protocols(const ClassicMember& member, const protocol::JoinGroupRequest& request) {
-  return member.protocols == protocols_of(request);
+  return member.protocols == distinct_protocols(request.protocols);
 }
 
 // Why a known member's JoinGroup starts a rebalance. A consumer's metadata has more than its topics, such as owned partitions.
@@ -190,27 +178,18 @@ void ClassicKind::join_known(ClassicGroup& group, const Join& join, Effects& out
       return out.joins.push_back(join_error(call, "", ErrorCode::kUnknownServerError));
     return add_member(group, join, std::string(request.member_id), out);
   }
-  if (const ErrorCode error = group.validate(request.member_id, request.group_instance_id);
-      error != ErrorCode::kNone)
-    return out.joins.push_back(join_error(call, request.member_id, error));
+  const ErrorCode error = group.validate(request.member_id, request.group_instance_id);
+  if (error != ErrorCode::kNone) return out.joins.push_back(join_error(call, request.member_id, error));
 
   ClassicMember& member = *group.member(request.member_id);
   const bool leads = group.is_leader(member.id);
-  switch (group.state()) {
-    case GroupState::kPreparingRebalance: return update_member(group, member, join, out);
-    case GroupState::kCompletingRebalance:
-      // The same again: it may not have got the first answer.
-      if (same_protocols(member, request))
-        return out.joins.push_back(join_answer(call, group, member.id, leads));
-      return update_member(group, member, join, out);
-    case GroupState::kStable:
-      // A leader that joins wants a rebalance: it may know of new partitions.
-      if (!leads && same_protocols(member, request))
-        return out.joins.push_back(join_answer(call, group, member.id));
-      return update_member(group, member, join, out);
-    case GroupState::kEmpty:
-      return out.joins.push_back(join_error(call, request.member_id, ErrorCode::kUnknownMemberId));
-  }
+  if (group.is(GroupState::kEmpty))
+    return out.joins.push_back(join_error(call, request.member_id, ErrorCode::kUnknownMemberId));
+  // The member may have missed the first response. But the leader of a stable group wants a rebalance: it may know of new partitions.
+  const bool may_repeat =
+      group.is(GroupState::kCompletingRebalance) || (group.is(GroupState::kStable) && !leads);
+  if (!may_repeat || !same_protocols(member, request)) return update_member(group, member, join, out);
+  out.joins.push_back(join_answer(call, group, member.id, leads));
 }
 
 void ClassicKind::add_member(ClassicGroup& group, const Join& join, std::string member_id, Effects& out) {
@@ -222,7 +201,7 @@ void ClassicKind::add_member(ClassicGroup& group, const Join& join, std::string 
   member.client_host = client.host;
   member.rebalance_timeout_ms = request.rebalance_timeout_ms;
   member.session_timeout_ms = request.session_timeout_ms;
-  member.protocols = protocols_of(request);
+  member.protocols = distinct_protocols(request.protocols);
   member.awaiting_join = call;
   member.is_new = true;
   if (group.is(GroupState::kPreparingRebalance) && group.previous_state() == GroupState::kEmpty)
@@ -240,7 +219,7 @@ void ClassicKind::update_member(ClassicGroup& group, ClassicMember& member, cons
   const std::string cause = group.is(GroupState::kPreparingRebalance)
                                 ? std::string()
                                 : member.cause(rejoin_action(group, member, request), request.reason);
-  group.set_protocols(member, protocols_of(request));
+  group.set_protocols(member, distinct_protocols(request.protocols));
   member.rebalance_timeout_ms = request.rebalance_timeout_ms;
   member.session_timeout_ms = request.session_timeout_ms;
   group.await_join(member, call);
@@ -272,7 +251,7 @@ void ClassicKind::replace_static_member(ClassicGroup& group, const Join& join, s
   rebalancer_.forget_heartbeat(group, old_id);
 
   ClassicMember& member = group.rename_static(*request.group_instance_id, old_id, new_id);
-  group.set_protocols(member, protocols_of(request));
+  group.set_protocols(member, distinct_protocols(request.protocols));
   member.rebalance_timeout_ms = request.rebalance_timeout_ms;
   member.session_timeout_ms = request.session_timeout_ms;
   group.await_join(member, call);
@@ -328,11 +307,9 @@ Effects ClassicKind::sync(const protocol::SyncGroupRequest& request, CallId call
   Effects out;
   auto* group = groups_.find<ClassicGroup>(request.group_id);
   if (!group || group->is(GroupState::kEmpty)) return refused_sync(call, ErrorCode::kUnknownMemberId);
-  if (const ErrorCode error =
-          group->validate(request.member_id, request.group_instance_id, request.generation_id);
-      error != ErrorCode::kNone)
-    return refused_sync(call, error);
-  if (request.generation_id != group->generation()) return refused_sync(call, ErrorCode::kIllegalGeneration);
+  const ErrorCode error =
+      group->validate(request.member_id, request.group_instance_id, request.generation_id);
+  if (error != ErrorCode::kNone) return refused_sync(call, error);
   if (contradicts(request.protocol_type, group->protocol_type()) ||
       contradicts(request.protocol_name, group->protocol_name()))
     return refused_sync(call, ErrorCode::kInconsistentGroupProtocol);
@@ -387,11 +364,9 @@ void ClassicKind::extend_session(std::string_view group_id, std::string_view mem
 ErrorCode ClassicKind::heartbeat(const protocol::HeartbeatRequest& request, Moment now) {
   auto* group = groups_.find<ClassicGroup>(request.group_id);
   if (!group) return ErrorCode::kUnknownMemberId;
-  if (const ErrorCode error =
-          group->validate(request.member_id, request.group_instance_id, request.generation_id);
-      error != ErrorCode::kNone)
-    return error;
-  if (request.generation_id != group->generation()) return ErrorCode::kIllegalGeneration;
+  const ErrorCode error =
+      group->validate(request.member_id, request.group_instance_id, request.generation_id);
+  if (error != ErrorCode::kNone) return error;
   ClassicMember& member = *group->member(request.member_id);
   member.loaded_generation.reset();
   rebalancer_.expect_heartbeat(*group, member.id, member.session_timeout_ms, now);

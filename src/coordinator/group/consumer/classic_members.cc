@@ -66,7 +66,7 @@ Status plan_classic_join(ConsumerGroups& groups, GroupDraft& draft, const protoc
   metadata.regex.clear();
   metadata.client_id = client.id;
   metadata.client_host = client.host;
-  metadata.classic = classic_metadata(request.session_timeout_ms, request.protocols);
+  metadata.classic = {request.session_timeout_ms, distinct_protocols(request.protocols)};
   TRY_ASSIGN(const bool subscription_changed, update_member(draft, cluster, member_id, std::move(metadata)));
   if (!keep_target) update_target(draft, cluster, now.wall_ms);
   TRY(reconcile(draft, cluster, member_id, std::move(subscription->owned), subscription_changed));
@@ -80,7 +80,7 @@ Status plan_classic_join(ConsumerGroups& groups, GroupDraft& draft, const protoc
 Result<std::string> classic_sync(ConsumerGroups& groups, const ConsumerGroup& group,
                                  const protocol::SyncGroupRequest& request, Instant now) {
   TRY_ASSIGN(const Member* member, find_classic_member(group, request));
-  const ClassicMetadata::Protocol& protocol = member->metadata->classic->protocols.front();
+  const ClassicProtocol& protocol = member->metadata->classic->protocols.front();
   if (request.protocol_type.value_or(kConsumerProtocolType) != kConsumerProtocolType ||
       request.protocol_name.value_or(protocol.name) != protocol.name)
     return fail(ErrorCode::kInconsistentGroupProtocol);

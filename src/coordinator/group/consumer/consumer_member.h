@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "coordinator/group/assignor/assignor.h"
+#include "coordinator/group/classic/classic_group.h"
 
 namespace moldau::consumer {
 
@@ -32,26 +32,10 @@ inline TopicNames topic_names(const std::vector<std::string_view>& names) {
 
 // What a member that uses JoinGroup and SyncGroup has in addition.
 struct ClassicMetadata {
-  struct Protocol {
-    std::string name;
-    std::string metadata;
-    bool operator==(const Protocol&) const = default;
-  };
   int32_t session_timeout_ms = 0;
-  std::vector<Protocol> protocols;  // not empty, each name once, in the member's order of preference
+  std::vector<ClassicProtocol> protocols;  // not empty, each name once, in the member's order of preference
   bool operator==(const ClassicMetadata&) const = default;
 };
-
-// The protocols of a request or a record.
-template <class Protocols>
-ClassicMetadata classic_metadata(int32_t session_timeout_ms, const Protocols& protocols) {
-  ClassicMetadata out{session_timeout_ms, {}};
-  std::set<std::string_view> names;
-  for (const auto& p : protocols)
-    if (names.insert(p.name).second)
-      out.protocols.push_back({std::string(p.name), std::string(p.metadata.begin(), p.metadata.end())});
-  return out;
-}
 
 struct MemberMetadata {
   std::optional<std::string> instance_id;

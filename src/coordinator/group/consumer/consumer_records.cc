@@ -96,7 +96,7 @@ MemberMetadata from_value(const MetadataValue& value) {
   out.assignor = value.server_assignor;
   // An absent tag decodes as metadata without protocols.
   if (const auto& classic = value.classic_member_metadata; classic && !classic->supported_protocols.empty())
-    out.classic = classic_metadata(classic->session_timeout_ms, classic->supported_protocols);
+    out.classic = {classic->session_timeout_ms, distinct_protocols(classic->supported_protocols)};
   return out;
 }
 

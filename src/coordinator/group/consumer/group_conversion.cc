@@ -41,7 +41,7 @@ Result<UpgradedMember> upgraded_member(const ClassicGroup& group, const ClassicM
   out.metadata.client_host = member.client_host;
   out.metadata.topics = std::move(subscription->topics);
   out.metadata.rebalance_timeout_ms = member.rebalance_timeout_ms;
-  out.metadata.classic = consumer::classic_metadata(member.session_timeout_ms, member.protocols);
+  out.metadata.classic = {member.session_timeout_ms, distinct_protocols(member.protocols)};
   return out;
 }
 
@@ -60,8 +60,7 @@ void settle_ownership(std::vector<UpgradedMember>& members, bool rebalancing) {
   }
 }
 
-const consumer::ClassicMetadata::Protocol* protocol_named(const consumer::Member& member,
-                                                          std::string_view name) {
+const ClassicProtocol* protocol_named(const consumer::Member& member, std::string_view name) {
   for (const auto& protocol : member.metadata->classic->protocols)
     if (protocol.name == name) return &protocol;
   return nullptr;
