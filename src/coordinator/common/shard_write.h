@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/error_code.h"
 #include "base/time.h"
 
@@ -19,6 +20,7 @@ struct Moment {
 struct CoordinatorRecord {
   std::string key;
   std::optional<std::string> value;
+  std::optional<Bytes> value_bytes() const { return value ? std::optional(as_bytes(*value)) : std::nullopt; }
   bool operator==(const CoordinatorRecord&) const = default;
 };
 

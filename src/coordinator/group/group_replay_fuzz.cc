@@ -47,9 +47,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     now.wall_ms += 60'000;
     const Effects effects = shard.expire(now);
     for (const GroupRecord& r : effects.records) {
-      const auto bytes = r.value ? std::optional(as_bytes(*r.value)) : std::nullopt;
       if (effects.replay)
-        ASSERT(shard.replay(as_bytes(r.key), bytes, Offset(1000 + i)), "what was planned can be replayed");
+        ASSERT(shard.replay(as_bytes(r.key), r.value_bytes(), Offset(1000 + i)),
+               "what was planned can be replayed");
     }
   }
   return 0;

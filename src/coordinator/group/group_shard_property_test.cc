@@ -91,8 +91,7 @@ class World {
     auto shard = std::make_unique<GroupShard>(options_);
     for (size_t i = 0; i < log_.size(); ++i) {
       const auto& r = log_[i];
-      const auto bytes = r.value ? std::optional(as_bytes(*r.value)) : std::nullopt;
-      EXPECT_TRUE(shard->replay(as_bytes(r.key), bytes, Offset(static_cast<int64_t>(i))));
+      EXPECT_TRUE(shard->replay(as_bytes(r.key), r.value_bytes(), Offset(static_cast<int64_t>(i))));
     }
     return shard;
   }
@@ -108,9 +107,9 @@ class World {
       for (const GroupRecord& r : effects.records) {
         if (stored != ErrorCode::kNone) break;
         log_.push_back(r);
-        const auto bytes = r.value ? std::optional(as_bytes(*r.value)) : std::nullopt;
         if (effects.replay) {
-          ASSERT_TRUE(shard_->replay(as_bytes(r.key), bytes, Offset(static_cast<int64_t>(log_.size()) - 1)));
+          ASSERT_TRUE(shard_->replay(as_bytes(r.key), r.value_bytes(),
+                                     Offset(static_cast<int64_t>(log_.size()) - 1)));
         }
       }
       for (const JoinReply& j : effects.joins) {

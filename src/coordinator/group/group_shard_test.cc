@@ -20,8 +20,7 @@ protocol::OffsetCommitRequest commit_of(const Uuid& topic_id, int32_t partition)
 
 void replay_all(GroupShard& shard, const Effects& effects) {
   for (const GroupRecord& r : effects.records)
-    ASSERT_TRUE(
-        shard.replay(as_bytes(r.key), r.value ? std::optional(as_bytes(*r.value)) : std::nullopt, Offset(0)));
+    ASSERT_TRUE(shard.replay(as_bytes(r.key), r.value_bytes(), Offset(0)));
 }
 
 TEST(GroupShard, DeletingATopicKeepsTheOffsetsOfItsSuccessor) {

@@ -16,10 +16,6 @@ namespace {
 // After this many deadlines, other tasks of the lane get their turn.
 constexpr int kDeadlinesPerTask = 200;
 
-std::optional<Bytes> value_bytes(const CoordinatorRecord& record) {
-  return record.value ? std::optional(as_bytes(*record.value)) : std::nullopt;
-}
-
 // At least one.
 size_t records_that_fit(std::span<const CoordinatorRecord> records, size_t max_bytes) {
   size_t bytes = kBatchHeaderSize, count = 0;
@@ -127,7 +123,7 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, co
                         .transactional = transaction_.has_value()});
   const WallMs timestamp = lane_.clock().wall_ms();
   for (const CoordinatorRecord& record : records)
-    builder.add(timestamp, as_bytes(record.key), value_bytes(record));
+    builder.add(timestamp, as_bytes(record.key), record.value_bytes());
   std::string batch = builder.build();
   const bool fits = write.any_size || std::ssize(batch) <= partition_->options().rules.max_message_bytes;
   Result<Offset> end = fail(ErrorCode::kMessageTooLarge);
@@ -150,7 +146,7 @@ ErrorCode ShardHost::append_batch(std::span<const CoordinatorRecord> records, co
   Offset offset = *end - std::ssize(records);
   for (const CoordinatorRecord& record : records) {
     const Status replayed =
-        shard_->replay(as_bytes(record.key), value_bytes(record), offset, transaction.producer.id);
+        shard_->replay(as_bytes(record.key), record.value_bytes(), offset, transaction.producer.id);
     ASSERT(replayed, "a shard can replay the records that it planned");
     ++offset;
   }

@@ -12,10 +12,6 @@ ProducerIdAndEpoch producer(int64_t id, int epoch) {
   return {ProducerId(id), ProducerEpoch(static_cast<int16_t>(epoch))};
 }
 
-std::optional<Bytes> value_of(const CoordinatorRecord& record) {
-  return record.value ? std::optional(as_bytes(*record.value)) : std::nullopt;
-}
-
 // Plays the shard's owner for the id "t". New producer ids start at 100.
 class TransactionShardTest : public ::testing::Test {
  protected:
@@ -33,7 +29,7 @@ class TransactionShardTest : public ::testing::Test {
   void reload() {
     shard_ = {};
     for (const CoordinatorRecord& record : log_)
-      ASSERT_TRUE(shard_.replay(as_bytes(record.key), value_of(record)));
+      ASSERT_TRUE(shard_.replay(as_bytes(record.key), record.value_bytes()));
   }
 
   TransactionResult init(std::optional<ProducerIdAndEpoch> expected = std::nullopt) {

@@ -99,8 +99,8 @@ class GroupScenario {
     perform(shard_->loaded(now_));
   }
   void replay(const LogEntry& e, Offset at) {
-    const auto bytes = e.record.value ? std::optional(as_bytes(*e.record.value)) : std::nullopt;
-    if (const Status done = shard_->replay(as_bytes(e.record.key), bytes, at, e.producer); !done)
+    if (const Status done = shard_->replay(as_bytes(e.record.key), e.record.value_bytes(), at, e.producer);
+        !done)
       out_ << "replay refuses: " << done.error().message << "\n";
   }
   ErrorCode append(const Effects& effects) {
@@ -134,7 +134,7 @@ class GroupScenario {
 
   static std::string_view text(const std::optional<std::string_view>& t) { return t ? *t : "-"; }
   void print_record(const GroupRecord& r) {
-    const auto bytes = r.value ? std::optional(as_bytes(*r.value)) : std::nullopt;
+    const auto bytes = r.value_bytes();
     if (const auto o = OffsetRecordView::decode(as_bytes(r.key), bytes)) {
       out_ << (o->value ? "Offset " : "Tombstone of Offset ") << o->key.group << " " << o->key.topic << "-"
            << o->key.partition;

@@ -173,8 +173,7 @@ class ShardBench {
 
  private:
   void replay(GroupShard& shard, size_t i) const {
-    const auto value = log[i].value ? std::optional(as_bytes(*log[i].value)) : std::nullopt;
-    ASSERT_TRUE(shard.replay(as_bytes(log[i].key), value, Offset(static_cast<int64_t>(i))));
+    ASSERT_TRUE(shard.replay(as_bytes(log[i].key), log[i].value_bytes(), Offset(static_cast<int64_t>(i))));
   }
   void keep_replies(const Effects& effects) {
     for (const JoinReply& reply : effects.joins) {
