@@ -16,6 +16,7 @@ from console_checks import check_console, format_console
 from doc_links import check_links
 from duration_rule import check_durations
 from progress import showing
+from structure_rules import check_class_sizes, check_folder_cycles
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SRC = ROOT / "src"
@@ -167,6 +168,8 @@ def main():
             check_includes(path, table, findings)
             findings += check_durations(path.relative_to(SRC).as_posix(), path.read_text(errors="replace"))
     check_names(findings)
+    findings += check_folder_cycles({folder: uses for folder, (_, uses) in table.items()})
+    findings += check_class_sizes({path.relative_to(SRC).as_posix(): path.read_text(errors="replace") for path in SRC.rglob("*.cc")})
     check_sizes(findings)
     check_tests(findings)
     with showing("clang-format"):

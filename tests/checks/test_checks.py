@@ -3,6 +3,7 @@ import clang_tidy
 import new_files
 import pytest
 from duration_rule import check_durations
+from structure_rules import check_class_sizes, check_folder_cycles
 
 
 def write(path, text):
@@ -14,7 +15,8 @@ def write(path, text):
     ("bugprone-integer-division", "double half(int n) { return 1.0 * (n / 2); }"),
     ("performance-unnecessary-value-param", "struct Big { Big(const Big&); int n; };\nint read(Big big) { return big.n; }"),
     ("clang-analyzer-core.NullDereference", "int read() { int* p = nullptr; return *p; }"),
-], ids=["bugprone", "performance", "analyzer"])
+    ("bugprone-unused-return-value", '#include "base/result.h"\nmoldau::Status sync_all();\nvoid stop() { sync_all(); }'),
+], ids=["bugprone", "performance", "analyzer", "ignored_status"])
 def test_clang_tidy_rejects(tmp_path, check, code):
     findings = clang_tidy.check_clang_tidy([write(tmp_path / "planted.cc", code)])
     assert len(findings) == 1 and check in findings[0]
@@ -86,3 +88,14 @@ def test_duration_from_a_variable_is_rejected(code):
 ])
 def test_constant_duration_is_accepted(code):
     assert check_durations("api/right.cc", code) == []
+
+
+def test_folders_may_not_depend_on_each_other_through_subfolders():
+    assert check_folder_cycles({"a/x": ["a", "b"], "b/y": ["b"]}) == []
+    assert len(check_folder_cycles({"a/x": ["b"], "b/y": ["a"]})) == 1
+
+
+def test_methods_are_counted_across_files():
+    half = "const A::B& A::get() {\n  A::call();\n}\n" * 20
+    assert check_class_sizes({"a/1.cc": half, "a/2.cc": half}) == []
+    assert "a/A: 41 methods" in check_class_sizes({"a/1.cc": half, "a/2.cc": half + "A::~A() {}"})[0]
