@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "client/cluster.h"
 #include "client/pool/posix/client.h"
 #include "client/pool/schedule.h"
 #include "io/lifetime.h"
