@@ -86,12 +86,15 @@ def read(broker, topic, count, offset=0, partition=0, within=60, **config):
         out = []
 
         def enough():
-            for message in c.consume(min(count - len(out), 1000) or 1, 0.2):
-                if message.error():
-                    raise library().KafkaException(message.error())
-                out.append(message)
+            while messages := c.consume(min(count - len(out), 1000) or 1, 0.2):
+                for message in messages:
+                    if message.error():
+                        raise library().KafkaException(message.error())
+                    out.append(message)
+                if len(out) >= count:
+                    break
             return len(out) >= count
-        wait_until(enough, within, lambda: f"{count} messages of {topic} from {offset}; {len(out)} came")
+        wait_until(enough, within + count // 20_000, lambda: f"{count} messages of {topic} from {offset}; {len(out)} came")
         return out
     finally:
         close(c)
