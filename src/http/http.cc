@@ -127,7 +127,11 @@ ResponseParser::~ResponseParser() = default;
 
 Status ResponseParser::put(std::string_view text) try {
   unparsed_ += text;
-  if (!has_head_ && unparsed_.size() >= kResponseStart.size()) TRY(parse_head());
+  for (size_t before = 0;
+       !has_head_ && unparsed_.size() >= kResponseStart.size() && unparsed_.size() != before;) {
+    before = unparsed_.size();
+    TRY(parse_head());
+  }
   return has_head_ ? parse_body() : Status();
 } catch (const std::length_error&) {  // the header limit does not apply to the trailer of a chunked body
   return not_http(beast::error::header_limit);
@@ -145,8 +149,8 @@ Status ResponseParser::parse_head() {
   if (error == beast::error::need_more) return {};
   if (error) return not_http(error);
   unparsed_.erase(0, size);
-  has_head_ = true;
   const auto& head = parser_->get();
+  has_head_ = head.result_int() / 100 != 1;  // another response follows a 1xx
   response_ = {
       static_cast<int>(head.result_int()), head[beast::field::content_type], {}, joined_headers(head)};
   return {};
@@ -174,7 +178,7 @@ Status ResponseParser::put_end() {
   if (!parser_) return not_http();
   boost::system::error_code error;
   if (!parser_->is_done()) parser_->put_eof(error);
-  return error ? fail(ErrorCode::kNetworkException, "the response is incomplete") : Status();
+  return error || !has_head_ ? fail(ErrorCode::kNetworkException, "the response is incomplete") : Status();
 }
 
 bool ResponseParser::is_done() const {
@@ -182,8 +186,7 @@ bool ResponseParser::is_done() const {
 }
 
 bool ResponseParser::allows_reuse() const {
-  return parser_->keep_alive() && unparsed_.empty() &&
-         response_.status >= 200;  // another response follows a 1xx
+  return parser_->keep_alive() && unparsed_.empty();
 }
 
 }  // namespace moldau::http

@@ -98,6 +98,12 @@ TEST(HttpClient, ReadsLongHeadersUpToALimit) {
   EXPECT_FALSE(parse_response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n" + field(70'000)));
 }
 
+TEST(HttpClient, SkipsInterimResponses) {
+  const std::string hints = "HTTP/1.1 103 Early Hints\r\n\r\n";
+  EXPECT_EQ(parse_response(hints + hints + "HTTP/1.1 200 OK\r\n\r\nabc").value().body, "abc");
+  EXPECT_EQ(parse_response(hints).error().code, ErrorCode::kNetworkException);
+}
+
 TEST(HttpClient, RefusesIncompleteAndForeignResponses) {
   const std::string whole = "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nabc";
   for (size_t size = 5; size < whole.size(); ++size)
