@@ -5,7 +5,7 @@ from clients.clients import CLIENTS
 from compat.clients.programs import assert_read, perform, records
 from harness import rdkafka, released
 from harness.admin_port import group_series
-from harness.bodies_groups import join, joining, owning, subscription
+from harness.bodies_groups import join, joining, owning, subscription, sync
 from harness.broker import MOLDAU
 from harness.cases import case
 from harness.client import call
@@ -242,3 +242,11 @@ def moldau_consume_joins_a_consumer_group(context):
     assert moldau(broker, "consume", "t", "--group", "g", "--max-messages", "1").stdout == "one\n"
     assert committed(broker, "g", "t", 1) == {0: 1}
     assert group_types(broker) == {"g": "consumer"}
+
+
+@case()
+def the_longest_instance_id_gets_a_usable_member_id(context):
+    broker, instance = context.new_broker(QUICK).start(), "i" * 32767
+    committed(broker, "g", "t", 1)
+    joined = call(broker.port, "JoinGroup", 9, join("g", instance=instance))
+    assert call(broker.port, "SyncGroup", 5, sync("g", joined["generation_id"], joined["member_id"], instance=instance))["error_code"] == 0

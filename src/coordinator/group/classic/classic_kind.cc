@@ -157,7 +157,9 @@ bool ClassicKind::has_room_for(ClassicGroup& group, std::string_view member_id) 
 void ClassicKind::join_new(ClassicGroup& group, const Join& join, Effects& out) {
   const auto& [request, client, call, fresh, now] = join;
   const std::string_view named_after = request.group_instance_id ? *request.group_instance_id : client.id;
-  std::string member_id = std::string(named_after) + "-" + java_uuid_text(fresh);
+  std::string member_id = "-" + java_uuid_text(fresh);
+  if (named_after.size() + member_id.size() <= INT16_MAX)
+    member_id.insert(0, named_after);  // the longest string
   if (request.group_instance_id) {
     if (group.static_member(*request.group_instance_id))
       return replace_static_member(group, join, std::move(member_id), out);

@@ -289,11 +289,10 @@ TEST(Conversion, RemovesDepartingMembersEvenIfTheDowngradeIsTooLarge) {
   EXPECT_EQ(bench.syncs.at(bench.classic_sync(alive.member_id, generation)).assignment.size(), 2u);
 }
 
-TEST(Conversion, IsRefusedIfAMemberIdDoesNotFitIntoARecord) {
+TEST(Conversion, TakesAMemberWithTheLongestInstanceId) {
   Bench bench;
   bench.classic_join("", {"a"}, std::string(protocol::kMaxStringBytes, 'i'));
-  EXPECT_EQ(bench.heartbeat(Bench::joining("m", {"a"})).error_code,
-            static_cast<int16_t>(ErrorCode::kGroupIdNotFound));
+  EXPECT_EQ(bench.heartbeat(Bench::joining("m", {"a"})).error_code, 0);
 }
 
 TEST(Conversion, FollowsTheMigrationPolicy) {
