@@ -1,5 +1,5 @@
 # For `promtool test rules`. Each test has a time at which nothing may fire, and one at which exactly the listed alerts fire.
-rule_files: [../../packaging/prometheus-alerts.yml]
+rule_files: [../../../packaging/prometheus-alerts.yml]
 tests:
   - name: the controller fails over, and is then lost
     interval: 1m
