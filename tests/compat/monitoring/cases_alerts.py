@@ -121,6 +121,7 @@ def alerts_fire_for_a_failed_directory(context):
     node = TwoDirectories(context)
     recorder = Recorder(context, node.broker)
     node.take_away()
+    node.refused()  # new records make the node write a checkpoint there
     recorder.expect("MoldauLogDirectoryOffline", "MoldauReplicasOffline", "MoldauPartitionsOffline")
 
 
