@@ -21,9 +21,6 @@ ALLOWED = {
     "JoinGroup": [
         (r"protocols = doubled: ", "Kafka's coordinator fails at a protocol that is named twice, and leaves the group rebalancing"),
     ],
-    "InitProducerId": [
-        (r"init, ongoing: producer_epoch = (-32768|-2|0|2|32767): ", "docs/reference/differences.md: another epoch aborts no open transaction"),
-    ],
     "AddPartitionsToTxn": [
         (r"transactions = empty: .*Kafka's \"none in time\"", SILENT),
         (r"^verify, .*(= doubled|partitions = empty|partitions\[0\] = 1): \S+ has \d rows",
@@ -64,5 +61,11 @@ OF_CONTROLLERS = {
 OF_SECURED_BROKERS = {
     "CreateDelegationToken": [
         (r"owner_principal_type = None: ", "Kafka throws at an owner without a type; Moldau returns INVALID_PRINCIPAL_TYPE"),
+    ],
+}
+
+OF_COORDINATORS = ALLOWED | {
+    "InitProducerId": [
+        (r"init, ongoing: producer_epoch = (-32768|-2|0|2|32767): ", "docs/reference/differences.md: another epoch aborts no open transaction"),
     ],
 }

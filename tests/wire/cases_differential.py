@@ -29,7 +29,7 @@ def brokers(context):
 def coordinators(context):
     properties = PROPERTIES | requests_transactions.PROPERTIES | requests_consumer_groups.PROPERTIES
     kafka = context.new_broker(properties, "kafka", "kafka").start()
-    return Pair(context.new_broker(properties).start(), kafka)
+    return Pair(context.new_broker(properties).start(), kafka, allowed.OF_COORDINATORS)
 
 
 def secured_brokers(context):
