@@ -47,7 +47,8 @@ void NodeSurvey::ask_leader(const io::Endpoint& at) {
       *leader_, std::move(request), kFetchWindow,
       [this, at](Result<ports::Replied<protocol::DescribeQuorumResponse>> reply) {
         if (!reply)
-          return on_look(health::no_controller(fmt::format("this node gets no response from {}", at.text())));
+          return on_look(health::no_controller(
+              fmt::format("this node gets no response from {}: {}", at.text(), reply.error().message)));
         if (auto view = health::read_quorum(reply->message)) return on_look(*std::move(view));
         on_look(health::no_controller(fmt::format("{} does not lead the quorum", at.text())));
       },

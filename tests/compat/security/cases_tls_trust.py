@@ -143,13 +143,23 @@ def tls_misplaced_secrets_are_not_shown(context):
 def tls_probes_report_the_expired_certificate_of_a_peer(context):
     authority = Authority(context.folder / "ca")
     cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={
-        **authority.issue("node").key_store(), **authority.trust_store(), "ssl.endpoint.identification.algorithm": "",
+        **authority.trust_store(), "ssl.endpoint.identification.algorithm": "", "ssl.allow.san.changes": "true",
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL"})
-    cluster.brokers[3].properties |= authority.issue_expiring("third", 15).key_store()
-    node = cluster.start().brokers[1]
-    wait_until(lambda: "certificate of CN=third has expired" in get(node, "/health")[1], 60, "the expiry")
-    status, body = get(node, "/safe-to-stop")
-    assert status == 503 and "node 3" in body and "CN=third has expired" in body, body
-    assert "tls_failure" not in get(node, "/safe-to-stop?broker=3")[1]
-    authority.issue("third")
+    for number, broker in cluster.brokers.items():
+        broker.properties |= authority.issue(f"n{number}").key_store()
+    request = {"topics": [{"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}]}
+    leader = cluster.start().brokers[1].call("DescribeQuorum", 1, request)["topics"][0]["partitions"][0]["leader_id"]
+    asked, follower = cluster.brokers.keys() - {leader}
+    node = cluster.brokers[asked]
+
+    def expire(peer):
+        authority.issue_expiring(f"n{peer}", 15)
+        wait_until(lambda: f"certificate of CN=n{peer} has expired" in get(node, "/health")[1], 60, "the expiry")
+        status, body = get(node, "/safe-to-stop")
+        assert status == 503 and f"CN=n{peer} has expired" in body, body
+        return body
+    assert f"node {follower}" in expire(follower)
+    assert "tls_failure" not in get(node, f"/safe-to-stop?broker={follower}")[1]
+    authority.issue(f"n{follower}")
     wait_until(lambda: get(node, "/safe-to-stop")[0] == 200, 60, "the renewed certificate")
+    expire(leader)
