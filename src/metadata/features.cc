@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "metadata/safety_version.h"
+#include "metadata/healing_version.h"
 #include "protocol/metadata/cluster_id_record.h"
 
 namespace moldau {
@@ -58,7 +58,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithSafety},
+    {kMoldauFeature, 0, kMoldauVersionWithHealing},
     {kQuorumAcksFeature, 0, 1},
     {kTransactionFeature, 0, 2},
 };
