@@ -37,6 +37,7 @@
 #include "io/file_system.h"
 #include "io/logger.h"
 #include "log/cold_read.h"
+#include "log/damage/log_damage.h"
 #include "log/file_cache.h"
 #include "log/log_options.h"
 #include "log/log_works.h"
@@ -210,6 +211,8 @@ class Log {
   int64_t size() const { return size_; }  // bytes of all segments
   int32_t segment_count() const;
   Status usable() const;  // fails if the log is fenced, closed or half truncated
+  // Readers report to it, so it can be changed through a const log.
+  LogDamage& damage() const { return damage_; }
   bool fenced() const { return fenced_; }
   const std::string& fenced_reason() const { return fenced_reason_; }
   // The cause of the KAFKA_STORAGE_ERROR that a call has just returned.
@@ -424,6 +427,7 @@ class Log {
   std::shared_ptr<const void> readers_ =
       std::make_shared<int>(0);  // held by views; a new one for each layout_
   std::optional<Offset> cleaned_to_;
+  mutable LogDamage damage_;
   bool cleaning_ = false;
   int retaining_ = 0;  // retention's works that are out
   std::deque<DroppedSegment>

@@ -55,6 +55,10 @@ class LogOwner {
   io::BlockingPool& pool() const { return *pool_; }
   void set_pool(io::BlockingPool& pool) { pool_ = &pool; }  // after a move
 
+  // `listener` runs in a task of its own, while available(), after Log::damage() has changed, and once for a log that was opened
+  // with damage. The owner itself checks suspected segments and stores the ranges.
+  void on_damage(std::function<void()> listener);
+
   // ---- flushing
 
   // Makes all appended records durable. `done` may be empty, and runs at once if nothing is left to do. NOT_LEADER_OR_FOLLOWER: O4,
@@ -91,7 +95,8 @@ class LogOwner {
 
   enum class Purpose : uint8_t {
     kTruncation,
-    kMove,  // to another directory: the records keep their offsets
+    kMove,    // to another directory: the records keep their offsets
+    kRepair,  // of damage: the same holds
   };
   // Needs available(). `granted` runs once no task is left, perhaps at once, and also if retire() was called meanwhile. The caller
   // must call release(); before the grant, that cancels the request.

@@ -1,0 +1,84 @@
+// LogDamage: what one log knows about damage in its files. Pure. Owner: the log's lane.
+//
+// A reader that meets bad bytes only suspects their segment. A SegmentCheck then finds the exact ranges, and a repair removes them.
+//
+// Invariants
+//   ranges are ordered  by segment and by byte; each lies in one segment, between two intact batches or the ends of the file
+#pragma once
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+
+namespace moldau {
+
+inline constexpr std::string_view kDamageFile = "damaged-ranges";
+
+struct DamagedRange {
+  Offset first{0};  // may be below the log start offset
+  Offset end{0};    // exclusive. Equal to `first`: stray bytes that hide no record
+  Offset segment{0};
+  int64_t begin_byte = 0;
+  int64_t end_byte = 0;  // equal to begin_byte: the bytes are gone
+  std::string reason;    // such as "the checksum is wrong"
+  bool operator==(const DamagedRange&) const = default;
+};
+
+// The producer state was computed from batches of which some were damaged. It is computed again after their repair.
+struct StateDoubt {
+  Offset from{0};                      // the first offset that was left out
+  std::optional<Offset> transactions;  // from here on, it is unknown which records are aborted
+  bool operator==(const StateDoubt&) const = default;
+};
+
+class LogDamage {
+ public:
+  std::span<const DamagedRange> ranges() const { return ranges_; }
+  std::vector<DamagedRange> in_segment(Offset segment) const;
+  // The first range that ends above `offset`; null: none.
+  const DamagedRange* next_from(Offset offset) const;
+  bool contains(Offset offset) const;
+  // True: call repair_locally(). It needs no other replica.
+  bool needs_local_repair() const;
+  // False: nothing is damaged, suspected or in doubt.
+  bool any() const { return !ranges_.empty() || !suspects_.empty() || !bad_indexes_.empty() || doubt_; }
+
+  // Asks the log's owner to check the segment that holds `offset`.
+  void suspect(Offset offset);
+
+  // ---- for src/log
+
+  void set_listener(std::function<void()> listener) { listener_ = std::move(listener); }
+  uint64_t version() const { return version_; }  // counts changes, except those of the suspects
+  const std::set<Offset>& suspects() const { return suspects_; }
+  void clear_suspects(Offset from, Offset end);
+  void set_ranges(Offset segment, const std::vector<DamagedRange>& ranges);
+  const std::set<Offset>& bad_indexes() const { return bad_indexes_; }  // base offsets of segments
+  void set_bad_indexes(Offset segment, bool bad);
+  const std::optional<StateDoubt>& doubt() const { return doubt_; }
+  void add_doubt(StateDoubt doubt);
+  void clear_doubt();
+  // Forgets the segments below `first_segment`, and everything from the offset `end` on.
+  void keep_between(Offset first_segment, Offset end);
+
+  // The content of kDamageFile, empty if none is needed. It has only offsets: the bytes are examined again at each start.
+  std::string format() const;
+  static LogDamage parse(std::string_view text);  // empty if the text is not intact
+
+ private:
+  void changed();
+
+  std::vector<DamagedRange> ranges_;
+  std::set<Offset> suspects_;
+  std::set<Offset> bad_indexes_;
+  std::optional<StateDoubt> doubt_;
+  uint64_t version_ = 0;
+  std::function<void()> listener_;
+};
+
+}  // namespace moldau

@@ -1,0 +1,26 @@
+// Repairs of a log's damaged ranges. All are blocking and need the log detached and idle: LogOwner::acquire(kRepair), then
+// run_detached(). They never change the log start offset, the log end offset or an intact batch, and may roll the active segment.
+// A shortage of space or descriptors is KAFKA_STORAGE_ERROR with Log::shortage(), and leaves the log usable.
+//
+// Invariants
+//   intact batches stay   a crash at any point leaves each of them readable
+//   damage stays known    after a crash, each offset of a range is either repaired or still in a range
+#pragma once
+#include "log/log.h"
+
+namespace moldau {
+
+// The caller vouches that `batches` has everything that the partition holds in [first, end), so offsets without a batch become a
+// gap. Only the damaged offsets among them change; other batches, and an incomplete last one, are ignored. Any part of a range will
+// do, but its beginning is cheapest. CORRUPT_MESSAGE: a checksum is wrong, a batch crosses the border of a range, or its leader
+// epoch contradicts this log.
+Status replace_damaged(Log& log, Offset first, Offset end, Bytes batches, WallMs now_ms);
+
+// Gives up the damaged offsets in [first, end). Their bytes are kept as removed batches. Transaction markers among them are written
+// again, and empty batches take the other offsets.
+Status skip_damaged(Log& log, Offset first, Offset end, WallMs now_ms);
+
+// Rebuilds wrong indexes and doubtful producer state, and removes stray bytes. See LogDamage::needs_local_repair().
+Status repair_locally(Log& log, WallMs now_ms);
+
+}  // namespace moldau
