@@ -24,6 +24,11 @@ class File {
   virtual IoResult<int64_t> size() const = 0;
   // Fills `into` from `position`; returns fewer bytes only at the end of the file.
   virtual IoResult<size_t> read_at(int64_t position, MutableBytes into) const = 0;
+  // Like read_at, but leaves the page cache as it was, and reads the device itself unless the file is being written. Only in
+  // the pool, and in large blocks: nothing is read ahead.
+  virtual IoResult<size_t> read_uncached(int64_t position, MutableBytes into) const {
+    return read_at(position, into);
+  }
   // Writes all parts one after another from `position`, in one call to the system where it can. After an
   // error any prefix may have been written.
   virtual IoStatus write_at(int64_t position, std::span<const Bytes> parts) = 0;

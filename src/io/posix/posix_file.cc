@@ -1,6 +1,7 @@
 #include "io/posix/posix_file.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -8,6 +9,9 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
 
 #include "io/posix/system_error.h"
 #include "io/watched_call.h"
@@ -26,6 +30,86 @@ struct CacheState {
   uint64_t cached, dirty, writeback, evicted, recently_evicted;
 };
 constexpr long kCachestat = 451;
+
+constexpr size_t kMaxDirectRead = 1 << 20;
+constexpr time_t kQuietSeconds = 60;
+
+size_t cache_page_size() {
+  static const auto size = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  return size;
+}
+
+size_t whole_pages(size_t bytes) {
+  return (bytes + cache_page_size() - 1) / cache_page_size() * cache_page_size();
+}
+
+// The flags and the read-ahead of the caller's descriptor must stay as they are.
+Descriptor open_again(int descriptor, int flags) {
+  return Descriptor(
+      ::open(("/proc/self/fd/" + std::to_string(descriptor)).c_str(), O_RDONLY | O_CLOEXEC | flags));
+}
+
+// A direct read holds the inode's lock while it waits for the disk, which would stall a lane that appends.
+bool is_being_written(int descriptor) {
+  struct stat state {};
+  return ::fstat(descriptor, &state) != 0 || std::abs(::time(nullptr) - state.st_mtime) < kQuietSeconds;
+}
+
+// These two return the number of bytes, or a negated errno.
+ssize_t read_direct(int descriptor, size_t position, MutableBytes into) {
+  const size_t capacity = std::min(whole_pages(into.size()), kMaxDirectRead) + cache_page_size();
+  const std::unique_ptr<void, void (*)(void*)> block(std::aligned_alloc(cache_page_size(), capacity),
+                                                     std::free);
+  if (!block) return -ENOMEM;
+  size_t done = 0;
+  while (done < into.size()) {
+    const size_t skip = (position + done) % cache_page_size();
+    const size_t wanted = std::min(capacity, whole_pages(skip + into.size() - done));
+    const ssize_t got = ::pread(descriptor, block.get(), wanted, static_cast<off_t>(position + done - skip));
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return -errno;
+    if (static_cast<size_t>(got) <= skip) break;
+    const size_t used = std::min(static_cast<size_t>(got) - skip, into.size() - done);
+    std::memcpy(into.data() + done, static_cast<const uint8_t*>(block.get()) + skip, used);
+    done += used;
+  }
+  return static_cast<ssize_t>(done);
+}
+
+ssize_t read_buffered(int descriptor, size_t position, MutableBytes into) {
+  size_t done = 0;
+  while (done < into.size()) {
+    const ssize_t got =
+        ::pread(descriptor, into.data() + done, into.size() - done, static_cast<off_t>(position + done));
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return -errno;
+    if (got == 0) break;
+    done += static_cast<size_t>(got);
+  }
+  return static_cast<ssize_t>(done);
+}
+
+// Reads through the page cache, then drops the pages that were not there before.
+ssize_t read_and_drop(int descriptor, size_t position, MutableBytes into) {
+  const size_t page = cache_page_size(), start = position / page * page;
+  const size_t length = whole_pages(position - start + into.size());
+  std::vector<unsigned char> resident(length / page, 1);
+  if (void* map = ::mmap(nullptr, length, PROT_NONE, MAP_SHARED, descriptor, static_cast<off_t>(start));
+      map != MAP_FAILED) {
+    ::mincore(map, length, resident.data());
+    ::munmap(map, length);
+  }
+  const ssize_t got = read_buffered(descriptor, position, into);
+  for (size_t first = 0; first < resident.size(); ++first) {
+    size_t end = first;
+    while (end < resident.size() && (resident[end] & 1) == 0) ++end;
+    if (end > first)
+      ::posix_fadvise(descriptor, static_cast<off_t>(start + first * page),
+                      static_cast<off_t>((end - first) * page), POSIX_FADV_DONTNEED);
+    first = end;
+  }
+  return got;
+}
 
 }  // namespace
 
@@ -48,6 +132,25 @@ IoResult<size_t> PosixFile::read_at(int64_t position, MutableBytes into) const {
       return system_error(errno, "read " + path_);
   }
   return done;
+}
+
+IoResult<size_t> PosixFile::read_uncached(int64_t position, MutableBytes into) const {
+  const WatchedCall watched(path_);
+  if (into.empty()) return 0;
+  ssize_t got = -EINVAL;  // also what a file system without direct reads returns
+  if (!is_being_written(descriptor_.get()))
+    if (const Descriptor direct = open_again(descriptor_.get(), O_DIRECT); direct.get() >= 0)
+      got = read_direct(direct.get(), static_cast<size_t>(position), into);
+  if (got == -EINVAL) {
+    const Descriptor own = open_again(descriptor_.get(), 0);
+    if (own.get() >= 0) {
+      ::posix_fadvise(own.get(), 0, 0, POSIX_FADV_RANDOM);  // no read-ahead
+      ::posix_fadvise(own.get(), 0, 0, POSIX_FADV_NOREUSE);
+    }
+    got = read_and_drop(own.get() >= 0 ? own.get() : descriptor_.get(), static_cast<size_t>(position), into);
+  }
+  if (got < 0) return system_error(static_cast<int>(-got), "read " + path_);
+  return static_cast<size_t>(got);
 }
 
 IoStatus PosixFile::write_at(int64_t position, std::span<const Bytes> parts) {

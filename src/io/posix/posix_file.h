@@ -12,6 +12,7 @@ class PosixFile final : public File {
   const std::string& path() const override { return path_; }
   IoResult<int64_t> size() const override;
   IoResult<size_t> read_at(int64_t position, MutableBytes into) const override;
+  IoResult<size_t> read_uncached(int64_t position, MutableBytes into) const override;
   using File::write_at;
   IoStatus write_at(int64_t position, std::span<const Bytes> parts) override;
   IoStatus truncate(int64_t size) override;
