@@ -17,7 +17,9 @@ void ClusterInvariants::look(int id, SimNode& node, const server::NodeInside& in
     inside.partitions->lane(lane).for_each([&](const std::shared_ptr<Partition>& partition) {
       auto at = partitions_.find(partition->identity().id);
       if (at == partitions_.end())
-        at = partitions_.try_emplace(partition->identity().id, partition->identity().text(), report_, rare_)
+        at = partitions_
+                 .try_emplace(partition->identity().id, partition->identity().text(), report_, rare_,
+                              reads_files_)
                  .first;
       at->second.look(BrokerId(id), partition, node.disk());
     });

@@ -29,6 +29,8 @@ class ClusterInvariants {
         images_(report, rare),
         quorum_(report, rare, std::chrono::seconds(1)) {}
 
+  // Before the first event. Of the partitions, only offsets and leaders are then checked.
+  void distrust_files() { reads_files_ = false; }
   // After an event of the node, whose id is `id`.
   void look(int id, SimNode& node, const server::NodeInside& inside, Instant now);
   // It lost power with unsynced records: until it is registered again its replicas may lack what they acknowledged.
@@ -54,6 +56,7 @@ class ClusterInvariants {
   void follow_image();
 
   const Elections elections_;
+  bool reads_files_ = true;
   InvariantReport& report_;
   RareEvents& rare_;
   ImageLedger images_;

@@ -60,7 +60,7 @@ void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   sight.log_start = log.log_start().value;
   const bool log_changed = before.partition != &partition || sight.log_end != log.log_end().value;
   sight.log_end = log.log_end().value;
-  const auto change = sight.shadow.follow(log, disk, cleaned_below_);
+  const auto change = reads_files_ ? sight.shadow.follow(log, disk, cleaned_below_) : ReplicaShadow::Change{};
   if (kept && !has(sight, *kept))
     violate("recovery", broker,
             fmt::format("its disk had the committed offset {}, and after a restart its log ends at {}",
@@ -243,6 +243,7 @@ void PartitionLedger::commit(BrokerId broker, const ReplicaSight& leader, const 
     lost_from_ = std::min(lost_from_, committed_end_of(leader));
     return;
   }
+  if (!reads_files_) unread_end_ = leader.high_watermark;
   const auto& batches = leader.shadow.batches();
   auto at = std::ranges::lower_bound(batches, committed_end(), {}, &ShadowBatch::last);
   for (; at != batches.end() && at->last < leader.high_watermark; ++at)

@@ -40,8 +40,8 @@ struct ReplicaSight {
 
 class PartitionLedger {
  public:
-  PartitionLedger(std::string name, InvariantReport& report, RareEvents& rare)
-      : name_(std::move(name)), report_(report), rare_(rare) {}
+  PartitionLedger(std::string name, InvariantReport& report, RareEvents& rare, bool reads_files)
+      : name_(std::move(name)), report_(report), rare_(rare), reads_files_(reads_files) {}
 
   // After an event of that broker.
   void look(BrokerId broker, const std::shared_ptr<Partition>& seen, const SimFileSystem& disk);
@@ -61,7 +61,9 @@ class PartitionLedger {
   bool has_copy_besides(BrokerId broker) const;
   bool has_lost_records() const { return lost_from_ != kNoLoss; }
   const std::string& name() const { return name_; }
-  int64_t committed_end() const { return committed_.empty() ? 0 : committed_.back().batch.last + 1; }
+  int64_t committed_end() const {
+    return committed_.empty() ? unread_end_ : committed_.back().batch.last + 1;
+  }
   const std::map<BrokerId, ReplicaSight>& replicas() const { return replicas_; }
   const std::optional<PartitionRegistration>& registration() const { return registration_; }
   // In the end: the replica is equal to the leader's, byte by byte.
@@ -108,6 +110,8 @@ class PartitionLedger {
   const std::string name_;
   InvariantReport& report_;
   RareEvents& rare_;
+  const bool reads_files_;  // otherwise it knows no batches
+  int64_t unread_end_ = 0;  // and this is the highest high watermark
   std::map<BrokerId, ReplicaSight> replicas_;
   std::map<int32_t, BrokerId> leaders_;  // by epoch
   std::map<std::pair<int64_t, int32_t>, Known> known_;

@@ -53,6 +53,7 @@ struct ClusterPlan {
   uint64_t tiny_limit_percent = 0;  // of the internal limits (base/simulation_hooks.h)
   bool administration = false;
   bool clock_faults = false;
+  bool damages_files = false;  // the invariants then do not read the logs' files
   bool name_faults = false;
   bool disk_full = false;
   bool disk_stalls = false;  // of the data disk; the metadata log then has a disk of its own

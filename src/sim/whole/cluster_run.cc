@@ -211,7 +211,8 @@ void ClusterRun::start_groups() {
 
 void ClusterRun::start_compaction() {
   // A reassignment could remove the one copy that is left.
-  KeyedTopicOptions topic{.configs = plan().topic_configs, .reassigns = !plan().loses_disks()};
+  KeyedTopicOptions topic{.configs = plan().topic_configs,
+                          .reassigns = !plan().loses_disks() && !plan().damages_files};
   for (int i = 0; i < plan().brokers; ++i) topic.brokers.push_back(plan().first_broker() + i);
   if (plan().quorum_acks) topic.k = plan().k;
   compaction_.emplace(clients_, cluster_.report(), std::move(topic), plan().keyed_transactions);

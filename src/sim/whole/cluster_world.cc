@@ -79,6 +79,7 @@ ClusterWorld::ClusterWorld(uint64_t seed, const ClusterPlan& plan, bool print_lo
           report_, rare_,
           {[this](BrokerId broker) { return could_report(broker); }, plan.peril == DiskPeril::kAnyLoss}),
       world_(world_options_of(seed, plan)) {
+  if (plan.damages_files) invariants_.distrust_files();
   if (print_log) {
     world_.on_log([this](SimNode& node, io::Level, std::string_view component, std::string_view line) {
       std::fputs(fmt::format("{:.6f} {} {}: {}\n",

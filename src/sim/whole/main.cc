@@ -1,4 +1,4 @@
-// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario] [LOG=1] [TRACE=1] [BUG=n]:
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage] [LOG=1] [TRACE=1] [BUG=n]:
 // simulates a range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
 // moldau_sim_run HISTORY=file: checks the histories in that file (sim/history/history_text.h).
@@ -22,6 +22,7 @@
 #include "sim/search/quorum_search.h"
 #include "sim/seed_jobs.h"
 #include "sim/whole/cluster_run.h"
+#include "sim/whole/damage_run.h"
 #include "sim/whole/scenarios.h"
 #include "sim/whole/start_run.h"
 
@@ -78,7 +79,7 @@ Command parse(int argc, char** argv) {
     else if (key == "JOBS")
       command.jobs = static_cast<int>(number);
     else if (key == "WORLD" && (value == "cluster" || value == "start" || value == "node" ||
-                                value == "search" || value == "scenario"))
+                                value == "search" || value == "scenario" || value == "damage"))
       command.world = value;
     else if (key == "HISTORY" && !value.empty())
       command.history = value;
@@ -125,6 +126,7 @@ Outcome run(const Command& command, uint64_t seed) {
   const ClusterRunOptions options{seed, command.print_log, command.print_trace};
   ClusterRunResult result = command.world == "start"      ? run_start(options)
                             : command.world == "scenario" ? run_scenario(options)
+                            : command.world == "damage"   ? run_damage(options)
                                                           : run_cluster(options);
   outcome.trace_hash = result.trace_hash;
   for (const Violation& v : result.violations) outcome.violations.push_back(v.invariant + ": " + v.text);
@@ -194,7 +196,7 @@ int main(int argc, char** argv) {
   if (!command.valid)
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
-                        "[WORLD=cluster|start|node|search|scenario] "
+                        "[WORLD=cluster|start|node|search|scenario|damage] "
                         "[LOG=1] [TRACE=1] | HISTORY=file\n"),
            2;
   if (!command.history.empty()) return check_history_file(command.history);

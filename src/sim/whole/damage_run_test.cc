@@ -1,0 +1,29 @@
+#include "sim/whole/damage_run.h"
+
+#include <gtest/gtest.h>
+
+namespace moldau::sim {
+namespace {
+
+void expect_repaired(uint64_t first_seed, uint64_t seeds) {
+  int64_t flipped = 0;
+  for (uint64_t seed = first_seed; seed < first_seed + seeds; ++seed) {
+    ClusterRunResult result = run_damage({.seed = seed});
+    flipped += result.rare["damage: a bit of a batch"];
+    for (const Violation& violation : result.violations)
+      ADD_FAILURE() << violation.invariant << ": " << violation.text
+                    << "\n  replay: ./dev sim WORLD=damage SEED=" << seed;
+  }
+  EXPECT_GT(flipped, 0);
+}
+
+TEST(DamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
+  expect_repaired(1, 20);
+}
+
+TEST(SlowDamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
+  expect_repaired(21, 200);
+}
+
+}  // namespace
+}  // namespace moldau::sim
