@@ -187,6 +187,7 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | `moldau.console.listener.name` | chosen by the node | The brokers' listener that the console connects to. |
 | `moldau.lanes` | `0` (automatic) | The number of [threads for partitions and clients](../operate/configure.md#threads). |
 | `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
+| `auto.heal.enable` | `false` | [Replace lost brokers and move replicas automatically](../operate/healing.md). That page has the other `auto.heal.*` keys. |
 | `broker.crash.detection.enable` | `true` | [Fence a crashed broker at once](../operate/recover.md#crash-detection). |
 | `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
 | `quorum.acks.opt.in` | `false` | [Only producers that request it](../operate/quorum-acks.md) get quorum acknowledgements. |
