@@ -82,6 +82,8 @@ class FileLock {  // held until destroyed, or until the process ends
   virtual ~FileLock() = default;
 };
 
+class KeptMemory;
+
 class FileSystem {
  public:
   virtual ~FileSystem() = default;
@@ -99,6 +101,12 @@ class FileSystem {
   virtual IoResult<std::unique_ptr<FileLock>> lock(
       const std::string& path) = 0;  // kBusy names the holder's process id
   virtual IoResult<DiskSpace> space(const std::string& path) = 0;
+  // The memory that belongs to this directory, as its last user left it. The caller has locked the directory.
+  virtual IoResult<std::shared_ptr<KeptMemory>> kept_memory(const std::string& directory) = 0;
+  // Changes when the file is changed or replaced, its file system is mounted again, or the machine is rebooted.
+  virtual IoResult<std::string> identity(const std::string& path) = 0;
+  // Fails, once, if the kernel knows of a failed write-back that no sync has reported. Writes nothing.
+  virtual IoStatus check_write_back(const std::string& path) = 0;
 
   // Replaces the content of a small file so that a crash leaves either the old or the new one: write to path
   // + ".tmp", sync, rename, sync the directory.

@@ -196,6 +196,7 @@ void SimFileSystem::end_session() {
   session_->disk = nullptr;
   session_ = std::make_shared<Session>(this);
   locked_.clear();
+  detach_kept_memory();
   frozen_ = false;
 }
 
@@ -217,6 +218,8 @@ void SimFileSystem::each_node(const std::function<void(SimInode&)>& visit) const
 
 void SimFileSystem::power_loss(Loss loss) {
   ++power_losses_;
+  kept_.clear();
+  unreported_write_backs_.clear();
   end_session();
   lose_names(loss);
   each_node([](SimInode& node) { node.set_linked(false); });
@@ -267,6 +270,7 @@ std::unique_ptr<SimFileSystem> SimFileSystem::after_power_loss(uint64_t seed, Lo
 void SimFileSystem::fail_write_back(const std::string& path) {
   const Node node = find(path);
   ASSERT(node, "fail_write_back of a file that isn't there");
+  if (node->dirty()) unreported_write_backs_.insert(node->id());
   node->fail_write_back();
 }
 

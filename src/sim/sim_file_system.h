@@ -7,7 +7,7 @@
 //   of the new
 //       name's directory. A rename is never half done.
 //   D3  changes that touch the same name survive in their order, changes of different names in any
-//   D4  process_kill() loses nothing, but what was unsynced still is
+//   D4  process_kill() loses nothing, but what was unsynced still is. Only power_loss() ends the kept memory
 //   D5  a handle from before a crash fails every call and changes nothing
 //   D6  equal seeds and equal calls give equal disks
 //
@@ -32,6 +32,8 @@ struct SimDiskOptions {
   int process_id = 4121;  // whom a busy lock names
 };
 
+class SimKeptMemory;
+
 class SimFileSystem final : public io::FileSystem {
  public:
   explicit SimFileSystem(uint64_t seed, SimDiskOptions options = {});
@@ -49,6 +51,9 @@ class SimFileSystem final : public io::FileSystem {
   io::IoStatus sync_dir(const std::string& directory) override;
   io::IoResult<std::unique_ptr<io::FileLock>> lock(const std::string& path) override;
   io::IoResult<io::DiskSpace> space(const std::string& path) override;
+  io::IoResult<std::shared_ptr<io::KeptMemory>> kept_memory(const std::string& directory) override;
+  io::IoResult<std::string> identity(const std::string& path) override;
+  io::IoStatus check_write_back(const std::string& path) override;
 
   // The source of modification times. Without one they are 0.
   void set_clock(std::function<WallMs()> clock) { clock_ = std::move(clock); }
@@ -57,7 +62,9 @@ class SimFileSystem final : public io::FileSystem {
   void power_loss(Loss loss = Loss::kSeeded);
   void process_kill();
   // The process is as good as dead, its code still runs: every call fails until one of the two above.
-  void freeze() { frozen_ = true; }
+  void freeze() { frozen_ = true, detach_kept_memory(); }
+  // Changes every identity() and loses nothing: the next process cannot tell that from a power loss.
+  void remount() { ++remounts_; }
   // The disk as it is, unsynced changes included, without handles, locks, faults, counts and observers.
   std::unique_ptr<SimFileSystem> clone(uint64_t seed) const;
   // The disk as a power loss at this moment would leave it; this one isn't disturbed.
@@ -119,6 +126,7 @@ class SimFileSystem final : public io::FileSystem {
   void commit_names(const SimInode* directory);
   void lose_names(Loss loss);
   void end_session();
+  void detach_kept_memory();
   void each_node(const std::function<void(SimInode&)>& visit) const;  // as processes see the tree
   io::IoStatus remove_tree(const Place& at, const std::string& path);
 
@@ -138,6 +146,9 @@ class SimFileSystem final : public io::FileSystem {
   std::array<int64_t, kDiskCallNames.size()> calls_{};
   std::vector<Observer> observers_;
   int64_t power_losses_ = 0;
+  int64_t remounts_ = 0;
+  std::map<std::string, std::shared_ptr<SimKeptMemory>> kept_;  // by directory
+  std::set<uint64_t> unreported_write_backs_;                   // inodes
   bool frozen_ = false;
 };
 

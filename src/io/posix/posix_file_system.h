@@ -20,6 +20,9 @@ class PosixFileSystem final : public FileSystem {
   // directory.
   IoResult<std::unique_ptr<FileLock>> lock(const std::string& path) override;
   IoResult<DiskSpace> space(const std::string& path) override;
+  IoResult<std::shared_ptr<KeptMemory>> kept_memory(const std::string& directory) override;
+  IoResult<std::string> identity(const std::string& path) override;
+  IoStatus check_write_back(const std::string& path) override;
 };
 
 }  // namespace moldau::io
