@@ -12,6 +12,11 @@ Shortage shortage_of(const io::IoError& error) {
   return error.kind == io::IoError::Kind::kNoSpace ? Shortage::kDiskSpace : Shortage::kDescriptors;
 }
 
+LogExtent extent_of(const Log& log) {
+  return {log.log_end(), log.leader_epochs().epoch_for_offset(log.log_end() - 1).value_or(kNoLeaderEpoch),
+          log.size()};
+}
+
 Log::Log(io::FileSystem& files, io::Logger& logger, std::string directory, const LogOptions& options,
          uint64_t jitter_seed)
     : files_(files),
@@ -26,6 +31,7 @@ void Log::attach(FileCache& cache) {
   ASSERT(!cache_, "the log is attached already");
   detach();
   cache_ = &cache;
+  witness_.note(extent_of(*this));
   for (auto& segment : segments_)
     if (segment->files) segment->files->log.attach(cache);
 }
@@ -51,6 +57,7 @@ std::string Log::name() const {
 void Log::fence(const std::string& why) {
   if (fenced_) return;
   fenced_ = true;
+  witness_.note_failure();
   fenced_reason_ = why;
   logger_.error("log", name() + ": accepts no more records until the log is reopened: " + why);
 }

@@ -47,6 +47,7 @@
 #include "log/state/producer_state.h"
 #include "log/state/recent_batches.h"
 #include "log/state/tail_cache.h"
+#include "log/state/witness_slot.h"
 
 namespace moldau {
 
@@ -88,6 +89,8 @@ struct LogOpen {
   // Called between blocks of work from the thread that opens; returning false stops the opening with an error.
   std::function<bool(const RecoveryProgress&)> progress;
   Shortage* shortage = nullptr;  // set when opening fails
+  WitnessSlot witness = {};
+  bool after_process_crash = false;  // the page cache has survived, so only the last write can be torn
 };
 
 // ---- appending
@@ -411,6 +414,7 @@ class Log {
   Offset recovery_point_{0};
   Offset synced_end_{0};
   int64_t size_ = 0;
+  WitnessSlot witness_;  // gets extent_of() after each change of the log end or the size
   LeaderEpochs epochs_;
   uint64_t epochs_version_ = 0;  // counts changes; what the file holds is epochs_written_
   uint64_t epochs_written_ = 0;
@@ -440,5 +444,7 @@ class Log {
   bool fenced_ = false;
   std::string fenced_reason_;
 };
+
+LogExtent extent_of(const Log& log);
 
 }  // namespace moldau

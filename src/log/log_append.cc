@@ -208,6 +208,7 @@ void Log::note_appended(Appending& a, const AppendOptions& how) {
   segment.touched_ms = now_ms;
   size_ += static_cast<int64_t>(a.bytes.size());
   log_end_ = a.last + 1;
+  witness_.note(extent_of(*this));
   for (const AbortedTransaction& txn : a.producers.commit(now_ms)) {
     growing.txns.append({txn});
     segment.aborted.add(txn);

@@ -186,6 +186,7 @@ void Log::install_cleaned(LogCleaning& c) {
     c.removal_->segments_.push_back(names);
   }
   size_ += fresh->size;
+  witness_.note(extent_of(*this));
   c.summary_.bytes_after += fresh->size;
   c.summary_.segments_before += static_cast<int64_t>(group.count);
   ++c.summary_.segments_after;

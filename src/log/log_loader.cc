@@ -33,6 +33,7 @@ Result<std::unique_ptr<Log>> LogLoader::load() {
   if (!restored && how_.shortage) *how_.shortage = log_->shortage();
   TRY(restored);
   for (auto& segment : log_->segments_) segment->files.reset();
+  log_->witness_ = how_.witness;
   return std::move(log_);
 }
 

@@ -149,6 +149,7 @@ void Log::drop_oldest(size_t count, std::vector<std::string>& reasons) {
   for (size_t i = 0; i < count; ++i) {
     const Segment& segment = *segments_[i];
     size_ -= segment.size;
+    witness_.note(extent_of(*this));
     dropped_.push_back({file_names(segment), std::move(reasons[i])});
     if (std::ranges::binary_search(snapshots_, segment.base))
       dropped_.back().names.push_back(offset_file_name(segment.base, kSnapshotSuffix));

@@ -93,6 +93,7 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
     if (epochs_.truncate_from_end(log_end_)) ++epochs_version_;
     return write_epochs();
   }
+  witness_.note({.end = std::min(to, log_end_)});
   if (segments_.empty() || to < segments_.front()->base) return truncate_fully_and_start_at(to, now_ms);
 
   ++generation_, ++layout_;
