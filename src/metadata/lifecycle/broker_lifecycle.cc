@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
 #include "metadata/features.h"
 
 namespace moldau {
@@ -47,6 +48,15 @@ void BrokerLifecycle::set_ready(Instant now) {
   if (registered_) send_at(now);
 }
 
+void BrokerLifecycle::register_as_unclean(Instant now, const Uuid& incarnation) {
+  ASSERT(!ready_, "an incarnation that wrongly counts as clean is never unfenced");
+  options_.incarnation = incarnation;
+  options_.previous_epoch = epoch_ = BrokerEpoch(-1);
+  registered_ = false;
+  superseded_ = true;
+  if (state_ != BrokerState::kShuttingDown) send_at(now);
+}
+
 void BrokerLifecycle::registration_shown(Instant now) {
   if (registered_ && state_ == BrokerState::kStarting) send_at(now);
 }
@@ -81,8 +91,9 @@ void BrokerLifecycle::heartbeat_soon(Instant now) {
 void BrokerLifecycle::on_registered(Instant now, BrokerEpoch epoch) {
   in_flight_ = again_ = false;
   failures_ = 0;
-  epoch_ = epoch;
-  registered_ = ever_registered_ = true;
+  ever_registered_ = true;
+  registered_ = !superseded_;
+  if (registered_) epoch_ = epoch;
   if (state_ != BrokerState::kShuttingDown) send_at_ = now;
 }
 
@@ -137,6 +148,7 @@ BrokerLifecycle::Output BrokerLifecycle::poll(Instant now, Offset metadata_end) 
   if (in_flight_ || !controller_known_ || !send_at_ || *send_at_ > now) return out;
   send_at_.reset();
   in_flight_ = true;
+  superseded_ = false;
   const bool renews = outdated_ && last_sent_heartbeat_ && state_ == BrokerState::kRunning;  // L5
   last_sent_heartbeat_ = registered_ && !renews;
   if (last_sent_heartbeat_)

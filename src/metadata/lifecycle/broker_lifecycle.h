@@ -48,7 +48,7 @@ struct BrokerLifecycleOptions {
   std::vector<RegisteredListener> listeners;
   std::optional<std::string> rack;
   std::vector<Uuid> log_dirs;
-  BrokerEpoch previous_epoch{-1};                            // of the last clean shutdown
+  BrokerEpoch previous_epoch{-1};                            // if the last stop has lost no record
   Duration heartbeat_interval = std::chrono::seconds(2);     // broker.heartbeat.interval.ms
   Duration session_timeout = std::chrono::seconds(9);        // broker.session.timeout.ms
   Duration registration_timeout = std::chrono::seconds(60);  // initial.broker.registration.timeout.ms
@@ -70,6 +70,8 @@ class BrokerLifecycle {
   void start(Instant now);
   void set_ready(Instant now);           // the logs are loaded
   void registration_shown(Instant now);  // this node has all metadata up to it
+  // Before set_ready(): the logs lack records after all. The broker registers as another incarnation, without a previous epoch.
+  void register_as_unclean(Instant now, const Uuid& incarnation);
   void set_controller(Instant now, bool known);
   void begin_shutdown(Instant now);
   void set_offline_dirs(Instant now, std::vector<Uuid> offline);
@@ -103,6 +105,7 @@ class BrokerLifecycle {
   bool registered_ = false;  // and not refused since
   bool ever_registered_ = false;
   bool outdated_ = false;
+  bool superseded_ = false;  // the last request was sent by an earlier incarnation
   bool last_sent_heartbeat_ = false;
   bool ready_ = false;
   bool controller_known_ = false;

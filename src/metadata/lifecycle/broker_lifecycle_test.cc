@@ -66,6 +66,26 @@ TEST_F(BrokerLifecycleTest, a_ready_broker_runs_after_one_registration_and_one_h
   EXPECT_EQ(waited, seconds(2));
 }
 
+TEST_F(BrokerLifecycleTest, a_withdrawn_registration_gets_no_heartbeat_even_if_its_response_is_late) {
+  BrokerLifecycleOptions clean = options();
+  clean.previous_epoch = BrokerEpoch(7);
+  broker_ = BrokerLifecycle(clean);
+  broker_.set_controller(now_, true);
+  broker_.start(now_);
+  EXPECT_EQ(poll().registration->previous_broker_epoch, 7);
+  const Uuid second{5, 6};
+  broker_.register_as_unclean(now_, second);
+  broker_.set_ready(now_);
+  broker_.on_registered(now_, BrokerEpoch(15));
+  EXPECT_EQ(broker_.epoch(), BrokerEpoch(-1));
+  const auto again = wait();
+  ASSERT_TRUE(again.registration);
+  EXPECT_EQ(again.registration->previous_broker_epoch, -1);
+  EXPECT_EQ(again.registration->incarnation_id, second);
+  broker_.on_registered(now_, BrokerEpoch(20));
+  EXPECT_EQ(wait().heartbeat->broker_epoch, 20);
+}
+
 TEST_F(BrokerLifecycleTest, a_broker_that_recovers_its_logs_stays_fenced_and_asks_at_once_when_ready) {
   broker_.start(now_);
   poll();

@@ -24,6 +24,11 @@ void BrokerLifecycleDriver::start() {
   poll();
 }
 
+void BrokerLifecycleDriver::register_as_unclean(const Uuid& incarnation) {
+  broker_.register_as_unclean(now(), incarnation);
+  poll();
+}
+
 void BrokerLifecycleDriver::set_ready() {
   broker_.set_ready(now());
   poll();

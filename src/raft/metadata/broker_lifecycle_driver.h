@@ -25,6 +25,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   void set_cluster_id(std::string id) { broker_.set_cluster_id(std::move(id)); }  // before start()
   void set_config_arguments(std::string arguments) { config_arguments_ = std::move(arguments); }
   void start();
+  void register_as_unclean(const Uuid& incarnation);
   void set_ready();       // the logs are loaded
   void begin_shutdown();  // kShuttingDown follows
   void set_offline_dirs(std::vector<Uuid> directories);
