@@ -166,7 +166,7 @@ Status check_features(const ClusterImage& image, const protocol::BrokerRegistrat
 bool may_still_run(const ControllerView& view, const BrokerRegistration& existing,
                    const protocol::BrokerRegistrationRequest& request, Instant now) {
   if (!view.sessions.is_valid(existing.id, existing.epoch, now)) return false;
-  // A broker writes its epoch into its directories as the last step of a clean stop.
+  // A broker knows that epoch only after a clean stop, or after a crash on the same machine and directories.
   if (request.previous_broker_epoch == existing.epoch.value) return false;
   // A failover must not make a crashed broker wait for a second session.
   const bool same_directories =

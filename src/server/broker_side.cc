@@ -92,8 +92,8 @@ void BrokerSide::attach(RaftDriver& raft) {
 void BrokerSide::build_partitions() {
   const int threads = static_cast<int>(options_.integer("num.recovery.threads.per.data.dir"));
   const size_t missing = options_.log_dirs.size() - parts_.storage.directories.size();
-  directories_ =
-      std::make_unique<DataDirectories>(runtime_, std::move(parts_.storage.directories), threads, missing);
+  directories_ = std::make_unique<DataDirectories>(runtime_, std::move(parts_.storage.directories), threads,
+                                                   missing, std::move(parts_.storage.witness));
   for (size_t i = 0; i < directories_->roots(); ++i) directories_->set_id(i, directory_id(i));
   std::vector<std::unique_ptr<PartitionLane>> lanes;
   for (io::Lane* lane : runtime_.lanes()) {
@@ -193,7 +193,9 @@ void BrokerSide::build_lifecycle() {
   lifecycle.listeners = registered_listeners(options_, parts_.bound);
   lifecycle.rack = options_.rack;
   for (size_t i = 0; i < directories_->roots(); ++i) lifecycle.log_dirs.push_back(directory_id(i));
-  lifecycle.previous_epoch = epoch_of_clean_stop(*directories_);
+  const BrokerEpoch crashed_in = directories_->witness().claimed_epoch();
+  claim_open_ = crashed_in.value >= 0;
+  lifecycle.previous_epoch = claim_open_ ? crashed_in : epoch_of_clean_stop(*directories_);
   lifecycle.heartbeat_interval = from_ms(options_.integer("broker.heartbeat.interval.ms"));
   lifecycle.session_timeout = from_ms(options_.integer("broker.session.timeout.ms"));
   lifecycle.registration_timeout = from_ms(options_.integer("initial.broker.registration.timeout.ms"));
@@ -253,6 +255,7 @@ void BrokerSide::report_directory(const Uuid& topic_id, const TopicImage& topic,
 }
 
 void BrokerSide::on_state(BrokerState state) {
+  if (state == BrokerState::kRunning) directories_->witness().arm(lifecycle_->epoch());
   // The response to the heartbeat may come before the image in which this broker is unfenced.
   if (state == BrokerState::kRunning)
     return parts_.follower.when_published(parts_.follower.replay().image().end().offset, [this] {
@@ -303,7 +306,36 @@ void BrokerSide::get_ready(const ClusterImage& image) {
     if (root && image.metadata_version().directory_assignment && image.partition(id)->replicas.size() > 1)
       lost[id] = directory_id(*root);
   }
-  reports_->report_lost(std::move(lost), [this] { lifecycle_->set_ready(); });
+  reports_->report_lost(std::move(lost), [this] {
+    const auto ready = [this] {
+      if (stopping_) return;
+      if (claim_open_) settle_crash_claim();
+      lifecycle_->set_ready();
+    };
+    if (directories_->offline() > 0) return ready();  // the witness notes nothing then
+    directories_->pool(0).call(
+        home_,
+        [&files = runtime_.files(), roots = options_.log_dirs] {
+          return CrashWitness::fingerprint(files, roots);
+        },
+        lifetime_.guard([this, ready](const io::IoResult<int64_t>& fingerprint) {
+          directories_->witness().set_fingerprint(fingerprint);
+          ready();
+        }));
+  });
+}
+
+// The broker has been fenced so far, so no election has relied on its claim.
+void BrokerSide::settle_crash_claim() {
+  claim_open_ = false;
+  const std::string& doubt = directories_->witness().doubt();
+  if (doubt.empty())
+    return runtime_.logger().info("log", "the logs are whole after the crash in broker epoch " +
+                                             std::to_string(directories_->witness().claimed_epoch().value));
+  runtime_.logger().warn("log", "the last stop counts as unclean: " + doubt +
+                                    ". Registering again when the session has expired");
+  incarnation_ = runtime_.random().uuid();
+  lifecycle_->register_as_unclean(incarnation_);
 }
 
 void BrokerSide::start_upkeep() {
@@ -341,7 +373,8 @@ void BrokerSide::close(std::function<void()> done) {
   group_lag_->close();
   transactions_->close([this, done = std::move(done)] {
     groups_->close([this, done] {
-      assignment_->close(lifecycle_->epoch().value, [this, done](Status closed) {
+      assignment_->close(claim_open_ ? -1 : lifecycle_->epoch().value, [this, done](Status closed) {
+        directories_->witness().close();
         if (!closed) runtime_.logger().error("log", closed.error().message);
         done();
       });

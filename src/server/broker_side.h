@@ -81,6 +81,7 @@ class BrokerSide final : public ImageSubscriber {
   Uuid directory_id(size_t root) const;
   void on_state(BrokerState state);
   void get_ready(const ClusterImage& image);
+  void settle_crash_claim();
 
   Parts parts_;
   Events events_;
@@ -106,6 +107,8 @@ class BrokerSide final : public ImageSubscriber {
   bool follows_ = false;  // an image has this process: from then on changes are followed
   bool ready_ = false;
   bool stopping_ = false;
+  bool claim_open_ = false;  // it registers as clean after a crash, and recovery has yet to confirm that
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau::server

@@ -256,6 +256,8 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   raft.own_endpoints = without_guessed_loopback(runtime.logger(), options, std::move(own_endpoints));
   raft.peers = peers;
   TRY_ASSIGN(storage.raft, RaftDriver::open(runtime, raft));
+  if (options.is_broker && storage.directories.size() == options.log_dirs.size())
+    storage.witness = CrashWitness(storage.directories, runtime.logger());
   return storage;
 }
 

@@ -7,6 +7,7 @@
 #include "log/log_directory.h"
 #include "raft/driver/raft_driver.h"
 #include "raft/metadata/node_identity.h"
+#include "replication/logs/crash_witness.h"
 #include "server/node_options.h"
 
 namespace moldau::server {
@@ -14,6 +15,7 @@ namespace moldau::server {
 struct Storage {
   std::vector<std::unique_ptr<LogDirectory>> directories;  // in the order of log.dirs, those that work
   std::unique_ptr<io::FileLock> metadata_lock;             // of a metadata.log.dir that is not among them
+  CrashWitness witness;
   IdentityOptions identity_options;
   NodeIdentity identity;
   RecordBuffer bootstrap;

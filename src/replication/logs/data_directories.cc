@@ -16,8 +16,8 @@ struct Opened {
 }  // namespace
 
 DataDirectories::DataDirectories(io::Runtime& runtime, std::vector<std::unique_ptr<LogDirectory>> roots,
-                                 int recovery_threads, size_t missing)
-    : lane_(runtime.control_lane()), missing_(missing) {
+                                 int recovery_threads, size_t missing, CrashWitness witness)
+    : lane_(runtime.control_lane()), missing_(missing), witness_(std::move(witness)) {
   for (auto& directory : roots) {
     const auto logs = std::ranges::count_if(directory->found(), [](const FoundLog& log) {
       return log.parsed.kind == LogDirectoryKind::kLog || log.parsed.kind == LogDirectoryKind::kFuture;
@@ -60,6 +60,7 @@ size_t DataDirectories::emptiest_root(std::span<const size_t> planned) const {
 }
 
 bool DataDirectories::fail_root(size_t index) {
+  witness_.spoil(root(index).root() + " is offline");
   return !std::exchange(roots_[index].failed, true);
 }
 
@@ -120,6 +121,9 @@ void DataDirectories::load(size_t root, const FoundLog& which, LogOpen how, LogD
   auto outcome = std::make_shared<Opened>();
   LogDirectory& directory = *roots_[root].directory;
   how.shortage = &outcome->shortage;
+  const TopicPartition id{which.topic_id.value_or(Uuid()), which.parsed.partition};
+  how.witness = witness_.slot_for(which.name, id);
+  how.after_process_crash = witness_.follows_process_crash();
   queue(root, &Root::loads,
         {[&directory, outcome, which, how = std::move(how)]() mutable {
            if (how.progress && !how.progress({}))  // not begun any more
@@ -127,8 +131,9 @@ void DataDirectories::load(size_t root, const FoundLog& which, LogOpen how, LogD
            else
              outcome->log = directory.load(which, std::move(how));
          },
-         [this, root, outcome, done = std::move(done)]() mutable {
+         [this, root, id, outcome, done = std::move(done)]() mutable {
            roots_[root].shortage = outcome->shortage;
+           if (outcome->log) witness_.check_loaded(id, **outcome->log);
            done(std::move(outcome->log));
          }});
 }
@@ -144,6 +149,7 @@ void DataDirectories::create(size_t root, std::string topic, PartitionId partiti
   LogDirectory& directory = *roots_[root].directory;
   how.shortage = &outcome->shortage;
   const std::string name = partition_directory_name(topic, partition);
+  how.witness = witness_.slot_for(name, {topic_id, partition});
   const bool again = roots_[root].unfinished.erase(name) > 0;
   Change creation{
       [&directory, outcome, name, again, topic = std::move(topic), partition, topic_id,
@@ -209,6 +215,7 @@ void DataDirectories::promote(Place future, Done done) {
 
 void DataDirectories::rename(Place place, LogDirectoryKind to, Uuid random_id, std::unique_ptr<Log> log,
                              std::move_only_function<void(Result<std::string>)> done) {
+  if (log) witness_.forget(place.name);
   change<Result<std::string>>(
       place.root,
       [name = std::move(place.name), to, random_id, log = std::move(log)](LogDirectory& directory) mutable {

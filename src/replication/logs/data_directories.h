@@ -13,6 +13,7 @@
 
 #include "io/runtime.h"
 #include "log/log_directory.h"
+#include "replication/logs/crash_witness.h"
 
 namespace moldau {
 
@@ -28,7 +29,9 @@ class DataDirectories {
 
   // `missing`: how many more of log.dirs there are, which couldn't be opened.
   DataDirectories(io::Runtime& runtime, std::vector<std::unique_ptr<LogDirectory>> roots,
-                  int recovery_threads, size_t missing = 0);
+                  int recovery_threads, size_t missing = 0, CrashWitness witness = {});
+
+  CrashWitness& witness() { return witness_; }
 
   // How many logs of one root are loaded at a time, from the next load on.
   void set_recovery_threads(int threads);
@@ -112,6 +115,7 @@ class DataDirectories {
   io::Lane& lane_;
   std::vector<Root> roots_;
   const size_t missing_;
+  CrashWitness witness_;
 };
 
 }  // namespace moldau

@@ -118,6 +118,7 @@ void ClusterFaults::kill(Node& node) {
   c_.rare().met("fault: process kill");
   if (!node.process().is_running()) c_.rare().met("fault: crash while starting");
   c_.crash(node, Crash::kProcessKill);
+  if (dice_.chance(40)) node.machine->disk().remount();
   start_later(node);
 }
 

@@ -30,6 +30,7 @@ void ClusterFaults::kill_all_brokers(Node& /*node*/) {
 
 void ClusterFaults::end_outage() {
   const size_t count = c_.nodes().size(), first = dice_.below(count);
+  const bool remounts = dice_.chance(50);
   for (size_t i = 0; i < count; ++i) {
     Node& node = c_.nodes()[(first + i) % count];
     if (!node.is_broker || node.running()) continue;
@@ -37,6 +38,8 @@ void ClusterFaults::end_outage() {
       replace_disk(node);
     else if (dice_.chance(70) && may_lose_power(node))
       c_.crash(node, Crash::kPowerLoss);
+    else if (remounts)
+      node.machine->disk().remount();
     start_later(node);
   }
 }

@@ -117,6 +117,7 @@ void ClusterStage::expect_no_leader_for(Duration how_long) {
 
 void ClusterStage::kill(int id) {
   if (node(id).running()) cluster_.crash(node(id), Crash::kProcessKill);
+  node(id).machine->disk().remount();
 }
 
 void ClusterStage::lose_unsynced(int broker) {
