@@ -1,0 +1,120 @@
+#include "io/reserve/reserving_file_system.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace moldau::io {
+namespace {
+
+// Another thread or process may take the released space first.
+constexpr int kMaxReleases = 3;
+
+bool found_no_space(const auto& result) {
+  return !result && result.error().kind == IoError::Kind::kNoSpace;
+}
+
+auto call_with_reserve(DiskReserve& reserve, const WriteRule& rule, int64_t bytes, const auto& call) {
+  auto result = call();
+  if (!found_no_space(result)) return result;
+  (void)reserve.measure();  // stops producers before they can take what is released
+  const Urgency urgency = bytes <= rule.max_urgent_bytes ? rule.urgency : Urgency::kNone;
+  for (int i = 0; i < kMaxReleases && found_no_space(result) && reserve.release(urgency, bytes); ++i)
+    result = call();
+  if (rule.is_metadata_log && found_no_space(result)) reserve.set_blocks_metadata(true);
+  return result;
+}
+
+class ReservingFile final : public File {
+ public:
+  ReservingFile(std::shared_ptr<File> inner, std::shared_ptr<DiskReserve> reserve, const WriteRule& rule)
+      : inner_(std::move(inner)), reserve_(std::move(reserve)), rule_(rule) {}
+
+  IoStatus write_at(int64_t position, std::span<const Bytes> parts) override {
+    if (rule_.use && !reserve_->admits(*rule_.use))
+      return std::unexpected(
+          IoError{IoError::Kind::kNoSpace, "write " + path() + ": the disk is full up to its reserve"});
+    int64_t bytes = 0;
+    for (const Bytes part : parts) bytes += std::ssize(part);
+    TRY(call_with_reserve(*reserve_, rule_, bytes, [&] { return inner_->write_at(position, parts); }));
+    if (rule_.is_metadata_log && reserve_->blocks_metadata()) reserve_->set_blocks_metadata(false);
+    reserve_->note_write(position, bytes);
+    return {};
+  }
+
+  const std::string& path() const override { return inner_->path(); }
+  IoResult<int64_t> size() const override { return inner_->size(); }
+  IoResult<size_t> read_at(int64_t position, MutableBytes into) const override {
+    return inner_->read_at(position, into);
+  }
+  IoResult<size_t> read_uncached(int64_t position, MutableBytes into) const override {
+    return inner_->read_uncached(position, into);
+  }
+  IoStatus truncate(int64_t size) override { return inner_->truncate(size); }
+  IoStatus sync() override { return inner_->sync(); }
+  bool cached(int64_t position, int64_t length) const override { return inner_->cached(position, length); }
+  int descriptor() const override { return inner_->descriptor(); }
+
+ private:
+  std::shared_ptr<File> inner_;
+  std::shared_ptr<DiskReserve> reserve_;
+  WriteRule rule_;
+};
+
+}  // namespace
+
+ReservingFileSystem::ReservingFileSystem(FileSystem& inner, const std::vector<std::string>& directories,
+                                         int64_t reserve_bytes, Rules rules)
+    : inner_(inner), rules_(std::move(rules)) {
+  for (const std::string& directory : directories)
+    if (std::ranges::find(reserves_, directory, &DiskReserve::directory) == reserves_.end())
+      reserves_.push_back(std::make_shared<DiskReserve>(inner, directory, reserve_bytes));
+}
+
+std::shared_ptr<DiskReserve> ReservingFileSystem::reserve_of(std::string_view path) const {
+  std::shared_ptr<DiskReserve> innermost;
+  for (const auto& reserve : reserves_) {
+    const std::string& root = reserve->directory();
+    if (path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/') &&
+        (!innermost || root.size() > innermost->directory().size()))
+      innermost = reserve;
+  }
+  return innermost;
+}
+
+bool ReservingFileSystem::admits(std::string_view path, SpaceUse use) const {
+  return std::ranges::all_of(
+      reserves_, [&](const auto& reserve) { return reserve->admits(use) || reserve_of(path) != reserve; });
+}
+
+WriteRule ReservingFileSystem::rule_of(const DiskReserve& reserve, std::string_view path) const {
+  return rules_(path.substr(std::min(path.size(), reserve.directory().size() + 1)));
+}
+
+template <class Call>
+auto ReservingFileSystem::add_name(const std::string& path, const Call& call) {
+  const auto reserve = reserve_of(path);
+  return reserve ? call_with_reserve(*reserve, rule_of(*reserve, path), 0, call) : call();
+}
+
+IoResult<std::shared_ptr<File>> ReservingFileSystem::open(const std::string& path, OpenMode mode) {
+  auto reserve = mode == OpenMode::kRead ? nullptr : reserve_of(path);
+  const auto call = [&] { return inner_.open(path, mode); };
+  if (!reserve) return call();
+  const WriteRule rule = rule_of(*reserve, path);
+  TRY_ASSIGN(auto file, call_with_reserve(*reserve, rule, 0, call));
+  return std::make_shared<ReservingFile>(std::move(file), std::move(reserve), rule);
+}
+
+IoStatus ReservingFileSystem::create_directories(const std::string& path) {
+  return add_name(path + "/", [&] { return inner_.create_directories(path); });  // as urgent as its files
+}
+
+IoStatus ReservingFileSystem::rename(const std::string& from, const std::string& to) {
+  return add_name(from, [&] { return inner_.rename(from, to); });
+}
+
+IoResult<std::unique_ptr<FileLock>> ReservingFileSystem::lock(const std::string& path) {
+  return add_name(path, [&] { return inner_.lock(path); });
+}
+
+}  // namespace moldau::io
