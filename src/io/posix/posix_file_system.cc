@@ -168,7 +168,8 @@ IoResult<std::unique_ptr<FileLock>> PosixFileSystem::lock(const std::string& pat
   const std::string number = std::to_string(::getpid()) + "\n";
   if (::ftruncate(descriptor.get(), 0) != 0 ||
       ::pwrite(descriptor.get(), number.data(), number.size(), 0) != static_cast<ssize_t>(number.size())) {
-    return system_error(errno, "write " + path);
+    // The number only improves a message.
+    if (errno != ENOSPC && errno != EDQUOT) return system_error(errno, "write " + path);
   }
   return std::make_unique<PosixFileLock>(std::move(descriptor));
 }
