@@ -12,7 +12,7 @@ namespace moldau {
 namespace {
 
 constexpr Duration kMaxFetchWait = std::chrono::milliseconds(500);  // at the leader, as in Kafka
-// A full disk may be cleaned up. But a node that can't append holds up the others, so it stops after this time.
+// A node that can't append for another cause than a shortage holds up the others, so it stops after this time.
 constexpr Duration kMaxAppendFailure = std::chrono::seconds(10);
 constexpr Duration kUnreachableWarningInterval = std::chrono::seconds(5);
 
@@ -124,7 +124,7 @@ bool LeaderFetcher::append(Bytes records) {
 // The records are fetched again within milliseconds, so the error is logged once. An Apache Kafka node stops at once.
 void LeaderFetcher::append_failed(const Error& error) {
   const bool fenced = log_.log().fenced();
-  if (lacks_descriptors(error) && !fenced)  // D9
+  if (is_shortage(error) && !fenced)  // D9
     return core_.log_limited(io::Level::kWarn,
                              "couldn't append to the metadata log, retrying: " + error.message);
   if (!appends_failing_ || appends_failing_->log_end != log_.end().offset) {

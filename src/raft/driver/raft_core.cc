@@ -110,9 +110,11 @@ void RaftCore::when_pool_idle(io::Task task) {
 }
 
 bool RaftCore::retry_later(const Error& error, io::Task again) {
-  if (!lacks_descriptors(error)) return false;
+  if (!is_shortage(error)) return false;
   if (ended()) return true;
-  log_limited(io::Level::kWarn, "out of file descriptors, retrying: " + error.message);
+  log_limited(io::Level::kWarn, (lacks_descriptors(error) ? "out of file descriptors, retrying: "
+                                                          : "out of disk space, retrying: ") +
+                                    error.message);
   retries_.push_back(std::move(again));
   if (retry_timer_) return true;
   retry_timer_ = lane.after(kDescriptorRetry, [this] {

@@ -90,7 +90,7 @@ class RaftCore {
                                  }));
   }
   void when_pool_idle(io::Task task);
-  // If the error is a lack of file descriptors, returns true and runs `again` soon, unless the driver has ended by then.
+  // If the error is a lack of file descriptors or disk space, returns true and runs `again` soon, unless the driver has ended by then.
   bool retry_later(const Error& error, io::Task again);
   // The same, and any other error is a fault.
   void retry_or_fault(const Error& error, io::Task again);

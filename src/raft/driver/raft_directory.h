@@ -28,5 +28,9 @@ Status write_election_state(io::FileSystem& files, const std::string& metadata_l
 
 // Whether a storage error was EMFILE or ENFILE. Errors of the log keep only the system's text of their cause.
 bool lacks_descriptors(const Error& error);
+bool lacks_disk_space(const Error& error);  // ENOSPC or EDQUOT
+inline bool is_shortage(const Error& error) {
+  return lacks_descriptors(error) || lacks_disk_space(error);
+}
 
 }  // namespace moldau

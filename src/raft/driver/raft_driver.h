@@ -20,7 +20,7 @@
 //   D6  a voter asks for what follows a record only when that record is durable here
 //   D8  the voters are those of the newest VotersRecord in the log, committed or not; at most one change isn't committed
 //   D7  what is committed is never cut off: a leader that asks for it is a fault
-//   D9  a lack of file descriptors is no fault: the step is retried, and whatever depends on it waits
+//   D9  a lack of file descriptors or disk space is no fault: the step is retried, and whatever depends on it waits
 //
 // RaftDriver performs the output and connects the parts, each of which owns its state: RaftCore (the quorum and its inputs), RaftLog,
 // CommitDelivery, LeaderFetcher, SnapshotTransfer, ElectionSender, ClusterCheck, VoterChanger and VoterReporter.

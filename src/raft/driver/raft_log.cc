@@ -202,9 +202,9 @@ void RaftLog::acquire(io::Task input) {
 void RaftLog::run_truncation(LogOwner::Operation operation, io::Task then) {
   core_.suspend_input();
   start_while_detached_ = start();
-  owner_.run_detached(std::move(operation), LogOwner::RetryOn::kDescriptors,
+  owner_.run_detached(std::move(operation), LogOwner::RetryOn::kAnyShortage,
                       [this, then = std::move(then)](const Status& status) mutable {
-                        if (!status && !(core_.ended() && lacks_descriptors(status.error())))
+                        if (!status && !(core_.ended() && is_shortage(status.error())))
                           core_.fault(status.error());
                         owner_.release();
                         if (core_.ended()) return;
@@ -327,7 +327,7 @@ void RaftLog::remove_segments(const std::shared_ptr<SegmentRemoval>& removal) {
 }
 
 void RaftLog::retention_failed(const Error& error) {
-  if (!lacks_descriptors(error) || log().fenced()) return core_.fault(error);
+  if (!is_shortage(error) || log().fenced()) return core_.fault(error);
   core_.log_limited(io::Level::kWarn, "old metadata segments stay until the next snapshot: " + error.message);
 }
 
