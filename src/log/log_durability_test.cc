@@ -140,7 +140,6 @@ struct FullDiskRetention : LogDurability {
     ASSERT_TRUE(removal && *removal);
     (*removal)->rename();
     ASSERT_TRUE(log->complete_removal(**removal));
-    ASSERT_FALSE(*disk->exists(kFirstSegment));
   }
 };
 
@@ -150,6 +149,7 @@ TEST_F(FullDiskRetention, NoCrashForgetsAProducerIfTheSnapshotFitsInPlaceOfTheIn
   disk->observe(
       [&](sim::DiskCall, const std::string&) { crashes.push_back(disk->after_power_loss(crashes.size())); });
   delete_segment();
+  ASSERT_FALSE(*disk->exists(kFirstSegment));
   ASSERT_GT(crashes.size(), 10u);
   for (auto& crash : crashes) {
     test::Fixture again(std::move(crash));
@@ -158,9 +158,14 @@ TEST_F(FullDiskRetention, NoCrashForgetsAProducerIfTheSnapshotFitsInPlaceOfTheIn
   }
 }
 
-TEST_F(FullDiskRetention, OtherwiseTheSnapshotTakesThePlaceOfTheSegment) {
+TEST_F(FullDiskRetention, OtherwiseTheSegmentStaysUntilTheSnapshotFits) {
   fill_disk(0);
   delete_segment();
+  EXPECT_TRUE(*disk->exists(kFirstSegment));
+  EXPECT_TRUE(log->retention_postponed());
+  disk->set_capacity(disk->used_bytes() + sim::kPageBytes);
+  delete_segment();
+  EXPECT_FALSE(*disk->exists(kFirstSegment));
   lose_power_and_open();
   EXPECT_TRUE(log->producers().find(ProducerId(7)));
 }

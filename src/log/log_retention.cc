@@ -5,6 +5,7 @@
 #include "base/simulation_hooks.h"
 #include "log/log.h"
 #include "log/segment.h"
+#include "log/state/producer_snapshot.h"
 
 namespace moldau {
 namespace {
@@ -260,6 +261,18 @@ io::IoStatus SegmentRemoval::free_space_for_snapshot() {
   return {};
 }
 
+// NoProducerForgotten: a segment goes only when a snapshot after it is on the disk, or there is no producer to remember.
+io::IoStatus SegmentRemoval::check_producers_survive(size_t segment) const {
+  if (snapshot_.empty() || snapshot_ == format_producer_snapshot(ProducerState())) return {};
+  for (size_t later = segment + 1; later < segments_.size(); ++later) {
+    const std::string& name = segments_[later].back();
+    if (name.ends_with(kSnapshotSuffix) && files_->exists(directory_ + "/" + name).value_or(false)) return {};
+  }
+  return std::unexpected(io::IoError{
+      io::IoError::Kind::kNoSpace,
+      "the disk has no space for a producer snapshot of " + std::to_string(snapshot_.size()) + " bytes"});
+}
+
 void SegmentRemoval::rename() {
   // The segment that the log goes on with may be new: its name has to be there before the old ones go.
   outcome_ = sync();
@@ -267,6 +280,7 @@ void SegmentRemoval::rename() {
   if (outcome_ && !snapshot_.empty()) outcome_ = write_snapshot();
   size_t done = 0;
   while (outcome_ && done < segments_.size()) {
+    outcome_ = check_producers_survive(done);
     for (const std::string& name : segments_[done])
       if (outcome_) outcome_ = set_aside(name);
     if (outcome_) outcome_ = sync();

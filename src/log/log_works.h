@@ -172,6 +172,7 @@ class SegmentRemoval {
   io::IoStatus set_aside(const std::string& name);
   io::IoStatus write_snapshot();
   io::IoStatus free_space_for_snapshot();
+  io::IoStatus check_producers_survive(size_t segment) const;
 
   io::FileSystem* files_ = nullptr;
   std::string directory_;
