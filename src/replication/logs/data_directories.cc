@@ -1,6 +1,7 @@
 #include "replication/logs/data_directories.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/assert.h"
@@ -53,7 +54,9 @@ std::optional<size_t> DataDirectories::root_of(const Uuid& directory_id) const {
 
 size_t DataDirectories::emptiest_root(std::span<const size_t> planned) const {
   size_t best = 0;
-  const auto load = [&](size_t i) { return std::pair(roots_[i].failed, roots_[i].partitions + planned[i]); };
+  const auto load = [&](size_t i) {
+    return std::tuple(roots_[i].failed, roots_[i].full, roots_[i].partitions + planned[i]);
+  };
   for (size_t i = 1; i < roots_.size(); ++i)
     if (load(i) < load(best)) best = i;
   return best;
@@ -62,6 +65,10 @@ size_t DataDirectories::emptiest_root(std::span<const size_t> planned) const {
 bool DataDirectories::fail_root(size_t index) {
   witness_.spoil(root(index).root() + " is offline");
   return !std::exchange(roots_[index].failed, true);
+}
+
+bool DataDirectories::set_full(size_t index, bool full) {
+  return std::exchange(roots_[index].full, full) != full;
 }
 
 size_t DataDirectories::offline() const {

@@ -45,11 +45,12 @@ class DataDirectories {
   void set_id(size_t index, const Uuid& id) { roots_[index].id = id; }
   // The root that a directory id names; nullopt: none of ours.
   std::optional<size_t> root_of(const Uuid& directory_id) const;
-  // With the fewest partitions, of those that work. `planned`: by root, so many more will come.
+  // With the fewest partitions, of those that work and have space. `planned`: by root, so many more will come.
   size_t emptiest_root(std::span<const size_t> planned) const;
   // The root can't be used any more: what is asked of it from now on fails without touching it. False: it was known.
   bool fail_root(size_t index);
   bool failed(size_t index) const { return roots_[index].failed; }
+  bool set_full(size_t index, bool full);  // true: that is a change
   size_t missing() const { return missing_; }
   size_t offline() const;  // of log.dirs: those that failed, and the missing ones
   // Asked in `done` of a call that has failed: whether it may succeed later, as when the disk is full.
@@ -102,6 +103,7 @@ class DataDirectories {
     std::set<std::string>
         unfinished;  // names whose creation a shortage has stopped: something may be left of it
     bool failed = false;
+    bool full = false;
   };
 
   template <class T>

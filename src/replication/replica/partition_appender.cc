@@ -149,6 +149,10 @@ std::optional<ports::AppendOutcome> PartitionAppender::refuse_append(const Appen
                                by_quorum ? quorum : owner_.options().min_insync_replicas)};
   }
   if (checkpoint_.holds_appends()) return failed_append(checkpoint_.appends_held());
+  if (call.origin == AppendOrigin::kClient && !owner_.claim_space(io::SpaceUse::kNewData))
+    return failed_append({ErrorCode::kKafkaStorageError,
+                          fmt::format("{}: the disk of broker {} is full; writes resume when space is freed",
+                                      owner_.name(), host_.self.value)});
   return std::nullopt;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
+#include "metadata/topic_names.h"
 #include "record/fetched_batches.h"
 
 namespace moldau {
@@ -18,6 +19,12 @@ LogOwner::Operation truncation_to(Offset to) {
 
 LogOwner::Operation restart_at(Offset start) {
   return [start](Log& log, WallMs now) { return log.truncate_fully_and_start_at(start, now); };
+}
+
+bool has_only_markers(Bytes batches) {
+  for (; !batches.empty(); batches = batches.subspan(BatchHeader(batches.data()).size()))
+    if (is_legacy(batches) || !BatchHeader(batches.data()).is_control()) return false;
+  return true;
 }
 
 }  // namespace
@@ -108,6 +115,9 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
 }
 
 void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Done done) {
+  if (!has_only_markers(fetched.records) && !is_internal_topic(owner_.identity().topic) &&
+      !owner_.claim_space(io::SpaceUse::kReplication))
+    return done(refuse_for_space(fetched));
   const auto appended = log().append_as_follower(fetched.records, {.origin = AppendOrigin::kReplication,
                                                                    .leader_epoch = fetched.epoch,
                                                                    .now_ms = host_.lane.clock().wall_ms(),
@@ -120,11 +130,7 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     return done({.error = appended.error().code});
   }
   if (appended->needs_open) return append_after_open(std::move(fetched), std::move(done));
-  role_.follow_high_watermark(fetched.high_watermark);
-  role_.compaction().on_leader_bound(fetched.removal_bound);
-  const Offset start = std::min(fetched.log_start, role_.high_watermark());
-  if (start > log().log_start() && log().advance_log_start(start, role_.high_watermark()))
-    role_.watches().note_change();
+  follow_offsets(fetched);
   if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
   owner_.flush([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
@@ -132,6 +138,25 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
     done(followed());
   });
+}
+
+void PartitionFollower::follow_offsets(const Fetched& fetched) {
+  role_.follow_high_watermark(fetched.high_watermark);
+  role_.compaction().on_leader_bound(fetched.removal_bound);
+  const Offset start = std::min(fetched.log_start, role_.high_watermark());
+  if (start > log().log_start() && log().advance_log_start(start, role_.high_watermark()))
+    role_.watches().note_change();
+}
+
+// DeleteRecords frees a full disk, so the log start offset is still followed and reported. An error makes the fetcher back off,
+// but carries no position.
+PartitionFollower::Followed PartitionFollower::refuse_for_space(const Fetched& fetched) {
+  follow_offsets(fetched);
+  const std::pair starts(log().log_start(), checkpoint_.log_start());
+  if (!owner_.must_flush_first() && std::exchange(starts_at_refusal_, starts) != starts) return followed();
+  host_.logger.limited(io::Level::kWarn, "replication",
+                       owner_.name() + ": replication waits until disk space is freed");
+  return {.error = ErrorCode::kKafkaStorageError};
 }
 
 void PartitionFollower::append_after_open(Fetched fetched, Done done) {

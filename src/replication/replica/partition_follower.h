@@ -49,6 +49,8 @@ class PartitionFollower {
  private:
   Log& log() const { return owner_.log(); }
   Followed followed() const;
+  void follow_offsets(const Fetched& fetched);
+  Followed refuse_for_space(const Fetched& fetched);
   void append_batches(Fetched fetched, OpenFiles open_files, Done done);
   void append_after_open(Fetched fetched, Done done);
   void cut(LogOwner::Operation how, Done done);
@@ -59,7 +61,8 @@ class PartitionFollower {
   PartitionRole& role_;
   PartitionMaintenance& maintenance_;
   PartitionCheckpoint& checkpoint_;
-  io::Task when_flushed_;  // of durable_position: outlasts flushes that fail
+  io::Task when_flushed_;                          // of durable_position: outlasts flushes that fail
+  std::pair<Offset, Offset> starts_at_refusal_{};  // of the log and of the checkpoint
   io::Lifetime lifetime_;
 };
 

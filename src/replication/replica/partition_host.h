@@ -9,6 +9,7 @@
 
 #include "base/transaction.h"
 #include "io/blocking_pool.h"
+#include "io/reserve/reserving_file_system.h"
 #include "log/log.h"
 #include "ports/traffic.h"
 #include "replication/broker_view.h"
@@ -40,6 +41,7 @@ struct PartitionHost {
   std::map<Partition*, std::shared_ptr<Partition>> retiring{};  // until their last tasks have ended
   // A partition's log can't be written any more; called on the lane, perhaps more than once.
   std::function<void(const TopicPartition&, const Error&)> on_broken{};
+  const io::ReservingFileSystem* reserves = nullptr;  // null: the disks have no reserve
   // There was no room for what it should have appended; called on the lane, each time.
   std::function<void(const TopicPartition&, const Error&)> on_no_room{};
   std::function<void(const TopicPartition&)> on_room{};  // with its first append after that

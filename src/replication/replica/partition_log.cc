@@ -39,6 +39,12 @@ void PartitionLog::append_failed(const Error& error) {
   if (host_.on_no_room) host_.on_no_room(identity_.id, error);
 }
 
+bool PartitionLog::claim_space(io::SpaceUse use) {
+  if (!host_.reserves || !has_log() || host_.reserves->admits(log().directory(), use)) return true;
+  lacks_disk_space_ = true;
+  return false;
+}
+
 void PartitionLog::report_broken(const Error& error) const {
   if (host_.on_broken) host_.on_broken(identity_.id, error);
 }

@@ -47,6 +47,8 @@ class PartitionLog : public LogOwner {
   // Call after every append to the log, as the leader or as a follower.
   void note_append(const Result<AppendResult>& appended);
   void append_failed(const Error& error);
+  // False if the disk is too full for this use, which then counts as a failed append.
+  bool claim_space(io::SpaceUse use);
   bool lacks_disk_space() const { return lacks_disk_space_; }  // at its last append
   void report_broken(const Error& error) const;
   UncommittedBytes& uncommitted() { return uncommitted_; }
