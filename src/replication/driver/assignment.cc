@@ -352,27 +352,13 @@ void Assignment::on_broken(const TopicPartition& id, const Error& error) {
     fail_root(hosted->second.place.root, error);
 }
 
-void Assignment::on_no_room(const TopicPartition& id, const Error& error) {
-  if (const auto hosted = hosted_.find(id); hosted != hosted_.end())
-    fail_if_full_for_long(hosted->second.place.root, id, error);
+void Assignment::on_no_room(const TopicPartition& id, const Error&) {
+  if (const auto hosted = hosted_.find(id); hosted != hosted_.end()) on_root_full(hosted->second.place.root);
 }
 
 void Assignment::on_room(const TopicPartition& id) {
   if (const auto hosted = hosted_.find(id); hosted != hosted_.end())
     remover_.on_space(hosted->second.place.root);
-}
-
-void Assignment::fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error) {
-  if (remover_.on_full(root) && another_can_lead(id)) fail_root(root, error);
-}
-
-bool Assignment::another_can_lead(const TopicPartition& id) const {
-  const PartitionRegistration* partition = image_ ? image_->partition(id) : nullptr;
-  if (!partition) return false;
-  const auto is_other = [&](int32_t id) { return id != p_.self.value && image_->is_active(BrokerId(id)); };
-  auto others = std::ranges::count_if(partition->isr.raw(), is_other);
-  if (partition->slack > 0) others += std::ranges::count_if(partition->elr.raw(), is_other);
-  return others > partition->slack;
 }
 
 void Assignment::fail_root(size_t root, const Error& error) {

@@ -110,9 +110,10 @@ class Assignment final : private ReplicaMoves::Host {
   const std::set<TopicPartition>& incomplete() const { return losses_.all(); }
   // A partition's log can't be written any more: takes its directory offline.
   void on_broken(const TopicPartition& id, const Error& error);
-  // It couldn't append for want of room. A full disk may be cleaned up; if that takes long and another broker is in its ISR, the
-  // directory goes offline.
+  void fail_root(size_t root, const Error& error) override;
+  // A partition could not append for lack of space, or a directory is down to its reserve: frees what it can.
   void on_no_room(const TopicPartition& id, const Error& error);
+  void on_root_full(size_t root) { remover_.on_full(root); }
   void on_room(const TopicPartition& id);  // it has appended again
   // From now on partitions that nobody leads, or in whose ISR this broker isn't, aren't fetched any more.
   void begin_shutdown() { shutting_down_ = true; }
@@ -144,9 +145,6 @@ class Assignment final : private ReplicaMoves::Host {
   }
   OffsetCheckpoint unchecked_high_watermarks(size_t root) const;
 
-  void fail_root(size_t root, const Error& error) override;
-  void fail_if_full_for_long(size_t root, const TopicPartition& id, const Error& error);
-  bool another_can_lead(const TopicPartition& id) const;
   void lose(const TopicPartition& id) override;
 
   Part part_of(const ClusterImage& image, const TopicPartition& id, const PartitionRegistration& partition);

@@ -130,7 +130,7 @@ void Assignment::load(const std::shared_ptr<Step>& step, const TopicPartition& i
           found_.current.erase(key);
           return host(step, id, std::move(hosted), std::move(*log), high_watermark);
         }
-        if (!closing_ && p_.directories.shortage(hosted.place.root) == Shortage::kDescriptors) {
+        if (!closing_ && p_.directories.may_heal(hosted.place.root)) {
           p_.logger.limited(io::Level::kWarn, "log", log.error().message + "; will try again");
           return load_retries_.add(
               [this, step, id, hosted, again] {
@@ -238,7 +238,7 @@ void Assignment::not_created(size_t root, const TopicPartition& id, const Error&
       fmt::format("the partition is offline until {}: {}",
                   full ? "disk space is freed" : "file descriptors are available", error.message));
   set_offline(id, true);
-  if (full) fail_if_full_for_long(root, id, error);
+  if (full) on_root_full(root);
   retry_soon_ |= !full;
 }
 

@@ -35,7 +35,7 @@ TEST(PartitionDriver, after_a_failed_sync_nobody_who_waits_for_one_is_acknowledg
   EXPECT_EQ(b.partition("t")->high_watermark(), Offset(1));
 }
 
-TEST(PartitionDriver, a_directory_that_stays_full_is_given_up_where_others_can_take_over) {
+TEST(PartitionDriver, a_directory_that_stays_full_stays_online) {
   for (const bool others : {false, true}) {
     BrokerBench b(5);
     b.add_broker(BrokerId(2));
@@ -50,10 +50,9 @@ TEST(PartitionDriver, a_directory_that_stays_full_is_given_up_where_others_can_t
     b.world().run_for(6s);
     EXPECT_NE(b.produce("t"), ErrorCode::kNone);
     b.world().run_for(1s);
-    EXPECT_EQ(b.failures.size(), others ? 1u : 0u);
-    if (others) continue;
+    EXPECT_TRUE(b.failures.empty());
     b.disk().set_capacity(int64_t{1} << 40);
-    EXPECT_EQ(b.produce("t"), ErrorCode::kNone) << "the only replica waits for room";
+    EXPECT_EQ(b.produce("t"), ErrorCode::kNone);
   }
 }
 

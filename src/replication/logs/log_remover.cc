@@ -9,7 +9,6 @@
 namespace moldau {
 namespace {
 
-constexpr Duration kMaxFull = std::chrono::seconds(10);
 // Without a failure for that long, a directory is no longer full: new logs are tried every 10 s.
 constexpr Duration kFullExpiry = std::chrono::seconds(15);
 constexpr Duration kRemovedBatchesCheck = std::chrono::seconds(4);  // while a directory is full
@@ -105,13 +104,13 @@ bool LogRemover::is_full(size_t root) const {
   return full_[root] && p_.lane.clock().now() - full_[root]->last <= kFullExpiry;
 }
 
-bool LogRemover::on_full(size_t root) {
+void LogRemover::on_full(size_t root) {
   const Instant now = p_.lane.clock().now();
   const auto check_at = [&](Instant at) { return (at - full_[root]->since) / kRemovedBatchesCheck; };
   if (!is_full(root) || check_at(now) > check_at(full_[root]->last)) free_removed_batches(p_, root);
   if (!is_full(root)) {
     full_[root] = Full{.since = now};
-    // The next retention check may come only after the directory has gone offline.
+    // The next retention check may be minutes away.
     for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
       PartitionLane& lane = p_.partitions.lane(i);
       lane.lane().post([&lane] {
@@ -121,9 +120,7 @@ bool LogRemover::on_full(size_t root) {
     }
   }
   full_[root]->last = now;
-  const Instant since = full_[root]->since;
   hurry();
-  return now - since >= kMaxFull;
 }
 
 void LogRemover::hurry() {

@@ -30,8 +30,8 @@ class LogRemover {
   void remove(const Place& deleted, int64_t delay_ms);
   void rename_to_stray(const Place& place, std::string_view why);
 
-  // A write has found no space. Frees what it can; returns true if the directory has been full for long.
-  bool on_full(size_t root);
+  // A write has found no space. Frees what it can.
+  void on_full(size_t root);
   void on_space(size_t root) { full_[root].reset(); }
   // Removes now what waits for file.delete.delay.ms: readers keep the files that they have open.
   void hurry();
