@@ -185,6 +185,7 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | `moldau.console.allow.remote` | `false` | Console users on other machines may read records and make changes without a login, or log in without HTTPS. |
 | `moldau.console.hosts` | | More host names under which browsers may open the console. |
 | `moldau.console.listener.name` | chosen by the node | The brokers' listener that the console connects to. |
+| `moldau.disk.reserve.bytes` | `-1` (automatic) | The [free space that producers cannot use](../operate/disk-space.md). |
 | `moldau.lanes` | `0` (automatic) | The number of [threads for partitions and clients](../operate/configure.md#threads). |
 | `moldau.log.format` | `text` | `json` writes [the log](../operate/monitor.md#the-log) as JSON lines. |
 | `auto.heal.enable` | `false` | [Replace lost brokers and move replicas automatically](../operate/healing.md). That page has the other `auto.heal.*` keys. |

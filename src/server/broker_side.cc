@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/value.h"
+#include "metadata/healing_version.h"
 #include "ports/configs.h"
 #include "server/coordinator_options.h"
 #include "server/topic_options.h"
@@ -132,6 +133,8 @@ void BrokerSide::build_partitions() {
     };
     host.on_room = [this](const TopicPartition& id) { home_.post([this, id] { assignment_->on_room(id); }); };
   }
+  disks_ = std::make_unique<BrokerDisks>(
+      BrokerDisks::Parts{home_, parts_.disks, *directories_, *partitions_, *assignment_});
   groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, options_.node_id,
                                                coordinator_options(options_));
   group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
@@ -151,6 +154,7 @@ void BrokerSide::build_partitions() {
 
 // The other directories go on; without the metadata log, or without any, the node can't.
 void BrokerSide::on_root_failed(size_t root, const Error& error) {
+  parts_.disks.set_offline(directories_->root(root).root());
   size_t failed = 0;
   std::vector<Uuid> directories;
   for (size_t i = 0; i < directories_->roots(); ++i) {
@@ -204,12 +208,30 @@ void BrokerSide::build_lifecycle() {
                                                        [this](BrokerState state) { on_state(state); });
   lifecycle_->set_config_arguments(options_.config_arguments);
   lifecycle_->set_log_end_source([this](protocol::BrokerHeartbeatRequest& heartbeat) {
+    report_disks(heartbeat);
     heartbeat.log_ends = assignment_->log_ends().take();
     return assignment_->log_ends().has_unsent();
   });
   drain_ = std::make_unique<SlackDrain>(home_, *partitions_, options_.node_id);
   reports_ = std::make_unique<DirectoryReports>(runtime_, parts_.controller, options_.node_id,
                                                 [this] { return lifecycle_->epoch(); });
+}
+
+void BrokerSide::on_disk_checked(const io::DiskReserve& disk) {
+  if (disks_->on_checked(disk) && ready_) lifecycle_->heartbeat_soon();
+  // The quorum may be waiting for this disk.
+  if (disk.blocks_metadata() || (disk.is_full() && disk.directory() == options_.metadata_log_dir))
+    lifecycle_->restart_registration_timeout();
+}
+
+void BrokerSide::report_disks(protocol::BrokerHeartbeatRequest& heartbeat) const {
+  const ControllerRegistration* controller =
+      parts_.follower.images().current(home_).controllers().find(parts_.storage.raft->leader().leader);
+  if (controller && has_healing_version(controller->features)) heartbeat.disks = disks_->usage();
+  // A broker that cannot follow the metadata log would not learn that it has been elected.
+  if (!heartbeat.want_shut_down && !options_.is_only_voter() &&
+      parts_.disks.metadata_blocked_for() >= from_ms(options_.integer("broker.session.timeout.ms")))
+    heartbeat.want_fence = true;
 }
 
 Uuid BrokerSide::directory_id(size_t root) const {

@@ -23,6 +23,7 @@
 #include "replication/logs/log_cleaner.h"
 #include "replication/logs/log_retention.h"
 #include "replication/partition/slack_drain.h"
+#include "server/disks/broker_disks.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
 
@@ -33,6 +34,7 @@ class BrokerSide final : public ImageSubscriber {
   struct Parts {  // all outlive the broker
     io::Runtime& runtime;
     const NodeOptions& options;
+    DiskMonitor& disks;
     Storage& storage;  // its directories become the broker's
     MetadataFollower& follower;
     ports::ControllerPort& controller;
@@ -64,6 +66,9 @@ class BrokerSide final : public ImageSubscriber {
   const DataDirectories& directories() const { return *directories_; }
   const Assignment& assignment() const { return *assignment_; }
 
+  void on_disk_checked(const io::DiskReserve& disk);
+  BrokerDisks& disks() { return *disks_; }
+
   void begin_shutdown();
   void stop_upkeep();
   void close(std::function<void()> done);
@@ -76,6 +81,7 @@ class BrokerSide final : public ImageSubscriber {
   void on_root_failed(size_t root, const Error& error);
   void build_upkeep();
   void build_lifecycle();
+  void report_disks(protocol::BrokerHeartbeatRequest& heartbeat) const;
   void report_directories(const ClusterImage& image, const ClusterDelta& delta);
   void report_directory(const Uuid& topic_id, const TopicImage& topic, PartitionId partition);
   Uuid directory_id(size_t root) const;
@@ -92,6 +98,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<Partitions> partitions_;
   std::unique_ptr<ReplicationSide> replication_;
   std::unique_ptr<Assignment> assignment_;
+  std::unique_ptr<BrokerDisks> disks_;
   std::unique_ptr<CheckpointSchedule> checkpoints_;
   std::unique_ptr<SlackDrain> drain_;
   std::unique_ptr<LogRetention> retention_;

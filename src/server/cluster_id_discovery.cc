@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "raft/driver/raft_directory.h"
 #include "raft/metadata/suggested_command.h"
 
 namespace moldau::server {
@@ -80,6 +81,12 @@ void ClusterIdDiscovery::store(const std::string& id) {
       [&files = parts_.runtime.files(), options = parts_.storage.identity_options,
        identity = parts_.storage.identity, id] { return store_cluster_id(files, options, identity, id); },
       lifetime_.guard([this, id](const Status& stored) {
+        if (!stored && lacks_disk_space(stored.error())) {
+          parts_.runtime.logger().limited(io::Level::kWarn, kComponent,
+                                          stored.error().message + "; will try again");
+          store_timer_ = home_.after(std::chrono::seconds(1), [this, id] { store(id); });
+          return;
+        }
         if (!stored) return events_.on_failed(stored.error());
         state_ = State::kKnown;
         parts_.runtime.logger().info(

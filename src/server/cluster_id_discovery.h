@@ -57,6 +57,7 @@ class ClusterIdDiscovery final : public RaftListener {
   State state_;
   bool compared_ = false;  // with the log
   io::Timer say_timer_;
+  io::Timer store_timer_;
   io::Lifetime lifetime_;
 };
 

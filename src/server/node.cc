@@ -7,10 +7,12 @@
 #include "api/authorization.h"
 #include "api/cluster/metadata.h"
 #include "base/assert.h"
+#include "config/value.h"
 #include "coordinator/transaction/driver/transaction_metrics.h"
 #include "io/stall_watch.h"
 #include "log/removed/removed_batches_expiry.h"
 #include "raft/driver/metadata_log_server.h"
+#include "raft/driver/raft_directory.h"
 #include "raft/driver/voting_server.h"
 #include "raft/metadata/metadata_follower.h"
 #include "raft/metadata/snapshot_maker.h"
@@ -23,6 +25,7 @@
 #include "server/client_side.h"
 #include "server/cluster_id_discovery.h"
 #include "server/controller_side.h"
+#include "server/disks/write_rules.h"
 #include "server/make_services.h"
 #include "server/node_configs.h"
 #include "server/own_quorum.h"
@@ -34,6 +37,12 @@ namespace {
 constexpr std::string_view kStartLimit = "server.max.startup.time.ms";
 constexpr Duration kProbeTimeout = std::chrono::seconds(5);
 
+std::vector<std::string> directories_with_reserve(const NodeOptions& options) {
+  std::vector<std::string> directories = options.log_dirs;
+  directories.push_back(options.metadata_log_dir);
+  return directories;
+}
+
 }  // namespace
 
 class Node::Core : public ImageSubscriber,
@@ -41,7 +50,7 @@ class Node::Core : public ImageSubscriber,
                    public std::enable_shared_from_this<Node::Core> {
  public:
   Core(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)
-      : runtime_(runtime),
+      : runtime_(runtime, directories_with_reserve(options), options.integer(kDiskReserveKey), write_rule_of),
         home_(runtime.control_lane()),
         options_(std::move(options)),
         open_files_(open_files),
@@ -80,6 +89,7 @@ class Node::Core : public ImageSubscriber,
   void open();
   void await_security(io::Task done);
   void on_storage(Result<Storage> opened);
+  void watch_disks();
   void build_broker();
   void limit_start();
   void serve_controllers();
@@ -92,7 +102,8 @@ class Node::Core : public ImageSubscriber,
   void close_logs();
   void fail(const Error& error);
 
-  io::Runtime& runtime_;
+  io::ReservingRuntime runtime_;
+  DiskMonitor disks_{runtime_};
   io::Lane& home_;
   const NodeOptions options_;
   const size_t open_files_;
@@ -118,6 +129,7 @@ class Node::Core : public ImageSubscriber,
   std::unique_ptr<admin::NodeReports> reports_;
   std::unique_ptr<ClusterIdDiscovery> discovery_;
   io::Timer start_limit_;
+  io::Timer open_retry_;
   std::list<RemovedBatchesExpiry> removed_batches_;  // one for each directory
   config::Properties
       stored_config_;  // dynamic values from the local log, until the first image replaces them
@@ -186,6 +198,12 @@ void Node::Core::limit_start() {
 }
 
 void Node::Core::on_storage(Result<Storage> opened) {
+  if (!opened && lacks_disk_space(opened.error()) && !stopping_) {
+    runtime_.logger().limited(io::Level::kWarn, "server",
+                              "the start waits until disk space is freed: " + opened.error().message);
+    open_retry_ = home_.after(std::chrono::seconds(1), [this] { open(); });
+    return;
+  }
   if (!opened) return fail(opened.error());
   storage_.emplace(std::move(*opened));
   if (stopping_) return shut_down();
@@ -222,6 +240,7 @@ void Node::Core::on_storage(Result<Storage> opened) {
   storage_->raft->start([this](const Error& error) { fail(error); });
   serve_controllers();
   discovery_->start();
+  watch_disks();
 }
 
 // Who reads the id begins here.
@@ -230,6 +249,19 @@ void Node::Core::on_cluster_id(const std::string& id) {
   storage_->identity.cluster_id = id;
   if (broker_) return broker_->start(id);
   follower_->when_published(Offset(1), [this] { running(); });
+}
+
+void Node::Core::watch_disks() {
+  DiskMonitor::Events events;
+  events.on_checked = [this](const io::DiskReserve& disk) {
+    if (broker_) broker_->on_disk_checked(disk);
+  };
+  events.on_failed = [this](const std::string& directory, const Error& error) {
+    if (directory == options_.metadata_log_dir) return fail(error);
+    if (broker_) broker_->disks().on_failed(directory, error);
+  };
+  disks_.start(options_.is_broker ? storage_->identity_options.log_dirs : std::vector<std::string>(),
+               options_.metadata_log_dir, std::move(events));
 }
 
 void Node::Core::build_broker() {
@@ -245,8 +277,8 @@ void Node::Core::build_broker() {
       lane->run([this, lane, leader] { api::note_lost_leader(*services_, *lane, leader); });
   };
   broker_ = std::make_unique<BrokerSide>(
-      BrokerSide::Parts{runtime_, options_, *storage_, *follower_, controllers_->active(), clients_.bound(),
-                        open_files_, *broker_peers_},
+      BrokerSide::Parts{runtime_, options_, disks_, *storage_, *follower_, controllers_->active(),
+                        clients_.bound(), open_files_, *broker_peers_},
       std::move(events));
   broker_->attach(*storage_->raft);
 }
@@ -270,6 +302,10 @@ void Node::Core::apply(ImageChange change, io::Task done) {
   stored_config_.clear();
   const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
   clients_.set_limits(values);
+  const auto reserve = config::broker_value(*config::find_broker_key(kDiskReserveKey), values);
+  // A controller of Apache Kafka stores any text for this key.
+  disks_.set_reserve(std::max(io::kAutomaticReserve,
+                              config::parse_integer(reserve.value_or("")).value_or(io::kAutomaticReserve)));
   security_.reconfigure(values, starting_);
   if (!starting_) return done();
   await_security(std::move(done));
@@ -318,6 +354,7 @@ void Node::Core::add_early_metrics() {
   metrics::add_controller_metrics(metrics_, [this] {
     return controllers_->own() ? controllers_->own()->sample() : metrics::ControllerSample{};
   });
+  disks_.add_metrics(metrics_);
   security_.add_metrics(metrics_);
   metrics::add_connection_metrics(metrics_, [this](size_t lane) { return clients_.sample(lane); });
   api::add_authorization_metrics(metrics_, [this] { return authorization_.get(); });
@@ -353,6 +390,7 @@ void Node::Core::stop() {
 }
 
 void Node::Core::shut_down() {
+  disks_.stop();
   removed_batches_.clear();
   if (broker_) broker_->stop_upkeep();
   // Nobody reaches this node any more once its connections are closed, and the logs take their time to close: without another

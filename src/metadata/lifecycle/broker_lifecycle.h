@@ -75,6 +75,9 @@ class BrokerLifecycle {
   void set_controller(Instant now, bool known);
   void begin_shutdown(Instant now);
   void set_offline_dirs(Instant now, std::vector<Uuid> offline);
+  void restart_registration_timeout(Instant now) {
+    if (state_ == BrokerState::kStarting) give_up_at_ = now + options_.registration_timeout;
+  }
   void heartbeat_soon(Instant now);  // there are log ends to report
   // The registration lacks fields that the current metadata.version has.
   void set_registration_outdated(bool outdated) { outdated_ = outdated; }

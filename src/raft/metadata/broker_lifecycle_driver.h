@@ -33,6 +33,7 @@ class BrokerLifecycleDriver final : public RaftListener {
   using LogEndSource = std::function<bool(protocol::BrokerHeartbeatRequest&)>;
   void set_log_end_source(LogEndSource source) { log_ends_ = std::move(source); }
   void heartbeat_soon();
+  void restart_registration_timeout() { broker_.restart_registration_timeout(now()); }
   // RaftListener; add it to raft after the controller.
   void on_leader_change(const LeaderAndEpoch& leader) override;
 

@@ -1,0 +1,105 @@
+#include "server/disks/broker_disks.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "io/fan_out.h"
+
+namespace moldau::server {
+namespace {
+
+constexpr Duration kSizeSurveyInterval = std::chrono::seconds(30);
+constexpr ptrdiff_t kMaxReportedReplicas = 32;
+
+bool is_stored_in(const Partition& partition, std::string_view directory) {
+  if (!partition.has_log()) return false;
+  const std::string_view path = partition.log().directory();
+  return path.substr(0, path.rfind('/')) == directory;
+}
+
+// Without waiting for log.retention.check.interval.ms.
+void delete_expired_segments(Partition& partition) {
+  const Log& log = partition.log();
+  if (log.size() > 0 && log.log_start() >= log.log_end())
+    partition.maintenance().retain_unflushed();  // also deletes the active segment
+  else
+    partition.maintenance().retain([] {});
+}
+
+}  // namespace
+
+BrokerDisks::BrokerDisks(const Parts& parts) : p_(parts), surveys_(p_.directories.roots()) {
+  for (size_t i = 0; i < p_.partitions.lanes(); ++i) {
+    lanes_.push_back(&p_.partitions.lane(i).lane());
+    p_.partitions.lane(i).host()->reserves = &p_.monitor.files();
+  }
+}
+
+std::optional<size_t> BrokerDisks::root_of(const std::string& directory) const {
+  for (size_t root = 0; root < p_.directories.roots(); ++root)
+    if (p_.directories.root(root).root() == directory) return root;
+  return std::nullopt;
+}
+
+bool BrokerDisks::on_checked(const io::DiskReserve& disk) {
+  const auto root = root_of(disk.directory());
+  if (!root) return false;
+  const bool full = disk.is_full();
+  if (full) p_.assignment.on_root_full(*root);
+  survey_if_due(*root, disk);
+  return p_.directories.set_full(*root, full);
+}
+
+void BrokerDisks::on_failed(const std::string& directory, const Error& error) {
+  if (const auto root = root_of(directory)) p_.assignment.fail_root(*root, error);
+}
+
+void BrokerDisks::survey_if_due(size_t root, const io::DiskReserve& disk) {
+  Survey& survey = surveys_[root];
+  const Instant now = p_.lane.clock().now();
+  const io::DiskSpace space = disk.space();
+  const bool full = disk.is_full();
+  const bool changed = survey.hosted != p_.assignment.hosted() ||
+                       std::abs(space.usable_bytes - survey.usable_bytes) > space.total_bytes / 1000;
+  if (survey.running || (!full && !changed && now < survey.due)) return;
+  survey.running = true;
+  survey.due = now + kSizeSurveyInterval;
+  survey.hosted = p_.assignment.hosted();
+  survey.usable_bytes = space.usable_bytes;
+  io::gather<ReplicaSizes>(
+      p_.lane, lanes_,
+      [&partitions = p_.partitions, &directory = disk.directory(), full](size_t lane, const auto& reply) {
+        ReplicaSizes sizes;
+        partitions.lane(lane).for_each([&](const std::shared_ptr<Partition>& partition) {
+          if (!is_stored_in(*partition, directory)) return;
+          const TopicPartition& id = partition->identity().id;
+          sizes.push_back({id.topic_id, id.partition.value, partition->log().size()});
+          if (full) delete_expired_segments(*partition);
+        });
+        reply(std::move(sizes));
+      },
+      lifetime_.guard([this, root](const std::vector<ReplicaSizes>& lanes) { on_surveyed(root, lanes); }));
+}
+
+void BrokerDisks::on_surveyed(size_t root, const std::vector<ReplicaSizes>& lanes) {
+  ReplicaSizes all;
+  for (const ReplicaSizes& lane : lanes) all.insert(all.end(), lane.begin(), lane.end());
+  int64_t bytes = 0;
+  for (const auto& replica : all) bytes += replica.size_bytes;
+  p_.monitor.set_contents(p_.directories.root(root).root(), std::ssize(all), bytes);
+  const auto end = all.begin() + std::min(std::ssize(all), kMaxReportedReplicas);
+  std::ranges::partial_sort(all, end, std::greater(), &ReplicaSizes::value_type::size_bytes);
+  surveys_[root].largest.assign(all.begin(), end);
+  surveys_[root].running = false;
+}
+
+std::vector<protocol::BrokerHeartbeatRequest::DiskUsage> BrokerDisks::usage() const {
+  std::vector<protocol::BrokerHeartbeatRequest::DiskUsage> out;
+  for (const io::DiskReserve* disk : p_.monitor.online())
+    if (const auto root = root_of(disk->directory()))
+      out.push_back({p_.directories.id(*root).value_or(Uuid()), disk->space().total_bytes,
+                     disk->space().usable_bytes, disk->reserve_bytes(), surveys_[*root].largest});
+  return out;
+}
+
+}  // namespace moldau::server

@@ -1,0 +1,28 @@
+#include "server/disks/write_rules.h"
+
+#include "log/state/segment_names.h"
+#include "metadata/topic_names.h"
+
+namespace moldau::server {
+
+io::WriteRule write_rule_of(std::string_view path) {
+  using io::Urgency;
+  const size_t slash = path.find('/');
+  if (slash == std::string_view::npos) return {.urgency = Urgency::kNode};
+  const std::string_view directory = path.substr(0, slash), name = path.substr(slash + 1);
+  const std::string_view topic = directory.substr(0, directory.rfind('-'));
+  if (directory.ends_with("-future")) return {.use = io::SpaceUse::kNewData};
+  if (name.ends_with(kCleanedSuffix)) return {.use = io::SpaceUse::kCompaction};
+  if (name.ends_with(kRemovedBatchesSuffix)) return {};
+  if (name.ends_with(kDeletedSuffix)) return {.urgency = Urgency::kRetention};  // see SegmentRemoval
+  // The quorum can do without a new snapshot.
+  if (topic == kClusterMetadataTopic && !name.ends_with(".part"))
+    return {.urgency = Urgency::kNode, .is_metadata_log = true};
+  // Enough for 200 transaction markers. The partition refuses producers once the disk is known to be full.
+  constexpr int64_t kMaxMarkerBytes = 16 << 10;
+  if (name.ends_with(kLogSuffix) && !is_internal_topic(topic))
+    return {.urgency = Urgency::kPartition, .max_urgent_bytes = kMaxMarkerBytes};
+  return {.urgency = Urgency::kPartition};
+}
+
+}  // namespace moldau::server
