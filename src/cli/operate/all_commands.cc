@@ -8,6 +8,7 @@
 #include "cli/operate/health_actions.h"
 #include "cli/operate/quorum_actions.h"
 #include "cli/quota/quota_command.h"
+#include "cli/trim/trim_action.h"
 
 namespace moldau::cli {
 namespace {
@@ -32,6 +33,11 @@ void add_cluster_actions_with_health(CommandLine& line) {
   add_check_options(line.add("health", "check controllers, brokers and partitions; exit code 1 if unhealthy",
                              [options](Session& s) { return check_health(s, *options); }),
                     *options, "the cluster is healthy");
+}
+
+void add_topic_actions_with_trim(CommandLine& line) {
+  add_topic_actions(line);
+  add_trim_action(line);
 }
 
 void add_safe_to_stop(CommandLine& line) {
@@ -103,8 +109,10 @@ void add_quorum_actions(CommandLine& line) {
 
 std::vector<ClientCommand> list_commands() {
   std::vector<ClientCommand> commands(client_commands().begin(), client_commands().end());
-  for (ClientCommand& command : commands)
+  for (ClientCommand& command : commands) {
     if (command.add_actions == add_cluster_actions) command.add_actions = add_cluster_actions_with_health;
+    if (command.add_actions == add_topic_actions) command.add_actions = add_topic_actions_with_trim;
+  }
   commands.push_back(
       {"broker", "check that a node is safe to stop, or decommission a broker", add_broker_actions});
   commands.push_back({"elect", "elect preferred or unclean partition leaders", add_elect_actions});
