@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <map>
 
+#include "base/metrics/size_text.h"
 #include "cli/commands.h"
+#include "client/admin/disk_space.h"
 #include "client/admin/overview.h"
 #include "protocol/messages/describe_quorum.h"
 
@@ -58,6 +60,19 @@ Table brokers_table(const protocol::DescribeClusterResponse& answer, const Parti
   return table;
 }
 
+Table log_dirs_table(Cluster& cluster) {
+  Table table{"log_dirs", {"broker", "path", "online", "total_bytes", "free_bytes"}, {}};
+  const auto size = [](std::optional<int64_t> bytes) {
+    Cell cell(bytes);
+    if (bytes) cell.text = size_text(*bytes);
+    return cell;
+  };
+  for (const auto& [broker, dirs] : describe_disk_space(cluster, cluster.short_timeout()))
+    for (const LogDirSpace& dir : dirs)
+      table.rows.push_back({broker.value, dir.path, dir.online, size(dir.total_bytes), size(dir.free_bytes)});
+  return table;
+}
+
 Status brokers(Session& session) {
   TRY_ASSIGN(const auto answer, ask_for_brokers(session));
   TRY_ASSIGN(const PartitionTotals health, count_partitions(session.cluster));
@@ -89,6 +104,7 @@ Status describe(Session& session) {
   }
   std::ranges::sort(features.rows, {}, [](const std::vector<Cell>& row) { return row.front().text; });
   d.tables.push_back(std::move(features));
+  d.tables.push_back(log_dirs_table(session.cluster));
   print(session.out, session.format, d);
   return {};
 }
@@ -132,7 +148,8 @@ Status api_versions(Session& session, int32_t only) {
 }  // namespace
 
 void add_cluster_actions(CommandLine& line) {
-  line.add("describe", "show the cluster id, controller, brokers, features and partition counts", describe);
+  line.add("describe", "show the cluster id, controller, brokers, features, partition counts and free space",
+           describe);
   line.add("brokers", "list the brokers with their numbers of leaders and replicas", brokers);
   auto only = std::make_shared<int32_t>(-1);
   line.add("api-versions",
