@@ -332,10 +332,20 @@ components:
             allOf:
               - {$ref: "#/components/schemas/Broker"}
               - type: object
-                required: [replicas, leaders]
+                required: [replicas, leaders, log_dirs]
                 properties:
                   replicas: {type: integer}
                   leaders: {type: integer}
+                  log_dirs:
+                    description: Those that are online. Empty if the broker does not respond, or the user may not describe the cluster.
+                    type: array
+                    items:
+                      type: object
+                      required: [path, total_bytes, free_bytes]
+                      properties:
+                        path: {type: string}
+                        total_bytes: {type: integer}
+                        free_bytes: {type: integer}
         topics: {type: integer, description: Without internal topics.}
         partitions: {type: integer, description: With those of internal topics.}
         quorum: {oneOf: [{$ref: "#/components/schemas/Quorum"}, {type: "null"}]}

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/cluster_metadata.h"
+#include "client/admin/disk_space.h"
 #include "console/api/handlers.h"
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
@@ -63,16 +64,28 @@ json::Value quorum_or_warning(client::Cluster& cluster, Warnings& warnings) {
   return nullptr;
 }
 
+json::Array log_dirs_to_json(const std::vector<client::LogDirSpace>& dirs) {
+  json::Array out;
+  for (const client::LogDirSpace& dir : dirs)
+    if (dir.total_bytes && dir.free_bytes)
+      out.push_back(json::Object{
+          {"path", dir.path}, {"total_bytes", *dir.total_bytes}, {"free_bytes", *dir.free_bytes}});
+  return out;
+}
+
 }  // namespace
 
 Result<json::Object> get_cluster(const Call& call) {
   TRY_ASSIGN(const auto registered, describe_registrations(call.cluster));
   TRY_ASSIGN(client::PartitionTotals counts, client::count_partitions(call.cluster));
+  // A stalled broker must not hold up the page.
+  auto disks = client::describe_disk_space(call.cluster, call.cluster.short_timeout() / 2);
   json::Array brokers;
   for (const auto& broker : registered->brokers) {
     json::Object one = broker_to_json(broker);
     one["replicas"] = counts.replicas[BrokerId(broker.broker_id)];
     one["leaders"] = counts.leaders[BrokerId(broker.broker_id)];
+    one["log_dirs"] = log_dirs_to_json(disks[BrokerId(broker.broker_id)]);
     brokers.push_back(std::move(one));
   }
   Warnings warnings;

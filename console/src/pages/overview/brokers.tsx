@@ -1,11 +1,12 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
-import { counted, duration, integer, UNKNOWN } from "../../lib/format";
+import { bytes, counted, duration, integer, UNKNOWN } from "../../lib/format";
 import { Name } from "../../parts/layout";
 import { Badge, Empty } from "../../parts/states";
 import { PagedTable } from "../../parts/table";
 
 const SILENT_MS = 3000; // a follower fetches twice a second
+const LOW_SPACE = 0.1; // of the disk, as in the alert MoldauDiskSpaceLow
 
 type Broker = Api["Cluster"]["brokers"][number];
 
@@ -24,6 +25,12 @@ function BrokerTile(props: { broker: Broker; isController: boolean; confirmed: b
       <div>
         {counted(broker.replicas, "replica")}, leads {integer(broker.leaders)}
       </div>
+      {broker.log_dirs.map((dir) => (
+        <div key={dir.path} title={dir.path}>
+          {bytes(dir.free_bytes)} free of {bytes(dir.total_bytes)}{" "}
+          {dir.free_bytes < LOW_SPACE * dir.total_bytes && <Badge tone="warn">Low</Badge>}
+        </div>
+      ))}
       {isController && <div class="accent">Active controller</div>}
     </li>
   );
