@@ -6,8 +6,8 @@
 #include <map>
 #include <tuple>
 
-#include "client/balance/balance.h"
 #include "client/json_input.h"
+#include "metadata/balance/balance.h"
 
 namespace moldau::client {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/balance/balance.h"
+#include "metadata/balance/balance.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <random>
 #include <set>
 
-namespace moldau::client {
+namespace moldau {
 namespace {
 
 using Partitions = std::vector<BalancedPartition>;
@@ -108,4 +108,4 @@ TEST(Balance, PartitionsWithAPlaceholderOrAnUnusableBrokerStay) {
 }
 
 }  // namespace
-}  // namespace moldau::client
+}  // namespace moldau

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace moldau::client {
+namespace moldau {
 
 using BrokerRacks = std::map<int32_t, std::string>;  // the brokers to balance over
 
@@ -28,4 +28,4 @@ bool is_pinned(const BalancedPartition& partition, const BrokerRacks& racks);
 // Returns the partitions in the same order, with their new replicas.
 std::vector<BalancedPartition> balance(std::vector<BalancedPartition> partitions, const BrokerRacks& racks);
 
-}  // namespace moldau::client
+}  // namespace moldau

@@ -1,11 +1,11 @@
-#include "client/balance/balance.h"
+#include "metadata/balance/balance.h"
 
 #include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
 
-namespace moldau::client {
+namespace moldau {
 namespace {
 
 using Counts = std::map<int32_t, int64_t>;  // by broker
@@ -178,4 +178,4 @@ std::vector<BalancedPartition> balance(std::vector<BalancedPartition> partitions
   return partitions;
 }
 
-}  // namespace moldau::client
+}  // namespace moldau
