@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <map>
-#include <tuple>
 
 #include "client/json_input.h"
 #include "metadata/balance/balance.h"
+#include "metadata/balance/broker_loads.h"
 
 namespace moldau::client {
 namespace {
@@ -61,10 +61,10 @@ class Planner {
       : wish_(wish) {
     for (const Broker& broker : brokers) {
       racks_[broker.id.value] = broker.rack;
-      if (may_use(wish, broker.id.value)) load_[broker.id.value] = {};
+      if (may_use(wish, broker.id.value)) load_.add_broker(broker.id.value);
     }
     for (const TopicInfo& topic : topics)
-      for (const PartitionInfo& p : topic.partitions) note(p.replicas, 1);
+      for (const PartitionInfo& p : topic.partitions) load_.count(p.replicas, 1);
   }
 
   Result<std::optional<Move>> plan(const std::string& topic, const PartitionInfo& p) {
@@ -72,28 +72,26 @@ class Planner {
         static_cast<size_t>(wish_.replication_factor.value_or(static_cast<int32_t>(p.replicas.size())));
     std::vector<int32_t> target = p.replicas;
     if (target.size() > factor) shrink(target, factor);
-    note(p.replicas, -1);
+    load_.count(p.replicas, -1);
     for (size_t place = 0; place < factor; ++place) {
       if (place < target.size() && !must_leave(target[place])) continue;
       if (place == target.size()) target.push_back(kNobody);
       target[place] = kNobody;
-      const auto chosen = choose(target, place);
+      const auto chosen =
+          load_.choose(target, place, [&](int32_t id) { return has_rack(target, racks_.at(id)) ? 1 : 0; });
       if (!chosen)
         return fail(ErrorCode::kInvalidReplicationFactor,
                     fmt::format("{}-{}: {} replicas need as many brokers, but only {} can be used", topic,
                                 p.index, factor, load_.size()));
       target[place] = *chosen;
     }
-    note(target, 1);
+    load_.count(target, 1);
     if (target == p.replicas) return std::nullopt;
     return Move{topic, p.index, std::move(target)};
   }
 
  private:
   static constexpr int32_t kNobody = -1000;
-  struct Load {
-    int64_t replicas = 0, preferred = 0;
-  };
 
   bool must_leave(int32_t id) const {
     return wish_.from.contains(id) || (wish_.from.empty() && !wish_.to.empty() && !wish_.to.contains(id));
@@ -104,34 +102,16 @@ class Planner {
       if (must_leave(target[i])) target.erase(target.begin() + static_cast<std::ptrdiff_t>(i));
     target.resize(std::min(target.size(), factor));
   }
-  void note(const std::vector<int32_t>& replicas, int64_t by) {
-    for (size_t i = 0; i < replicas.size(); ++i) {
-      const auto at = load_.find(replicas[i]);
-      if (at == load_.end()) continue;
-      at->second.replicas += by;
-      if (i == 0) at->second.preferred += by;
-    }
-  }
   bool has_rack(const std::vector<int32_t>& replicas, const std::optional<std::string>& rack) const {
     return std::ranges::any_of(replicas, [&](int32_t id) {
       const auto at = racks_.find(id);
       return at != racks_.end() && !must_leave(id) && at->second == rack;
     });
   }
-  std::optional<int32_t> choose(const std::vector<int32_t>& replicas, size_t place) const {
-    std::optional<std::tuple<bool, int64_t, int64_t, int32_t>> best;
-    for (const auto& [id, load] : load_) {
-      if (std::ranges::find(replicas, id) != replicas.end()) continue;
-      const std::tuple rank{has_rack(replicas, racks_.at(id)), place == 0 ? load.preferred : load.replicas,
-                            load.replicas, id};
-      if (!best || rank < *best) best = rank;
-    }
-    return best ? std::optional(std::get<3>(*best)) : std::nullopt;
-  }
 
   const MoveWish& wish_;
   std::map<int32_t, std::optional<std::string>> racks_;
-  std::map<int32_t, Load> load_;  // of those that may be used
+  BrokerLoads load_;  // of those that may be used
 };
 
 Status check_brokers(const std::vector<Broker>& brokers, const std::set<int32_t>& named) {

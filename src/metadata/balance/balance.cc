@@ -29,6 +29,10 @@ class ReplicaBalancer {
         if (racks.contains(id)) ++counts_[id];
   }
 
+  ReplicaBalancer(std::vector<BalancedPartition>& partitions, const BrokerRacks& racks, Counts counts,
+                  const std::set<int32_t>& receivers)
+      : partitions_(partitions), racks_(racks), counts_(std::move(counts)), receivers_(&receivers) {}
+
   void run() {
     for (BalancedPartition& p : partitions_)
       if (!is_pinned(p, racks_))
@@ -41,6 +45,8 @@ class ReplicaBalancer {
   }
 
  private:
+  bool receives(int32_t id) const { return !receivers_ || receivers_->contains(id); }
+
   int64_t replicas_in_rack_of(const BalancedPartition& p, int32_t broker) const {
     return std::ranges::count_if(p.replicas, [&](int32_t id) { return racks_.at(id) == racks_.at(broker); });
   }
@@ -58,7 +64,7 @@ class ReplicaBalancer {
       if (replicas_in_rack_of(p, id) > 1 && (!from || counts_[id] >= counts_[*from])) from = id;
     if (!from) return false;
     for (const auto& [id, count] : counts_)
-      if (replicas_in_rack_of(p, id) == 0 && (!to || count < counts_[*to])) to = id;
+      if (receives(id) && replicas_in_rack_of(p, id) == 0 && (!to || count < counts_[*to])) to = id;
     if (to) move(p, *from, *to);
     return to.has_value();
   }
@@ -100,13 +106,14 @@ class ReplicaBalancer {
     const std::vector<int32_t> brokers = fullest_first(counts_);
     for (const int32_t from : brokers)
       for (auto to = brokers.rbegin(); counts_[*to] + 2 <= counts_[from]; ++to)
-        if (move_between(from, *to)) return true;
+        if (receives(*to) && move_between(from, *to)) return true;
     return false;
   }
 
   std::vector<BalancedPartition>& partitions_;
   const BrokerRacks& racks_;
   Counts counts_;
+  const std::set<int32_t>* receivers_ = nullptr;                          // null: all brokers
   std::map<int32_t, std::vector<std::pair<double, size_t>>> candidates_;  // by broker: rank and partition
   std::map<BrokerPair, size_t> cursors_;                                  // into the candidates of the first
 };
@@ -175,6 +182,13 @@ bool is_pinned(const BalancedPartition& partition, const BrokerRacks& racks) {
 std::vector<BalancedPartition> balance(std::vector<BalancedPartition> partitions, const BrokerRacks& racks) {
   ReplicaBalancer(partitions, racks).run();
   LeaderBalancer(partitions, racks).run();
+  return partitions;
+}
+
+std::vector<BalancedPartition> balance_toward(std::vector<BalancedPartition> partitions,
+                                              const BrokerRacks& racks, std::map<int32_t, int64_t> counts,
+                                              const std::set<int32_t>& receivers) {
+  ReplicaBalancer(partitions, racks, std::move(counts), receivers).run();
   return partitions;
 }
 

@@ -10,6 +10,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,5 +28,11 @@ bool is_pinned(const BalancedPartition& partition, const BrokerRacks& racks);
 
 // Returns the partitions in the same order, with their new replicas.
 std::vector<BalancedPartition> balance(std::vector<BalancedPartition> partitions, const BrokerRacks& racks);
+
+// Like balance(), but replicas move only to `receivers`, and each keeps its position. `partitions` may be a sample:
+// `counts` has the number of all replicas of each broker in `racks`.
+std::vector<BalancedPartition> balance_toward(std::vector<BalancedPartition> partitions,
+                                              const BrokerRacks& racks, std::map<int32_t, int64_t> counts,
+                                              const std::set<int32_t>& receivers);
 
 }  // namespace moldau
