@@ -1,0 +1,221 @@
+// The moves between running brokers: off filling disks, into unused racks, and to new brokers.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "controller/healing/pass.h"
+#include "controller/state/topic_configs.h"
+#include "metadata/balance/balance.h"
+
+namespace moldau::healing {
+namespace {
+
+constexpr int64_t kReliefMarginPercent = 5;
+constexpr size_t kMaxBalanceSample = 2000;  // partitions; it bounds the time that the balancer takes
+
+// With fewer replicas than min.insync.replicas, acks=all would fail until the added replica is in sync.
+size_t min_replicas_to_move(const Pass& pass, const TopicImage& topic) {
+  return static_cast<size_t>(min_isr_in_force(pass.view.image, topic.name, pass.view.options));
+}
+
+bool is_ready(const Pass& pass, const TopicPartition& which) {
+  return !pass.journal.moves.contains(which) && pass.obstacle(which).empty();
+}
+
+// Visits the partitions that may be moved between running brokers, now or later.
+template <class Visit>
+void for_each_movable(const Pass& pass, const Visit& visit) {
+  pass.view.image.topics().for_each([&](const Uuid& id, const TopicImage& topic) {
+    if (pass.settings.excluded_topics.contains(topic.name)) return;
+    const size_t min_replicas = min_replicas_to_move(pass, topic);
+    topic.partitions.for_each([&](PartitionId index, const PartitionRegistration& p) {
+      const bool all_up = std::ranges::all_of(
+          p.replicas.raw(), [&](int32_t broker) { return broker >= 0 && !pass.survey.broker(broker).down; });
+      if (all_up && p.replicas.size() >= min_replicas) visit(TopicPartition{id, index}, p);
+    });
+  });
+}
+
+// H6
+bool can_take(const Pass& pass, const TopicPartition& which, std::span<const int32_t> replicas, size_t place,
+              int32_t id) {
+  const SurveyedBroker& broker = pass.survey.broker(id);
+  return broker.accepts && broker.settled && !pass.survey.broker(replicas[place]).excluded &&
+         pass.survey.keeps_racks(replicas, place, id) && pass.survey.space_with(id, which) == Space::kAmple;
+}
+
+void move_replica(Pass& pass, Reason reason, const TopicPartition& which, size_t place, int32_t to) {
+  const std::vector<int32_t> replicas = pass.partition(which).replicas.to_vector();
+  Move move{reason, replicas, replicas};
+  move.target[place] = to;
+  pass.start(which, move);
+}
+
+// The replica need not be in sync: on a full disk it cannot be.
+bool move_off_disk(Pass& pass, const TopicPartition& which, int32_t from) {
+  const PartitionRegistration* p = pass.view.image.partition(which);
+  if (!p || !p->replicas.contains(BrokerId(from)) || !is_ready(pass, which) ||
+      p->replicas.size() < min_replicas_to_move(pass, *pass.view.image.topic(which.topic_id)))
+    return false;
+  const auto replicas = p->replicas.raw();
+  if (std::ranges::any_of(replicas, [&](int32_t id) { return pass.survey.broker(id).lost; })) return false;
+  const auto place = static_cast<size_t>(std::ranges::find(replicas, from) - replicas.begin());
+  const auto to = pass.survey.loads().choose(replicas, place, [&](int32_t id) -> std::optional<int> {
+    if (pass.survey.broker(id).disks.empty() || !can_take(pass, which, replicas, place, id))
+      return std::nullopt;
+    return pass.survey.shares_rack(replicas, place, id) ? 1 : 0;
+  });
+  if (to) move_replica(pass, Reason::kFillingDisk, which, place, *to);
+  return to.has_value();
+}
+
+// Moves the largest replicas that fit elsewhere. Returns false if none does.
+bool relieve(Pass& pass, int32_t id, const Disk& disk) {
+  double excess = bytes_above(disk, pass.settings.disk_percent - kReliefMarginPercent);
+  bool moved = false;
+  for (const auto& replica : disk.largest) {
+    if (excess <= 0 || replica.size_bytes <= 0 || !pass.has_free_slot()) break;
+    if (!move_off_disk(pass, {replica.topic_id, PartitionId(replica.partition)}, id)) continue;
+    excess -= static_cast<double>(replica.size_bytes);
+    moved = true;
+  }
+  return moved;
+}
+
+bool is_being_relieved(const Pass& pass, int32_t id) {
+  return std::ranges::any_of(pass.journal.moves, [&](const auto& entry) {
+    return entry.second.reason == Reason::kFillingDisk &&
+           entry.second.assignment().removing.contains(BrokerId(id));
+  });
+}
+
+// Of the replicas that share a rack, the position of the one on the fullest broker.
+std::optional<size_t> crowded_place(const Survey& survey, std::span<const int32_t> replicas) {
+  std::optional<size_t> found;
+  for (size_t place = 0; place < replicas.size(); ++place) {
+    const SurveyedBroker& broker = survey.broker(replicas[place]);
+    if (broker.rack.empty() || broker.excluded || !survey.shares_rack(replicas, place, replicas[place]))
+      continue;
+    if (!found || survey.loads().replicas_of(replicas[place]) >= survey.loads().replicas_of(replicas[*found]))
+      found = place;
+  }
+  return found;
+}
+
+// An order that mixes the topics, so that each gives about the same share.
+uint64_t shuffled(const TopicPartition& which) {
+  return (which.topic_id.low + static_cast<uint64_t>(which.partition.value)) * 0x9e3779b97f4a7c15U;
+}
+
+void move_to_new_brokers(Pass& pass, std::span<const TopicPartition> sample,
+                         const std::set<int32_t>& receivers) {
+  const BrokerLoads& loads = pass.survey.loads();
+  BrokerRacks racks;
+  std::map<int32_t, int64_t> counts;
+  for (const auto& [id, broker] : pass.survey.brokers()) {
+    if (broker.down || broker.excluded) continue;
+    racks[id] = broker.rack;
+    counts[id] = loads.replicas_of(id);
+  }
+  std::vector<BalancedPartition> partitions;
+  partitions.reserve(sample.size());
+  for (const TopicPartition& which : sample)
+    partitions.push_back({which.topic_id.low, pass.partition(which).replicas.to_vector()});
+  partitions = balance_toward(std::move(partitions), racks, std::move(counts), receivers);
+  for (size_t i = 0; i < sample.size(); ++i) {
+    const ReplicaList& now = pass.partition(sample[i]).replicas;
+    for (size_t place = 0; place < now.size(); ++place) {
+      const int32_t to = partitions[i].replicas[place];
+      // Only a part of the balancer's plan starts, so each move must be an improvement by itself.
+      if (now.contains(BrokerId(to)) || loads.replicas_of(now[place].value) < loads.replicas_of(to) + 2 ||
+          !can_take(pass, sample[i], now.raw(), place, to))
+        continue;
+      move_replica(pass, Reason::kNewBroker, sample[i], place, to);
+      if (!pass.has_free_slot()) return;
+      break;
+    }
+  }
+}
+
+}  // namespace
+
+void relieve_disks(Pass& pass) {
+  for (const auto& [id, broker] : pass.survey.brokers()) {
+    if (broker.down || broker.excluded) continue;
+    for (const Disk& disk : broker.disks) {
+      // One disk of a broker at a time: two directories may share a file system.
+      if (bytes_above(disk, pass.settings.disk_percent) <= 0 || is_being_relieved(pass, id)) continue;
+      std::string_view why;
+      if (!broker.settled || pass.memory.relieved_at.contains(id))
+        why = "its usage may still be falling";
+      else if (!pass.has_free_slot())
+        why = "auto.heal.max.moves is reached";
+      else if (!relieve(pass, id, disk))
+        why = "no other broker can take one of its largest replicas";
+      if (!why.empty())
+        pass.wait_for(fmt::format("a disk of broker {} is above auto.heal.disk.percent, but {}", id, why));
+    }
+  }
+}
+
+void spread_over_racks(Pass& pass) {
+  const Survey& survey = pass.survey;
+  std::map<std::string_view, int32_t> racks;  // with one broker of each
+  for (const auto& [id, broker] : survey.brokers())
+    if (broker.accepts && !broker.rack.empty()) racks.emplace(broker.rack, id);
+  bool has_slot = pass.has_free_slot();
+  if (racks.empty() || !has_slot) return;
+  int64_t blocked = 0;
+  for_each_movable(pass, [&](const TopicPartition& which, const PartitionRegistration& p) {
+    const auto replicas = p.replicas.raw();
+    const auto place =
+        has_slot && p.isr.size() == replicas.size() ? crowded_place(survey, replicas) : std::nullopt;
+    if (!place) return;
+    const auto adds_rack = [&](int32_t id) {
+      return !survey.broker(id).rack.empty() && !survey.shares_rack(replicas, *place, id);
+    };
+    if (std::ranges::none_of(racks, [&](const auto& rack) { return adds_rack(rack.second); }) ||
+        !is_ready(pass, which))
+      return;
+    const auto to = survey.loads().choose(replicas, *place, [&](int32_t id) {
+      return adds_rack(id) && can_take(pass, which, replicas, *place, id) ? std::optional(0) : std::nullopt;
+    });
+    if (!to) {
+      ++blocked;
+      return;
+    }
+    move_replica(pass, Reason::kRackSpread, which, *place, *to);
+    has_slot = pass.has_free_slot();
+  });
+  if (blocked > 0)
+    pass.wait_for(
+        fmt::format("{} partition(s) could use another rack, but its brokers lack disk space", blocked));
+}
+
+void fill_new_brokers(Pass& pass) {
+  std::set<int32_t> receivers;
+  for (const auto& [id, broker] : pass.survey.brokers()) {
+    if (!broker.accepts || pass.journal.established.contains(id)) continue;
+    if (pass.survey.space(id) == Space::kAmple)
+      receivers.insert(id);
+    else
+      pass.wait_for(fmt::format("new broker {} lacks disk space for more replicas", id));
+  }
+  if (receivers.empty() || !pass.has_free_slot()) return;
+  std::vector<TopicPartition> sample;
+  bool saw_all = true;
+  for_each_movable(pass, [&](const TopicPartition& which, const PartitionRegistration& p) {
+    if (std::ranges::all_of(receivers, [&](int32_t id) { return p.replicas.contains(BrokerId(id)); })) return;
+    if (p.isr.size() == p.replicas.size() && is_ready(pass, which))
+      sample.push_back(which);
+    else
+      saw_all = false;
+  });
+  const size_t size = std::min(sample.size(), kMaxBalanceSample);
+  std::ranges::partial_sort(sample, sample.begin() + static_cast<std::ptrdiff_t>(size), {}, shuffled);
+  move_to_new_brokers(pass, std::span(sample).first(size), receivers);
+  if (saw_all && pass.journal.moves.empty() && pass.plan.records.empty())
+    pass.journal.established.merge(receivers);
+}
+
+}  // namespace moldau::healing
