@@ -8,6 +8,7 @@
 #include "base/quote.h"
 #include "config/keys.h"
 #include "config/resolution.h"
+#include "metadata/auto_heal.h"
 #include "metadata/security/acl_filter.h"
 #include "protocol/metadata_record.h"
 #include "security/sasl/scram_keys.h"
@@ -192,6 +193,7 @@ void ChangeSummary::on_broker(BrokerId id, const BrokerRegistration* before,
 }
 
 void ChangeSummary::on_config(const ConfigResource& resource) {
+  if (resource.type == ConfigType::kBroker && resource.name == kHealingJournalResource) return;
   const auto record = decode_as<protocol::ConfigRecord>(record_);
   if (!record) return;  // the topic was deleted
   const bool of_new_topic = resource.type == ConfigType::kTopic && created_.is_last(resource.name);

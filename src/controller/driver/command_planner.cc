@@ -56,6 +56,8 @@ auto plan_heartbeat_in_term(ControllerTerm& term, const protocol::BrokerHeartbea
   sessions.touch(id, BrokerEpoch(request.broker_epoch), term.now());
   sessions.heard_offset(id, Offset(request.current_metadata_offset));
   term.report_log_ends(request);
+  term.healer().note_disks(request);
+  sessions.set_disks(id, request.disks);
   if (plan->more) {
     sessions.begin_leaving(id);
     return plan;

@@ -62,12 +62,14 @@ Status ControllerTerm::activate(const RecordBuffer& bootstrap, std::string_view 
   });
   watch_sessions();
   work_.start();
+  healer_.start();
   return {};
 }
 
 void ControllerTerm::end() {
   ended_ = true;
   work_.stop();
+  healer_.stop();
   session_timer_.cancel();
   for (auto* waiting : {&waiting_for_commit_, &waiting_}) {
     for (Waiting& w : *waiting)
@@ -93,6 +95,7 @@ Status ControllerTerm::apply(const RecordBuffer& records, bool atomic, const Cau
   if (!appended) return appended;
   if (!could_register) register_after_upgrade();
   work_.elect_soon();
+  healer_.wake();
   for (const std::string& news : derived_.vacancies().take_news())
     runtime_.logger().limited(io::Level::kInfo, kComponent, news);
   return {};

@@ -8,6 +8,7 @@
 #include "controller/admin/acl_planner.h"
 #include "controller/admin/token_planner.h"
 #include "controller/driver/change_summary.h"
+#include "controller/driver/healer.h"
 #include "controller/driver/periodic_work.h"
 #include "controller/state/controller_view.h"
 #include "controller/status/controller_status.h"
@@ -42,6 +43,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   LogEndReports& log_ends() { return derived_.log_ends(); }
   // Keeps the heartbeat's reports, and tries their elections after it.
   void report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat);
+  Healer& healer() { return healer_; }
   RandomStream& random() { return random_; }
   AclIndex& acl_index() { return acl_index_; }
   TokenIndex& token_index() { return token_index_; }
@@ -91,6 +93,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
     void on_broker(BrokerId id, const BrokerRegistration* before, const BrokerRegistration* after) override {
       changes.on_broker(id, before, after);
       work_.note(id, before, after);
+      term_.healer_.note_broker(id, before, after);
     }
     void on_config(const ConfigResource& resource) override {
       changes.on_config(resource);
@@ -137,6 +140,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   const LeaderEpoch epoch_;
   const Instant active_since_;
   PeriodicWork work_;
+  Healer healer_{*this, runtime_};
   Derived derived_{*this, work_};
   ImageReplay replay_;  // nobody else sees its image, so that changes are made in place
   BrokerSessions sessions_;

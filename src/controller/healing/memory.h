@@ -3,15 +3,14 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <vector>
 
 #include "base/time.h"
+#include "controller/state/broker_sessions.h"
 #include "metadata/registrations.h"
-#include "protocol/messages/broker_heartbeat.h"
 
 namespace moldau::healing {
 
-using Disk = protocol::BrokerHeartbeatRequest::DiskUsage;
+using Disk = BrokerSessions::Disk;
 
 struct Memory {
   // A registration changed; null: there is none.
@@ -19,12 +18,10 @@ struct Memory {
                    Instant now) {
     const bool down = !after || after->fenced;
     if (!before || before->fenced != down) changed_at[id.value] = now;
-    if (down) disks.erase(id.value);
   }
 
   Instant term_start{};
   std::map<int32_t, Instant> changed_at;         // when a broker was last fenced or unfenced
-  std::map<int32_t, std::vector<Disk>> disks;    // from each broker's last heartbeat
   std::map<int32_t, Instant> relieved_at;        // when a move last freed space on a broker
   std::map<TopicPartition, Instant> held_since;  // a user or a full disk has ended the partition's move
   bool too_many_down = false;

@@ -46,7 +46,7 @@ Survey::Survey(const ControllerView& view, const Settings& settings, const Journ
     broker.cordoned = is_cordoned(view.image, registration);
     broker.accepts = registration.is_active() && !broker.cordoned && !view.sessions.is_leaving(id) &&
                      !view.sessions.is_shutting_down(id) && !settings.excluded_brokers.contains(id.value);
-    if (const auto at = memory.disks.find(id.value); at != memory.disks.end()) broker.disks = at->second;
+    broker.disks = view.sessions.disks_of(id);
     for (const Disk& disk : broker.disks) {
       for (const auto& replica : disk.largest) {
         int64_t& size = sizes_[{replica.topic_id, PartitionId(replica.partition)}];

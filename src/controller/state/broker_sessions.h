@@ -6,11 +6,14 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
 #include "metadata/cluster_image.h"
+#include "protocol/messages/broker_heartbeat.h"
 
 namespace moldau {
 
@@ -56,6 +59,14 @@ class BrokerSessions {
   bool is_leaving(BrokerId id) const;
   bool is_shutting_down(BrokerId id) const { return shutdown_offset(id).has_value(); }
 
+  // The disks of the broker's last heartbeat; empty if they are unknown.
+  using Disk = protocol::BrokerHeartbeatRequest::DiskUsage;
+  void set_disks(BrokerId id, std::vector<Disk> disks) { brokers_[id].disks = std::move(disks); }
+  std::span<const Disk> disks_of(BrokerId id) const {
+    const Broker* broker = find(id);
+    return broker ? std::span(broker->disks) : std::span<const Disk>();
+  }
+
  private:
   // broker.session.timeout.ms may be zero or negative.
   static constexpr Duration kMinTimeout = std::chrono::milliseconds(100);
@@ -67,6 +78,7 @@ class BrokerSessions {
     std::optional<Offset> shutdown_offset;
     bool leaving = false;
     bool inherited = false;
+    std::vector<Disk> disks;
   };
   const Broker* find(BrokerId id) const;
 

@@ -55,6 +55,7 @@ enum class Operation : uint8_t {
   kProducerIds,
   kControllerRegistration,
   kLogEndElection,
+  kHealing,
   kSecurity,     // ACLs, SCRAM credentials and delegation tokens
   kBrokerCrash,  // a broker failure that was detected before the session expired
 };
@@ -84,6 +85,7 @@ constexpr std::string_view name_of(Operation operation) {
                                          "producer ids",
                                          "controller registration",
                                          "election from log ends",
+                                         "healing",
                                          "ACLs and credentials",
                                          "onBrokerFailure"};
   return kNames[static_cast<int>(operation)];
