@@ -15,6 +15,7 @@
 #include "config/secrets.h"
 #include "config/value.h"
 #include "coordinator/group/assignor/assignor.h"
+#include "metadata/auto_heal.h"
 #include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 
@@ -90,6 +91,12 @@ Status check_selector(std::string_view name, const std::string& value) {
 }
 
 Status check_value(NodeOptions& options, const std::string& name, const std::string& value) {
+  if (name.starts_with(kAutoHealPrefix))
+    return invalid_config(
+        fmt::format("{0} can't be set for one node, because all controllers must agree on it. Set it as the "
+                    "cluster's dynamic default: kafka-configs --alter --entity-type brokers --entity-default "
+                    "--add-config {0}={1}",
+                    name, value));
   if ((name == "quorum.required.acks" && value != "-1") ||
       (name == "quorum.acks.opt.in" && config::parse_boolean(value).value_or(false)))
     return invalid_config(fmt::format(

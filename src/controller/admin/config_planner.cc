@@ -10,6 +10,7 @@
 #include "controller/admin/min_isr_changes.h"
 #include "controller/state/quorum_opt_in.h"
 #include "controller/state/topic_configs.h"
+#include "metadata/auto_heal.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/config_record.h"
 
@@ -116,6 +117,7 @@ class Resource {
     TRY(check_sizes());
     TRY(validate_configs(view_, which_, after_));
     TRY(check_quorum_acks());
+    TRY(check_auto_heal());
     if (changes(kQuorumAcksOptIn)) TRY(validate_quorum_opt_in(view_, which_, after_));
     const auto changes_min_isr = [this](const Change& c) {
       return c.first == kMinIsr || (c.first == kQuorumRequiredAcks && lowers_min_isr(c.second));
@@ -177,6 +179,21 @@ class Resource {
       return invalid_config(
           "quorum.required.acks can't be set for one broker. Set it on a topic or as the cluster's default.");
     return validate_quorum_acks(after_, view_.image, INT16_MAX);
+  }
+
+  Status check_auto_heal() const {
+    for (const auto& [key, value] : changes_) {
+      if (which_.type != ConfigType::kBroker || !value || !key.starts_with(kAutoHealPrefix)) continue;
+      if (!which_.name.empty())
+        return invalid_config(key + " can't be set for one broker. Set it as the cluster's default.");
+      // A broker of another release forwards the value unchecked.
+      if (const config::Key* known = config::find_broker_key(key)) TRY(config::validate(*known, *value));
+      if (key != kAutoHealExcludedBrokers) continue;
+      for (const std::string_view id : config::split_list(*value))
+        if (config::parse_integer(id).value_or(-1) < 0)
+          return invalid_config(key + " must be a list of broker ids, as in 4,5.");
+    }
+    return {};
   }
 
   // One value for the whole cluster, so that all count alike who is eligible.
