@@ -162,11 +162,15 @@ void print_status(Session& session, const json::Value& status) {
               {"vacancies_filled", counted("vacancies", "filled")},
               {"replicas_catching_up_in_them", counted("vacancies", "catching_up")},
               {"refused_transitions", counted("refused_transitions", "count")},
-              {"detected_crashes", counted("detected_crashes", "count")}};
+              {"detected_crashes", counted("detected_crashes", "count")},
+              {"healing", counted("healing", "state")}};
+  for (const json::Value& cause : json::elements(json::find(json::find(&status, "healing"), "waits_for")))
+    d.fields.push_back({"healing_waits", text_of(&cause)});
   d.tables = {counts_table(status, "partitions"), counts_table(status, "replicas")};
   Table running{"operations", {"operation", "of", "step", "progress", "runs", "left", "waits_for"}, {}};
   for (const json::Value& o : json::elements(json::find(&status, "operations")))
-    running.rows.push_back({text_of(o, "operation"), subject_of(o), text_of(o, "step"), progress_of(o),
+    running.rows.push_back({text_of(o, "operation"), subject_of(o),
+                            text_of(o, json::find(&o, "reason") ? "reason" : "step"), progress_of(o),
                             duration_text(json::find(&o, "running_ms")),
                             duration_text(json::find(&o, "eta_ms")), text_of(o, "waits_for")});
   d.tables.push_back(std::move(running));

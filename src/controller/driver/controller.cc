@@ -162,7 +162,7 @@ std::optional<ControllerStatus> Controller::status() const {
 
 metrics::ControllerSample Controller::sample() const {
   if (!term_) return {};
-  return {term_->vacancies(), term_->log_end_elections()};
+  return {term_->vacancies(), term_->log_end_elections(), term_->healer().status()};
 }
 
 std::optional<PartitionHistory> Controller::history(std::string_view topic, PartitionId partition) const {

@@ -14,6 +14,19 @@ void write_vacancies(PrometheusText& out, const Vacancies::Counts& vacancies) {
               "placeholders filled since this node became the active controller", vacancies.filled);
 }
 
+void write_healing(PrometheusText& out, const HealingStatus& status) {
+  out.gauge("moldau_healing_paused", "1 while automatic healing pauses because too many brokers are down",
+            int64_t{status.paused});
+  out.gauge("moldau_healing_lost_replicas", "replicas on brokers that automatic healing regards as lost",
+            status.lost_replicas);
+  out.gauge("moldau_healing_running_moves", "partitions that automatic healing is moving",
+            static_cast<int64_t>(status.moves.size()));
+  out.family("moldau_healing_moves_total", "counter",
+             "moves of automatic healing that ended since this node became the active controller");
+  out.sample_of(R"({result="completed"})", status.completed);
+  out.sample_of(R"({result="cancelled"})", status.cancelled);
+}
+
 // As in Kafka, a partition without a leader counts too.
 bool is_imbalanced(const PartitionRegistration& partition) {
   return partition.replicas.empty() || partition.replicas[0] != partition.leader;
@@ -86,6 +99,7 @@ void add_controller_metrics(Registry& registry, std::function<ControllerSample()
       if (!scrape.image) return;
       write_cluster(out, scrape);
       write_vacancies(out, own.vacancies);
+      write_healing(out, own.healing);
       if (!scrape.has_stalled_lane) write_log_end_elections(out, scrape, own.elections);
     };
   });

@@ -1,6 +1,7 @@
 // The metrics of the controller and of the cluster's metadata. Only the active controller has values other than 0.
 #pragma once
 #include "controller/status/election_counts.h"
+#include "controller/status/healing_status.h"
 #include "controller/status/vacancies.h"
 #include "ports/metrics.h"
 
@@ -9,6 +10,7 @@ namespace moldau::metrics {
 struct ControllerSample {
   Vacancies::Counts vacancies;
   ElectionCounts elections;
+  HealingStatus healing;
 };
 
 // `sample` is called once the node runs.

@@ -212,7 +212,8 @@ ControllerStatus ControllerTerm::status() {
                   .illegal_transitions = illegal_transitions_,
                   .last_refused = {last_refused_.begin(), last_refused_.end()},
                   .crashes = crashes_,
-                  .last_crashes = {last_crashes_.begin(), last_crashes_.end()}},
+                  .last_crashes = {last_crashes_.begin(), last_crashes_.end()},
+                  .healing = healer_.status()},
                  now());
 }
 

@@ -35,9 +35,12 @@ ControllerStatus observe(const ControllerView& view, RunningOperations& operatio
   status.reassigning = static_cast<int64_t>(operations.reassigned_since().size());
   status.reassignments_completed = operations.reassignments().completed;
   status.reassigning_for = now - operations.reassignments().since;
+  for (const auto& [which, reason] : term.healing.moves)  // first, so that all are listed
+    if (const auto at = operations.reassigned_since().find(which); at != operations.reassigned_since().end())
+      status.reassigned.push_back({which, now - at->second});
   for (const auto& [which, since] : operations.reassigned_since()) {
-    if (status.reassigned.size() == kMostListed) break;
-    status.reassigned.push_back({which, now - since});
+    if (status.reassigned.size() >= kMostListed) break;
+    if (!term.healing.moves.contains(which)) status.reassigned.push_back({which, now - since});
   }
   status.elections = awaited_reports(view, kMostListed);
   status.with_placeholders = static_cast<int64_t>(view.index.with_placeholders().size());

@@ -8,6 +8,7 @@
 
 #include "controller/election/awaited_reports.h"
 #include "controller/state/controller_view.h"
+#include "controller/status/healing_status.h"
 #include "controller/status/running_operations.h"
 #include "controller/status/transition_ring.h"
 #include "controller/status/vacancies.h"
@@ -34,6 +35,7 @@ struct ControllerTermFacts {
   std::vector<std::string> last_refused;  // at most kMostRefusedShown, the newest last
   int64_t crashes = 0;
   std::vector<DetectedCrash> last_crashes;  // at most kMaxCrashesShown, the newest last
+  HealingStatus healing;
 };
 
 struct ControllerStatus {

@@ -147,7 +147,10 @@ class Operations {
     const TopicImage* topic = image_.topic(r.which.topic_id);
     const PartitionRegistration* p = topic ? topic->partition(r.which.partition) : nullptr;
     if (!p || !p->is_reassigning()) return;  // done meanwhile
-    begin(name_of(Operation::kReassignment), r.lasts);
+    const auto reason = status_.term.healing.moves.find(r.which);
+    const bool heals = reason != status_.term.healing.moves.end();
+    begin(name_of(heals ? Operation::kHealing : Operation::kReassignment), r.lasts);
+    if (heals) current_["reason"] = reason->second;
     current_.insert({{"topic", topic->name}, {"partition", r.which.partition.value}});
     current_.insert({{"replicas", ids(p->replicas)}, {"isr", ids(p->isr)}});
     current_.insert({{"adding", ids(p->adding_replicas)}, {"removing", ids(p->removing_replicas)}});
@@ -285,6 +288,11 @@ std::string status_json(const ControllerStatus& status, const ClusterImage& imag
                                   {"vacancies", vacancies.vacancies},
                                   {"catching_up", vacancies.catching_up},
                                   {"filled", vacancies.filled}};
+  const HealingStatus& healer = status.term.healing;
+  out["healing"] =
+      json::Object{{"state", healer.state()},       {"waits_for", json::array_of(healer.waits_for)},
+                   {"moves", healer.moves.size()},  {"completed", healer.completed},
+                   {"cancelled", healer.cancelled}, {"lost_replicas", healer.lost_replicas}};
   out["operations"] = Operations(status, image).list();
   out["refused_transitions"] = json::Object{{"count", status.term.illegal_transitions},
                                             {"last", json::array_of(status.term.last_refused)}};
