@@ -726,6 +726,7 @@ components:
       required: [operation, running_ms, step, eta_ms, waits_for]
       properties:
         operation: {type: string}
+        reason: {type: string, description: Why automatic healing moves the partition.}
         topic: {type: string}
         partition: {type: integer}
         broker: {type: integer}
@@ -763,6 +764,16 @@ components:
         running: {$ref: "#/components/schemas/Counts"}
         vacancies: {$ref: "#/components/schemas/Counts"}
         operations: {type: array, items: {$ref: "#/components/schemas/Operation"}}
+        healing:
+          type: object
+          required: [state, waits_for, moves, completed, cancelled, lost_replicas]
+          properties:
+            state: {enum: ["off", idle, waiting, moving, paused]}
+            waits_for: {type: array, items: {type: string}}
+            moves: {type: integer}
+            completed: {type: integer}
+            cancelled: {type: integer}
+            lost_replicas: {type: integer}
         refused_transitions:
           type: object
           required: [count, last]

@@ -43,7 +43,7 @@ const COLUMNS: Column<Operation>[] = [
       </>
     ),
   },
-  { title: "Step", cell: ({ step }) => capitalized(step) },
+  { title: "Step", cell: ({ step, reason }) => capitalized(reason ?? step) },
   { title: "Progress", cell: progressOf },
   {
     title: "Waits for",

@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { FAST_PACE_MS } from "../../api/context";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
-import { counted, duration, integer, time, visible } from "../../lib/format";
+import { capitalized, counted, duration, integer, time, visible } from "../../lib/format";
 import { Card, Facts, PartitionLink } from "../../parts/layout";
 import { Badge, Empty, Loaded, Notice } from "../../parts/states";
 import { PagedTable, partitionKey, Table } from "../../parts/table";
@@ -59,6 +59,7 @@ function ControllerFacts({ status }: { status: Api["ControllerStatus"] }): VNode
         ["Committed offset", integer(status.committed_end_offset)],
         ["Brokers", brokers.filter(Boolean).join(", ")],
         ["Placeholders", integer(status.vacancies.vacancies)],
+        ["Healing", capitalized(status.healing?.state ?? "off")],
       ]}
     />
   );
@@ -83,6 +84,11 @@ export function Status(): VNode {
         {(status) => (
           <>
             <ControllerFacts status={status} />
+            {status.healing?.waits_for.map((cause) => (
+              <Notice key={cause} tone={status.healing?.state === "paused" ? "bad" : "warn"}>
+                Healing waits: {visible(cause)}.
+              </Notice>
+            ))}
             {status.refused_transitions.count > 0 && (
               <Notice tone="bad">
                 The controller refused {counted(status.refused_transitions.count, "illegal transition")}. The last:{" "}
