@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cli/operate/drain_step.h"
+#include "cli/operate/healing_exclusion.h"
 #include "cli/operate/survey.h"
 #include "client/admin/throttles.h"
 #include "client/admin/transfer.h"
@@ -30,6 +31,10 @@ class Decommission {
                         "remove. Check the id with `moldau cluster describe`",
                         options_.broker));
       if (options_.dry_run) return print_result("dry run: nothing was changed", step.moves);
+      if (step.kind == kFinished)
+        end_healing_exclusion(session_, options_.broker);
+      else if (first)
+        exclude_from_healing(session_, options_.broker);
       if (step.kind == kStartMoves) {
         TRY(start_moves(step.moves));
         continue;
@@ -136,6 +141,7 @@ class Decommission {
     if (error != ErrorCode::kNone && error != ErrorCode::kBrokerIdNotRegistered)
       return std::unexpected(
           answer_error(fmt::format("broker {}", options_.broker), reply->error_code, reply->error_message));
+    end_healing_exclusion(session_, options_.broker);
     return print_result("unregistered", started_);
   }
 
