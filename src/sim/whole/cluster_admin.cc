@@ -25,6 +25,7 @@ void ClusterAdmin::begin_to_disturb(std::function<int64_t(int32_t)> readable_fro
 void ClusterAdmin::next() {
   if (plan_.quorum_acks && !has_quorum_feature_) return enable_quorum_feature();
   if (plan_.byte_rate_quota > 0 && !has_quotas_) return set_quotas();
+  if (plan_.heal_delay_ms > 0 && !has_healing_) return enable_healing();
   if (!has_topics()) return create(topic(next_topic_), plan_.partitions);
   if (one_more_ > 0) return create("scratch" + std::to_string(scratch_), one_more_);
   if (needs_election_ && needs_election_()) return elect(true);
@@ -58,6 +59,22 @@ void ClusterAdmin::set_quotas() {
                                      {"request_percentage", 10}}});
   call(request, 1, [this](const Reply<protocol::AlterClientQuotasResponse>& reply) {
     has_quotas_ = reply.message.entries.at(0).error_code == 0;
+    idle();
+  });
+}
+
+void ClusterAdmin::enable_healing() {
+  busy_ = true;
+  const std::string delay = std::to_string(plan_.heal_delay_ms);
+  protocol::IncrementalAlterConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = 4;  // all brokers
+  resource.configs = {{.name = "auto.heal.enable", .value = "true"},
+                      {.name = "auto.heal.delay.ms", .value = delay},
+                      {.name = "auto.heal.max.down.brokers", .value = world_.prng.chance(50) ? "1" : "2"},
+                      {.name = "auto.heal.max.moves", .value = world_.prng.chance(50) ? "1" : "10"}};
+  call(request, 1, [this](const Reply<protocol::IncrementalAlterConfigsResponse>& reply) {
+    has_healing_ = reply.message.responses.at(0).error_code == 0;
     idle();
   });
 }

@@ -36,6 +36,7 @@ class ClusterAdmin final : public ClusterClient {
   void elect(bool unclean);
   void enable_quorum_feature();
   void set_quotas();
+  void enable_healing();
   void change_quorum();
   void delete_records();
 
@@ -51,6 +52,7 @@ class ClusterAdmin final : public ClusterClient {
   bool busy_ = false;
   bool has_quorum_feature_ = false;
   bool has_quotas_ = false;
+  bool has_healing_ = false;
 };
 
 }  // namespace moldau::sim

@@ -1,5 +1,7 @@
 #include "sim/whole/cluster_plan.h"
 
+#include <algorithm>
+
 #include "sim/groups/group_workload.h"
 
 namespace moldau::sim {
@@ -99,6 +101,11 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
     plan.large_record_bytes = plan.topic_configs.contains("internal.segment.bytes") ? 500 : 3000;
   if (plan.peril == DiskPeril::kAnyLoss) allow_any_loss(prng, plan);
   draw_small_settings(prng, plan);
+  if (plan.combined && prng.chance(20)) {
+    plan.heal_delay_ms = static_cast<int>(prng.between(100, 2000));
+    plan.brokers = std::max(plan.brokers, 4);
+    plan.racks = prng.chance(50);
+  }
   return plan;
 }
 

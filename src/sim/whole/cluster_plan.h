@@ -51,6 +51,8 @@ struct ClusterPlan {
   int large_record_bytes = 0;       // of their first record
   bool unclean_elections = false;   // the administrator requests them
   uint64_t tiny_limit_percent = 0;  // of the internal limits (base/simulation_hooks.h)
+  int heal_delay_ms = 0;            // auto.heal.delay.ms; 0: no automatic healing
+  bool racks = false;               // three
   bool administration = false;
   bool clock_faults = false;
   bool damages_files = false;  // the invariants then do not read the logs' files

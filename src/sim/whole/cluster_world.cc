@@ -53,6 +53,7 @@ config::Properties properties_of(int id, bool controller, bool broker, const std
   properties["min.insync.replicas"] = std::to_string(plan.min_isr);
   properties["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(plan.snapshot_every_bytes);
   if (plan.disk_stalls) properties["metadata.log.dir"] = "/metadata";
+  if (plan.racks) properties["broker.rack"] = "rack" + std::to_string(id % 3);
   if (plan.under_replicated) properties["enable.under.replicated.topic.creation"] = "true";
   if (plan.snapshot_every_bytes < 100'000) {
     properties["internal.metadata.log.segment.bytes"] = "4096";
