@@ -159,7 +159,7 @@ void ShardTable::load(size_t lane, PartitionId partition) {
   Slot& slot = state.slots.at(partition);
   io::Lane& own = *p_.runtime.lanes()[lane];
   const std::shared_ptr<Partition> hosted = p_.partitions.lane(lane).find({slot.topic_id, partition});
-  if (!hosted || !hosted->leads()) {
+  if (!hosted || !hosted->has_log() || !hosted->leads()) {
     slot.retry = own.after(kLoadRetryInterval, [this, lane, partition] { load(lane, partition); });
     return;
   }

@@ -51,7 +51,7 @@ void Partition::pause(io::Task idle) {
 }
 
 void Partition::resume() {
-  if (!paused()) return;
+  if (!owner_.moving()) return;
   owner_.set_pool(host_->pool_of(log()));
   owner_.release();
   watches().release_fetches();
@@ -68,6 +68,7 @@ void Partition::retire(io::Task ready) {
   abandon_waits();
   checkpoint_.abandon_waits();
   follower_.drop_wait();
+  damage_.retire();
   watches().release_fetches();
   maintenance_.stop_cleaning();
 }

@@ -15,11 +15,14 @@
 //   P8  DeleteRecords is acknowledged, and a follower reports a log start offset, only when that is in the checkpoint
 //   P9  while it is paused, the log's files neither change nor are read
 //   P10 whatever changes a settled outcome of read() is reported to the watches, before a client can hear of it
+//   P11 while damage is being replaced or skipped, the partition is paused and its log is away. It keeps its role: appends wait,
+//       and fetches get NOT_LEADER_OR_FOLLOWER
 #pragma once
 #include <memory>
 #include <optional>
 
 #include "replication/replica/append_verifier.h"
+#include "replication/replica/partition_damage.h"
 #include "replication/replica/partition_follower.h"
 #include "replication/replica/partition_reader.h"
 
@@ -40,6 +43,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   PartitionFollower& follower() { return follower_; }
   PartitionCheckpoint& checkpoint() { return checkpoint_; }
   PartitionMaintenance& maintenance() { return maintenance_; }
+  PartitionDamage& damage() { return damage_; }
 
   const Identity& identity() const { return owner_.identity(); }
   Log& log() const { return owner_.log(); }
@@ -64,7 +68,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   // ISR. With one new and the other old, it could commit records that an eligible replica lacks.
   void set_options(const TopicOptions& options) { owner_.set_options(options); }
   // Runs the task once the log is not away: mostly at once.
-  void when_back(io::Task task) { paused() ? task() : owner_.when_open(std::move(task)); }
+  void when_back(io::Task task) { owner_.moving() ? task() : owner_.when_open(std::move(task)); }
 
   // ---- upkeep
   // Makes everything appended so far durable; `done` (may be empty) with the outcome. One at a time: calls
@@ -96,6 +100,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   PartitionAppender appender_{owner_, role_, checkpoint_};
   AppendVerifier verifier_{owner_, role_, appender_};
   PartitionFollower follower_{owner_, role_, maintenance_, checkpoint_};
+  PartitionDamage damage_{owner_, role_, maintenance_, checkpoint_};
 };
 
 }  // namespace moldau

@@ -42,6 +42,8 @@ ports::AppendOutcome unverified_outcome(ErrorCode error, const AppendCall& call)
 // ---- verification
 
 bool AppendVerifier::needs_verification(ProducerIdAndEpoch producer, AddMode mode) const {
+  if (owner_.repairing())
+    return false;  // a client's batch waits in drain_unverified(), a coordinator's is refused
   if (!host_.verify_transaction || role_.check_leader(kNoLeaderEpoch) != ErrorCode::kNone) return false;
   if (mode == AddMode::kVerify && !owner_.options().log.transaction_partition_verification) return false;
   const ProducerEntry* known = log().producers().find(producer.id);
@@ -73,7 +75,8 @@ std::optional<ports::AppendOutcome> AppendVerifier::append(const AppendCall& cal
   if (!batch) return appender_.append(call, later);
   const ProducerId producer = batch->producer_id();
   const bool first = !unverified_.contains(producer);
-  if (first && !needs_verification({producer, batch->producer_epoch()}, add_mode_of(call)))
+  if (first && !owner_.repairing() &&
+      !needs_verification({producer, batch->producer_epoch()}, add_mode_of(call)))
     return appender_.append(call, later);
   if (!appender_.has_room_for(call)) {
     appender_.note_request(call, ErrorCode::kRequestTimedOut);
@@ -89,6 +92,8 @@ std::optional<ports::AppendOutcome> AppendVerifier::append(const AppendCall& cal
 void AppendVerifier::drain_unverified(ProducerId producer) {
   AppendQueue& queue = unverified_.at(producer);
   while (QueuedAppend* next = queue.ready()) {
+    if (owner_.repairing())
+      return owner_.when_open(queue.wait([this, producer](QueuedAppend&) { drain_unverified(producer); }));
     const BatchHeader batch(next->call.batches.data());
     const ProducerIdAndEpoch sender{producer, batch.producer_epoch()};
     if (!needs_verification(sender, add_mode_of(next->call))) {

@@ -6,7 +6,7 @@
 namespace moldau {
 
 PartitionCheckpoint::Offsets PartitionCheckpoint::offsets() const {
-  if (owner_.truncating()) return during_truncation_;
+  if (owner_.truncating() || owner_.repairing()) return during_truncation_;
   return {.recovery_point = log().recovery_point(),
           .high_watermark = role_.high_watermark(),
           .log_start = log().log_start(),

@@ -59,7 +59,9 @@ void PartitionFollower::checkpointed_position(LeaderEpoch epoch, Done done) {
       [this, watch = lifetime_.watch(), epoch, start = log().log_start(), done = std::move(done)]() mutable {
         if (!watch.alive() || !role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
         if (checkpoint_.log_start() < start) return done({.error = ErrorCode::kKafkaStorageError});
-        done(followed());
+        owner_.when_resumed([this, epoch, done = std::move(done)]() mutable {
+          done(role_.follows(epoch) ? followed() : Followed{.error = ErrorCode::kNotLeaderOrFollower});
+        });
       });
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -11,6 +12,7 @@
 #include "io/blocking_pool.h"
 #include "io/reserve/reserving_file_system.h"
 #include "log/log.h"
+#include "ports/damage.h"
 #include "ports/traffic.h"
 #include "replication/broker_view.h"
 #include "replication/leader.h"
@@ -47,6 +49,14 @@ struct PartitionHost {
   std::function<void(const TopicPartition&)> on_room{};  // with its first append after that
   uint64_t news = 0;                  // counts changes of the partitions, for the checkpoints
   metrics::ProduceTraffic traffic{};  // of all its partitions, those that are gone too
+
+  // ---- damage
+  std::set<TopicPartition> damaged{};
+  ports::DamageSample damage_counts{};  // without ranges
+  // A partition's damaged ranges have changed.
+  std::function<void(const TopicPartition&)> on_damage{};
+  // A follower cannot append what its leader has sent for this offset.
+  std::function<void(const TopicPartition&, BrokerId leader, Offset)> on_bad_batch{};
 
   // ---- with other brokers
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();

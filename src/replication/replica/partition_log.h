@@ -1,5 +1,5 @@
 // PartitionLog: the LogOwner of a partition. It applies the topic's flush settings, and reports a full or broken disk to the host.
-// Owner: the partition's lane. The invariants P1 to P10 of this folder are in replication/partition/partition.h.
+// Owner: the partition's lane. The invariants P1 to P11 of this folder are in replication/partition/partition.h.
 #pragma once
 #include <algorithm>
 
@@ -35,10 +35,12 @@ class PartitionLog : public LogOwner {
   const TopicOptions& options() const { return options_; }
   void set_options(const TopicOptions& options);
 
-  bool has_log() const { return attached() && !truncating(); }
+  bool has_log() const { return attached() && !truncating() && !repairing(); }
   bool truncating() const { return held_for(Purpose::kTruncation); }  // P4
   bool unavailable() const { return retiring() || truncating(); }     // requests are refused
-  bool paused() const { return held_for(Purpose::kMove); }            // P9
+  bool moving() const { return held_for(Purpose::kMove); }
+  bool repairing() const { return held_for(Purpose::kRepair); }  // P11
+  bool paused() const { return moving() || repairing(); }        // P9
   void when_resumed(io::Task task) { paused() ? when_open(std::move(task)) : task(); }
   bool must_flush_first() const {
     return log().unflushed() >= std::max<int64_t>(options_.log.flush_messages, 1);

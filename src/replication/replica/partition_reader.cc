@@ -18,7 +18,7 @@ Offset PartitionReader::readable_end(const ports::FetchRequest& request) const {
 
 ErrorCode PartitionReader::check_reader(const ports::FetchRequest& request,
                                         const ports::FetchPart& part) const {
-  if (owner_.unavailable()) return ErrorCode::kNotLeaderOrFollower;
+  if (owner_.unavailable() || owner_.repairing()) return ErrorCode::kNotLeaderOrFollower;
   if (const ErrorCode error = role_.check_epoch(part.current_leader_epoch); error != ErrorCode::kNone)
     return error;
   // A follower may only be behind. OFFSET_OUT_OF_RANGE would make the consumer reset its position; the leader decides that.
@@ -123,7 +123,9 @@ void PartitionReader::read_log(const ports::FetchRequest& request, const ports::
                            .max_copied = limits.max_copied};
   auto found = log().read(wanted, answered);
   if (!found) {
-    outcome = {.error = found.error().code};
+    // Clients retry KAFKA_STORAGE_ERROR and look for a new leader. Some would give up or skip records after CORRUPT_MESSAGE.
+    const ErrorCode error = found.error().code;
+    outcome = {.error = error == ErrorCode::kCorruptMessage ? ErrorCode::kKafkaStorageError : error};
     return;
   }
   if (found->cold) {
@@ -205,7 +207,8 @@ std::optional<ports::OffsetAnswer> PartitionReader::find_offset(const ports::Off
 
 ports::EpochAnswer PartitionReader::end_offset_for_epoch(const ports::EpochQuery& query) const {
   ports::EpochAnswer answer;
-  answer.error = role_.check_leader(query.current_leader_epoch);
+  answer.error =
+      owner_.repairing() ? ErrorCode::kNotLeaderOrFollower : role_.check_leader(query.current_leader_epoch);
   if (answer.error != ErrorCode::kNone) return answer;
   if (const auto end = log().end_offset_for_epoch(query.epoch)) {
     answer.epoch = end->epoch;

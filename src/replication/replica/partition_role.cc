@@ -153,6 +153,7 @@ void PartitionRole::propose(const std::optional<IsrChange>& change) const {
 }
 
 void PartitionRole::update_rules() {
+  if (owner_.repairing()) return owner_.when_open([this] { update_rules(); });
   if (!leader_ || owner_.retiring()) return;
   leader_->set_rules(leader_rules());
   if (!leader_->uses_quorum()) return;
@@ -178,7 +179,7 @@ void PartitionRole::review_members() {
 }
 
 void PartitionRole::shrink_isr() {
-  if (!leader_ || owner_.retiring()) return;
+  if (!leader_ || owner_.retiring() || owner_.repairing()) return;
   const Instant now = host_.lane.clock().now();
   watches_.count_idle_fetches();  // the watch of a session may end before the next append
   propose(leader_->shrink(now));
@@ -188,6 +189,7 @@ void PartitionRole::shrink_isr() {
 }
 
 void PartitionRole::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
+  if (owner_.repairing()) return owner_.when_open([this, number, answer] { on_isr_answer(number, answer); });
   if (!leader_ || owner_.retiring()) return;
   const auto effect = leader_->on_answer(number, answer, host_.lane.clock().now());
   watches_.note_change();
@@ -199,7 +201,7 @@ void PartitionRole::on_isr_answer(uint64_t number, const IsrAnswer& answer) {
 std::optional<ports::DeleteAnswer> PartitionRole::delete_records(
     const ports::DeleteQuery& query, const std::function<DeleteWaits::Done()>& later) {
   ports::DeleteAnswer answer;
-  answer.error = check_leader(kNoLeaderEpoch);
+  answer.error = owner_.repairing() ? ErrorCode::kNotLeaderOrFollower : check_leader(kNoLeaderEpoch);
   if (answer.error != ErrorCode::kNone) return answer;
   if (!owner_.options().log.cleanup_delete && owner_.options().log.cleanup_compact)
     return ports::DeleteAnswer{.error = ErrorCode::kPolicyViolation};
