@@ -84,6 +84,13 @@ struct FetchingReplica {
 // How often a fetch that waits checks whether its client has closed the connection.
 inline constexpr Duration kClientCheckInterval = std::chrono::seconds(1);
 
+// A fetch of another replica that repairs damage (docs/internals/repair.md).
+enum class RepairFetch : int8_t {
+  kNone = 0,
+  kRead = 1,   // from any replica, up to its log end
+  kCheck = 2,  // returns no records, and makes the replica check the segment at the offset
+};
+
 struct FetchRequest {
   std::vector<FetchPart> parts;  // filled by the subscription
   int32_t max_bytes = 0;         // over all parts; one batch is returned even if it is larger
@@ -98,6 +105,7 @@ struct FetchRequest {
   std::shared_ptr<const std::atomic<bool>> client_gone = nullptr;
   // While it has no room, records are copied into memory (FetchOutcome::copy). Null: no limit.
   std::shared_ptr<ResponseFiles> files = nullptr;
+  RepairFetch repair = RepairFetch::kNone;
 };
 
 struct AbortedRange {  // a transaction that was aborted and overlaps what is returned
@@ -123,6 +131,7 @@ struct FetchOutcome {
   bool settled = false;
   Buffer copy = {};          // if `records` has a length but no file: the records are the first bytes of this
   Offset removal_bound{-1};  // the lowest cleaned offset of all replicas, for a follower that reports its own
+  Offset intact_from{-1};    // for a repair fetch at a damaged or deleted offset: where records may follow
 };
 using FetchDone = std::move_only_function<void(std::vector<FetchOutcome>)>;
 

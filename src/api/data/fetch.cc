@@ -149,7 +149,7 @@ ErrorCode open_session(Fetch& fetch) {
 }
 
 bool is_from_replica(const FetchRequest& request) {
-  return request.replica_id >= 0 || request.replica_state.replica_id >= 0;
+  return request.replica_id >= 0 || request.replica_state.replica_id >= 0 || request.repair != 0;
 }
 
 ports::FetchingReplica fetching_replica(const FetchRequest& request) {
@@ -168,7 +168,10 @@ ports::FetchRequest port_request(const Fetch& fetch) {
   wanted.max_wait = from_ms(std::max(request.max_wait_ms, 0));
   wanted.files = fetch.services.fetch_limits.files;
   wanted.client_gone = fetch.call.client().gone;
-  if (is_from_replica(request)) {
+  if (request.repair != 0) {
+    wanted.repair = static_cast<ports::RepairFetch>(request.repair);
+    wanted.read_committed = request.isolation_level == kReadCommitted;
+  } else if (is_from_replica(request)) {
     wanted.replica = fetching_replica(request);
   } else {
     wanted.read_committed = request.isolation_level == kReadCommitted;
@@ -223,6 +226,7 @@ FetchResponse::PartitionData to_data(const Fetch& fetch, int32_t partition, port
   data.last_stable_offset = outcome.last_stable_offset.value;
   data.log_start_offset = outcome.log_start.value;
   data.removal_bound = outcome.removal_bound.value;
+  data.intact_from = outcome.intact_from.value;
   if (outcome.diverging)
     data.diverging_epoch = {outcome.diverging->first.value, outcome.diverging->second.value};
   if (outcome.preferred_replica) data.preferred_read_replica = outcome.preferred_replica->value;
@@ -428,6 +432,8 @@ void handle_fetch(Services& services, Call call) {
   auto request = call.decode<FetchRequest>();
   if (!request) return;
   if (request->isolation_level != kReadUncommitted && request->isolation_level != kReadCommitted)
+    return call.refuse(*request, {ErrorCode::kInvalidRequest});
+  if (request->repair < 0 || request->repair > static_cast<int8_t>(ports::RepairFetch::kCheck))
     return call.refuse(*request, {ErrorCode::kInvalidRequest});
   const auto lanes = services.runtime.lanes();
   const bool in_session = request->session_id > 0;

@@ -33,6 +33,7 @@ ErrorCode PartitionReader::check_reader(const ports::FetchRequest& request,
 PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, const ports::FetchPart& part,
                                             const ReadLimits& limits,
                                             const std::shared_ptr<ColdRead>& answered) {
+  if (request.repair != ports::RepairFetch::kNone) return read_for_repair(request, part, limits, answered);
   Read read;
   ports::FetchOutcome& outcome = read.outcome;
   outcome.error = check_reader(request, part);
@@ -61,6 +62,29 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
   if (request.replica && part.cleaned_offset >= Offset(0) && outcome.error == ErrorCode::kNone)
     outcome.removal_bound = role_.compaction().bound(log());
   outcome.settled = is_settled(request, part, outcome);
+  return read;
+}
+
+// The other replica compares leader epochs, so it may read uncommitted records. CORRUPT_MESSAGE and OFFSET_OUT_OF_RANGE tell it
+// that this replica has no copy; other errors that it may have one.
+PartitionReader::Read PartitionReader::read_for_repair(const ports::FetchRequest& request,
+                                                       const ports::FetchPart& part, const ReadLimits& limits,
+                                                       const std::shared_ptr<ColdRead>& answered) {
+  if (owner_.unavailable() || owner_.paused()) return {.outcome = {.error = ErrorCode::kReplicaNotAvailable}};
+  if (part.max_bytes < 0) return {.outcome = {.error = ErrorCode::kInvalidRequest}};
+  if (part.offset < log().log_start() || part.offset >= log().log_end())
+    return {.outcome = {.error = ErrorCode::kOffsetOutOfRange, .intact_from = log().log_start()}};
+  Read read{.outcome = {.high_watermark = role_.high_watermark(),
+                        .last_stable_offset = log().last_stable_offset(role_.high_watermark()),
+                        .log_start = log().log_start(),
+                        .readable_end = log().log_end()}};
+  if (log().damage().contains(part.offset))
+    read.outcome = {.error = ErrorCode::kCorruptMessage,
+                    .intact_from = log().damage().next_from(part.offset)->end};
+  else if (request.repair == ports::RepairFetch::kCheck)
+    log().damage().suspect(part.offset);
+  else
+    read_log(request, part, limits, answered, read);
   return read;
 }
 

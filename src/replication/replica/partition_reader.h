@@ -37,6 +37,8 @@ class PartitionReader {
   bool is_held_back(const ports::FetchRequest& request) const;
   bool is_settled(const ports::FetchRequest& request, const ports::FetchPart& part,
                   const ports::FetchOutcome& outcome) const;
+  Read read_for_repair(const ports::FetchRequest& request, const ports::FetchPart& part,
+                       const ReadLimits& limits, const std::shared_ptr<ColdRead>& answered);
   void read_log(const ports::FetchRequest& request, const ports::FetchPart& part, const ReadLimits& limits,
                 const std::shared_ptr<ColdRead>& answered, Read& read);
 
