@@ -324,7 +324,10 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
     case Follower::Step::kAskRange: ask_range(id, epoch); break;
     default:
       if (error != ErrorCode::kNone)
-        logger_.limited(io::Level::kInfo, "replication",
+        logger_.limited(error == ErrorCode::kKafkaStorageError || error == ErrorCode::kCorruptMessage
+                            ? io::Level::kWarn
+                            : io::Level::kInfo,
+                        "replication",
                         fmt::format("{}: {}-{}: the leader returned {}", name_, it->topic, id.partition.value,
                                     error_name(error)));
       break;

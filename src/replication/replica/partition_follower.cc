@@ -84,12 +84,9 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
     return cut(truncation_to(role_.high_watermark()), std::move(done));
   }
   const auto whole = whole_batches(fetched.records);
-  if (!whole) {
-    host_.logger.limited(io::Level::kError, "replication",
-                         fmt::format("{}: the records fetched at offset {} are damaged: {}", owner_.name(),
-                                     fetched.offset.value, whole.error().message));
-    return done({.error = ErrorCode::kCorruptMessage});
-  }
+  if (!whole) return reject(fetched.offset, whole.error().message, std::move(done));
+  if (whole->empty() && !fetched.records.empty())  // KIP-74
+    return reject(fetched.offset, "the first batch is incomplete", std::move(done));
   fetched.records = *whole;
   if (role_.compaction().must_start_over(log(), *whole)) {
     host_.logger.warn("replication",
@@ -125,6 +122,9 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
                                                                    .now_ms = host_.lane.clock().wall_ms(),
                                                                    .open_files = open_files});
   owner_.note_append(appended);
+  if (!appended && (appended.error().code == ErrorCode::kInvalidRecord ||
+                    appended.error().code == ErrorCode::kOffsetOutOfRange))
+    return reject(fetched.offset, appended.error().message, std::move(done));
   if (!appended) {
     host_.logger.limited(io::Level::kError, "replication",
                          fmt::format("{}: cannot append the fetched records: {} {}", owner_.name(),
@@ -132,6 +132,9 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
     return done({.error = appended.error().code});
   }
   if (appended->needs_open) return append_after_open(std::move(fetched), std::move(done));
+  if (appended->bytes == 0 && !fetched.records.empty())
+    return reject(fetched.offset, "the first batch has a later leader epoch than the leader",
+                  std::move(done));
   follow_offsets(fetched);
   if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
@@ -159,6 +162,20 @@ PartitionFollower::Followed PartitionFollower::refuse_for_space(const Fetched& f
   host_.logger.limited(io::Level::kWarn, "replication",
                        owner_.name() + ": replication waits until disk space is freed");
   return {.error = ErrorCode::kKafkaStorageError};
+}
+
+// The error makes the fetcher back off.
+void PartitionFollower::reject(Offset offset, const std::string& why, Done done) {
+  constexpr Duration kBetweenChecks = std::chrono::seconds(10);  // the leader reads a whole segment for each
+  if (const Instant now = host_.lane.clock().now(); now >= next_check_) {
+    next_check_ = now + kBetweenChecks;
+    const BrokerId leader = role_.known_leader().id;
+    host_.logger.warn("replication",
+                      fmt::format("{}: the records fetched from broker {} at offset {} are damaged: {}",
+                                  owner_.name(), leader.value, offset.value, why));
+    if (host_.on_bad_batch) host_.on_bad_batch(owner_.identity().id, leader, offset);
+  }
+  done({.error = ErrorCode::kCorruptMessage});
 }
 
 void PartitionFollower::append_after_open(Fetched fetched, Done done) {

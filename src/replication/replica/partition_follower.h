@@ -53,6 +53,7 @@ class PartitionFollower {
   Followed refuse_for_space(const Fetched& fetched);
   void append_batches(Fetched fetched, OpenFiles open_files, Done done);
   void append_after_open(Fetched fetched, Done done);
+  void reject(Offset offset, const std::string& why, Done done);
   void cut(LogOwner::Operation how, Done done);
   void cut_done(Status status, Done done);
 
@@ -63,6 +64,7 @@ class PartitionFollower {
   PartitionCheckpoint& checkpoint_;
   io::Task when_flushed_;                          // of durable_position: outlasts flushes that fail
   std::pair<Offset, Offset> starts_at_refusal_{};  // of the log and of the checkpoint
+  Instant next_check_{};  // before it, the leader gets no further request to check its log
   io::Lifetime lifetime_;
 };
 
