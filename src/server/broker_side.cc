@@ -107,6 +107,13 @@ void BrokerSide::build_partitions() {
       runtime_, options_, *partitions_, parts_.controller, parts_.follower.images(), parts_.peers,
       [this] { return lifecycle_->epoch(); },
       [this](io::Task done) { assignment_->checkpoint(std::move(done)); }, events_.on_leader_lost});
+  repairs_ =
+      std::make_unique<Repairs>(home_, *partitions_,
+                                RepairPeers::Parts{parts_.follower.images(), parts_.peers, options_.node_id,
+                                                   options_.inter_broker_listener_name},
+                                [this] {
+                                  if (ready_) lifecycle_->heartbeat_soon();
+                                });
   assignment_ = std::make_unique<Assignment>(Assignment::Parts{
       home_, runtime_.logger(), runtime_.random(), *directories_, *partitions_, options_.node_id,
       [this](const ClusterImage& image, std::string_view topic) {
@@ -209,6 +216,7 @@ void BrokerSide::build_lifecycle() {
   lifecycle_->set_config_arguments(options_.config_arguments);
   lifecycle_->set_log_end_source([this](protocol::BrokerHeartbeatRequest& heartbeat) {
     report_disks(heartbeat);
+    repairs_->add_to(heartbeat);
     heartbeat.log_ends = assignment_->log_ends().take();
     return assignment_->log_ends().has_unsent();
   });
@@ -389,6 +397,7 @@ void BrokerSide::stop_upkeep() {
   retention_->stop();
   cleaner_->stop();
   replication_->stop();
+  repairs_->stop();
 }
 
 void BrokerSide::close(std::function<void()> done) {

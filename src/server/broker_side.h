@@ -23,6 +23,7 @@
 #include "replication/logs/log_cleaner.h"
 #include "replication/logs/log_retention.h"
 #include "replication/partition/slack_drain.h"
+#include "replication/repair/driver/repairs.h"
 #include "server/disks/broker_disks.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
@@ -97,6 +98,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<DataDirectories> directories_;
   std::unique_ptr<Partitions> partitions_;
   std::unique_ptr<ReplicationSide> replication_;
+  std::unique_ptr<Repairs> repairs_;
   std::unique_ptr<Assignment> assignment_;
   std::unique_ptr<BrokerDisks> disks_;
   std::unique_ptr<CheckpointSchedule> checkpoints_;

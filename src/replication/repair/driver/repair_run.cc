@@ -1,0 +1,191 @@
+#include "replication/repair/driver/repair_run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace moldau {
+namespace {
+
+const DamagedRange* next_damaged_records(const Log& log, Offset from) {
+  const auto ranges = log.damage().ranges();
+  const auto at = std::ranges::find_if(
+      ranges, [&](const DamagedRange& range) { return range.end > std::max(from, range.first); });
+  return at == ranges.end() ? nullptr : &*at;
+}
+
+FetchedCopy fetched_copy_of(const protocol::FetchResponse::PartitionData& data) {
+  FetchedCopy copy{.records = data.records ? data.records->bytes() : Bytes(),
+                   .high_watermark = Offset(data.high_watermark),
+                   .last_stable_offset = Offset(data.last_stable_offset)};
+  if (!data.aborted_transactions) return copy;
+  for (const auto& aborted : *data.aborted_transactions)
+    copy.aborted.emplace_back(ProducerId(aborted.producer_id), Offset(aborted.first_offset));
+  return copy;
+}
+
+}  // namespace
+
+RepairRun::RepairRun(PartitionHost& host, const RepairPeers::Parts& peers,
+                     const std::shared_ptr<Partition>& partition, io::Task done)
+    : host_(host), peers_(host.lane, peers), partition_(partition), done_(std::move(done)) {
+  then(&RepairRun::begin_search);
+}
+
+void RepairRun::then(Step step) {
+  host_.lane.post(lifetime_.guard([this, step] {
+    const auto partition = partition_.lock();
+    if (!partition) return finish();
+    partition->damage().when_available(lifetime_.guard([this, step, held = partition.get()](bool available) {
+      available ? (this->*step)(*held) : finish();
+    }));
+  }));
+}
+
+void RepairRun::report_misses(Partition& partition) {
+  partition.damage().set_misses(misses_);
+  finish();
+}
+
+void RepairRun::finish() {
+  host_.lane.post(lifetime_.guard(std::move(done_)));
+}
+
+// Null if a truncation, retention or a skip has removed it meanwhile.
+const DamagedRange* RepairRun::searched_range(const Partition& partition) const {
+  const DamagedRange* range = next_damaged_records(partition.log(), next_);
+  return range && range->first <= next_ ? range : nullptr;
+}
+
+void RepairRun::begin_search(Partition& partition) {
+  search_.reset();
+  const DamagedRange* range = next_damaged_records(partition.log(), next_);
+  auto sources = peers_.sources(partition.identity().id);
+  if (!range || !sources) return report_misses(partition);
+  next_ = std::max(next_, range->first);
+  const Offset start = partition.log().log_start();
+  if (range->end <= start) return replace(partition, {.end = range->end});  // these records are deleted
+  search_.emplace(std::max(next_, start), std::move(*sources), last_source_);
+  fetch(partition);
+}
+
+void RepairRun::fetch(Partition& partition) {
+  const DamagedRange* range = searched_range(partition);
+  if (!range) return then(&RepairRun::begin_search);
+  const RepairSource* source = search_->source();
+  if (!source) {
+    misses_.push_back({next_, search_->waiting_for()});
+    next_ = std::min(search_->resume_at().value_or(range->end), range->end);
+    return then(&RepairRun::begin_search);
+  }
+  request_ = {.id = partition.identity().id,
+              .offset = search_->offset(),
+              .max_bytes = repair_fetch_bytes(*range),
+              .kind = source->serves_repairs ? ports::RepairFetch::kRead : ports::RepairFetch::kNone,
+              .lists_aborted = partition.log().cleaned_to().has_value()};
+  peers_.fetch(source->id, request_, [this](RepairPeers::Response response) {
+    response_ = std::move(response);
+    then(&RepairRun::on_response);
+  });
+}
+
+// The copy is judged in the task that acquires the log, so no truncation can come between.
+void RepairRun::on_response(Partition& partition) {
+  const RepairPeers::Response response = std::exchange(response_, {});
+  const FetchedCopy copy = fetched_copy_of(response.data);
+  host_.damage_counts.repair_bytes += copy.records.size();
+  const Log& log = partition.log();
+  const DamagedRange* range = searched_range(partition);
+  if (!range || request_.lists_aborted != log.cleaned_to().has_value()) return then(&RepairRun::begin_search);
+  const RepairSource& source = *search_->source();
+  auto error = static_cast<ErrorCode>(response.data.error_code);
+  // A consumer's fetch ends at the high watermark, which may still rise.
+  if (error == ErrorCode::kNone && copy.records.empty())
+    error = source.serves_repairs ? ErrorCode::kOffsetOutOfRange : ErrorCode::kOffsetNotAvailable;
+  if (error != ErrorCode::kNone)
+    return on_error(partition, error,
+                    Offset(std::max(response.data.intact_from, response.data.log_start_offset)));
+  const RepairTarget target{.range = *range,
+                            .epochs = log.leader_epochs(),
+                            .from = next_,
+                            .log_start = log.log_start(),
+                            .high_watermark = partition.high_watermark(),
+                            .last_stable_offset = std::max(log.last_stable_offset(partition.high_watermark()),
+                                                           log.cleaned_to().value_or(Offset(0))),
+                            .compacts = log.options().cleanup_compact,
+                            .was_compacted = request_.lists_aborted};
+  on_piece(partition, plan_piece(target, source, copy));
+}
+
+void RepairRun::on_error(Partition& partition, ErrorCode error, Offset intact_from) {
+  if (error == ErrorCode::kCorruptMessage || error == ErrorCode::kOffsetOutOfRange) {
+    search_->on_no_copy(intact_from);
+  } else {
+    report(partition, std::string(error_name(error)));
+    search_->on_unavailable();
+  }
+  fetch(partition);
+}
+
+void RepairRun::on_piece(Partition& partition, RepairPiece piece) {
+  switch (piece.verdict) {
+    case RepairPiece::Verdict::kUsable: return replace(partition, std::move(piece));
+    case RepairPiece::Verdict::kHasGaps:
+      if (!search_->is_last_resort()) {
+        search_->on_copy_with_gaps();
+      } else if (search_->resume_at().value_or(piece.end) < piece.end) {
+        search_->on_no_copy();  // another replica may have records for a part of the gap
+      } else {
+        host_.logger.limited(
+            io::Level::kWarn, "repair",
+            fmt::format(
+                "{}: offsets {} to {} were skipped or compacted on broker {}; no replica has more of them",
+                partition.identity().text(), next_.value, piece.end.value - 1, search_->source()->id.value));
+        return replace(partition, std::move(piece));
+      }
+      break;
+    case RepairPiece::Verdict::kNotYet:
+      report(partition, piece.why);
+      search_->on_unavailable();
+      break;
+    case RepairPiece::Verdict::kUnusable:
+      report(partition, piece.why);
+      search_->on_no_copy(piece.end);
+      break;
+  }
+  fetch(partition);
+}
+
+void RepairRun::replace(Partition& partition, RepairPiece piece) {
+  ASSERT(piece.end > next_, "a repair makes progress");
+  partition.damage().replace(next_, piece.end, std::move(piece.batches),
+                             lifetime_.guard([this, &partition, end = piece.end](const Status& replaced) {
+                               if (replaced) {
+                                 if (search_) last_source_ = search_->source()->id;
+                                 next_ = end;
+                                 return then(&RepairRun::begin_search);
+                               }
+                               if (search_ && replaced.error().code == ErrorCode::kCorruptMessage) {
+                                 report(partition, replaced.error().message);
+                                 search_->on_no_copy();
+                                 return then(&RepairRun::fetch);
+                               }
+                               host_.logger.limited(
+                                   io::Level::kWarn, "repair",
+                                   fmt::format("{}: cannot repair offset {}: {}", partition.identity().text(),
+                                               next_.value, replaced.error().message));
+                               // A copy exists, so the range must not count as lost.
+                               misses_.clear();
+                               then(&RepairRun::report_misses);
+                             }));
+}
+
+void RepairRun::report(const Partition& partition, const std::string& why) const {
+  host_.logger.limited(
+      io::Level::kInfo, "repair",
+      fmt::format("{}: cannot use broker {}'s copy of offset {}: {}", partition.identity().text(),
+                  search_->source()->id.value, search_->offset().value, why));
+}
+
+}  // namespace moldau

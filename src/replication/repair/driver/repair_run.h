@@ -1,0 +1,48 @@
+// RepairRun: one attempt to repair all damaged ranges of a partition, piece by piece in the order of their offsets. It holds one
+// response at a time. Owner: the partition's lane. Destroying it cancels it.
+#pragma once
+#include <memory>
+#include <optional>
+
+#include "replication/partition/partition.h"
+#include "replication/repair/driver/repair_peers.h"
+#include "replication/repair/repair_piece.h"
+
+namespace moldau {
+
+class RepairRun {
+ public:
+  // Starts in a later task. `done` runs in a task of its own, and may destroy the run.
+  RepairRun(PartitionHost& host, const RepairPeers::Parts& peers, const std::shared_ptr<Partition>& partition,
+            io::Task done);
+
+ private:
+  using Step = void (RepairRun::*)(Partition&);
+
+  // Runs the step in a later task, while the log is available. Ends the run if the partition has gone.
+  void then(Step step);
+  void begin_search(Partition& partition);
+  void fetch(Partition& partition);
+  void on_response(Partition& partition);
+  void on_error(Partition& partition, ErrorCode error, Offset intact_from);
+  void on_piece(Partition& partition, RepairPiece piece);
+  void replace(Partition& partition, RepairPiece piece);
+  void report(const Partition& partition, const std::string& why) const;
+  const DamagedRange* searched_range(const Partition& partition) const;
+  void report_misses(Partition& partition);
+  void finish();
+
+  PartitionHost& host_;
+  RepairPeers peers_;
+  std::weak_ptr<Partition> partition_;
+  io::Task done_;
+  Offset next_{0};  // damage below it has been tried
+  std::optional<SourceSearch> search_;
+  BrokerId last_source_ = kNoBroker;
+  RepairPeers::Request request_;
+  RepairPeers::Response response_;
+  std::vector<PartitionDamage::Miss> misses_;
+  io::Lifetime lifetime_;
+};
+
+}  // namespace moldau
