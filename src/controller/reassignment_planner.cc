@@ -124,6 +124,12 @@ class Reassignments {
                   "Unable to revert partition assignment for " + topic.name + ":" +
                       std::to_string(index.value) +
                       " because fewer replicas than quorum.required.acks would be in sync.");
+    const auto damaged = [&](int32_t id) { return target.damaged(BrokerId(id)); };
+    if (!isr.empty() && isr.size() < p.isr.size() && std::ranges::all_of(isr, damaged))
+      return fail(ErrorCode::kInvalidReplicaAssignment,
+                  "Unable to revert partition assignment for " + topic.name + ":" +
+                      std::to_string(index.value) +
+                      " until the damaged records of its original replicas are repaired or skipped.");
     if (isr.empty() && p.slack == 0) {  // none of the former replicas is in sync
       if (target.election != Election::kUnclean)
         return fail(ErrorCode::kInvalidReplicaAssignment,

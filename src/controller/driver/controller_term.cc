@@ -172,6 +172,8 @@ bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, std::str
 void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat) {
   log_ends().add(replay_.image(), heartbeat, now());
   work_.elect_soon();
+  if (damage_.add(replay_.image(), heartbeat)) work_.review_reassignments();
+  if (!heartbeat.damaged.empty()) work_.review_damaged_leaders();
 }
 
 void ControllerTerm::Derived::on_partition(const TopicImage& topic, PartitionId partition,

@@ -11,6 +11,7 @@
 #include "controller/driver/healer.h"
 #include "controller/driver/periodic_work.h"
 #include "controller/state/controller_view.h"
+#include "controller/state/damage_reports.h"
 #include "controller/status/controller_status.h"
 #include "controller/status/observed_state.h"
 #include "io/runtime.h"
@@ -33,9 +34,14 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   void end();
 
   ControllerView view() const {
-    return {
-        replay_.image(),     derived_.index(), sessions_, options_, raft_.voter_history().kraft_version(), {},
-        &derived_.log_ends()};
+    return {replay_.image(),
+            derived_.index(),
+            sessions_,
+            options_,
+            raft_.voter_history().kraft_version(),
+            {},
+            &derived_.log_ends(),
+            &damage_};
   }
   BrokerSessions& sessions() { return sessions_; }
   const PreferredReplicas& preferred_replicas() const { return derived_.preferred(); }
@@ -143,6 +149,7 @@ class ControllerTerm : public std::enable_shared_from_this<ControllerTerm> {
   Healer healer_{*this, runtime_};
   Derived derived_{*this, work_};
   ImageReplay replay_;  // nobody else sees its image, so that changes are made in place
+  DamageReports damage_;
   BrokerSessions sessions_;
   RandomStream random_;
   AclIndex acl_index_;

@@ -7,6 +7,7 @@
 #include "controller/admin/token_planner.h"
 #include "controller/driver/controller_term.h"
 #include "controller/election/awaited_reports.h"
+#include "controller/election/damaged_leaders.h"
 #include "controller/election_planner.h"
 #include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
@@ -68,6 +69,18 @@ void PeriodicWork::balance() {
   balance_timer_ = lane_.after(options_.leader_imbalance_interval, [this] { balance(); });
 }
 
+void PeriodicWork::review_damaged_leaders() {
+  if (running_ && !std::exchange(moving_damaged_, true)) go_on(&PeriodicWork::move_damaged_leaders);
+}
+
+void PeriodicWork::move_damaged_leaders() {
+  moving_damaged_ = false;
+  const OwnPlan pass = plan_damaged_leaders(term_.view(), elections_per_pass());
+  if (term_.apply_own(pass, {Operation::kPreferredElection}, "the leader's log has damaged records") &&
+      pass.more)
+    review_damaged_leaders();
+}
+
 void PeriodicWork::elect_soon() {
   if (running_ && term_.log_ends().has_due() && !std::exchange(electing_, true))
     go_on(&PeriodicWork::elect_from_log_ends);
@@ -105,7 +118,7 @@ void PeriodicWork::complete_reassignments() {
   for (; next != all.end() && some.size() < limit; ++next) some.push_back(next->first);
   last_reviewed_ = next == all.end() ? std::nullopt : std::optional(some.back());
   if (!term_.apply_own(plan_reassignment_completions(term_.view(), some), {Operation::kReassignment},
-                       "a configuration change or a new active controller"))
+                       "a configuration change, a repair or a new active controller"))
     completion_failed_ = true;
   completing_ = last_reviewed_ || review_again_;
   if (completing_) go_on(&PeriodicWork::complete_reassignments);

@@ -12,6 +12,7 @@
 
 namespace moldau {
 
+class DamageReports;
 class LogEndReports;
 
 struct ControllerView {
@@ -22,6 +23,7 @@ struct ControllerView {
   int16_t kraft_version = 0;                // of the quorum
   std::vector<BrokerId> voters = {};        // of a dynamic quorum; only for features and security records
   const LogEndReports* log_ends = nullptr;  // null: there are none
+  const DamageReports* damage = nullptr;    // null: there are none
 
   // As the log has it; where metadata.version has no record for it, as this node was formatted with. Empty: nobody knows yet.
   const std::string& cluster_id() const {

@@ -25,9 +25,12 @@ BrokerId last_known_leader(const Candidates& c) {
 
 BrokerId clean_leader(Election election, const Candidates& c) {
   const auto valid = [&](BrokerId id) { return is_valid(c, id); };
-  if (election == Election::kPreferred && !c.replicas.empty() && valid(c.replicas[0])) return c.replicas[0];
-  if (valid(c.partition.leader)) return c.partition.leader;
-  return first_of(c.replicas, valid);
+  const auto intact = [&](BrokerId id) { return valid(id) && !(c.damaged && c.damaged(id)); };
+  const BrokerId leader = c.partition.leader;
+  if (election == Election::kPreferred && !c.replicas.empty() && intact(c.replicas[0])) return c.replicas[0];
+  if (election == Election::kPreferred ? intact(leader) : valid(leader)) return leader;
+  if (const BrokerId other = first_of(c.replicas, intact); other != kNoBroker) return other;
+  return valid(leader) ? leader : first_of(c.replicas, valid);
 }
 
 }  // namespace

@@ -39,6 +39,8 @@ struct Candidates {
   const ReplicaList& elr;
   const Acceptable& acceptable;
   bool elr_enabled = false;
+  // A replica with damaged records is chosen only if every valid one has some. Empty: none has.
+  std::function<bool(BrokerId)> damaged = {};
 };
 
 struct Elected {

@@ -34,6 +34,16 @@ struct Wish {
   ReplicaList elr;
 };
 
+// C5. An added replica has just copied the whole log, so it needs no report.
+bool may_remove_last_copy(const PartitionTarget& target, const ReplicaAssignment& a,
+                          const ReplicaList& staying) {
+  return std::ranges::any_of(a.removing.raw(), [](int32_t id) { return id >= 0; }) &&
+         std::ranges::all_of(staying.raw(), [&](int32_t number) {
+           const BrokerId id(number);
+           return a.adding.contains(id) ? target.damaged(id) : target.may_be_damaged(id);
+         });
+}
+
 // Those that were added have to be in the ISR, other than those that a later target takes back, for which Kafka would
 // wait for ever. Where fewer are added than removed, all that stay have to be, since less would be left than before.
 void complete_reassignment(const PartitionTarget& target, Wish& wish) {
@@ -45,6 +55,7 @@ void complete_reassignment(const PartitionTarget& target, Wish& wish) {
   if (replicas.empty() || isr.empty() || !contains_all(isr.raw(), adding.raw())) return;
   if (adding.size() < a.removing.size() && !contains_all(isr.raw(), replicas.raw())) return;
   if (isr.size() < std::min(target.quorum_size, replicas.size())) return;
+  if (may_remove_last_copy(target, a, isr)) return;
   a = {replicas, {}, {}};
   wish.isr = isr;
 }
@@ -82,8 +93,9 @@ Wish wish_of(const PartitionTarget& target) {
 
 Elected next_leader(const PartitionTarget& target, const Wish& wish) {
   const PartitionRegistration& p = target.partition;
-  const Elected elected = elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr,
-                                                  target.acceptable, target.elr_enabled});
+  const Elected elected =
+      elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr, target.acceptable,
+                              target.elr_enabled, std::cref(target.damaged)});
   const bool needs_logs = (elected.unclean || is_isr_suspect(p)) && target.compares_logs();
   return needs_logs || elected.leader == kNoBroker ? target.winner.value_or(Elected{}) : elected;
 }
@@ -194,7 +206,9 @@ void put_return_to_no_slack(const PartitionTarget& target, const MetadataVersion
                        .directory_of_new = target.directory_of_new,
                        .elr_enabled = target.elr_enabled,
                        .quorum_size = target.quorum_size,
-                       .min_isr = target.min_isr};
+                       .min_isr = target.min_isr,
+                       .damaged = target.damaged,
+                       .may_be_damaged = target.may_be_damaged};
   protocol::PartitionChangeRecord more;
   put_change_without_slack(rest, version, more);
   if (more.isr) record.isr = std::move(more.isr);

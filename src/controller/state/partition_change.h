@@ -15,6 +15,7 @@
 //   C2  the record keeps P1-P3 of partition_registration.h
 //   C3  an ISR becomes empty only with eligible leader replicas on, or when a cancelled reassignment removes all of it
 //   C4  ISR and eligible leader replicas have no member in common
+//   C5  a reassignment removes no broker while every in-sync replica that stays may have damaged records
 #pragma once
 #include <functional>
 #include <optional>
@@ -55,6 +56,9 @@ struct PartitionTarget {
   std::optional<Elected> winner = std::nullopt;  // of an election from log ends
   // If so, an unclean election needs a `winner`. A function, because few changes need to know.
   std::function<bool()> compares_logs = [] { return false; };
+  // See DamageReports.
+  std::function<bool(BrokerId)> damaged = [](BrokerId) { return false; };
+  std::function<bool(BrokerId)> may_be_damaged = [](BrokerId) { return false; };
 };
 
 // Without eligible leader replicas the last member stays in the ISR even if it may have lost records. RECOVERING says so.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/planted_bug.h"
+#include "controller/state/damage_reports.h"
 #include "controller/state/partition_states.h"
 #include "controller/state/replica_states.h"
 #include "controller/state/slack_change.h"
@@ -150,6 +151,14 @@ PartitionTarget PartitionChanges::target(const TopicImage& topic, PartitionId in
                          }};
   target.directory_of_new = [&image = view_.image](BrokerId id) { return default_directory(image, id); };
   target.compares_logs = [&image = view_.image, &partition] { return compares_logs(image, partition); };
+  if (view_.damage) {
+    target.damaged = [&view = view_, which = target.which](BrokerId id) {
+      return view.damage->is_damaged(which, id);
+    };
+    target.may_be_damaged = [&view = view_, which = target.which](BrokerId id) {
+      return view.damage->may_be_damaged(view.image, which, id);
+    };
+  }
   target.elr_enabled = elr_enabled_;
   if (!elr_enabled_) return target;
   target.min_isr = static_cast<size_t>(facts(topic).min_isr);

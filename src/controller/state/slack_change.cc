@@ -63,7 +63,10 @@ PartitionRegistration with_slack_kept(const PartitionTarget& target) {
       p.leader = elect(Election::kOnline, {p, p.replicas, p.isr, p.elr, target.acceptable}).leader;
   } else if (target.winner) {
     install_winner(*target.winner, p);
-  } else if (target.election == Election::kPreferred && p.has_leader() && is_valid(p.replicas[0])) {
+  } else if (target.election == Election::kPreferred && p.has_leader() &&
+             elect(Election::kPreferred,
+                   {p, p.replicas, p.isr, p.elr, target.acceptable, false, target.damaged})
+                     .leader != p.leader) {
     p.hand_over = true;
   }
   return p;
