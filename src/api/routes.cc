@@ -148,7 +148,7 @@ constexpr auto controller_routes() {
       {ApiKey::kUpdateFeatures, handle_controller_command, kAltersCluster},
       {ApiKey::kEnvelope, handle_envelope, kBetweenNodes},
       {ApiKey::kFetchSnapshot, handle_fetch_snapshot, kBetweenNodes},
-      {ApiKey::kDescribeCluster, handle_controller_describe_cluster, kAltersCluster},
+      {ApiKey::kDescribeCluster, handle_controller_describe_cluster, kInHandler},
       {ApiKey::kBrokerRegistration, handle_controller_command, kBetweenNodes},
       {ApiKey::kBrokerHeartbeat, handle_controller_command, kBetweenNodes},
       {ApiKey::kUnregisterBroker, handle_controller_command, kAltersCluster},

@@ -22,6 +22,7 @@
 #include "ports/producer_ids.h"
 #include "ports/quorum.h"
 #include "ports/reports.h"
+#include "ports/storage.h"
 #include "ports/traffic.h"
 #include "ports/transactions.h"
 #include "ports/voting.h"
@@ -80,6 +81,7 @@ struct Services {
   ports::ForwardingPort* forwarding = nullptr;      // null: the active controller is here always
   Authorization* authorization = nullptr;           // null: there is no authorizer
   ports::ReportsPort* reports = nullptr;            // null: requests for reports are refused
+  ports::StoragePort* storage = nullptr;            // likewise
   AutoCreateOptions auto_create;
   FetchLimits fetch_limits;
   std::vector<FetchSessions> fetch_sessions;           // by lane; each used on its lane only

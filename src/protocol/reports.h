@@ -16,4 +16,12 @@ enum class ReportKind : int8_t {
   kTraffic = 4,           // likewise
 };
 
+// The values of DescribeCluster's field `storage.action`. Each is followed by the node's report about damage.
+enum class StorageAction : int8_t {
+  kDescribe = 1,
+  kScrub = 2,
+  kCancelScrub = 3,
+  kSkip = 4,
+};
+
 }  // namespace moldau

@@ -6,6 +6,7 @@
 
 #include "api/access.h"
 #include "api/cluster/reports.h"
+#include "api/cluster/storage_request.h"
 #include "api/services.h"
 #include "protocol/messages/describe_cluster.h"
 
@@ -84,6 +85,7 @@ void handle_broker_describe_cluster(Services& services, Call call) {
   if (!request) return;
   if (const Status fits = check(*request, call.version(), EndpointType::kBroker); !fits)
     return call.refuse_whole(fits.error());
+  if (request->storage.action != 0) return handle_storage_request(services, std::move(call), *request);
   if (request->report != 0) {
     if (!require(services, call, AclOperation::kDescribe, ResourceType::kCluster, kClusterResource)) return;
     return reply_with_report<DescribeClusterResponse>(services, std::move(call),
@@ -107,6 +109,8 @@ void handle_broker_describe_cluster(Services& services, Call call) {
 void handle_controller_describe_cluster(Services& services, Call call) {
   const auto request = call.decode<DescribeClusterRequest>();
   if (!request) return;
+  if (request->storage.action != 0) return handle_storage_request(services, std::move(call), *request);
+  if (!require(services, call, AclOperation::kAlter, ResourceType::kCluster, kClusterResource)) return;
   if (!knows_cluster(services, call.lane())) {
     if (call.lane().clock().now() - call.received() < kWaitAtMost)
       return wait_for_cluster(services, std::move(call));

@@ -1,0 +1,32 @@
+// StoragePort: the operator's requests about damage and scrubbing (protocol/reports.h).
+#pragma once
+#include <functional>
+#include <string>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "io/lane.h"
+#include "protocol/reports.h"
+
+namespace moldau::ports {
+
+struct StorageRequest {
+  StorageAction action = StorageAction::kDescribe;
+  BrokerId controller = kNoBroker;  // forward the request to this controller; kNoBroker: it is for this node
+  std::string topic = {};           // empty: all
+  PartitionId partition{-1};        // -1: all
+  int64_t bytes_per_second = 0;     // for kScrub
+  Offset first{0}, last{0};         // for kSkip, as the next
+  bool force = false;
+};
+
+class StoragePort {
+ public:
+  using Done = std::move_only_function<void(Result<std::string>)>;
+
+  virtual ~StoragePort() = default;
+  // From any lane; `done` runs on `from`, once, with the node's state after the action: a health::StorageReport as JSON.
+  virtual void handle(io::Lane& from, StorageRequest request, Done done) = 0;
+};
+
+}  // namespace moldau::ports
