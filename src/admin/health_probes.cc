@@ -102,6 +102,7 @@ void HealthProbes::judge(Result<NodeSurvey::Findings> findings) {
         State state = findings ? State(cluster_state_of(*findings->image, findings->quorum, node, min_isr))
                                : State(std::unexpected(findings.error()));
         if (state) state->tls_failures = findings->tls_failures;
+        if (state) state->storage = findings->storage;
         std::vector<http::Response> responses;
         responses.reserve(subjects.size());
         for (const auto& stopping : subjects) responses.push_back(probe_response(state, stopping));

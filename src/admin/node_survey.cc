@@ -29,6 +29,11 @@ NodeSurvey::NodeSurvey(io::Lane& lane, BrokerId node, const Sources& sources, Do
         lifetime_.guard([this](health::TlsFailures found) { tls_failures_ = std::move(found); }));
   else
     tls_failures_.emplace();
+  if (sources_.check_storage)
+    sources_.check_storage(
+        lifetime_.guard([this](health::StorageReports found) { storage_ = std::move(found); }));
+  else
+    storage_.emplace();
 }
 
 void NodeSurvey::look() {
@@ -70,8 +75,9 @@ void NodeSurvey::on_look(Result<health::QuorumView> view) {
 
 void NodeSurvey::await_image() {
   auto image = sources_.image();
-  if (tls_failures_ && image->end().offset.value >= confirmed_->high_watermark)
-    return finish(Findings{*std::move(confirmed_), std::move(image), *std::move(tls_failures_)});
+  if (tls_failures_ && storage_ && image->end().offset.value >= confirmed_->high_watermark)
+    return finish(
+        Findings{*std::move(confirmed_), std::move(image), *std::move(tls_failures_), *std::move(storage_)});
   next_step_ = lane_.after(health::QuorumConfirmation::kPollInterval, [this] { await_image(); });
 }
 

@@ -32,11 +32,13 @@ class NodeSurvey {
     std::function<std::shared_ptr<const ClusterImage>()> image;
     // Calls back well within kTimeout. Empty: no connections are tried.
     std::function<void(std::function<void(health::TlsFailures)>)> check_tls = {};
+    std::function<void(std::function<void(health::StorageReports)>)> check_storage = {};  // likewise
   };
   struct Findings {
     health::QuorumView quorum;  // confirmed
     std::shared_ptr<const ClusterImage> image;
     health::TlsFailures tls_failures;
+    health::StorageReports storage;
   };
   // NOT_CONTROLLER: no active controller is confirmed. REQUEST_TIMED_OUT: the image is behind.
   using Done = std::move_only_function<void(Result<Findings>)>;
@@ -60,6 +62,7 @@ class NodeSurvey {
   std::optional<health::QuorumConfirmation> confirmation_;
   std::optional<health::QuorumView> confirmed_;
   std::optional<health::TlsFailures> tls_failures_;  // nullopt until check_tls calls back
+  std::optional<health::StorageReports> storage_;    // likewise
   io::Timer next_step_, deadline_;
   io::Lifetime lifetime_;
 };

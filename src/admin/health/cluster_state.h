@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "admin/health/quorum_view.h"
+#include "admin/health/storage_report.h"
 
 namespace moldau::health {
 
@@ -50,6 +51,7 @@ struct ClusterState {
   std::map<int32_t, SurveyedBroker> brokers;  // all that are registered
   std::vector<SurveyedPartition> partitions;  // by topic and index
   TlsFailures tls_failures = {};
+  StorageReports storage = {};  // of the nodes that have returned one
 
   bool is_up(int32_t broker) const {
     const auto at = brokers.find(broker);

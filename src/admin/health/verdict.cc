@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <span>
 
 namespace moldau::health {
@@ -79,6 +80,47 @@ void add_tls_failures(Verdict& verdict, const ClusterState& state, std::optional
           {"tls_failure", fmt::format("new connections to node {} fail: {}", id, cause)});
 }
 
+const SurveyedPartition* partition_of(const ClusterState& state, const ReportedDamage& damage) {
+  const auto key = [](const SurveyedPartition& p) {
+    return std::pair<std::string_view, int32_t>(p.topic, p.index);
+  };
+  const std::pair<std::string_view, int32_t> wanted(damage.topic, damage.partition);
+  const auto at = std::ranges::lower_bound(state.partitions, wanted, {}, key);
+  return at != state.partitions.end() && key(*at) == wanted ? &*at : nullptr;
+}
+
+void add_damage(Verdict& verdict, const ClusterState& state) {
+  constexpr int64_t kMaxNamed = 10;
+  constexpr std::string_view kDamagedReplica = "damaged_replica";
+  std::set<const SurveyedPartition*> listed;
+  for (const Verdict::Partition& each : verdict.partitions) listed.insert(each.partition);
+  int64_t named = 0, total = 0;
+  for (const std::string_view kind : {kNoIntactCopy, kDamagedReplica})
+    for (const auto& [node, report] : state.storage)
+      for (const ReportedDamage& damage : report.damage) {
+        if ((damage.state == kNoIntactCopy) != (kind == kNoIntactCopy)) continue;
+        if (named++ < kMaxNamed) verdict.reasons.push_back({kind, damage.text(node)});
+        const SurveyedPartition* p = partition_of(state, damage);
+        if (p && listed.insert(p).second) verdict.partitions.push_back({kind, p});
+      }
+  for (const auto& [node, report] : state.storage) total += report.damage_count;
+  if (total > kMaxNamed)
+    verdict.reasons.push_back(
+        {kDamagedReplica,
+         fmt::format("{} ranges are damaged in all; `moldau storage damage` lists them", total)});
+}
+
+// The node may have the only intact copy.
+void add_awaited_repair(Verdict& verdict, const ClusterState& state, int32_t stopping) {
+  for (const auto& [node, report] : state.storage)
+    for (const ReportedDamage& damage : report.damage) {
+      if (node == stopping || damage.state != kRepairing) continue;
+      const SurveyedPartition* p = partition_of(state, damage);
+      if (p && p->has_replica_on(stopping) && state.is_up(stopping))
+        return verdict.reasons.push_back({"needed_for_repair", damage.text(node)});
+    }
+}
+
 }  // namespace
 
 Verdict judge_health(const ClusterState& state) {
@@ -111,6 +153,7 @@ Verdict judge_health(const ClusterState& state) {
   add_tls_failures(verdict, state, std::nullopt);
   add_offline_replicas(verdict, state);
   add_partitions(verdict, state, kHealthFaults, health_fault);
+  add_damage(verdict, state);
   return verdict;
 }
 
@@ -136,6 +179,7 @@ Result<Verdict> judge_stop(const ClusterState& state, int32_t node) {
                                             majority_of(voters), voters, left)});
   }
   add_tls_failures(verdict, state, node);
+  add_awaited_repair(verdict, state, node);
   add_partitions(verdict, state, kStopFaults,
                  [&](const SurveyedPartition& p) { return stop_fault(state, p, node); });
   return verdict;

@@ -1,0 +1,71 @@
+// StorageReport: what one node knows about damage in its logs, as it travels to commands and to other nodes. Pure.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+namespace moldau::protocol {
+struct DescribeClusterResponse;
+}
+
+namespace moldau::health {
+
+// The values of ReportedDamage::state, in the order of ports::DamageState.
+inline constexpr std::string_view kRepairing = "repairing", kWaitingForReplica = "waiting",
+                                  kNoIntactCopy = "no_intact_copy";
+
+struct ReportedDamage {
+  std::string topic;
+  int32_t partition = 0;
+  int64_t first_offset = 0, last_offset = 0;
+  std::string state;
+  std::vector<int32_t> waiting_for;
+  std::string file, cause;
+
+  bool operator==(const ReportedDamage&) const = default;
+  // The partition, the offsets, the state and what to do.
+  std::string text(int32_t node) const;
+};
+
+struct ReportedLog {
+  std::string path;
+  int64_t bytes = 0;
+  std::string reason;
+
+  bool operator==(const ReportedLog&) const = default;
+};
+
+struct ReportedScrub {  // the latest that was requested
+  int64_t id = 0;       // 0: none
+  bool finished = false;
+  int64_t logs = 0, total_logs = 0, bytes = 0, total_bytes = 0, damaged_segments = 0, failures = 0;
+  std::string first_failure;
+
+  bool operator==(const ReportedScrub&) const = default;
+};
+
+struct StorageReport {
+  static constexpr size_t kMaxListed = 1000;  // in each of the two lists
+
+  std::vector<ReportedDamage> damage;     // the worst first
+  std::vector<ReportedLog> unknown_logs;  // the largest first
+  int64_t damage_count = 0, unknown_log_count = 0;
+  int64_t repaired = 0;      // ranges, since the node started
+  int64_t scrubbed_ms = -1;  // when the latest background pass ended
+  ReportedScrub scrub;
+  std::vector<int32_t> controllers;  // voters that are no brokers; the node forwards requests to them
+
+  bool operator==(const StorageReport&) const = default;
+  std::string to_json() const;
+};
+
+using StorageReports = std::map<int32_t, StorageReport>;  // by node
+
+// UNSUPPORTED_VERSION: the node has ignored the request's field, as Apache Kafka and older releases do.
+Result<StorageReport> read_storage_report(const protocol::DescribeClusterResponse& response);
+
+}  // namespace moldau::health
