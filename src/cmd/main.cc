@@ -49,7 +49,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   all.push_back({"playground", cli::playground::kDescription,
                  [](Args args) { return cli::playground::run_command(args, std::cout, std::cerr); },
                  cli::playground::syntax});
-  all.push_back({"storage", "format and inspect the directories of a stopped node",
+  all.push_back({"storage", "format and inspect directories, and find damage in logs",
                  [&environment](Args args) { return cmd::run_storage(args, environment); },
                  cmd::storage_syntax});
   all.push_back({"protocol", "convert protocol messages between hex and JSON",

@@ -7,6 +7,8 @@
 #include <iostream>
 
 #include "base/escape.h"
+#include "cli/storage/storage_actions.h"
+#include "cmd/client.h"
 #include "cmd/read_node_options.h"
 #include "config/value.h"
 #include "io/posix/posix_file_system.h"
@@ -171,13 +173,24 @@ cli::CommandSyntax storage_syntax() {
   CLI::App app;
   Given given;
   add_storage_actions(app, given);
-  return cli::syntax_of(app);
+  cli::CommandSyntax syntax = cli::syntax_of(app);
+  for (cli::CommandSyntax& action : cli::syntax_of(cli::storage_client_command()).subcommands)
+    syntax.subcommands.push_back(std::move(action));
+  return syntax;
 }
 
 int run_storage(std::span<const std::string> args, const std::vector<std::string_view>& environment) {
-  CLI::App app("format and inspect the directories of a node", "moldau storage");
+  const cli::ClientCommand client = cli::storage_client_command();
+  CLI::App app(std::string(client.description), "moldau storage");
   Given given;
   add_storage_actions(app, given);
+  const cli::CommandSyntax local = cli::syntax_of(app), remote = cli::syntax_of(client);
+  for (const std::string& word : args) {
+    if (local.subcommand(word)) break;
+    if (remote.subcommand(word)) return run_client(client, args);
+  }
+  for (const cli::CommandSyntax& action : remote.subcommands)
+    app.add_subcommand(action.name, action.description);  // for --help
   if (const auto code = cli::parse_arguments(app, args, std::cout, std::cerr)) return *code;
   if (app.got_subcommand("format")) return format(given, environment);
   if (app.got_subcommand("info")) return info(given, environment);

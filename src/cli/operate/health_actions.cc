@@ -6,6 +6,7 @@
 
 #include "admin/health/verdict.h"
 #include "cli/operate/survey.h"
+#include "cli/storage/storage_nodes.h"
 
 namespace moldau::cli {
 namespace {
@@ -42,6 +43,15 @@ std::string awaited_text(const health::Verdict& verdict, const health::Verdict::
                      reason.kind == "too_few_replicas" ? "; waiting alone does not help" : "");
 }
 
+// A node that does not respond has a reason of its own in the verdict.
+void add_storage_reports(Cluster& cluster, health::ClusterState& state) {
+  std::set<int32_t> brokers;
+  for (const auto& [id, broker] : state.brokers)
+    if (state.is_up(id)) brokers.insert(id);
+  for (auto& [id, report] : StorageNodes(cluster, cluster.timeout() / 2).discover(brokers))
+    if (report) state.storage[id] = *std::move(report);
+}
+
 using HealthJudge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
 using Fields = std::function<std::vector<Description::Field>(bool good, const health::ClusterState* state)>;
 
@@ -50,7 +60,8 @@ Status run_check(Session& session, const WaitOptions& options, const HealthJudge
   Wire& wire = session.cluster.wire();
   const Instant until = wire.now() + from_seconds(options.max_wait_s);
   for (std::string reported;; wire.pause(kCheckInterval)) {
-    const Result<health::ClusterState> state = survey_cluster(session.cluster);
+    Result<health::ClusterState> state = survey_cluster(session.cluster);
+    if (state) add_storage_reports(session.cluster, *state);
     TRY_ASSIGN(const health::Verdict verdict,
                state ? judge(*state) : health::verdict_without_state(state.error()));
     const bool good = verdict.reasons.empty();
