@@ -101,8 +101,7 @@ Status check_value(NodeOptions& options, const std::string& name, const std::str
       (name == "quorum.acks.opt.in" && config::parse_boolean(value).value_or(false)))
     return invalid_config(fmt::format(
         "{0} can't be set for one node, because all nodes must agree on it. Set it on a topic, or as the "
-        "cluster's dynamic default: kafka-configs --alter --entity-type brokers --entity-default "
-        "--add-config {0}={1}",
+        "cluster's dynamic default: moldau config alter broker default --set {0}={1}",
         name, value));
   if (const config::Key* key = config::find(config::broker_keys(), name)) {
     TRY(config::validate(*key, value));
