@@ -7,6 +7,7 @@
 #include "cli/commands.h"
 #include "client/admin/config_keys.h"
 #include "client/admin/configs.h"
+#include "client/admin/reassignments.h"
 #include "client/admin/replica_lag.h"
 #include "client/topics.h"
 #include "metadata/topic_names.h"
@@ -127,10 +128,11 @@ Status create(Session& session, const CreateOptions& options) {
 
 Status list(Session& session, bool exclude_internal) {
   TRY_ASSIGN(const auto topics, all_topics(session.cluster));
+  const auto factors = replication_factors(session.cluster, topics, {});
   Table table{"topics", {"topic", "partitions", "replication_factor", "internal"}, {}};
   for (const TopicInfo& topic : topics) {
     if (topic.internal && exclude_internal) continue;
-    const size_t replicas = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
+    const size_t replicas = factors.at(topic.name);
     table.rows.push_back({topic.name, static_cast<int64_t>(topic.partitions.size()),
                           static_cast<int64_t>(replicas), topic.internal});
   }
@@ -215,6 +217,7 @@ Status describe(Session& session, const DescribeOptions& options) {
   std::set<BrokerId> unresponsive = lags.unresponsive;
   TRY_ASSIGN(const auto offsets,
              find_offsets_quickly(session.cluster, first_and_last(topics, lags.unresponsive), unresponsive));
+  const auto factors = replication_factors(session.cluster, topics, unresponsive);
   std::vector<Description> out;
   size_t next = 0, next_lags = 0;
   for (size_t t = 0; t < topics.size(); ++t) {
@@ -240,7 +243,7 @@ Status describe(Session& session, const DescribeOptions& options) {
     for (const ConfigEntry& entry : configs[t].entries)
       if (entry.source == config::Source::kTopic)
         overrides.push_back(entry.name + "=" + entry.value.value_or(""));
-    const size_t replicas = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
+    const size_t replicas = factors.at(topic.name);
     Description d;
     d.fields = {{"topic", topic.name},
                 {"id", topic.id.is_zero() ? Cell() : Cell(topic.id.text())},

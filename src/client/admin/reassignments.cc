@@ -30,6 +30,30 @@ Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster) {
   return read_reassignments(reply.message);
 }
 
+std::map<std::string, size_t> replication_factors(Cluster& cluster, std::span<const TopicInfo> topics,
+                                                  const std::set<BrokerId>& unresponsive) {
+  std::map<std::string, size_t> factors;
+  BrokerId broker = kNoBroker;
+  bool may_be_adding = false;  // a reassignment lasts only while a replica is out of sync
+  for (const TopicInfo& topic : topics) {
+    factors[topic.name] = topic.partitions.empty() ? 0 : topic.partitions.front().replicas.size();
+    may_be_adding |= !topic.partitions.empty() && topic.partitions.front().under_replicated();
+  }
+  if (!may_be_adding) return factors;
+  const auto responded = cluster.reachable();
+  for (const auto& [id, known] : cluster.brokers())
+    if (!unresponsive.contains(id) && (broker == kNoBroker || (responded && known.address == *responded)))
+      broker = id;
+  protocol::ListPartitionReassignmentsRequest request;
+  request.timeout_ms = cluster.timeout_ms();
+  const auto reply = cluster.ask_broker(broker, request, cluster.short_timeout() / 2);
+  if (!reply) return factors;
+  for (const Reassignment& each : read_reassignments(reply->message).value_or(std::vector<Reassignment>()))
+    if (each.partition == 0 && factors.contains(each.topic))
+      factors[each.topic] = each.replicas.size() - each.adding.size();
+  return factors;
+}
+
 Result<std::vector<Reassignment>> read_reassignments(
     const protocol::ListPartitionReassignmentsResponse& response) {
   if (response.error_code != 0)

@@ -26,6 +26,11 @@ Result<std::vector<Reassignment>> running_reassignments(Cluster& cluster);
 Result<std::vector<Reassignment>> read_reassignments(
     const protocol::ListPartitionReassignmentsResponse& response);
 
+// By topic: the replicas of its first partition, without those that a reassignment is adding, as Kafka's tool counts. If the
+// controller does not list the reassignments in time, or the user may not see them, all replicas count.
+std::map<std::string, size_t> replication_factors(Cluster& cluster, std::span<const TopicInfo> topics,
+                                                  const std::set<BrokerId>& unresponsive);
+
 struct ReassignmentWish {
   std::string topic;
   int32_t partition = 0;
