@@ -9,6 +9,7 @@
 #include "cli/times.h"
 #include "cli/watch.h"
 #include "client/admin/active_controller.h"
+#include "client/admin/controller_reports.h"
 #include "metadata/topic_names.h"
 
 namespace moldau::cli {
@@ -229,10 +230,17 @@ std::string shape_text(const json::Value* shape) {
   return out;
 }
 
-Result<Told> get_page(Session& session, const std::string& target) {
+// `as_report` gets the same page through a broker, for when the admin port cannot be reached.
+Result<Told> get_page(Session& session, const std::string& target,
+                      const std::function<Result<json::Value>(Cluster&)>& as_report) {
   if (!session.admin.empty()) return get_from_admin_ports(session, target);
   TRY_ASSIGN(const ActiveController controller, find_through_brokers(session.cluster));
-  return get_from_controller(session, controller, target);
+  auto page = get_from_controller(session, controller, target);
+  if (page || page.error().code != ErrorCode::kNotController) return page;
+  auto report = as_report(session.cluster);
+  if (report) return Told{*report, json::serialize(*report)};
+  if (report.error().code == ErrorCode::kUnsupportedVersion) return page;
+  return std::unexpected(report.error());
 }
 
 // What the election of a leaderless partition waits for; empty if the partition has a leader or was deleted.
@@ -240,7 +248,7 @@ std::vector<std::string> awaited_by_election(Session& session, const json::Value
   const json::Value* now = json::find(&history, "now");
   if (!now || json::as_integer<int64_t>(json::find(now, "leader")).value_or(-1) >= 0) return {};
   std::vector<std::string> awaited;
-  if (const auto status = get_page(session, "/controller"))
+  if (const auto status = get_page(session, "/controller", request_controller_status))
     for (const json::Value& operation : json::elements(json::find(&status->json, "operations")))
       if (text_of(operation, "operation") == "election from log ends" &&
           subject_of(operation) == subject_of(history))
@@ -257,8 +265,12 @@ std::vector<std::string> awaited_by_election(Session& session, const json::Value
 
 Status show_partition(Session& session, const std::string& topic, int32_t partition) {
   TRY(validate_topic_name(topic));  // it goes into the URL as it is
+  const auto as_report = [&](Cluster& cluster) {
+    return request_partition_history(cluster, topic, partition);
+  };
   TRY_ASSIGN(const Told told,
-             get_page(session, fmt::format("/controller/partition?topic={}&partition={}", topic, partition)));
+             get_page(session, fmt::format("/controller/partition?topic={}&partition={}", topic, partition),
+                      as_report));
   const std::vector<std::string> awaited = awaited_by_election(session, told.json);
   if (session.format == Format::kJson) {
     json::Value history = told.json;
