@@ -837,6 +837,24 @@ components:
             properties:
               broker: {type: integer}
               state: {type: string}
+        election:
+          description: What an unclean election would do. Only while the partition has no leader.
+          type: object
+          required: [winner, replicas]
+          properties:
+            winner: {type: integer, description: It is -1 if no replica can be elected.}
+            replicas:
+              type: array
+              items:
+                type: object
+                required: [broker, can_lead]
+                properties:
+                  broker: {type: integer}
+                  can_lead: {type: boolean}
+                  log_end_offset: {type: integer}
+                  last_epoch: {type: integer}
+                  lost_offsets: {type: integer}
+                  lost_committed_offsets: {type: integer}
         transitions: {type: array, items: {$ref: "#/components/schemas/Transition"}}
     SlowReplicaList:
       type: object

@@ -72,13 +72,17 @@ void add_broker_actions(CommandLine& line) {
 void add_election(CommandLine& line, const std::string& name, const std::string& description,
                   ElectionType type) {
   auto scope = std::make_shared<ElectionScope>();
-  CLI::App& app =
-      line.add(name, description, [type, scope](Session& s) { return elect_leaders(s, type, *scope); });
+  auto dry_run = std::make_shared<bool>(false);
+  CLI::App& app = line.add(name, description, [type, scope, dry_run](Session& s) {
+    return *dry_run ? preview_unclean_elections(s, *scope) : elect_leaders(s, type, *scope);
+  });
   app.add_option("TOPIC", scope->topics, "topics whose partitions get an election");
   app.add_option("-p,--partition", scope->partitions, "only these partitions of the topic, as in 0,3")
       ->delimiter(',')
       ->allow_extra_args(false);
   app.add_flag("--all", scope->all, "all partitions of all topics");
+  if (type == ElectionType::kUnclean)
+    app.add_flag("--dry-run", *dry_run, "show the candidates and what would be lost, and change nothing");
 }
 
 void add_elect_actions(CommandLine& line) {

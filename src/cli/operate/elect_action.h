@@ -9,5 +9,7 @@ enum class ElectionType : int8_t { kPreferred = 0, kUnclean = 1 };  // as in Ele
 
 // Prints the partitions that got a new leader. A partition that needs no election is no error.
 Status elect_leaders(Session& session, ElectionType type, const ElectionScope& scope);
+// Prints the replicas of each partition without a leader: which one would lead, and what the others would lose.
+Status preview_unclean_elections(Session& session, const ElectionScope& scope);
 
 }  // namespace moldau::cli

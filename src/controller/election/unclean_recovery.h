@@ -45,6 +45,7 @@ class UncleanRecovery {
   const Replica* winner(Consent consent, Instant now) const;
   // Of all that have reported; null if none has.
   const Replica* best() const { return best_of(false); }
+  const Replica* best_electable() const { return best_of(true); }
   const std::vector<Replica>& replicas() const { return replicas_; }
 
  private:

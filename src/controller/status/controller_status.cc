@@ -69,6 +69,7 @@ PartitionHistory history_of(const ControllerView& view, const TransitionRing& ri
   if (const TopicImage* image = view.image.topic(topic)) {
     if (const PartitionRegistration* now = image->partition(partition)) {
       history.now = *now;
+      if (!now->has_leader()) history.election = preview_unclean_election(view, {image->id, partition}, *now);
       for (int32_t id : now->replicas.raw())
         history.replica_states.emplace_back(id, name_of(state_of(view.image, now, BrokerId(id))));
     }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "controller/election/awaited_reports.h"
+#include "controller/election/election_preview.h"
 #include "controller/state/controller_view.h"
 #include "controller/status/healing_status.h"
 #include "controller/status/running_operations.h"
@@ -96,6 +97,7 @@ struct PartitionHistory {
   std::vector<std::pair<BrokerId, std::string_view>> replica_states;
   std::vector<Transition> transitions;  // the oldest first
   Offset committed_end{0};
+  std::optional<ElectionPreview> election = {};  // while it has no leader
 };
 PartitionHistory history_of(const ControllerView& view, const TransitionRing& ring, Offset committed_end,
                             std::string_view topic, PartitionId partition);

@@ -228,6 +228,20 @@ json::Object shape_json(const PartitionShape& shape) {
   return out;
 }
 
+json::Object preview_json(const ElectionPreview& preview) {
+  json::Array replicas;
+  for (const ElectionPreview::Replica& replica : preview.replicas) {
+    json::Object out{{"broker", replica.id.value}, {"can_lead", replica.can_lead}};
+    if (replica.log)
+      out.insert(
+          {{"log_end_offset", replica.log->end.value}, {"last_epoch", replica.log->last_epoch().value}});
+    if (replica.lost)
+      out.insert({{"lost_offsets", *replica.lost}, {"lost_committed_offsets", *replica.committed_lost}});
+    replicas.push_back(std::move(out));
+  }
+  return {{"winner", preview.winner.value}, {"replicas", std::move(replicas)}};
+}
+
 void add_record(json::Object& out, const Transition& t) {
   const auto decoded = protocol::decode_metadata_record(as_bytes(t.record));
   if (!decoded) return;
@@ -322,6 +336,7 @@ std::string history_json(const PartitionHistory& history) {
     for (const auto& [id, state] : history.replica_states)
       replicas.push_back(json::Object{{"broker", id.value}, {"state", state}});
   }
+  if (history.election) out["election"] = preview_json(*history.election);
   json::Array& transitions = out["transitions"].emplace_array();
   for (const Transition& t : history.transitions)
     transitions.push_back(transition_json(t, history.committed_end));

@@ -1,0 +1,75 @@
+// `moldau elect unclean --dry-run`.
+#include <fmt/format.h>
+
+#include <ostream>
+#include <set>
+
+#include "cli/operate/elect_action.h"
+#include "client/admin/controller_reports.h"
+
+namespace moldau::cli {
+namespace {
+
+struct CandidateList {
+  Table table{"candidates",
+              {"topic", "partition", "broker", "result", "log_end_offset", "last_epoch", "lost_offsets",
+               "lost_committed_offsets"},
+              {}};
+  std::set<int32_t> silent_brokers;
+};
+
+Status add_candidates(Session& session, std::string_view topic, int32_t partition, CandidateList& list) {
+  TRY_ASSIGN(const json::Value history, request_partition_history(session.cluster, topic, partition));
+  if (json::as_integer<int32_t>(json::find(json::find(&history, "now"), "leader")).value_or(0) >= 0)
+    return {};
+  const json::Value* election = json::find(&history, "election");
+  if (!election)
+    return fail(ErrorCode::kUnsupportedVersion,
+                "the active controller runs an older Moldau, which cannot preview an election");
+  const int32_t winner = json::as_integer<int32_t>(json::find(election, "winner")).value_or(-1);
+  if (winner < 0) session.warn(fmt::format("{}-{}: no replica can be elected now", topic, partition));
+  for (const json::Value& replica : json::elements(json::find(election, "replicas"))) {
+    const auto number = [&](std::string_view key) {
+      return json::as_integer<int64_t>(json::find(&replica, key));
+    };
+    const auto broker = static_cast<int32_t>(number("broker").value_or(-1));
+    const json::Value* can_lead = json::find(&replica, "can_lead");
+    const std::string_view result = broker == winner                ? "would lead"
+                                    : can_lead && *can_lead == true ? "candidate"
+                                                                    : "unavailable";
+    if (!number("log_end_offset") && broker != winner) list.silent_brokers.insert(broker);
+    list.table.rows.push_back({topic, partition, broker, result, number("log_end_offset"),
+                               number("last_epoch"), number("lost_offsets"),
+                               number("lost_committed_offsets")});
+  }
+  return {};
+}
+
+}  // namespace
+
+Status preview_unclean_elections(Session& session, const ElectionScope& scope) {
+  TRY(check_scope(scope));
+  TRY_ASSIGN(const auto topics, all_topics(session.cluster));
+  TRY_ASSIGN(const auto requests, election_requests(topics, scope));
+  std::set<std::pair<std::string_view, int32_t>> leaderless;
+  for (const TopicInfo& topic : topics)
+    for (const PartitionInfo& partition : topic.partitions)
+      if (!partition.has_leader()) leaderless.emplace(topic.name, partition.index);
+  CandidateList list;
+  for (const protocol::ElectLeadersRequest& request : requests)
+    for (const auto& named : *request.topic_partitions)
+      for (const int32_t partition : named.partitions)
+        if (leaderless.contains({named.topic, partition}))
+          TRY(add_candidates(session, named.topic, partition, list));
+  if (!list.table.rows.empty() || session.format == Format::kJson)
+    print(session.out, session.format, list.table);
+  else
+    session.out << "no partition needs an election\n";
+  for (const int32_t broker : list.silent_brokers)
+    session.warn(fmt::format("broker {} has not reported its log: records that only it has would be lost too",
+                             broker));
+  session.note_dry_run();
+  return {};
+}
+
+}  // namespace moldau::cli
