@@ -115,8 +115,12 @@ void ClusterStage::expect_no_leader_for(Duration how_long) {
 
 // ---- faults
 
-void ClusterStage::kill(int id) {
+void ClusterStage::crash_process(int id) {
   if (node(id).running()) cluster_.crash(node(id), Crash::kProcessKill);
+}
+
+void ClusterStage::kill(int id) {
+  crash_process(id);
   node(id).machine->disk().remount();
 }
 

@@ -53,6 +53,7 @@ class ClusterStage {
   void run_for(Duration how_long);
 
   // ---- faults; the end of the run heals them all
+  void crash_process(int node);
   void kill(int node);             // with a remount, so that it counts as unclean
   void lose_unsynced(int broker);  // a power loss that keeps only what was synced
   void remove_log(int broker);     // while it is down

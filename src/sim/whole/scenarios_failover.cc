@@ -142,6 +142,26 @@ void all_brokers_are_killed(ClusterStage& s) {
   expect_wait_for_old_leader(s, r);
 }
 
+// Only the processes die, and the old leader stays away.
+void k_crashed_brokers_return(ClusterStage& s) {
+  const Roles r = stall_a_follower(s);
+  for (const int id : {r.leader, r.laggard, r.holder}) s.crash_process(id);
+  s.start(r.laggard);
+  s.expect_no_leader_for(3s);
+  s.start(r.holder);
+  expect_clean_winner(s, r.holder);
+  s.await_commits();
+}
+
+void log_removed_after_process_crash(ClusterStage& s) {
+  const Roles r = stall_a_follower(s);
+  s.crash_process(r.holder);
+  s.kill(r.leader);
+  s.remove_log(r.holder);
+  s.start(r.holder);
+  expect_wait_for_old_leader(s, r);
+}
+
 // Five replicas, k=3. Two have a tail of the old epoch, and no new record follows it.
 void old_records_commit_without_new_ones(ClusterStage& s) {
   const int first = s.leader();
@@ -388,6 +408,8 @@ std::vector<Scenario> failover_scenarios() {
       {.name = "LogRemovedAfterCleanStop", .script = log_removed_after_clean_stop},
       {.name = "HolderRestartsAfterItsReport", .script = holder_restarts_after_its_report},
       {.name = "AllBrokersAreKilled", .script = all_brokers_are_killed},
+      {.name = "KCrashedBrokersReturn", .script = k_crashed_brokers_return},
+      {.name = "LogRemovedAfterProcessCrash", .script = log_removed_after_process_crash},
       {.name = "OldRecordsCommitWithoutNewOnes",
        .script = old_records_commit_without_new_ones,
        .replicas = 5,
