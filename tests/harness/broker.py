@@ -111,6 +111,10 @@ class Broker:
     def kill9(self):
         self.process.kill9()
 
+    def make_crash_unclean(self):
+        """After kill9(): the directory looks restored, so the crash counts as a power loss, although no record is lost."""
+        (self.data / "meta.properties").touch()
+
 
 class MoldauBroker(Broker):
     """Formatted before its first start, at a level that Apache Kafka's nodes know, unless a case sets formatted = False."""

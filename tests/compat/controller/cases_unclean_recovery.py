@@ -27,6 +27,8 @@ def killed_cluster(context, quorum):
         cluster.brokers[number].kill9()
         cluster.wait_for(topic, lambda p, gone=number: gone not in p["isr_nodes"], "a smaller ISR")
     cluster.brokers[1].kill9()
+    for broker in cluster.brokers.values():
+        broker.make_crash_unclean()
     return cluster, topic
 
 

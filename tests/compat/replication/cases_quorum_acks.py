@@ -272,6 +272,8 @@ def all_brokers_are_killed(context, clients):
     topic = quorum_topic(context, cluster)
     with nothing_is_lost(context, cluster, [topic], clients):
         kill_together(*cluster.brokers.values())
+        for broker in cluster.brokers.values():
+            broker.make_crash_unclean()
         for number in (2, 3):
             cluster.brokers[number].start()
         wait_until(lambda: awaited(cluster, topic) == [["the log end of broker 1, which is fenced"]], 30, "broker 1 to be awaited")

@@ -1,0 +1,150 @@
+"""A process crash keeps a broker's standing, and any doubt does not (docs/operate/recover.md#crash-or-power-loss)."""
+import os
+import shutil
+
+from compat.replication.quorum_acks import produce, quorum_topic, start
+from harness import rdkafka, released
+from harness.admin_port import metrics
+from harness.broker import MOLDAU
+from harness.cases import case
+from harness.cluster import Cluster, kill_together
+from harness.commands import answer, moldau
+from harness.topics import create
+from harness.waiting import wait_until
+
+RECORDS = 10
+
+
+def unclean_elections(cluster):
+    return metrics(cluster.controller)["kafka_controller_controllerstats_uncleanleaderelections_total"]
+
+
+def write(broker, topic):
+    for _ in range(RECORDS):
+        assert produce(broker, topic)["error_code"] == 0
+
+
+def first_segment(broker, topic):
+    return broker.data / f"{topic}-0" / f"{0:020}.log"
+
+
+@case()
+def killing_all_replicas_needs_no_unclean_election(context):
+    cluster, topic = start(context), context.topic()
+    create(cluster, topic, [1, 2, 3], configs={"min.insync.replicas": "2"})
+    for _ in range(2):
+        write(cluster.brokers[cluster.in_sync(topic, 3)[0]["leader_id"]], topic)
+        kill_together(*cluster.brokers.values())
+        for broker in cluster.brokers.values():
+            broker.start()
+    cluster.in_sync(topic, 3)
+    assert len(rdkafka.read(cluster, topic, 2 * RECORDS)) == 2 * RECORDS
+    assert unclean_elections(cluster) == 0
+
+
+@case()
+def a_quorum_topic_is_writable_when_k_killed_replicas_are_back(context):
+    cluster = start(context)
+    topic = quorum_topic(context, cluster)
+    write(cluster.brokers[1], topic)
+    kill_together(*cluster.brokers.values())
+    for number in (2, 3):
+        cluster.brokers[number].start()
+    state = cluster.wait_for(topic, lambda p: p["leader_id"] > 1 and sorted(p["isr_nodes"]) == [2, 3], "a leader and its follower")
+    leader = cluster.brokers[state[0]["leader_id"]]
+    write(leader, topic)
+    assert len(rdkafka.read(leader, topic, 2 * RECORDS)) == 2 * RECORDS
+    assert unclean_elections(cluster) == 0
+
+
+def killed_last_leader(context, **options):
+    """Broker 2 has every record too, but only broker 1 is known to."""
+    cluster, topic = Cluster(context, ["moldau"] * 2, **options).start(), context.topic()
+    create(cluster, topic, [1, 2])
+    write(cluster.brokers[1], topic)
+    cluster.brokers[2].stop()
+    cluster.in_sync(topic, 1)
+    cluster.brokers[1].kill9()
+    return cluster, topic, cluster.brokers[1]
+
+
+def expect_logs_to_be_compared(cluster, topic, reason):
+    for broker in cluster.brokers.values():
+        broker.start()
+    cluster.in_sync(topic, 2)
+    assert reason in cluster.brokers[1].log.read_text()
+    assert unclean_elections(cluster) == 1
+    assert len(rdkafka.read(cluster, topic, RECORDS)) == RECORDS
+
+
+@case()
+def a_crash_is_unclean_if_the_directory_was_copied_back_in_place(context):
+    cluster, topic, leader = killed_last_leader(context)
+    shutil.copytree(shutil.copytree(leader.data, leader.folder / "copy"), leader.data, dirs_exist_ok=True)
+    expect_logs_to_be_compared(cluster, topic, "remounted, restored")
+
+
+@case()
+def a_crash_is_unclean_if_a_segment_lost_whole_batches(context):
+    cluster, topic, leader = killed_last_leader(context)
+    segment = first_segment(leader, topic)
+    os.truncate(segment, segment.stat().st_size // 2)
+    expect_logs_to_be_compared(cluster, topic, "has only")
+
+
+@case(full=True)
+def a_crash_is_unclean_if_only_recovery_finds_the_loss(context):
+    cluster, topic, leader = killed_last_leader(context)
+    segment = first_segment(leader, topic)
+    content = segment.read_bytes()
+    segment.write_bytes(content[:len(content) // 2].ljust(len(content), b"\0"))
+    expect_logs_to_be_compared(cluster, topic, "Registering again")
+
+
+@case(full=True)
+def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
+    cluster, topic = Cluster(context, ["moldau"] * 2), context.topic()
+    leader = cluster.brokers[1]
+    for node in cluster.nodes.values():
+        node.format_arguments = ("--release-version", "4.0")
+    create(cluster.start(), topic, [1, 2])
+    write(leader, topic)
+    leader.kill9()
+    leader.program = released.program()
+    leader.start()
+    cluster.in_sync(topic, 2)
+    cluster.brokers[2].stop()
+    cluster.in_sync(topic, 1)
+    leader.kill9()
+    leader.program = MOLDAU
+    expect_logs_to_be_compared(cluster, topic, "")
+
+
+@case()
+def an_unclean_election_is_previewed_without_the_admin_port(context):
+    """Follows docs/operate/recover.md#partition-without-a-leader. Broker 3 has the best log that is left, and it has lost half."""
+    cluster = Cluster(context, ["moldau"] * 3, overrides={"moldau.admin.listener": "none", "replica.high.watermark.checkpoint.interval.ms": "100"})
+    first, second, third = cluster.start().brokers.values()
+    topic = context.topic()
+    create(cluster, topic, [1, 2, 3])
+    assert answer(first, "elect", "unclean", topic, "--dry-run") == []
+    second.stop()
+    write(first, topic)
+    checkpoint = third.data / "replication-offset-checkpoint"
+    wait_until(lambda: checkpoint.exists() and f"{topic} 0 {RECORDS}" in checkpoint.read_text(), 30, "the checkpoint")
+    third.kill9()
+    cluster.in_sync(topic, 1)
+    first.stop()
+    os.truncate(first_segment(third, topic), len(third.log_bytes(topic)) // 2)
+    second.start()
+    third.start()
+    assert "broker 1 " in answer(second, "controller", "partition", topic, "0")["waits_for"][0]
+
+    def candidates():
+        rows = answer(second, "elect", "unclean", "--all", "--dry-run")
+        return [(row["broker"], row["result"], row["log_end_offset"], row["lost_committed_offsets"]) for row in rows]
+    wait_until(lambda: candidates() == [(1, "unavailable", None, None), (2, "candidate", 0, 0), (3, "would lead", 5, 5)], 30, candidates)
+    assert "broker 1 has not reported" in moldau(second, "elect", "unclean", topic, "--dry-run").stderr
+    assert cluster.partitions(topic)[0]["leader_id"] == -1
+    moldau(second, "elect", "unclean", topic)
+    cluster.wait_for(topic, lambda p: p["leader_id"] == 3, "the previewed leader")
