@@ -224,6 +224,7 @@ TEST_P(SeveralNodes, ServeSoonAfterACleanStop) {
   ASSERT_EQ(create(10, "t"), ErrorCode::kNone);
   for (const int id : {10, 1, 2, 3, leader(10)}) {
     stop(id);
+    node(id).disk().remount();
     EXPECT_LT(time_to_start(id), 1500ms) << id;
   }
 }
@@ -238,6 +239,7 @@ TEST_P(SeveralNodes, ServeSoonAfterTheSessionOfAKilledProcess) {
   const int active = leader(10);
   for (const int id : {10, active % 3 + 1, active}) {
     world_.crash(node(id), Crash::kProcessKill);
+    node(id).disk().remount();
     EXPECT_LT(time_to_start(id), 9500ms) << id;
   }
 }
@@ -345,6 +347,7 @@ TEST_P(CrashDetection, NodeThatRestartsBeforeTheProbeRegistersAtOnce) {
   start_cluster();
   for (const int id : {kBroker, leader(kBroker)}) {
     world_.crash(node(id), Crash::kProcessKill);
+    node(id).disk().remount();
     EXPECT_LT(time_to_start(id), 3s) << id << log_;
   }
 }
