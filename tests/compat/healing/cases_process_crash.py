@@ -9,6 +9,7 @@ from harness.broker import MOLDAU
 from harness.cases import case
 from harness.cluster import Cluster, kill_together
 from harness.commands import answer, moldau
+from harness.processes import run
 from harness.topics import create
 from harness.waiting import wait_until
 
@@ -57,9 +58,9 @@ def a_quorum_topic_is_writable_when_k_killed_replicas_are_back(context):
     assert unclean_elections(cluster) == 0
 
 
-def killed_last_leader(context, **options):
+def killed_last_leader(context):
     """Broker 2 has every record too, but only broker 1 is known to."""
-    cluster, topic = Cluster(context, ["moldau"] * 2, **options).start(), context.topic()
+    cluster, topic = Cluster(context, ["moldau"] * 2).start(), context.topic()
     create(cluster, topic, [1, 2])
     write(cluster.brokers[1], topic)
     cluster.brokers[2].stop()
@@ -68,11 +69,11 @@ def killed_last_leader(context, **options):
     return cluster, topic, cluster.brokers[1]
 
 
-def expect_logs_to_be_compared(cluster, topic, reason):
+def expect_logs_to_be_compared(cluster, topic, reason=None):
     for broker in cluster.brokers.values():
         broker.start()
     cluster.in_sync(topic, 2)
-    assert reason in cluster.brokers[1].log.read_text()
+    assert reason is None or reason in cluster.brokers[1].log.read_text()
     assert unclean_elections(cluster) == 1
     assert len(rdkafka.read(cluster, topic, RECORDS)) == RECORDS
 
@@ -102,6 +103,26 @@ def a_crash_is_unclean_if_only_recovery_finds_the_loss(context):
 
 
 @case(full=True)
+def a_crash_is_clean_in_a_new_mount_namespace_and_unclean_after_a_remount(context):
+    """Needs root and a loop device."""
+    image, volume = context.folder / "ext4.img", context.folder / "volume"
+    volume.mkdir()
+    run(["mkfs.ext4", "-q", image, "1G"], check=True)
+    node = context.new_broker({"log.dirs": str(volume / "data")})
+    node.wrapper = ("unshare", "--mount")
+    for starts, expected in ((2, "the logs are whole"), (1, "the last stop counts as unclean")):
+        run(["mount", "-o", "loop", image, volume], check=True)
+        try:
+            for number in range(starts):
+                moldau(node.start(), "topic", "create", f"t-{starts}-{number}")
+                write(node, f"t-{starts}-{number}")
+                node.kill9()
+        finally:
+            run(["umount", "--lazy", volume], check=True)
+        assert node.log.read_text().count(expected) == 1
+
+
+@case(full=True)
 def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
     cluster, topic = Cluster(context, ["moldau"] * 2), context.topic()
     leader = cluster.brokers[1]
@@ -117,7 +138,7 @@ def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
     cluster.in_sync(topic, 1)
     leader.kill9()
     leader.program = MOLDAU
-    expect_logs_to_be_compared(cluster, topic, "")
+    expect_logs_to_be_compared(cluster, topic)
 
 
 @case()
