@@ -84,6 +84,8 @@ struct LogOpen {
   std::optional<Offset> cleaned_to;  // from cleaner-offset-checkpoint; nullopt: it was never compacted
   bool clean_shutdown = false;       // the directory had a clean-shutdown marker: nothing is scanned
   bool never_compacted = false;  // on any replica, as the metadata log: a gap in the offsets proves damage
+  // Only the process has ended, so no write but the last can be torn: other bad bytes are damage, not the end of the log.
+  bool writes_survived = false;
   WallMs now_ms = 0;
   uint64_t jitter_seed = 0;  // where segment.jitter.ms is drawn from
   // Called between blocks of work from the thread that opens; returning false stops the opening with an error.
