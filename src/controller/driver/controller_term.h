@@ -7,11 +7,11 @@
 
 #include "controller/admin/acl_planner.h"
 #include "controller/admin/token_planner.h"
+#include "controller/damage/damage_reports.h"
 #include "controller/driver/change_summary.h"
 #include "controller/driver/healer.h"
 #include "controller/driver/periodic_work.h"
 #include "controller/state/controller_view.h"
-#include "controller/state/damage_reports.h"
 #include "controller/status/controller_status.h"
 #include "controller/status/observed_state.h"
 #include "io/runtime.h"

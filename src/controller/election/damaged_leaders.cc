@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "controller/state/damage_reports.h"
+#include "controller/damage/damage_reports.h"
 #include "controller/state/partition_changes.h"
 
 namespace moldau {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/planted_bug.h"
-#include "controller/state/damage_reports.h"
+#include "controller/damage/damage_reports.h"
 #include "controller/state/partition_states.h"
 #include "controller/state/replica_states.h"
 #include "controller/state/slack_change.h"

@@ -1,4 +1,4 @@
-#include "controller/state/damage_reports.h"
+#include "controller/damage/damage_reports.h"
 
 #include <algorithm>
 #include <utility>
