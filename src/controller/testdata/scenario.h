@@ -7,6 +7,7 @@
 //   heartbeat ID [fence] [shutdown] [behind] [offset=N] [epoch=N] [offline=N,N] [cordoned=N]
 //             [log_end=N] [committed=N] [epochs=EPOCH,START,…] [leader_epoch=N]   (a report for each partition without leader)
 //   wait SECONDS [unwatched]          then sessions that ran out are fenced one by one
+//   damage NAME-P ID [repaired]       the broker's only damaged replica, and the passes that follow its report
 //   silent ID                         its session has run out
 //   create NAME [partitions=N] [replicas=N] [assign=1,2;2,3] [KEY=VALUE…] [null=KEY] [twice] [validate] [denied]
 //   delete NAME… | delete id=NAME     [denied] [hidden] [version=N]
@@ -24,6 +25,7 @@
 #pragma once
 #include "controller/activation.h"
 #include "controller/admin/topic_deletion.h"
+#include "controller/election/damaged_leaders.h"
 #include "controller/producer_id_planner.h"
 #include "controller/testdata/bootstrap.h"
 #include "controller/testdata/partition_commands.h"
@@ -59,6 +61,8 @@ class Scenario : public PartitionCommands {
       print_result(register_broker());
     else if (command == "heartbeat")
       heartbeat();
+    else if (command == "damage")
+      report_damage();
     else if (command == "silent")
       silent();
     else if (command == "wait")
@@ -93,6 +97,15 @@ class Scenario : public PartitionCommands {
   bool all_report_ = false;
 
   // ---- commands
+
+  void report_damage() {
+    const TopicPartition which{partition().first->id, partition().second};
+    protocol::BrokerHeartbeatRequest request;
+    request.broker_id = std::stoi(words_.at(1));
+    if (!has("repaired")) request.damaged.push_back({which.topic_id, which.partition.value});
+    if (damage_.add(image(), request)) apply_plan(plan_reassignment_completions(view(), {&which, 1}));
+    apply_plan(plan_damaged_leaders(view(), elections_per_pass()));
+  }
 
   void option() {
     for (const std::string& w : words_) {
@@ -145,7 +158,8 @@ class Scenario : public PartitionCommands {
       request.features = {{"metadata.version", static_cast<int16_t>(numbers(*levels, '-')[0]),
                            static_cast<int16_t>(numbers(*levels, '-')[1])}};
     if (has("own")) request.features.push_back({"moldau.version", 0, 1});
-    if (all_report_ && !has("kafka")) request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithSafety});
+    if (all_report_ && !has("kafka"))
+      request.features.push_back({kMoldauFeature, 0, kMoldauVersionWithSafety});
     const auto rack = value("rack");
     request.rack = std::nullopt;
     if (rack) request.rack = *rack;

@@ -6,8 +6,9 @@
 #include <vector>
 
 #include "controller/broker_planner.h"
-#include "controller/state/partition_states.h"
+#include "controller/damage/damage_reports.h"
 #include "controller/state/derived_state.h"
+#include "controller/state/partition_states.h"
 #include "controller/state/replica_states.h"
 #include "controller/testdata/record_text.h"
 #include "metadata/image_replay.h"
@@ -45,7 +46,7 @@ class ScenarioWorld {
 
   const ClusterImage& image() const { return replay_.image(); }
   ControllerView view() const {
-    return {image(), derived_.index(), sessions_, options_, 0, {}, &derived_.log_ends()};
+    return {image(), derived_.index(), sessions_, options_, 0, {}, &derived_.log_ends(), &damage_};
   }
   void apply(const RecordBuffer& records) {
     const ClusterImage before = image();
@@ -84,6 +85,7 @@ class ScenarioWorld {
 
   ControllerOptions options_;
   DerivedState derived_;
+  DamageReports damage_;
   ImageReplay replay_{ImageReplay(), derived_};
   BrokerSessions sessions_{options_.session_timeout};
   RandomStream random_{{1, 2, 3, 4}};
