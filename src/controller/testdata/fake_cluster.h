@@ -27,12 +27,14 @@ struct FakeBroker {
   bool alive = true;
   bool wants_shutdown = false;
   bool wants_fence = false;
+  bool lags = false;  // it joins no ISR
   bool clean = false;  // the last incarnation has ended in order
   uint64_t incarnation = 1;
   int64_t previous_epoch = -1;
   std::vector<Uuid> dirs;
   std::vector<Uuid> offline;
   std::optional<std::vector<Uuid>> cordoned;
+  std::optional<std::string> rack;
 };
 
 class FakeCluster {
@@ -55,6 +57,7 @@ class FakeCluster {
   ControllerView view() const {
     return {image(), derived_.index(), sessions_, options, 0, {}, &derived_.log_ends()};
   }
+  BrokerSessions& sessions() { return sessions_; }
   bool crashed() const { return crashed_; }
   bool settled_image() const { return !replay_.in_transaction(); }
   size_t steps() const { return step_; }
@@ -99,6 +102,7 @@ class FakeCluster {
 
   // A new controller, from what is in the log.
   void failover() {
+    ++terms;
     crashed_ = false;
     crash_.reset();
     for (; loaded_batches_ < log_.size(); ++loaded_batches_)
@@ -155,6 +159,7 @@ class FakeCluster {
       if (b.alive) live(id, b);
     for (const auto& [topic, partition] : partitions()) propose_isr({topic, partition});
     if (!crashed_) apply(plan_filling_sweep(view()));
+    if (!crashed_ && on_tick) on_tick();
     if (crashed_ || !has_quorum_acks()) return;
     elect_from_log_ends(Instant{});
     std::vector<TopicPartition> all;
@@ -176,6 +181,8 @@ class FakeCluster {
   std::map<BrokerId, FakeBroker> brokers;
   std::vector<std::string> faults;
   int64_t passes = 0;  // of operations, without their last
+  int64_t terms = 0;
+  std::function<void()> on_tick;  // more work of the controller
 
  private:
   bool has_quorum_acks() const { return image().feature_level(kQuorumAcksFeature) > 0; }
@@ -262,6 +269,7 @@ class FakeCluster {
     request.features = {
         {"metadata.version", 7, 33}, {"eligible.leader.replicas.version", 0, 1}, {kQuorumAcksFeature, 0, 1}};
     request.log_dirs = b.dirs;
+    if (b.rack) request.rack = *b.rack;
     request.previous_broker_epoch = b.previous_epoch;
     sessions_.forget(id);
     const bool registered =
@@ -280,7 +288,10 @@ class FakeCluster {
     const PartitionRegistration* p = image().partition(which);
     if (!p || !p->has_leader() || !is_serving(p->leader)) return;
     // Also of a directory that failed just now its broker knows, and doesn't follow there.
-    const auto is_in_sync = [&](int32_t id) { return is_serving(BrokerId(id)) && has_log(*p, BrokerId(id)); };
+    const auto is_in_sync = [&](int32_t id) {
+      const BrokerId replica(id);
+      return is_serving(replica) && has_log(*p, replica) && (!broker(id).lags || p->isr.contains(replica));
+    };
     if (!is_in_sync(p->leader.value)) return;
     if (has_quorum_acks() && propose_slack(which, *p, p->replicas.where(is_in_sync))) return;
     std::vector<int32_t> isr;
