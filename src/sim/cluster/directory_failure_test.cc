@@ -114,6 +114,44 @@ TEST_F(DirectoryFailure, AtTheStartLeavesItsPartitionsOffline) {
   for (int p = 0; p < kPartitions; ++p) EXPECT_EQ(produce(p), ErrorCode::kNone) << p;
 }
 
+TEST_F(DirectoryFailure, IsNoticedWithoutTraffic) {
+  world.run_for(200s);  // all checkpoints are written
+  ASSERT_TRUE(node.disk().rename("/two", "/gone"));
+  world.run_for(3s);
+  EXPECT_NE(produce(*in_two.begin()), ErrorCode::kNone) << "its open segment would still take the record";
+  EXPECT_FALSE(process().failure());
+}
+
+TEST_F(DirectoryFailure, AFullDiskPreventsNoStart) {
+  for (const Crash how : {Crash::kProcessKill, Crash::kPowerLoss}) {
+    world.run_for(61s);
+    world.crash(node, how);
+    node.disk().set_capacity(node.disk().used_bytes());
+    world.start(node);
+    ASSERT_TRUE(world.run_until([&] { return process().is_running(); }, 30s));
+    world.run_for(60s);
+    EXPECT_EQ(produce(0), ErrorCode::kKafkaStorageError);
+    node.disk().set_capacity(1 << 30);
+    world.run_for(2s);
+    for (int p = 0; p < kPartitions; ++p) EXPECT_EQ(produce(p), ErrorCode::kNone) << p;
+  }
+}
+
+TEST_F(DirectoryFailure, WithoutAReserveFileAStartWaitsForSpace) {
+  for (const bool is_new : {false, true}) {
+    world.crash(node, Crash::kProcessKill);
+    for (const std::string root : {"/one", "/two"})
+      ASSERT_TRUE(node.disk().remove_all(is_new ? root : root + "/.moldau.reserve"));
+    node.disk().set_capacity(0);
+    world.start(node);
+    world.run_for(100s);
+    ASSERT_FALSE(process().failure()) << process().failure()->message;
+    EXPECT_FALSE(process().is_running());
+    node.disk().set_capacity(1 << 30);
+    ASSERT_TRUE(world.run_until([&] { return process().is_running(); }, 30s));
+  }
+}
+
 TEST_F(DirectoryFailure, OfTheMetadataLogEndsTheNode) {
   node.disk().inject({.call = DiskCall::kWrite, .path_part = "/one/t-", .times = kSticky});
   for (int p = 0; p < kPartitions; ++p) (void)produce(p);

@@ -236,7 +236,6 @@ void ClusterFaults::fail_writes(Node& node) {
 void ClusterFaults::fill_disk(Node& node) {
   if (!node.running() || !c_.plan().disk_full || is_lossy()) return;
   c_.rare().met("fault: a disk is full");
-  node.may_give_up = true;
   const Duration how_long = ms(200 + dice_.below(2500));
   c_.ill(node, how_long + 2s);
   SimFileSystem& disk = node.machine->disk();

@@ -94,6 +94,8 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
   }
   if (prng.chance(30)) plan.node_configs["broker.crash.detection.enable"] = "false";
   if (plan.quorum_acks && prng.chance(15)) plan.topic_configs["quorum.acks.opt.in"] = "true";
+  // Without a reserve, every kind of write meets the full disk.
+  if (prng.chance(50)) plan.node_configs["moldau.disk.reserve.bytes"] = "0";
   plan.compaction = prng.chance(30);
   plan.keyed_transactions = prng.chance(60);
   plan.new_producers = prng.chance(70);
