@@ -1,4 +1,5 @@
 """Small disks in memory, so that a node's disk can be full, and have room again. Needs root."""
+import errno
 import functools
 import os
 import pathlib
@@ -39,11 +40,23 @@ class Disk:
         used = (at.f_blocks - at.f_bfree) * at.f_frsize
         _run("mount", "-o", f"remount,size={used + slack}", self.folder)
 
+    def fill_completely(self, instead_of=None):
+        """As another process would. `instead_of`: a file whose space is taken too."""
+        with open(self.folder / "filler", "ab", buffering=0) as filler:
+            try:
+                while True:
+                    filler.write(bytes(1 << 20))
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+        if instead_of:
+            instead_of.rename(self.folder / "taken")
+
     @property
     def is_full(self):
-        """What is left is less than what somebody would write."""
+        """Less is free than a node keeps as its reserve."""
         at = os.statvfs(self.folder)
-        return at.f_bfree * at.f_frsize < 16_384
+        return at.f_bfree < at.f_blocks / 8
 
     def give_room(self):
         _run("mount", "-o", f"remount,size={ROOMY}", self.folder)

@@ -89,7 +89,7 @@ class Islands(Cluster):
             format_storage(self.nodes[number])
 
     def fill_disk(self, number):
-        """The load fills it, or the node has ended because a write failed."""
+        """The load fills it up to the reserve."""
         node = self.nodes[number]
         node.disk.fill(slack=200_000)
         wait_until(lambda: node.disk.is_full or not node.alive, PATIENCE_S, f"that the disk of node {number} is full")

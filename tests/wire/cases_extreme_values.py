@@ -21,7 +21,7 @@ CANNOT_SERVE = {
     "min": {"max.connections", "max.connections.per.ip", "socket.request.max.bytes", "message.max.bytes", "max.message.bytes",
             "connections.max.idle.ms", "server.max.startup.time.ms", "initial.broker.registration.timeout.ms",
             "broker.session.timeout.ms", "log.message.timestamp.before.max.ms", "message.timestamp.before.max.ms"},
-    "max": set(),
+    "max": {"moldau.disk.reserve.bytes"},
 }
 
 

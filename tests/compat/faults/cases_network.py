@@ -57,7 +57,7 @@ def a_full_disk_of_a_follower_stops_nobody_else(context):
         islands.leads_no_more(number, topic)
         load.wait_for(1000)
         node = islands.nodes[number]
-        assert "No space left on device" in node.log_tail(), f"its log doesn't tell why: {node.log_tail(500)}"
+        assert "less than the reserve" in node.log_tail(100_000), f"its log doesn't tell why: {node.log_tail(500)}"
         islands.heal()
         islands.in_sync(topic)
     under_load(context, context.topic(), disturb, partitions=1, disks=True)
@@ -82,7 +82,7 @@ def a_leader_with_a_full_disk_loses_nothing_and_goes_on_when_there_is_room(conte
 
 @network_case(within=400, disk=True)
 def a_leader_whose_disk_stays_full_leaves_its_partition_to_another(context):
-    """Its only directory goes offline then, and with it the node."""
+    """The node stays up."""
     def disturb(islands, topic, load):
         number = leader(islands, topic)
         islands.fill_disk(number)
