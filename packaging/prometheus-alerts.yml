@@ -73,6 +73,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot serve {{ $value }} replicas. Check for a full or failed disk."
 
+      - alert: MoldauDiskFull
+        expr: moldau_disk_free_bytes < moldau_disk_reserve_bytes
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.directory }} on {{ $labels.instance }} is full, and its partitions refuse producers."
+
+      - alert: MoldauDiskSpaceLow
+        expr: (moldau_disk_free_bytes - moldau_disk_reserve_bytes >= 0) / moldau_disk_total_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Producers can use only {{ $value | humanizePercentage }} more of the disk of {{ $labels.directory }} on {{ $labels.instance }}."
+
       - alert: MoldauProduceFailing
         expr: max by (job, instance) (increase(kafka_server_brokertopicmetrics_failedproducerequests_total[3m])) > 0
         for: 5m

@@ -15,6 +15,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="MoldauNoActiveController",job="c"}', value: 1}
 
+  - name: a disk fills
+    interval: 1m
+    input_series:
+      - {series: 'moldau_disk_total_bytes{job="c",instance="a",directory="/d"}', values: 1000x20}
+      - {series: 'moldau_disk_reserve_bytes{job="c",instance="a",directory="/d"}', values: 10x20}
+      - {series: 'moldau_disk_free_bytes{job="c",instance="a",directory="/d"}', values: 500 100x9 9x9}
+    promql_expr_test:
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+      - eval_time: 8m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauDiskSpaceLow",job="c",instance="a"}', value: 1}
+      - eval_time: 14m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauDiskFull",job="c",instance="a"}', value: 1}
+
   - name: partitions lose their replicas
     interval: 1m
     input_series:

@@ -47,7 +47,8 @@ class Recorder:
                 page = {"up": 0}
             for series, value in page.items():
                 name, _, labels = series.partition("{")
-                if name in self.names:
+                # The free space of this machine must not decide a case.
+                if name in self.names and (node.disk or not name.startswith("moldau_disk_")):
                     start = time.time() if name.endswith("_timestamp_seconds") else 0  # promtool's clock starts at 0
                     samples[f'{name}{{job="c",instance="{node.folder.name}",{labels or "}"}'] = value - start
         return samples
@@ -160,6 +161,17 @@ def alerts_fire_for_refused_records_and_few_descriptors(context):
         limit = int(metrics(broker)["process_open_fds"]) + 15
         resource.prlimit(broker.process.pid, resource.RLIMIT_NOFILE, (limit, limit))
         recorder.expect("MoldauFileDescriptorsLow")
+
+
+@outage_case
+def alerts_fire_when_a_disk_fills(context):
+    node = Cluster(context, ["moldau"], None, disks=True).start().brokers[1]
+    recorder = Recorder(context, node)
+    (node.disk.folder / "other").write_bytes(bytes(8 << 20))
+    node.disk.fill(slack=2 << 20)
+    recorder.expect("MoldauDiskSpaceLow")
+    node.disk.fill_completely()
+    recorder.expect("MoldauDiskFull")
 
 
 @outage_case
