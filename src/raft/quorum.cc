@@ -35,7 +35,7 @@ Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& 
   q.log_end_ = log_end;
   q.persisted_ = stored;
   const LeaderEpoch stored_epoch = stored ? stored->epoch : LeaderEpoch(0);
-  q.epoch_ = std::max(stored_epoch, log_end.epoch);
+  q.epoch_ = std::max({stored_epoch, log_end.epoch, q.start_.flushed_end.epoch});
   const BrokerId self = q.start_.self.id;
   if (!is_planted(PlantedBug::kFreshVoterVotesAtOnce)) q.fresh_ = restriction(q.start_);
   if (stored && stored_epoch == q.epoch_) {
@@ -74,6 +74,10 @@ void Quorum::poll(Instant now) {
 }
 
 bool Quorum::step(Instant now) {
+  // R8: it has requested votes for a log that it no longer has.
+  if ((role_ == Role::kProspective || role_ == Role::kCandidate) &&
+      !is_up_to_date(log_end_, start_.flushed_end))
+    become_unattached(epoch_, now);
   switch (role_) {
     case Role::kResigned:
       if ((may_stand() && !holds_back(now)) || now < deadline_) return stand_if_due(now);
@@ -254,6 +258,13 @@ void Quorum::resign(Instant now) {
 }
 
 // ---- the own log
+
+void Quorum::on_log_end(const OffsetAndEpoch& end, const OffsetAndEpoch& flushed_end) {
+  ASSERT(role_ != Role::kLeader || is_up_to_date(end, flushed_end), "R8");
+  log_end_ = end;
+  start_.flushed_end = flushed_end;
+  if (high_watermark_ > end.offset) high_watermark_ = end.offset;  // only after damage
+}
 
 void Quorum::on_durable(Offset end) {
   if (progress_ && progress_->on_own_durable(end)) leader_committed();

@@ -24,6 +24,7 @@
 //   R5  a node votes for one replica in an epoch at most, across restarts too
 //   R6  nobody starts an election, which would depose a leader, before a majority has said that it would vote for it
 //   R7  a voter that was never formatted, or lost its log, neither stands nor votes before it knows enough (fresh_voter.h)
+//   R8  a voter whose log has lost records to damage votes as if it still had them, and is no candidate until it has them again
 //   (R3 and R4: leader_progress.h)
 #pragma once
 #include <optional>
@@ -63,7 +64,8 @@ class Quorum {
         bootstrap;         // controller.quorum.bootstrap.servers: where to ask who leads; may be empty
     std::string listener;  // whose endpoint of a voter this node uses: the first of controller.listener.names
     bool fresh = false;    // a voter that was never formatted; in a static quorum
-    bool lost_log = false;  // a formatted controller whose metadata log was removed
+    bool lost_log = false;         // a formatted controller whose metadata log was removed
+    OffsetAndEpoch flushed_end{};  // how far the log once reached (R8)
     QuorumTimes times;
     Xoshiro::State seed{1};
   };
@@ -82,8 +84,9 @@ class Quorum {
 
   // ---- the own log
 
-  void on_log_end(const OffsetAndEpoch& end) { log_end_ = end; }  // appended to, or truncated
-  void on_durable(Offset end);                                    // durable up to here
+  void on_log_end(const OffsetAndEpoch& end,
+                  const OffsetAndEpoch& flushed_end = {});  // appended to, or truncated
+  void on_durable(Offset end);                              // durable up to here
   void set_voters(const VoterSet& voters, bool dynamic, bool leaving, Instant now);
 
   // A voter's request says how far its log is, and whether it knows its cluster's id. Before what it asks is dealt with.
@@ -148,7 +151,9 @@ class Quorum {
 
   bool step(Instant now);  // true: the role changed, there may be more
   bool stand_if_due(Instant now);
-  bool holds_back(Instant now) const { return fresh_ && !fresh_->may_stand(log_end_, now); }
+  bool holds_back(Instant now) const {
+    return !is_up_to_date(log_end_, start_.flushed_end) || (fresh_ && !fresh_->may_stand(log_end_, now));
+  }
   void ask_votes(Instant now);
   void become_unattached(LeaderEpoch epoch, Instant now);
   void become_prospective(Instant now);

@@ -24,7 +24,8 @@ void Quorum::on_voter_heard(BrokerId voter, bool formatted, const OffsetAndEpoch
 // without a vote hasn't either once its leader is silent: the voters that it doesn't know yet may need its vote.
 bool Quorum::may_vote(const VoteRequest& request, Instant now) const {
   if (fresh_ && !fresh_->may_grant(request.log_end)) return false;
-  const bool current = is_up_to_date(request.log_end, log_end_);
+  const bool current =
+      is_up_to_date(request.log_end, log_end_) && is_up_to_date(request.log_end, start_.flushed_end);
   switch (role_) {
     case Role::kUnattached:
     case Role::kProspective:
