@@ -29,9 +29,14 @@ void CommitDelivery::notify_log_changed() {
   for (RaftListener* listener : listeners_) listener->on_log_changed();
 }
 
+void CommitDelivery::notify_diverged() {
+  for (RaftListener* listener : listeners_) listener->on_diverged(log_.end().offset);
+}
+
 // ---- a snapshot
 
 void CommitDelivery::load_snapshot() {
+  if (log_.snapshots().back().id.offset < delivered_) return;  // it repairs records that the listeners have
   delivered_ = log_.snapshots().back().id.offset;
   state_ = State::kSnapshotDue;
   deliver();
@@ -98,36 +103,23 @@ void CommitDelivery::deliver() {
   if (state_ != State::kIdle || !core_.quorum.high_watermark()) return;  // a new leader doesn't know it yet
   while (delivered_ < log_.committed()) {
     const std::optional<Buffer> batch = log_.take_appended(delivered_);
-    if (!batch) return read_log(nullptr);
+    if (!batch) return read_log();
     if (!deliver_bytes(*batch)) return;
   }
   if (notify([](RaftListener& l) { return l.on_commits_delivered(); })) announce_leader();
 }
 
-// `answered`: the search that had to wait for the disk.
-void CommitDelivery::read_log(const std::shared_ptr<ColdRead>& answered) {
-  const auto read = log_.log().read({.offset = delivered_,
-                                     .max_bytes = core_.options.read_chunk_bytes,
-                                     .min_one_message = true,
-                                     .upper_bound = log_.committed()},
-                                    answered);
-  if (!read && log_.log().fenced()) return core_.fault(read.error());
-  if (!read) return retry(read.error(), State::kIdle);
+void CommitDelivery::read_log() {
   state_ = State::kReading;
-  if (read->cold) {
-    return log_.owner().run([cold = read->cold] { cold->run(); },
-                            [this, cold = read->cold] {
-                              if (!core_.ended()) read_log(cold);
-                            });
-  }
-  ASSERT(read->range.length > 0, "there is something below the high watermark");
-  const Buffer into = Buffer::allocate(static_cast<size_t>(read->range.length));
-  log_.owner().call([into, range = read->range] { return range.file->read_at(range.position, into.span()); },
-                    [this, into](io::IoResult<size_t> bytes) {
-                      state_ = State::kIdle;
-                      if (!bytes) return core_.fault(std::move(bytes).error().to_error());
-                      if (deliver_bytes(Bytes(into).first(*bytes))) deliver();
-                    });
+  log_.read_intact({.from = delivered_, .max_bytes = core_.options.read_chunk_bytes, .end = log_.committed()},
+                   [this](const Result<RaftLog::Intact>& read) {
+                     state_ = State::kIdle;
+                     if (read && deliver_bytes(read->batches)) return deliver();
+                     if (read || core_.ended()) return;
+                     if (log_.log().fenced()) return core_.fault(read.error());
+                     // After damage, delivery continues when the log has been reopened.
+                     if (read.error().code != ErrorCode::kCorruptMessage) retry(read.error(), State::kIdle);
+                   });
 }
 
 bool CommitDelivery::deliver_bytes(Bytes batches) {

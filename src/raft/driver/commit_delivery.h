@@ -17,6 +17,7 @@ class CommitDelivery {
 
   void add_listener(RaftListener& listener) { listeners_.push_back(&listener); }
   Offset delivered() const { return delivered_; }  // the listeners have, or are loading, all records below it
+  bool loading() const { return state_ == State::kSnapshotDue || state_ == State::kLoadingSnapshot; }
   const LeaderAndEpoch& announced() const { return announced_; }
 
   // Starts again from the newest snapshot. The log is available, and no read is running.
@@ -24,6 +25,7 @@ class CommitDelivery {
   // Delivers the committed records that the listeners lack.
   void deliver();
   void notify_log_changed();
+  void notify_diverged();
   // This node leads a new epoch, whose first record gets this offset.
   void begin_epoch(Offset start) { epoch_start_ = start; }
   void announce_leader();
@@ -38,7 +40,7 @@ class CommitDelivery {
   void load_chunk(const std::shared_ptr<Loading>& loading);
   void on_chunk(const std::shared_ptr<Loading>& loading, const Result<Buffer>& chunk);
   void retry(const Error& error, State from);
-  void read_log(const std::shared_ptr<ColdRead>& answered);
+  void read_log();
   bool deliver_bytes(Bytes batches);
   Status deliver_batch(const BatchHeader& batch, std::span<const Bytes> records);
   void announce(const LeaderAndEpoch& leader);

@@ -18,6 +18,24 @@ constexpr Duration kUnreachableWarningInterval = std::chrono::seconds(5);
 
 }  // namespace
 
+ports::Kept<protocol::FetchRequest> anonymous_metadata_fetch(const RaftCore& core, LeaderEpoch epoch,
+                                                             const OffsetAndEpoch& from) {
+  ports::Kept<protocol::FetchRequest> request;
+  protocol::FetchRequest& message = request.message;
+  message.cluster_id = core.cluster.own();
+  message.max_bytes = core.options.fetch_bytes;
+  auto& topic = message.topics.emplace_back();
+  topic.topic_id = kClusterMetadataTopicId;
+  auto& partition = topic.partitions.emplace_back();
+  partition.current_leader_epoch = epoch.value;
+  partition.fetch_offset = from.offset.value;
+  partition.last_fetched_epoch = from.epoch.value;
+  partition.partition_max_bytes = core.options.fetch_bytes;
+  partition.replica_directory_id = core.options.directory_id;
+  partition.high_watermark = core.quorum.high_watermark().value_or(Offset(-1)).value;
+  return request;
+}
+
 void LeaderFetcher::fetch_if_due() {
   if (unfinished_ || transfer_.active() || !log_.available() || !core_.options.peers) return;
   // D6: a fetch offset acknowledges all earlier records, so they must be durable first. The leader may make
@@ -29,22 +47,13 @@ void LeaderFetcher::fetch_if_due() {
 
 void LeaderFetcher::send(const FetchTarget& target) {
   const RaftOptions& options = core_.options;
-  ports::Kept<protocol::FetchRequest> request;
+  fetched_from_ = log_.end();
+  ports::Kept<protocol::FetchRequest> request = anonymous_metadata_fetch(core_, target.epoch, fetched_from_);
   protocol::FetchRequest& message = request.message;
-  message.cluster_id = core_.cluster.own();
-  message.replica_state.replica_id = options.node_id.value;
+  // R8: a voter without a log would take this offset for all that this node has acknowledged (fresh_voter.h).
+  if (!log_.lacks_records()) message.replica_state.replica_id = options.node_id.value;
   // An idle leader must respond well within the fetch timeout.
   message.max_wait_ms = static_cast<int32_t>(to_ms(std::min(kMaxFetchWait, options.times.fetch_timeout / 2)));
-  message.max_bytes = options.fetch_bytes;
-  auto& topic = message.topics.emplace_back();
-  topic.topic_id = kClusterMetadataTopicId;
-  auto& partition = topic.partitions.emplace_back();
-  partition.current_leader_epoch = target.epoch.value;
-  partition.fetch_offset = log_.end().offset.value;
-  partition.last_fetched_epoch = log_.end().epoch.value;
-  partition.partition_max_bytes = options.fetch_bytes;
-  partition.replica_directory_id = options.directory_id;
-  partition.high_watermark = core_.quorum.high_watermark().value_or(Offset(-1)).value;
   ports::ask<protocol::FetchRequest>(
       core_.channel.connect(peer_, {target.at.host, target.at.port}), std::move(request),
       kMaxFetchWait + options.request_timeout,
@@ -90,6 +99,8 @@ void LeaderFetcher::on_response(LeaderEpoch sent_in, const protocol::FetchRespon
   if (!core_.quorum.on_fetch_answer(static_cast<ErrorCode>(partition.error_code), leader,
                                     endpoints_of(response, leader.leader), sent_in, core_.now()))
     return;
+  if (!log_.available() || transfer_.active() || log_.end() != fetched_from_)
+    return;  // a repair has intervened
   // In these two cases the leader's high watermark says nothing about the records in this log.
   if (const auto& diverging = partition.diverging_epoch; diverging.epoch >= 0)
     return log_.truncate(core_.quorum.epoch(), {Offset(diverging.end_offset), LeaderEpoch(diverging.epoch)});
@@ -97,6 +108,10 @@ void LeaderFetcher::on_response(LeaderEpoch sent_in, const protocol::FetchRespon
     return fetch_snapshot({Offset(snapshot.end_offset), LeaderEpoch(snapshot.epoch)});
   if (partition.records && !append(partition.records->bytes()))
     return core_.quorum.on_fetch_lost(core_.now());
+  // The leader has nothing more, so what is still missing was never committed.
+  if (log_.lacks_records() && log_.end() == OffsetAndEpoch{Offset(partition.high_watermark), sent_in} &&
+      (!partition.records || partition.records->bytes().empty()))
+    log_.forget_lost_records();
   unfinished_ = Unfinished{core_.quorum.epoch(), Offset(partition.high_watermark), log_.end().offset};
   finish_response();
 }
@@ -105,7 +120,7 @@ void LeaderFetcher::fetch_snapshot(const OffsetAndEpoch& id) {
   const auto& own = log_.snapshots();
   if (id.offset <= log_.committed() && !own.empty() && own.back().id >= id)
     return core_.quorum.on_fetch_lost(core_.now());
-  transfer_.start(*peer_, id);
+  transfer_.start(*peer_, id, core_.quorum.epoch());
 }
 
 bool LeaderFetcher::append(Bytes records) {
@@ -138,6 +153,8 @@ void LeaderFetcher::append_failed(const Error& error) {
 void LeaderFetcher::finish_response() {
   if (!unfinished_) return;
   const Unfinished response = *unfinished_;
+  if (log_.end().offset != response.end)
+    return unfinished_.reset();  // the response says nothing about this log
   if (core_.quorum.is_voter() && log_.durable() < response.end && response.epoch == core_.quorum.epoch())
     return;
   unfinished_.reset();

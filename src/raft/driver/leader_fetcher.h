@@ -13,6 +13,10 @@
 
 namespace moldau {
 
+// A fetch that doesn't wait and acknowledges nothing.
+ports::Kept<protocol::FetchRequest> anonymous_metadata_fetch(const RaftCore& core, LeaderEpoch epoch,
+                                                             const OffsetAndEpoch& from);
+
 class LeaderFetcher {
  public:
   LeaderFetcher(RaftCore& core, RaftLog& log, SnapshotTransfer& transfer, ClusterCheck& cluster)
@@ -45,6 +49,7 @@ class LeaderFetcher {
   ClusterCheck& cluster_;
   std::unique_ptr<ports::Peer> peer_;
   uint64_t fetch_number_ = 0;  // of the last fetch; responses to earlier ones are ignored
+  OffsetAndEpoch fetched_from_;
   std::optional<Unfinished> unfinished_;
   ErrorCode refused_with_ = ErrorCode::kNone;  // the last response's top-level error
   Instant next_unreachable_warning_{};

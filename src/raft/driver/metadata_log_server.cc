@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "raft/driver/raft_wire.h"
+
 namespace moldau {
 namespace {
 
@@ -13,7 +15,9 @@ void reply(io::Lane& lane, Done done, Answer answer) {
 // What no follower that works as it should would ask.
 bool is_valid(const ports::MetadataFetch& fetch) {
   return fetch.max_wait >= Duration{} && fetch.from.offset >= Offset(0) &&
-         fetch.from.epoch >= LeaderEpoch(0) && fetch.from.epoch <= fetch.leader_epoch;
+         fetch.from.epoch >= LeaderEpoch(0) &&
+         (fetch.leader_epoch == kAnyReplicaEpoch ? fetch.follower.id == kNoBroker
+                                                 : fetch.from.epoch <= fetch.leader_epoch);
 }
 
 bool is_news(const ports::MetadataFetch& fetch, const ports::MetadataFetched& answer) {
@@ -58,43 +62,46 @@ void MetadataLogServer::serve(const RequestPtr& request) {
   ports::MetadataFetched answer;
   answer.leader = leader();
   answer.log_start = raft_.log_start();
-  answer.error =
-      is_valid(fetch) ? raft_.check_leader_request(fetch.leader_epoch) : ErrorCode::kInvalidRequest;
+  answer.error = is_valid(fetch) ? check_epoch(fetch.leader_epoch) : ErrorCode::kInvalidRequest;
   if (answer.error != ErrorCode::kNone) return answer_or_wait(request, std::move(answer));
   const FetchPosition position = raft_.check_position(fetch.from);
   count(*request, position.kind == FetchPosition::Kind::kValid);
-  if (position.kind == FetchPosition::Kind::kValid) return read(request, std::move(answer), nullptr);
+  if (position.kind == FetchPosition::Kind::kValid) return read(request, std::move(answer));
   answer.high_watermark = raft_.high_watermark().value_or(Offset(-1));
   (position.kind == FetchPosition::Kind::kDiverging ? answer.diverging : answer.snapshot) = position.at;
   answer_or_wait(request, std::move(answer));
 }
 
-void MetadataLogServer::read(const RequestPtr& request, ports::MetadataFetched answer,
-                             const std::shared_ptr<ColdRead>& cold) {
-  ReadRequest wish;
-  wish.offset = request->fetch.from.offset;
-  wish.max_bytes = request->fetch.max_bytes;
-  wish.min_one_message = true;
-  wish.upper_bound = raft_.next_offset();
-  auto found = raft_.read(wish, cold);
-  if (found && found->cold) {
-    runtime_.metadata_pool().run(
-        lane_, [cold = found->cold] { cold->run(); },
-        lifetime_.guard([this, request, answer = std::move(answer), cold = found->cold]() mutable {
-          // Meanwhile the leadership or the log's start may have moved.
-          if (raft_.check_leader_request(request->fetch.leader_epoch) != ErrorCode::kNone ||
-              raft_.log_start() > request->fetch.from.offset)
-            return serve(request);
-          read(request, std::move(answer), cold);
-        }));
-    return;
-  }
-  if (found)
-    answer.records = std::move(found->range);
-  else
-    answer.error = found.error().code;
+ErrorCode MetadataLogServer::check_epoch(LeaderEpoch epoch) const {
+  if (epoch != kAnyReplicaEpoch || !raft_.takes_part())
+    if (const ErrorCode error = raft_.check_leader_request(epoch); error != ErrorCode::kNone) return error;
+  return raft_.parts().log.available() ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower;
+}
+
+void MetadataLogServer::read(const RequestPtr& request, ports::MetadataFetched answer) {
+  const ports::MetadataFetch& fetch = request->fetch;
+  RaftLog& log = raft_.parts().log;
   answer.high_watermark = raft_.high_watermark().value_or(Offset(-1));
-  answer_or_wait(request, std::move(answer));
+  if (fetch.from.offset == log.end().offset) return answer_or_wait(request, std::move(answer));
+  if (!log.available()) return serve(request);
+  log.read_intact({.from = fetch.from.offset,
+                   .max_bytes = fetch.max_bytes,
+                   .inside_batch = true,
+                   .at_once_if_cached = true},
+                  lifetime_.guard([this, request,
+                                   answer = std::move(answer)](const Result<RaftLog::Intact>& found) mutable {
+                    // Meanwhile the leadership or the log's start may have moved.
+                    const Offset from = request->fetch.from.offset;
+                    if (check_epoch(request->fetch.leader_epoch) != ErrorCode::kNone ||
+                        (raft_.log_start() > from && answer.log_start <= from))
+                      return serve(request);
+                    if (found)
+                      answer.records = found->range;
+                    else
+                      answer.error = found.error().code;
+                    answer.high_watermark = raft_.high_watermark().value_or(Offset(-1));
+                    answer_or_wait(request, std::move(answer));
+                  }));
 }
 
 void MetadataLogServer::answer_or_wait(const RequestPtr& request, ports::MetadataFetched answer) {
@@ -138,7 +145,7 @@ void MetadataLogServer::answer_snapshot(io::Lane& from, const ports::SnapshotFet
   answer.error = raft_.hear({kNoBroker, fetch.cluster.cluster_id, fetch.cluster.of_moldau, {}});
   if (answer.error != ErrorCode::kNone) return reply(from, std::move(done), std::move(answer));
   answer.leader = leader();
-  answer.error = raft_.check_leader_request(fetch.leader_epoch);
+  answer.error = check_epoch(fetch.leader_epoch);
   const auto& known = raft_.snapshots();
   const auto snapshot = std::ranges::find(known, fetch.id, &SnapshotInfo::id);
   if (answer.error == ErrorCode::kNone && snapshot == known.end())
@@ -147,6 +154,19 @@ void MetadataLogServer::answer_snapshot(io::Lane& from, const ports::SnapshotFet
     answer.error = ErrorCode::kPositionOutOfRange;
   if (answer.error != ErrorCode::kNone) return reply(from, std::move(done), std::move(answer));
   answer.size = snapshot->size;
+  if (fetch.position > 0) return open_snapshot(from, fetch, std::move(answer), std::move(done));
+  raft_.parts().log.check_snapshot(fetch.id, PageCache::kUse,
+                                   lifetime_.guard([this, &from, fetch, answer = std::move(answer),
+                                                    done = std::move(done)](const Status& intact) mutable {
+                                     if (intact)
+                                       return open_snapshot(from, fetch, std::move(answer), std::move(done));
+                                     answer.error = ErrorCode::kSnapshotNotFound;
+                                     reply(from, std::move(done), std::move(answer));
+                                   }));
+}
+
+void MetadataLogServer::open_snapshot(io::Lane& from, const ports::SnapshotFetch& fetch,
+                                      ports::SnapshotFetched answer, SnapshotDone done) {
   runtime_.metadata_pool().call(
       lane_,
       [&files = runtime_.files(), path = raft_.directory() + "/" + snapshot_name(fetch.id)] {

@@ -1,5 +1,5 @@
 // MetadataLogServer: answers those who follow the metadata log on this node, its leader: with batches as soon as there are some,
-// and with snapshots. Records are sent as they are in the files, committed or not: who receives them waits for the high watermark.
+// and with snapshots. Records are checked, then sent from the files, committed or not: who receives them waits for the high watermark.
 // Owner: the control lane; the port's methods may be called anywhere.
 //
 //   fetch ──► something to tell? ──► answer
@@ -39,10 +39,13 @@ class MetadataLogServer final : public RaftListener, public ports::MetadataLogPo
   using RequestPtr = std::shared_ptr<Request>;
 
   void serve(const RequestPtr& request);
-  void read(const RequestPtr& request, ports::MetadataFetched answer, const std::shared_ptr<ColdRead>& cold);
+  void read(const RequestPtr& request, ports::MetadataFetched answer);
+  ErrorCode check_epoch(LeaderEpoch epoch) const;
   void answer_or_wait(const RequestPtr& request, ports::MetadataFetched answer);
   void serve_waiting();
   void answer_snapshot(io::Lane& from, const ports::SnapshotFetch& fetch, SnapshotDone done);
+  void open_snapshot(io::Lane& from, const ports::SnapshotFetch& fetch, ports::SnapshotFetched answer,
+                     SnapshotDone done);
   void count(Request& request, bool valid);
   ports::QuorumLeader leader() const;
 

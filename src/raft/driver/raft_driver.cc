@@ -51,6 +51,7 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(io::Runtime& runtime, const
       .listener = options.listener,
       .fresh = !options.cluster_id && !history.is_dynamic(),
       .lost_log = lost_log,
+      .flushed_end = recovered.flushed.get(),
       .times = options.times,
       .seed = seed_from(runtime.random())};
   TRY_ASSIGN(Quorum quorum,
@@ -65,7 +66,8 @@ RaftDriver::RaftDriver(io::Runtime& runtime, const RaftOptions& options, Quorum 
       log_(core_, std::move(recovered),
            {.on_appended = [this] { delivery_.notify_log_changed(); },
             .on_durable = [this] { fetcher_.finish_response(); },
-            .on_released = [this] { delivery_.deliver(); }}),
+            .on_released = [this] { delivery_.deliver(); },
+            .on_diverged = [this] { delivery_.notify_diverged(); }}),
       lost_log_(lost_log) {}
 
 void RaftDriver::start(std::function<void(const Error&)> on_fault) {
@@ -270,8 +272,10 @@ void RaftDriver::on_follower_fetch(const ReplicaKey& follower, Offset offset, bo
 // ---- snapshots
 
 std::unique_ptr<SnapshotWriter> RaftDriver::begin_snapshot(const OffsetAndEpoch& id, WallMs last_timestamp) {
-  const bool newer = snapshots().empty() || snapshots().back().id < id;
-  if (!newer || id.offset > delivery_.delivered() || core_.ended()) return nullptr;
+  const bool newer =
+      snapshots().empty() || snapshots().back().id < id || (log_.damaged() && snapshots().back().id == id);
+  if (!newer || id.offset > std::min(delivery_.delivered(), log_.committed()) || core_.ended())
+    return nullptr;
   return std::make_unique<SnapshotWriter>(core_.runtime.files(), directory(), id,
                                           voter_history().before(id.offset), last_timestamp, core_.wall_ms());
 }

@@ -21,6 +21,7 @@
 //   D8  the voters are those of the newest VotersRecord in the log, committed or not; at most one change isn't committed
 //   D7  what is committed is never cut off: a leader that asks for it is a fault
 //   D9  a lack of file descriptors or disk space is no fault: the step is retried, and whatever depends on it waits
+//   D10 damaged bytes are neither delivered nor served
 //
 // RaftDriver performs the output and connects the parts, each of which owns its state: RaftCore (the quorum and its inputs), RaftLog,
 // CommitDelivery, LeaderFetcher, SnapshotTransfer, ElectionSender, ClusterCheck, VoterChanger and VoterReporter.
@@ -90,6 +91,15 @@ class RaftDriver {
   // Runs the task when nothing that the quorum has decided still waits for the disk: now, if that is so.
   void when_settled(io::Task task) { core_.when_settled(std::move(task)); }
 
+  // For MetadataLogServer and raft/repair.
+  struct Parts {
+    RaftCore& core;
+    RaftLog& log;
+    CommitDelivery& delivery;
+    SnapshotTransfer& transfer;
+  };
+  Parts parts() { return {core_, log_, delivery_, transfer_}; }
+
   // ---- which cluster this is
 
   const ClusterIdentity& cluster() const { return core_.cluster; }
@@ -115,10 +125,6 @@ class RaftDriver {
   FetchPosition check_position(const OffsetAndEpoch& from) const { return log_.check_position(from); }
   // It asks for what follows `offset`, which check_position() has called valid or not.
   void on_follower_fetch(const ReplicaKey& follower, Offset offset, bool valid);
-  // As Log::read, up to the log's end, committed or not. Between start() and stop() only.
-  Result<LogRead> read(const ReadRequest& request, const std::shared_ptr<ColdRead>& answered) {
-    return log_.log().read(request, answered);
-  }
 
   // Those who fetched lately and aren't voters.
   const Observers& observers() {
@@ -148,7 +154,7 @@ class RaftDriver {
 
   // ---- snapshots
 
-  // Of everything before `id`, which listeners have heard; null if there is one already. Written in the pool.
+  // Of everything before `id`, which listeners have heard; null if there is one already that needs no repair. Written in the pool.
   std::unique_ptr<SnapshotWriter> begin_snapshot(const OffsetAndEpoch& id, WallMs last_timestamp);
   // After the writer's finish() has succeeded. The log and older snapshots are then cleaned by the retention options.
   void complete_snapshot(const SnapshotInfo& snapshot);

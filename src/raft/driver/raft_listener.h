@@ -42,6 +42,8 @@ class RaftListener {
   virtual Status on_commits_delivered() { return {}; }
   // This node's log has grown, or what it tells others has changed: who waits for it should look.
   virtual void on_log_changed() {}
+  // The leader lacks this node's records from `end` on. They were never delivered to this process.
+  virtual void on_diverged(Offset end) { (void)end; }
   // Somebody leads, this node or another; kNoBroker: nobody is known to. A node becomes leader only after it has heard all
   // that is before its epoch. A leader that isn't any more hears so at once.
   virtual void on_leader_change(const LeaderAndEpoch&) {}

@@ -5,12 +5,18 @@
 
 #include <algorithm>
 
+#include "base/cluster_metadata.h"
+#include "log/state/segment_names.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/voter_records.h"
 #include "record/batch_header.h"
 
 namespace moldau {
 namespace {
+
+// No commit waits for this sync. Until then, the page cache covers a crash of the process.
+constexpr Duration kFlushedEndSyncDelay = std::chrono::seconds(1);
+constexpr Duration kReopenRetry = std::chrono::milliseconds(200);
 
 // The last record of an empty log is that of the snapshot before it.
 OffsetAndEpoch end_of(const Log& log, const std::vector<SnapshotInfo>& snapshots) {
@@ -71,7 +77,9 @@ Result<RaftLog::Recovered> RaftLog::recover(io::Runtime& runtime, const RaftOpti
   TRY_ASSIGN(std::unique_ptr<Log> log, open_log(runtime, options, snapshots));
   TRY_ASSIGN(snapshots, recover_snapshots(files, directory, log->log_start()));
   TRY_ASSIGN(VoterHistory history, load_voter_history(files, directory, options, snapshots, *log));
-  return Recovered{std::move(log), std::move(snapshots), std::move(history)};
+  auto flushed = FlushedEnd::open(files, directory);
+  if (!flushed) return std::unexpected(std::move(flushed).error().to_error());
+  return Recovered{std::move(log), std::move(snapshots), std::move(history), std::move(*flushed)};
 }
 
 RaftLog::RaftLog(RaftCore& core, Recovered recovered, Events events)
@@ -84,9 +92,21 @@ RaftLog::RaftLog(RaftCore& core, Recovered recovered, Events events)
       start_while_detached_(recovered.log->log_start()),
       snapshots_(std::move(recovered.snapshots)),
       history_(std::move(recovered.history)),
-      owner_({core.lane, core.runtime.metadata_pool(), core.runtime.logger(), files_,
-              [this](const Status& status) { on_flushed(status); }},
-             std::move(recovered.log)) {}
+      flushed_(std::move(recovered.flushed)) {
+  own(std::move(recovered.log));
+}
+
+void RaftLog::own(std::unique_ptr<Log> opened) {
+  owner_.emplace(LogOwner::Parts{core_.lane, core_.runtime.metadata_pool(), core_.runtime.logger(), files_,
+                                 [this](const Status& status) { on_flushed(status); }},
+                 std::move(opened));
+  owner_->on_damage([this] {
+    if (const auto ranges = log().damage().ranges(); !ranges.empty())
+      report_damage(ranges.front().first, ranges.front().reason);
+    else if (log().damage().needs_local_repair())
+      report_damage(start(), "an index is damaged");
+  });
+}
 
 FetchPosition RaftLog::check_position(const OffsetAndEpoch& from) const {
   LeaderLog known{.start = start(), .end_of_epoch = end_};
@@ -126,7 +146,7 @@ Status RaftLog::append_as_follower(Bytes batches, LeaderEpoch epoch) {
 
 void RaftLog::on_log_end() {
   end_ = end_of(log(), snapshots_);
-  core_.quorum.on_log_end(end_);
+  core_.quorum.on_log_end(end_, flushed_end());
 }
 
 void RaftLog::note_voters(Bytes batches) {
@@ -168,7 +188,7 @@ void RaftLog::flush_soon() {
   core_.lane.post(core_.guard([this] {
     flush_posted_ = false;
     if (core_.ended()) return;
-    owner_.flush();
+    owner_->flush();
     events_.on_appended();
   }));
 }
@@ -182,9 +202,23 @@ void RaftLog::on_flushed(const Status& status) {
     return;
   }
   durable_ = std::max(durable_, log().recovery_point());
+  note_flushed_end();
   core_.enter([this] {
     core_.quorum.on_durable(durable_);
     events_.on_durable();
+  });
+}
+
+void RaftLog::note_flushed_end() {
+  const auto epoch =
+      durable_ == end_.offset ? end_.epoch : log().leader_epochs().epoch_for_offset(durable_ - int64_t{1});
+  if (!epoch || is_up_to_date(flushed_end(), {durable_, *epoch})) return;
+  flushed_.set({durable_, *epoch});
+  if (flushed_sync_) return;
+  flushed_sync_ = core_.lane.after(kFlushedEndSyncDelay, [this] {
+    flushed_sync_.cancel();
+    if (!core_.ended())
+      core_.in_pool([flushed = flushed_] { return flushed.sync(), Status(); }, [](const Status&) {});
   });
 }
 
@@ -192,8 +226,8 @@ void RaftLog::on_flushed(const Status& status) {
 
 // Runs `input` with exclusive access. If the driver ends first, close() releases the log.
 void RaftLog::acquire(io::Task input) {
-  owner_.acquire(LogOwner::Purpose::kTruncation, [this, input = std::move(input)]() mutable {
-    if (core_.ended()) return owner_.release();
+  owner_->acquire(LogOwner::Purpose::kTruncation, [this, input = std::move(input)]() mutable {
+    if (core_.ended()) return owner_->release();
     core_.enter(std::move(input));
   });
 }
@@ -202,27 +236,33 @@ void RaftLog::acquire(io::Task input) {
 void RaftLog::run_truncation(LogOwner::Operation operation, io::Task then) {
   core_.suspend_input();
   start_while_detached_ = start();
-  owner_.run_detached(std::move(operation), LogOwner::RetryOn::kAnyShortage,
-                      [this, then = std::move(then)](const Status& status) mutable {
-                        if (!status && !(core_.ended() && is_shortage(status.error())))
-                          core_.fault(status.error());
-                        owner_.release();
-                        if (core_.ended()) return;
-                        then();
-                        owner_.flush();
-                        events_.on_released();
-                        core_.resume_input();
-                      });
+  if (!lacks_records()) flushed_.set({});  // or a crash would make the truncation look like damage
+  auto synced_first = [flushed = flushed_, operation = std::move(operation)](Log& log, WallMs now) mutable {
+    flushed.sync();
+    return operation(log, now);
+  };
+  owner_->run_detached(std::move(synced_first), LogOwner::RetryOn::kAnyShortage,
+                       [this, then = std::move(then)](const Status& status) mutable {
+                         if (!status && !(core_.ended() && is_shortage(status.error())))
+                           core_.fault(status.error());
+                         owner_->release();
+                         if (core_.ended()) return;
+                         then();
+                         note_flushed_end();
+                         owner_->flush();
+                         events_.on_released();
+                         core_.resume_input();
+                       });
 }
 
 void RaftLog::truncate(LeaderEpoch epoch, const OffsetAndEpoch& diverging) {
   acquire([this, epoch, diverging] {
     if (core_.quorum.role() != Quorum::Role::kFollower || core_.quorum.epoch() != epoch)
-      return owner_.release([this] { events_.on_released(); });
+      return owner_->release([this] { events_.on_released(); });
     Offset to = diverging.offset;
     if (const auto own = log().end_offset_for_epoch(diverging.epoch)) to = std::min(to, own->end_offset);
     if (to < committed_) {
-      owner_.release();
+      owner_->release();
       return core_.fault(
           {ErrorCode::kKafkaStorageError,
            fmt::format("the leader of epoch {} has different records below offset {}, up to which this "
@@ -242,6 +282,7 @@ void RaftLog::truncate(LeaderEpoch epoch, const OffsetAndEpoch& diverging) {
                      update_voters();
                      durable_ = std::min(durable_, end_.offset);
                      core_.quorum.on_durable(durable_);
+                     events_.on_diverged();
                    });
   });
 }
@@ -272,9 +313,11 @@ void RaftLog::restart_after(LeaderEpoch epoch, const SnapshotInfo& snapshot, io:
 // ---- retention
 
 void RaftLog::add_snapshot(const SnapshotInfo& snapshot, Offset delivered) {
-  if (!snapshots_.empty() && snapshot.id <= snapshots_.back().id) return;
+  if (reopening_ || (!snapshots_.empty() && snapshot.id < snapshots_.back().id)) return;
+  if (!snapshots_.empty() && snapshot.id == snapshots_.back().id) snapshots_.pop_back();  // written again
+  ++snapshots_written_;
   snapshots_.push_back(snapshot);
-  if (core_.ended() || !owner_.attached()) return;  // the next snapshot catches up
+  if (core_.ended() || damaged_ || !owner_->attached()) return;  // the next snapshot catches up
   if (const auto keep = first_snapshot_to_keep()) {
     history_.forget_before(keep->offset - int64_t{1});
     delete_segments(keep->offset, delivered);
@@ -307,7 +350,7 @@ void RaftLog::delete_segments(Offset start, Offset delivered) {
   auto scan = log().prepare_retention(core_.wall_ms(), delivered);
   if (!scan) return;
   deleting_segments_ = true;
-  owner_.run_work(std::move(scan), [this](std::unique_ptr<RetentionScan> found) {
+  owner_->run_work(std::move(scan), [this](std::unique_ptr<RetentionScan> found) {
     auto removal = log().complete_retention(std::move(found), core_.wall_ms());
     deleting_segments_ = false;
     if (!removal) return retention_failed(removal.error());
@@ -317,13 +360,13 @@ void RaftLog::delete_segments(Offset start, Offset delivered) {
 
 void RaftLog::remove_segments(const std::shared_ptr<SegmentRemoval>& removal) {
   deleting_segments_ = true;
-  owner_.run([removal] { removal->rename(); },
-             [this, removal] {
-               deleting_segments_ = false;
-               if (const Status done = log().complete_removal(*removal); !done)
-                 return retention_failed(done.error());
-               owner_.run([removal] { removal->remove(); }, [] {});
-             });
+  owner_->run([removal] { removal->rename(); },
+              [this, removal] {
+                deleting_segments_ = false;
+                if (const Status done = log().complete_removal(*removal); !done)
+                  return retention_failed(done.error());
+                owner_->run([removal] { removal->remove(); }, [] {});
+              });
 }
 
 void RaftLog::retention_failed(const Error& error) {
@@ -351,16 +394,153 @@ void RaftLog::remove_snapshots_before(const OffsetAndEpoch& keep) {
       });
 }
 
+// ---- damage
+
+void RaftLog::read_intact(const Read& read, ReadDone done, const std::shared_ptr<ColdRead>& answered) {
+  const auto failed = [this, from = read.from](Error error) {
+    const bool unreadable =
+        error.code == ErrorCode::kCorruptMessage || error.code == ErrorCode::kKafkaStorageError;
+    if (unreadable && !lacks_descriptors(error) && !log().fenced() && from >= start()) {
+      report_damage(from, error.message);
+      error.code = ErrorCode::kCorruptMessage;
+    }
+    return std::unexpected(std::move(error));
+  };
+  const auto found = log().read({.offset = read.from,
+                                 .max_bytes = read.max_bytes,
+                                 .min_one_message = true,
+                                 .upper_bound = std::min(read.end, end_.offset)},
+                                answered);
+  if (!found) return done(failed(found.error()));
+  if (found->cold)
+    return owner_->run([cold = found->cold] { cold->run(); },
+                       [this, read, cold = found->cold, done = std::move(done)]() mutable {
+                         read_intact(read, std::move(done), cold);
+                       });
+  const io::FileRange& range = found->range;
+  if (range.length == 0) return done(failed({ErrorCode::kCorruptMessage, "the batch is missing"}));
+  auto load = [range, cache = read.cache] {
+    return read_file_part(*range.file, range.position, range.length, cache);
+  };
+  auto check = [this, range, read, failed, done = std::move(done)](io::IoResult<Buffer> bytes) mutable {
+    if (!bytes) return done(failed(std::move(bytes).error().to_error()));
+    Offset base = read.from;
+    if (read.inside_batch && bytes->size() >= kBatchHeaderSize)
+      base = std::min(base, BatchHeader(bytes->data()).base_offset());
+    const IntactPrefix intact = intact_prefix(*bytes, base, log().leader_epochs());
+    // If the next batch contradicts a first one that begins earlier, the first one's offset is damaged.
+    if (intact.bytes == 0 || (base != read.from && !intact.flaw.empty()))
+      return done(failed({ErrorCode::kCorruptMessage, intact.flaw}));
+    done(Intact{{range.file, range.position, static_cast<int64_t>(intact.bytes)},
+                bytes->slice(0, intact.bytes),
+                intact.next});
+  };
+  if (read.at_once_if_cached && range.file->cached(range.position, range.length)) return check(load());
+  owner_->call(std::move(load), std::move(check));
+}
+
+// Not in metadata_pool(): the log's syncs must not wait behind a large snapshot.
+void RaftLog::check_snapshot(const OffsetAndEpoch& id, PageCache cache, LogOwner::Done done) {
+  std::string path = directory_ + "/" + snapshot_name(id);
+  core_.runtime.pool().call(
+      core_.lane,
+      [&files = core_.runtime.files(), path, cache] { return find_snapshot_flaw(files, path, cache); },
+      core_.guard([this, id, path, done = std::move(done)](io::IoResult<std::string> flaw) mutable {
+        if (flaw && flaw->empty()) return done({});
+        if (!flaw && flaw.error().kind != io::IoError::Kind::kFailed)
+          return done(std::unexpected(std::move(flaw).error().to_error()));
+        if (std::ranges::find(snapshots_, id, &SnapshotInfo::id) != snapshots_.end())
+          report({std::string(kClusterMetadataTopic), PartitionId(0), Offset(0), id.offset - int64_t{1}, path,
+                  flaw ? *flaw : flaw.error().message});
+        done(fail(ErrorCode::kSnapshotNotFound));
+      }));
+}
+
+void RaftLog::report_damage(Offset at, const std::string& cause) {
+  Offset base = at;
+  for (const Log::SegmentInfo& segment : log().segments())
+    if (segment.base <= at) base = segment.base;
+  report({std::string(kClusterMetadataTopic), PartitionId(0), at, at,
+          directory_ + "/" + offset_file_name(base, kLogSuffix), cause});
+}
+
+void RaftLog::report(const ports::Damage& damage) {
+  if (core_.ended()) return;
+  if (!on_damage_)
+    return core_.fault({ErrorCode::kKafkaStorageError, damage.file + " is damaged: " + damage.cause});
+  damaged_ = true;
+  on_damage_(damage);
+}
+
+void RaftLog::reopen(FileRepair repair, io::Task done) {
+  core_.resign(core_.quorum.epoch(), "its metadata log is damaged");
+  acquire([this, repair = std::move(repair), done = std::move(done)]() mutable {
+    core_.quorum.resign(core_.now());  // it may have been elected meanwhile
+    core_.suspend_input();
+    reopening_ = true;
+    run_reopen(std::move(repair), std::move(done));
+  });
+}
+
+void RaftLog::run_reopen(FileRepair repair, io::Task done) {
+  if (core_.ended()) return;
+  auto work = [&runtime = core_.runtime, options = core_.options, repair,
+               flushed = flushed_end()]() -> Result<Recovered> {
+    TRY(repair(flushed));
+    return recover(runtime, options);
+  };
+  core_.in_pool(std::move(work), [this, repair = std::move(repair),
+                                  done = std::move(done)](Result<Recovered> recovered) mutable {
+    if (core_.ended()) return;
+    if (!recovered) {
+      const Error& error = recovered.error();
+      if (!lacks_descriptors(error) && !error.message.contains("No space left")) return core_.fault(error);
+      core_.log_limited(io::Level::kWarn, "retrying the repair of the metadata log: " + error.message);
+      reopen_retry_ = core_.lane.after(kReopenRetry,
+                                       [this, repair = std::move(repair), done = std::move(done)]() mutable {
+                                         run_reopen(std::move(repair), std::move(done));
+                                       });
+      return;
+    }
+    reopening_ = damaged_ = false;
+    durable_ = recovered->log->recovery_point();
+    snapshots_ = std::move(recovered->snapshots);
+    history_ = std::move(recovered->history);
+    flushed_ = std::move(recovered->flushed);
+    appended_.clear();
+    own(std::move(recovered->log));
+    on_log_end();
+    committed_ = std::min(committed_, end_.offset);
+    update_voters();
+    done();
+    owner_->flush();
+    events_.on_durable();
+    events_.on_released();
+    core_.resume_input();
+  });
+}
+
+void RaftLog::forget_lost_records() {
+  flushed_.set({});
+  note_flushed_end();
+  on_log_end();
+}
+
 // ---- the end
 
 void RaftLog::close(io::Task done) {
-  if (owner_.retiring()) return;
-  if (owner_.state() == LogOwner::State::kExclusive) owner_.release();  // its input will never run
-  owner_.retire([this, done = std::move(done)]() mutable {
+  if (owner_->retiring()) return;
+  if (reopening_) return core_.when_pool_idle(std::move(done));  // the open log must write nothing more
+  if (owner_->state() == LogOwner::State::kExclusive) owner_->release();  // its input will never run
+  owner_->retire([this, done = std::move(done)]() mutable {
     core_.when_pool_idle([this, done = std::move(done)]() mutable {
       start_while_detached_ = start();
       core_.runtime.metadata_pool().run(
-          core_.lane, [log = owner_.take(), now = core_.wall_ms()] { (void)log->close(now); },
+          core_.lane,
+          [log = owner_->take(), flushed = flushed_, now = core_.wall_ms()] {
+            (void)log->close(now);
+            flushed.sync();
+          },
           core_.guard(std::move(done)));
     });
   });

@@ -12,9 +12,12 @@
 #include <vector>
 
 #include "log/owner/log_owner.h"
+#include "ports/damage.h"
 #include "raft/driver/raft_core.h"
 #include "raft/driver/snapshot_store.h"
 #include "raft/fetch_position.h"
+#include "raft/integrity/flushed_end.h"
+#include "raft/integrity/intact_batches.h"
 
 namespace moldau {
 
@@ -24,6 +27,7 @@ class RaftLog {
     std::unique_ptr<Log> log;
     std::vector<SnapshotInfo> snapshots;
     VoterHistory history;
+    FlushedEnd flushed;
 
     OffsetAndEpoch end() const;
     Offset committed() const;  // as far as the files tell
@@ -36,15 +40,16 @@ class RaftLog {
     std::function<void()> on_durable;   // inside an input, after a flush
     std::function<void()>
         on_released;  // inside an input: reading may continue after a truncation, made or not
+    std::function<void()> on_diverged;  // inside an input, after truncate()
   };
   RaftLog(RaftCore& core, Recovered recovered, Events events);
 
-  LogOwner& owner() { return owner_; }
-  Log& log() const { return owner_.log(); }
+  LogOwner& owner() { return *owner_; }
+  Log& log() const { return owner_->log(); }
   // False from the request for a truncation until it has ended.
-  bool available() const { return owner_.available(); }
+  bool available() const { return owner_->available(); }
   const std::string& directory() const { return directory_; }
-  Offset start() const { return owner_.attached() ? log().log_start() : start_while_detached_; }
+  Offset start() const { return owner_->attached() ? log().log_start() : start_while_detached_; }
   const OffsetAndEpoch& end() const { return end_; }
   Offset durable() const { return durable_; }
   Offset committed() const { return committed_; }  // as far as this node has ever known
@@ -65,6 +70,40 @@ class RaftLog {
   // A snapshot that this node has written. Retention keeps the records from `delivered` on.
   void add_snapshot(const SnapshotInfo& snapshot, Offset delivered);
 
+  // ---- damage
+
+  struct Read {
+    Offset from;
+    int64_t max_bytes = 0;
+    PageCache cache = PageCache::kUse;
+    Offset end{INT64_MAX};
+    bool inside_batch = false;       // `from` need not be the first offset of a batch
+    bool at_once_if_cached = false;  // the callback may run inside the call
+  };
+  struct Intact {  // at least one batch
+    io::FileRange range;
+    Buffer batches;
+    Offset next;
+  };
+  using ReadDone = std::move_only_function<void(const Result<Intact>&)>;
+  // Needs available(), and a record at `from`. CORRUPT_MESSAGE: the first batch is damaged, which has been reported.
+  void read_intact(const Read& read, ReadDone done, const std::shared_ptr<ColdRead>& answered = nullptr);
+  // SNAPSHOT_NOT_FOUND: it is damaged, which has been reported, or retention has removed it.
+  void check_snapshot(const OffsetAndEpoch& id, PageCache cache, LogOwner::Done done);
+  void report_damage(Offset at, const std::string& cause);
+  // Without a handler, damage is a fault.
+  void on_damage(std::move_only_function<void(const ports::Damage&)> handler) {
+    on_damage_ = std::move(handler);
+  }
+  bool damaged() const { return damaged_; }  // from a report until reopen()
+  uint64_t snapshots_written() const { return snapshots_written_; }
+  // Needs available(). Resigns, runs `repair` in the pool, and recovers the files as a start does. `done` runs inside an input.
+  using FileRepair = std::function<Status(const OffsetAndEpoch& flushed_end)>;
+  void reopen(FileRepair repair, io::Task done);
+  const OffsetAndEpoch& flushed_end() const { return flushed_.get(); }
+  bool lacks_records() const { return !is_up_to_date(end_, flushed_end()); }  // R8
+  void forget_lost_records();
+
   // After RaftCore::stop(): waits for all disk work, then syncs and closes the log.
   void close(io::Task done);
 
@@ -74,6 +113,10 @@ class RaftLog {
     Buffer batch;
   };
 
+  void own(std::unique_ptr<Log> log);
+  void report(const ports::Damage& damage);
+  void run_reopen(FileRepair repair, io::Task done);
+  void note_flushed_end();
   void on_log_end();
   void note_voters(Bytes batches);
   void update_voters();
@@ -101,7 +144,14 @@ class RaftLog {
   bool flush_posted_ = false;
   bool deleting_segments_ = false;
   FileCache files_{8};
-  LogOwner owner_;
+  std::optional<LogOwner> owner_;  // never empty; reopen() replaces it
+  FlushedEnd flushed_;
+  io::Timer flushed_sync_;
+  std::move_only_function<void(const ports::Damage&)> on_damage_;
+  bool damaged_ = false;
+  bool reopening_ = false;  // the files may no longer be those of the open log
+  io::Timer reopen_retry_;
+  uint64_t snapshots_written_ = 0;
 };
 
 }  // namespace moldau

@@ -13,6 +13,9 @@ namespace moldau {
 // The metadata log is named by its id, and how far it is committed is answered at once, from these on.
 inline constexpr protocol::VersionRange kRaftFetchVersions{17, 18};
 
+// As the leader epoch of Fetch or FetchSnapshot: the sender repairs its log, so a controller responds even if it isn't the leader.
+inline constexpr LeaderEpoch kAnyReplicaEpoch{-100};
+
 inline std::string raft_client_id(BrokerId node) {
   return "raft-client-" + std::to_string(node.value);
 }

@@ -7,6 +7,7 @@
 #include "base/planted_bug.h"
 #include "raft/driver/batch_contents.h"
 #include "raft/driver/control_batches.h"
+#include "raft/integrity/intact_batches.h"
 #include "record/batch_builder.h"
 #include "record/batch_walk.h"
 
@@ -33,31 +34,6 @@ bool parse_digits(std::string_view text, Number& out) {
 // What a crash may leave: being written by us or by Kafka, or marked for deletion by Kafka.
 bool is_leftover(std::string_view name) {
   return name.ends_with(".checkpoint.part") || name.ends_with(".checkpoint.deleted");
-}
-
-Result<SnapshotInfo> describe(io::FileSystem& files, const std::string& directory, const OffsetAndEpoch& id) {
-  auto file = files.open(directory + "/" + snapshot_name(id), io::OpenMode::kRead);
-  if (!file) return storage_error(std::move(file).error());
-  auto size = (*file)->size();
-  if (!size) return storage_error(std::move(size).error());
-  SnapshotInfo info{id, *size, -1, {}};
-  Buffer head = Buffer::allocate(kHeaderRead);
-  auto got = (*file)->read_at(0, head.span());
-  if (!got) return storage_error(std::move(got).error());
-  const NextBatch first = next_batch(Bytes(head).first(*got));
-  if (first.what != BatchFound::kBatch) return info;
-  const BatchVisitor visitor{[](const BatchHeader&, std::span<const Bytes>) { return Status(); },
-                             [&](const BatchHeader&, const RecordView& record) -> Status {
-                               if (const auto at = snapshot_timestamp(record)) info.last_timestamp = *at;
-                               TRY_ASSIGN(const auto version, parse_kraft_version(record));
-                               if (version) info.voters.kraft_version = *version;
-                               TRY_ASSIGN(auto voters, parse_voters(record));
-                               if (voters) info.voters.voters = std::move(voters);
-                               return {};
-                             }};
-  if (auto visited = visit_batches(first.bytes, visitor); !visited)
-    return std::unexpected(std::move(visited).error());
-  return info;
 }
 
 // Durable first, then under its name, and that durable too.
@@ -93,6 +69,34 @@ std::optional<OffsetAndEpoch> parse_snapshot_name(std::string_view name) {
   return id;
 }
 
+Result<SnapshotInfo> describe_snapshot(io::FileSystem& files, const std::string& directory,
+                                       const OffsetAndEpoch& id) {
+  auto file = files.open(directory + "/" + snapshot_name(id), io::OpenMode::kRead);
+  if (!file) return storage_error(std::move(file).error());
+  auto size = (*file)->size();
+  if (!size) return storage_error(std::move(size).error());
+  SnapshotInfo info{id, *size, -1, {}};
+  Buffer head = Buffer::allocate(kHeaderRead);
+  auto got = (*file)->read_at(0, head.span());
+  if (!got) return storage_error(std::move(got).error());
+  const NextBatch first = next_batch(Bytes(head).first(*got));
+  if (first.what != BatchFound::kBatch) return info;
+  // An older snapshot must not prevent the start. Each is checked before it is used.
+  if (id != kBootstrapSnapshot && !crc_matches(first.bytes)) return info;
+  const BatchVisitor visitor{[](const BatchHeader&, std::span<const Bytes>) { return Status(); },
+                             [&](const BatchHeader&, const RecordView& record) -> Status {
+                               if (const auto at = snapshot_timestamp(record)) info.last_timestamp = *at;
+                               TRY_ASSIGN(const auto version, parse_kraft_version(record));
+                               if (version) info.voters.kraft_version = *version;
+                               TRY_ASSIGN(auto voters, parse_voters(record));
+                               if (voters) info.voters.voters = std::move(voters);
+                               return {};
+                             }};
+  if (auto visited = visit_batches(first.bytes, visitor); !visited)
+    return std::unexpected(std::move(visited).error());
+  return info;
+}
+
 Result<std::vector<SnapshotInfo>> recover_snapshots(io::FileSystem& files, const std::string& directory,
                                                     Offset log_start) {
   auto entries = files.list(directory);
@@ -104,7 +108,7 @@ Result<std::vector<SnapshotInfo>> recover_snapshots(io::FileSystem& files, const
       if (auto removed = files.remove(directory + "/" + entry.name); !removed)
         return storage_error(std::move(removed).error());
     } else if (id && *id != kBootstrapSnapshot) {
-      TRY_ASSIGN(const SnapshotInfo info, describe(files, directory, *id));
+      TRY_ASSIGN(const SnapshotInfo info, describe_snapshot(files, directory, *id));
       snapshots.push_back(info);
     }
   }
@@ -116,7 +120,7 @@ Result<std::optional<SnapshotInfo>> bootstrap_snapshot(io::FileSystem& files, co
   auto exists = files.exists(directory + "/" + snapshot_name(kBootstrapSnapshot));
   if (!exists) return storage_error(std::move(exists).error());
   if (!*exists) return std::nullopt;
-  return describe(files, directory, kBootstrapSnapshot);
+  return describe_snapshot(files, directory, kBootstrapSnapshot);
 }
 
 Status remove_snapshot(io::FileSystem& files, const std::string& directory, const OffsetAndEpoch& id) {
@@ -180,8 +184,13 @@ Status SnapshotReceiver::add(Bytes piece) {
 }
 
 Result<SnapshotInfo> SnapshotReceiver::finish() {
+  auto flaw = find_snapshot_flaw(files_, directory_ + "/" + snapshot_name(id_) + std::string(kPartial));
+  if (!flaw) return storage_error(std::move(flaw).error());
+  if (!flaw->empty())
+    return fail(ErrorCode::kCorruptMessage,
+                "the fetched snapshot " + snapshot_name(id_) + " is damaged: " + *flaw);
   TRY(make_visible(files_, std::exchange(file_, nullptr), directory_, id_));
-  return describe(files_, directory_, id_);
+  return describe_snapshot(files_, directory_, id_);
 }
 
 void SnapshotReceiver::discard() {

@@ -42,6 +42,9 @@ Result<std::vector<SnapshotInfo>> recover_snapshots(io::FileSystem& files, const
                                                     Offset log_start);
 // What formatting left, with the first voters of a dynamic quorum; nullopt: there is none.
 Result<std::optional<SnapshotInfo>> bootstrap_snapshot(io::FileSystem& files, const std::string& directory);
+// From the first batch.
+Result<SnapshotInfo> describe_snapshot(io::FileSystem& files, const std::string& directory,
+                                       const OffsetAndEpoch& id);
 Status remove_snapshot(io::FileSystem& files, const std::string& directory, const OffsetAndEpoch& id);
 
 // A writer that is destroyed before finish() has succeeded leaves nothing that anyone reads.

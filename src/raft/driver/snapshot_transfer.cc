@@ -4,9 +4,11 @@
 
 namespace moldau {
 
-void SnapshotTransfer::start(ports::Peer& leader, const OffsetAndEpoch& id) {
-  core_.log_limited(io::Level::kInfo, "fetching the leader's snapshot " + snapshot_name(id));
-  transfer_ = Transfer{&leader, id, core_.quorum.epoch(), nullptr};
+void SnapshotTransfer::start(ports::Peer& leader, const OffsetAndEpoch& id, LeaderEpoch epoch) {
+  core_.log_limited(io::Level::kInfo, (epoch == kAnyReplicaEpoch ? "fetching a voter's snapshot "
+                                                                 : "fetching the leader's snapshot ") +
+                                          snapshot_name(id));
+  transfer_ = Transfer{&leader, id, epoch, nullptr};
   core_.in_pool([&files = core_.runtime.files(), directory = log_.directory(),
                  id] { return SnapshotReceiver::open(files, directory, id); },
                 [this](Result<std::unique_ptr<SnapshotReceiver>> receiver) {
@@ -42,12 +44,14 @@ void SnapshotTransfer::on_piece(const protocol::FetchSnapshotResponse& response)
   if (!partition) return abandon();
   const EpochLeader leader{BrokerId(partition->current_leader.leader_id),
                            LeaderEpoch(partition->current_leader.leader_epoch)};
-  const bool from_leader =
-      core_.quorum.on_fetch_answer(static_cast<ErrorCode>(partition->error_code), leader,
-                                   endpoints_of(response, leader.leader), transfer_->epoch, core_.now());
+  const bool accepted = transfer_->epoch == kAnyReplicaEpoch
+                            ? partition->error_code == 0
+                            : core_.quorum.on_fetch_answer(static_cast<ErrorCode>(partition->error_code),
+                                                           leader, endpoints_of(response, leader.leader),
+                                                           transfer_->epoch, core_.now());
   const Bytes piece = partition->unaligned_records.bytes();
   const int64_t position = transfer_->receiver->size();
-  if (!from_leader || partition->position != position || (piece.empty() && position < partition->size))
+  if (!accepted || partition->position != position || (piece.empty() && position < partition->size))
     return abandon();
   core_.in_pool(
       [receiver = transfer_->receiver, bytes = Buffer::copy_of(piece)] { return receiver->add(bytes); },

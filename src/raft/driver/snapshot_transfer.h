@@ -17,13 +17,13 @@ class SnapshotTransfer {
 
   bool active() const { return transfer_.has_value(); }
   // `leader` stays open while the transfer is active. After a failure the quorum fetches again.
-  void start(ports::Peer& leader, const OffsetAndEpoch& id);
+  void start(ports::Peer& leader, const OffsetAndEpoch& id, LeaderEpoch epoch);
 
  private:
   struct Transfer {
     ports::Peer* leader;
     OffsetAndEpoch id;
-    LeaderEpoch epoch;  // in which it is fetched
+    LeaderEpoch epoch;  // in which it is fetched, or kAnyReplicaEpoch
     std::shared_ptr<SnapshotReceiver> receiver;
   };
 

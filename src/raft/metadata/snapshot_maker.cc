@@ -58,6 +58,14 @@ Status SnapshotMaker::on_commits_delivered() {
   return {};
 }
 
+bool SnapshotMaker::write_for_repair() {
+  if (making_ || retry_timer_) return true;
+  const ImageReplay& replay = follower_.replay();
+  if (replay.is_whole() && !replay.image().empty())
+    make(std::make_shared<const ClusterImage>(replay.image()), "the metadata log is damaged");
+  return making_;
+}
+
 void SnapshotMaker::consider() {
   ASSERT(lane_.inside());
   if (making_ || retry_timer_ || (bytes_since_ == 0 && !failed_) || !follower_.replay().is_whole()) return;

@@ -24,6 +24,9 @@ class SnapshotMaker final : public RaftListener {
  public:
   SnapshotMaker(io::Runtime& runtime, RaftDriver& raft, MetadataFollower& follower, SnapshotOptions options);
 
+  // For MetadataRepair. False: the metadata allows no snapshot now.
+  bool write_for_repair();
+
   // RaftListener, after the follower
   Status on_snapshot_end(WallMs last_timestamp) override;
   Status on_commit(const CommittedBatch& batch) override;

@@ -1,0 +1,41 @@
+// FlushedEnd: the file that says how far this node has flushed the metadata log, and so may have acknowledged it. Invalid bytes below
+// that point are damage; above it they are a torn tail. Apache Kafka and older releases ignore the file. If they have run since, it
+// is too low, or names a tail that a later leader has replaced. Neither is unsafe.
+//
+//   offset int64, epoch int32, CRC-32C of both
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/ids.h"
+#include "io/file_system.h"
+
+namespace moldau {
+
+inline constexpr std::string_view kFlushedEndFile = "flushed-end";
+
+// Blocking. nullopt: there is no file. One that is not intact counts as offset 0.
+io::IoResult<std::optional<OffsetAndEpoch>> read_flushed_end(io::FileSystem& files,
+                                                             const std::string& directory);
+// Blocking and durable. An open FlushedEnd must be opened again.
+io::IoStatus replace_flushed_end(io::FileSystem& files, const std::string& directory,
+                                 const OffsetAndEpoch& end);
+
+class FlushedEnd {
+ public:
+  // Blocking. On a disk that is too full for the file, the value stays in memory.
+  static io::IoResult<FlushedEnd> open(io::FileSystem& files, const std::string& directory);
+
+  const OffsetAndEpoch& get() const { return end_; }
+  // Writes to the page cache. A failure leaves an outdated file, so it is no error.
+  void set(const OffsetAndEpoch& end);
+  // Blocking: call it on a copy.
+  void sync() const;
+
+ private:
+  std::shared_ptr<io::File> file_;
+  OffsetAndEpoch end_;
+};
+
+}  // namespace moldau
