@@ -59,7 +59,7 @@ Status elect_one(const ControllerView& view, PartitionChanges& changes, Kind kin
     return fail(ErrorCode::kElectionNotNeeded, "Leader election not needed for topic partition.");
   if (kind == Kind::kPreferred && partition->hand_over) return {};  // it is under way
   PartitionTarget target = changes.target(topic, index, *partition);
-  if (kind == Kind::kPreferred && partition->has_leader() && target.damaged(partition->replicas[0]))
+  if (kind == Kind::kPreferred && partition->has_leader() && target.avoided()(partition->replicas[0]))
     return not_available(kind);
   if (kind == Kind::kUnclean) choose_by_logs(view, Consent::kRequested, now, target);
   target.election = kind == Kind::kPreferred ? Election::kPreferred : Election::kUnclean;

@@ -172,6 +172,7 @@ bool ControllerTerm::apply_own(const OwnPlan& plan, const Cause& cause, std::str
 void ControllerTerm::report_log_ends(const protocol::BrokerHeartbeatRequest& heartbeat) {
   log_ends().add(replay_.image(), heartbeat, now());
   work_.elect_soon();
+  if (std::ranges::any_of(heartbeat.disks, BrokerSessions::is_full)) work_.review_full_leaders();
   if (damage_.add(replay_.image(), heartbeat)) work_.review_reassignments();
   if (!heartbeat.damaged.empty()) work_.review_damaged_leaders();
 }

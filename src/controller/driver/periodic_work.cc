@@ -8,6 +8,7 @@
 #include "controller/driver/controller_term.h"
 #include "controller/election/awaited_reports.h"
 #include "controller/election/damaged_leaders.h"
+#include "controller/election/full_leaders.h"
 #include "controller/election_planner.h"
 #include "controller/lost_leaders.h"
 #include "controller/placeholder_filling.h"
@@ -79,6 +80,17 @@ void PeriodicWork::move_damaged_leaders() {
   if (term_.apply_own(pass, {Operation::kPreferredElection}, "the leader's log has damaged records") &&
       pass.more)
     review_damaged_leaders();
+}
+
+void PeriodicWork::review_full_leaders() {
+  if (running_ && !std::exchange(moving_full_, true)) go_on(&PeriodicWork::move_full_leaders);
+}
+
+void PeriodicWork::move_full_leaders() {
+  moving_full_ = false;
+  const OwnPlan pass = plan_full_leaders(term_.view(), elections_per_pass());
+  if (term_.apply_own(pass, {Operation::kPreferredElection}, "the leader's disk is full") && pass.more)
+    review_full_leaders();
 }
 
 void PeriodicWork::elect_soon() {

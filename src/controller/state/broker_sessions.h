@@ -61,6 +61,7 @@ class BrokerSessions {
 
   // The disks of the broker's last heartbeat; empty if they are unknown.
   using Disk = protocol::BrokerHeartbeatRequest::DiskUsage;
+  static bool is_full(const Disk& disk) { return disk.usable_bytes < disk.reserve_bytes; }
   void set_disks(BrokerId id, std::vector<Disk> disks) { brokers_[id].disks = std::move(disks); }
   std::span<const Disk> disks_of(BrokerId id) const {
     const Broker* broker = find(id);

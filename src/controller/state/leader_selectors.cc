@@ -25,7 +25,7 @@ BrokerId last_known_leader(const Candidates& c) {
 
 BrokerId clean_leader(Election election, const Candidates& c) {
   const auto valid = [&](BrokerId id) { return is_valid(c, id); };
-  const auto intact = [&](BrokerId id) { return valid(id) && !(c.damaged && c.damaged(id)); };
+  const auto intact = [&](BrokerId id) { return valid(id) && !(c.avoided && c.avoided(id)); };
   const BrokerId leader = c.partition.leader;
   if (election == Election::kPreferred && !c.replicas.empty() && intact(c.replicas[0])) return c.replicas[0];
   if (election == Election::kPreferred ? intact(leader) : valid(leader)) return leader;

@@ -39,8 +39,8 @@ struct Candidates {
   const ReplicaList& elr;
   const Acceptable& acceptable;
   bool elr_enabled = false;
-  // A replica with damaged records is chosen only if every valid one has some. Empty: none has.
-  std::function<bool(BrokerId)> damaged = {};
+  // A replica with damaged records or a full disk is chosen only if no other one is valid. Empty: there is none.
+  std::function<bool(BrokerId)> avoided = {};
 };
 
 struct Elected {

@@ -93,9 +93,8 @@ Wish wish_of(const PartitionTarget& target) {
 
 Elected next_leader(const PartitionTarget& target, const Wish& wish) {
   const PartitionRegistration& p = target.partition;
-  const Elected elected =
-      elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr, target.acceptable,
-                              target.elr_enabled, std::cref(target.damaged)});
+  const Elected elected = elect(target.election, {p, wish.assignment.replicas, wish.isr, wish.elr,
+                                                  target.acceptable, target.elr_enabled, target.avoided()});
   const bool needs_logs = (elected.unclean || is_isr_suspect(p)) && target.compares_logs();
   return needs_logs || elected.leader == kNoBroker ? target.winner.value_or(Elected{}) : elected;
 }
@@ -208,7 +207,8 @@ void put_return_to_no_slack(const PartitionTarget& target, const MetadataVersion
                        .quorum_size = target.quorum_size,
                        .min_isr = target.min_isr,
                        .damaged = target.damaged,
-                       .may_be_damaged = target.may_be_damaged};
+                       .may_be_damaged = target.may_be_damaged,
+                       .lacks_space = target.lacks_space};
   protocol::PartitionChangeRecord more;
   put_change_without_slack(rest, version, more);
   if (more.isr) record.isr = std::move(more.isr);

@@ -59,6 +59,14 @@ struct PartitionTarget {
   // See DamageReports.
   std::function<bool(BrokerId)> damaged = [](BrokerId) { return false; };
   std::function<bool(BrokerId)> may_be_damaged = [](BrokerId) { return false; };
+  std::function<bool(BrokerId)> lacks_space = [](BrokerId) {
+    return false;
+  };  // while other in-sync replicas have it
+
+  // The replicas that an election passes over if it has a choice.
+  auto avoided() const {
+    return [this](BrokerId id) { return damaged(id) || lacks_space(id); };
+  }
 };
 
 // Without eligible leader replicas the last member stays in the ISR even if it may have lost records. RECOVERING says so.

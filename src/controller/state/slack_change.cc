@@ -65,7 +65,7 @@ PartitionRegistration with_slack_kept(const PartitionTarget& target) {
     install_winner(*target.winner, p);
   } else if (target.election == Election::kPreferred && p.has_leader() &&
              elect(Election::kPreferred,
-                   {p, p.replicas, p.isr, p.elr, target.acceptable, false, target.damaged})
+                   {p, p.replicas, p.isr, p.elr, target.acceptable, false, target.avoided()})
                      .leader != p.leader) {
     p.hand_over = true;
   }
