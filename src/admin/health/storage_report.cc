@@ -27,6 +27,11 @@ void report_members(ReportPart<ReportedLog> auto& log, const auto& member) {
   member("bytes", log.bytes);
   member("reason", log.reason);
 }
+void report_members(ReportPart<ReportedDisk> auto& disk, const auto& member) {
+  member("path", disk.path);
+  member("free_bytes", disk.free_bytes);
+  member("reserve_bytes", disk.reserve_bytes);
+}
 void report_members(ReportPart<ReportedScrub> auto& scrub, const auto& member) {
   member("id", scrub.id);
   member("finished", scrub.finished);
@@ -45,6 +50,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("unknown_log_count", report.unknown_log_count);
   member("repaired", report.repaired);
   member("scrubbed_ms", report.scrubbed_ms);
+  member("full_disks", report.full_disks);
   member("scrub", report.scrub);
   member("controllers", report.controllers);
 }

@@ -39,6 +39,13 @@ struct ReportedLog {
   bool operator==(const ReportedLog&) const = default;
 };
 
+struct ReportedDisk {
+  std::string path;
+  int64_t free_bytes = 0, reserve_bytes = 0;
+
+  bool operator==(const ReportedDisk&) const = default;
+};
+
 struct ReportedScrub {  // the latest that was requested
   int64_t id = 0;       // 0: none
   bool finished = false;
@@ -58,6 +65,7 @@ struct StorageReport {
   int64_t scrubbed_ms = -1;  // when the latest background pass ended
   ReportedScrub scrub;
   std::vector<int32_t> controllers;  // voters that are no brokers; the node forwards requests to them
+  std::vector<ReportedDisk> full_disks = {};
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;

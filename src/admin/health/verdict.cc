@@ -5,6 +5,8 @@
 #include <set>
 #include <span>
 
+#include "base/metrics/size_text.h"
+
 namespace moldau::health {
 namespace {
 
@@ -69,8 +71,17 @@ void add_offline_replicas(Verdict& verdict, const ClusterState& state) {
     verdict.reasons.push_back(
         {"offline_log_dir",
          fmt::format(
-             "broker {} has {} replica{} in an offline log directory: its disk is full, failed or replaced",
+             "broker {} has {} replica{} in an offline log directory: its disk has failed or was replaced",
              id, count, count == 1 ? "" : "s")});
+}
+
+void add_full_disks(Verdict& verdict, const ClusterState& state) {
+  for (const auto& [node, report] : state.storage)
+    for (const ReportedDisk& disk : report.full_disks)
+      verdict.reasons.push_back(
+          {"disk_full",
+           fmt::format("the disk of {} on node {} is full: {} is free, less than the reserve of {}",
+                       disk.path, node, size_text(disk.free_bytes), size_text(disk.reserve_bytes))});
 }
 
 void add_tls_failures(Verdict& verdict, const ClusterState& state, std::optional<int32_t> stopping) {
@@ -154,6 +165,7 @@ Verdict judge_health(const ClusterState& state) {
   add_offline_replicas(verdict, state);
   add_partitions(verdict, state, kHealthFaults, health_fault);
   add_damage(verdict, state);
+  add_full_disks(verdict, state);
   return verdict;
 }
 
