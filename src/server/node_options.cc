@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/assert.h"
+#include "config/auto_heal.h"
 #include "config/broker_rules.h"
 #include "config/keys.h"
 #include "config/providers.h"
@@ -15,7 +16,6 @@
 #include "config/secrets.h"
 #include "config/value.h"
 #include "coordinator/group/assignor/assignor.h"
-#include "metadata/auto_heal.h"
 #include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 

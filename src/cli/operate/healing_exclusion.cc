@@ -6,8 +6,8 @@
 
 #include "client/admin/configs.h"
 #include "config/alteration.h"
+#include "config/auto_heal.h"
 #include "config/value.h"
-#include "metadata/auto_heal.h"
 #include "protocol/messages/incremental_alter_configs.h"
 
 namespace moldau::cli {

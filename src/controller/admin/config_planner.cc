@@ -4,13 +4,13 @@
 #include <set>
 
 #include "config/alteration.h"
+#include "config/auto_heal.h"
 #include "config/resolution.h"
 #include "config/value.h"
 #include "controller/admin/config_validation.h"
 #include "controller/admin/min_isr_changes.h"
 #include "controller/state/quorum_opt_in.h"
 #include "controller/state/topic_configs.h"
-#include "metadata/auto_heal.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/metadata/config_record.h"
 

@@ -6,9 +6,9 @@
 #include <optional>
 
 #include "base/quote.h"
+#include "config/auto_heal.h"
 #include "config/keys.h"
 #include "config/resolution.h"
-#include "metadata/auto_heal.h"
 #include "metadata/security/acl_filter.h"
 #include "protocol/metadata_record.h"
 #include "security/sasl/scram_keys.h"

@@ -6,8 +6,8 @@
 #include <array>
 #include <utility>
 
+#include "config/auto_heal.h"
 #include "config/value.h"
-#include "metadata/auto_heal.h"
 #include "protocol/metadata/config_record.h"
 
 namespace moldau::healing {

@@ -1,7 +1,7 @@
 #include "controller/healing/settings.h"
 
+#include "config/auto_heal.h"
 #include "config/value.h"
-#include "metadata/auto_heal.h"
 
 namespace moldau::healing {
 namespace {
