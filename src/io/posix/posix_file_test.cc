@@ -98,6 +98,22 @@ TEST_F(PosixFile, ColdPagesAreNotCached) {
   EXPECT_TRUE(file->cached(0, 4096)) << "just read";
 }
 
+TEST_F(PosixFile, AnUncachedReadReturnsAnyRange) {
+  auto file = *files_.open(at("a"), OpenMode::kCreate);
+  std::string text;
+  for (int i = 0; text.size() < 2'500'000; ++i) text += std::to_string(i);
+  ASSERT_TRUE(file->write_at(0, as_bytes(text)).has_value());
+  for (const bool direct : {false, true}) {
+    if (direct) ASSERT_TRUE(files_.set_modified(at("a"), 1000).has_value());
+    for (const size_t position : {size_t{0}, size_t{4095}, text.size() - 3, text.size()})
+      for (const size_t length : {size_t{0}, size_t{2}, size_t{4096}, text.size() + 1}) {
+        std::vector<uint8_t> read(length);
+        read.resize(file->read_uncached(static_cast<int64_t>(position), read).value());
+        EXPECT_TRUE(as_text(read) == text.substr(position, length)) << position << " " << length;
+      }
+  }
+}
+
 TEST_F(PosixFile, ListsWhatASymbolicLinkLeadsTo) {
   ASSERT_TRUE(files_.create_directories(at("d/inner")).has_value());
   ASSERT_EQ(::symlink(at("d").c_str(), at("link").c_str()), 0);
