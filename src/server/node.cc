@@ -18,6 +18,7 @@
 #include "raft/metadata/snapshot_maker.h"
 #include "raft/metadata/stored_metadata.h"
 #include "raft/metadata/suggested_command.h"
+#include "raft/repair/metadata_repair.h"
 #include "replication/logs/data_directories.h"
 #include "replication/metrics/replica_sampler.h"
 #include "server/admin_side.h"
@@ -118,6 +119,7 @@ class Node::Core : public ImageSubscriber,
   std::optional<Storage> storage_;
   std::unique_ptr<MetadataFollower> follower_;
   std::unique_ptr<SnapshotMaker> snapshots_;
+  std::unique_ptr<MetadataRepair> metadata_repair_;
   std::unique_ptr<ControllerSide> controllers_;
   std::unique_ptr<MetadataLogServer> log_server_;
   std::unique_ptr<VotingServer> voting_;
@@ -215,6 +217,8 @@ void Node::Core::on_storage(Result<Storage> opened) {
   const SnapshotOptions snapshots{options_.integer("metadata.log.max.record.bytes.between.snapshots"),
                                   options_.integer("metadata.log.max.snapshot.interval.ms")};
   snapshots_ = std::make_unique<SnapshotMaker>(runtime_, *storage_->raft, *follower_, snapshots);
+  metadata_repair_ = std::make_unique<MetadataRepair>(*storage_->raft, storage_->metadata_damage,
+                                                      [this] { return snapshots_->write_for_repair(); });
   controllers_ = std::make_unique<ControllerSide>(
       ControllerSide::Parts{runtime_, options_, *storage_, *follower_, *controller_peers_, clients_.bound(),
                             [this](const Error& error) { fail(error); }});

@@ -10,6 +10,7 @@
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/metadata/stored_metadata.h"
+#include "raft/repair/file_repair.h"
 #include "server/storage_tiered.h"
 
 namespace moldau::server {
@@ -255,6 +256,7 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   RaftOptions raft = raft_options(options, storage.identity);
   raft.own_endpoints = without_guessed_loopback(runtime.logger(), options, std::move(own_endpoints));
   raft.peers = peers;
+  TRY_ASSIGN(storage.metadata_damage, repair_metadata_files(runtime, raft));
   TRY_ASSIGN(storage.raft, RaftDriver::open(runtime, raft));
   if (options.is_broker && storage.directories.size() == options.log_dirs.size())
     storage.witness = CrashWitness(storage.directories, runtime.logger());

@@ -20,6 +20,7 @@ struct Storage {
   NodeIdentity identity;
   RecordBuffer bootstrap;
   std::unique_ptr<RaftDriver> raft;
+  std::optional<ports::Damage> metadata_damage;  // found while opening
 };
 
 // The node's id, role and directories, as configured.
