@@ -88,6 +88,7 @@ BrokerSide::BrokerSide(Parts parts, Events events)
 void BrokerSide::attach(RaftDriver& raft) {
   parts_.follower.add_subscriber(*this);
   raft.add_listener(*lifecycle_);
+  raft.add_listener(former_replicas_);
 }
 
 void BrokerSide::build_partitions() {
@@ -96,6 +97,7 @@ void BrokerSide::build_partitions() {
   directories_ = std::make_unique<DataDirectories>(runtime_, std::move(parts_.storage.directories), threads,
                                                    missing, std::move(parts_.storage.witness));
   for (size_t i = 0; i < directories_->roots(); ++i) directories_->set_id(i, directory_id(i));
+  strays_ = std::make_unique<StrayLogs>(home_, *directories_);
   std::vector<std::unique_ptr<PartitionLane>> lanes;
   for (io::Lane* lane : runtime_.lanes()) {
     lanes.push_back(std::make_unique<PartitionLane>(
@@ -125,7 +127,13 @@ void BrokerSide::build_partitions() {
         if (topic && image.metadata_version().directory_assignment)
           report_directory(id.topic_id, *topic, id.partition);
       },
-      runtime_.stall_watch()});
+      runtime_.stall_watch(),
+      LogRemover::Unassigned{
+          [this](const ClusterImage& image, const TopicPartition& id) {
+            return former_replicas_.was_removed(image, id);
+          },
+          [this](const DataDirectories::Place& place, const std::string& why) { strays_->add(place, why); },
+          options_.integer("log.segment.delete.delay.ms")}});
   assignment_->moves().set_options(move_options({options_.given}, options_.log_dirs.size()));
   for (size_t i = 0; i < partitions_->lanes(); ++i) {
     PartitionHost& host = *partitions_->lane(i).host();

@@ -15,6 +15,7 @@
 #include "coordinator/group/lag/group_lag.h"
 #include "coordinator/transaction/driver/transaction_coordinator.h"
 #include "raft/metadata/broker_lifecycle_driver.h"
+#include "raft/metadata/former_replicas.h"
 #include "raft/metadata/metadata_follower.h"
 #include "replication/driver/assignment.h"
 #include "replication/driver/directory_reports.h"
@@ -22,6 +23,7 @@
 #include "replication/logs/checkpoint_schedule.h"
 #include "replication/logs/log_cleaner.h"
 #include "replication/logs/log_retention.h"
+#include "replication/logs/stray_logs.h"
 #include "replication/partition/slack_drain.h"
 #include "replication/repair/driver/repairs.h"
 #include "server/disks/broker_disks.h"
@@ -65,6 +67,7 @@ class BrokerSide final : public ImageSubscriber {
   GroupLag& group_lag() { return *group_lag_; }
   Partitions& partitions() { return *partitions_; }
   const DataDirectories& directories() const { return *directories_; }
+  const ports::UnknownLogsPort& unknown_logs() const { return *strays_; }
   const Assignment& assignment() const { return *assignment_; }
 
   void on_disk_checked(const io::DiskReserve& disk);
@@ -96,6 +99,9 @@ class BrokerSide final : public ImageSubscriber {
   io::Lane& home_;
   const NodeOptions& options_;
   std::unique_ptr<DataDirectories> directories_;
+  FormerReplicas former_replicas_{options_.node_id, std::move(parts_.storage.former_replicas),
+                                  parts_.follower.replay()};
+  std::unique_ptr<StrayLogs> strays_;
   std::unique_ptr<Partitions> partitions_;
   std::unique_ptr<ReplicationSide> replication_;
   std::unique_ptr<Repairs> repairs_;

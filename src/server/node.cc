@@ -135,6 +135,7 @@ class Node::Core : public ImageSubscriber,
   std::list<RemovedBatchesExpiry> removed_batches_;  // one for each directory
   config::Properties
       stored_config_;  // dynamic values from the local log, until the first image replaces them
+  StoredMetadata::Replicas stored_replicas_;
   bool starting_ = true;
   bool stopping_ = false;
   bool failed_ = false;
@@ -157,7 +158,7 @@ void Node::Core::check() {
   if (!stopping_) limit_start();
   if (io::StallWatch* watch = runtime_.stall_watch()) watch->set_directories(options_.log_dirs);
   runtime_.metadata_pool().call(
-      home_, [this] { return check_storage(runtime_.files(), options_, &stored_config_); },
+      home_, [this] { return check_storage(runtime_.files(), options_, &stored_config_, &stored_replicas_); },
       [self = shared_from_this()](const Status& checked) {
         // The controller listeners serve before a quorum has confirmed any metadata.
         self->security_.reconfigure_tls(self->stored_config_, true);
@@ -208,6 +209,7 @@ void Node::Core::on_storage(Result<Storage> opened) {
   }
   if (!opened) return fail(opened.error());
   storage_.emplace(std::move(*opened));
+  storage_->former_replicas = std::move(stored_replicas_);
   if (stopping_) return shut_down();
   for (const auto& directory : storage_->directories)
     removed_batches_.emplace_back(runtime_, runtime_.directory_pool(directory->root()), directory->root());

@@ -196,8 +196,11 @@ IdentityOptions configured_identity(const NodeOptions& options) {
   return {options.node_id, options.is_controller, options.log_dirs, options.metadata_log_dir};
 }
 
-Status check_storage(io::FileSystem& files, const NodeOptions& options, config::Properties* own_config) {
-  auto metadata = read_stored_metadata(files, options.metadata_log_dir);
+Status check_storage(io::FileSystem& files, const NodeOptions& options, config::Properties* own_config,
+                     StoredMetadata::Replicas* own_replicas) {
+  auto metadata =
+      read_stored_metadata(files, options.metadata_log_dir, options.is_broker ? options.node_id : kNoBroker);
+  if (metadata && own_replicas) *own_replicas = std::move(metadata->replicas);
   if (metadata && own_config) *own_config = metadata->node_configs[std::to_string(options.node_id.value)];
   // First, because the node may still start after UNSUPPORTED_VERSION.
   for (const std::string& root : options.log_dirs)

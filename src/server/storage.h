@@ -7,6 +7,7 @@
 #include "log/log_directory.h"
 #include "raft/driver/raft_driver.h"
 #include "raft/metadata/node_identity.h"
+#include "raft/metadata/stored_metadata.h"
 #include "replication/logs/crash_witness.h"
 #include "server/node_options.h"
 
@@ -19,6 +20,7 @@ struct Storage {
   IdentityOptions identity_options;
   NodeIdentity identity;
   RecordBuffer bootstrap;
+  StoredMetadata::Replicas former_replicas;  // from check_storage()
   std::unique_ptr<RaftDriver> raft;
   std::optional<ports::Damage> metadata_damage;  // found while opening
 };
@@ -30,7 +32,8 @@ IdentityOptions configured_identity(const NodeOptions& options);
 // begun an epoch: UNSUPPORTED_VERSION for feature levels, or a record that can't be replayed, or another cluster's id.
 // Also refuses a log with records in tiered storage. `own_config` gets the node's dynamic configuration as its log has it.
 Status check_storage(io::FileSystem& files, const NodeOptions& options,
-                     config::Properties* own_config = nullptr);
+                     config::Properties* own_config = nullptr,
+                     StoredMetadata::Replicas* own_replicas = nullptr);
 
 // The controllers in the configuration, without this node where it is recognisable.
 std::vector<io::Endpoint> other_controllers(const NodeOptions& options);

@@ -65,8 +65,8 @@ class TieredTopics {
 
 class StoredMetadataReader {
  public:
-  StoredMetadataReader(io::FileSystem& files, std::string directory)
-      : files_(files), directory_(std::move(directory)) {}
+  StoredMetadataReader(io::FileSystem& files, std::string directory, BrokerId replicas_of)
+      : files_(files), directory_(std::move(directory)), replicas_of_(replicas_of) {}
 
   Result<StoredMetadata> read() {
     const auto entries = files_.list(directory_);
@@ -79,7 +79,7 @@ class StoredMetadataReader {
     }
     const bool whole = read_snapshot() && read_log(segments);
     TRY(replayed_);
-    if (!whole) return StoredMetadata{.has_records = true};
+    if (!whole) return StoredMetadata{.has_records = true, .replicas = std::move(replicas_)};
     const ClusterImage& image = replay_.in_transaction() ? replay_.before_transaction() : replay_.image();
     const bool has_records = end_.offset > Offset(0);
     return StoredMetadata{has_records,
@@ -87,7 +87,8 @@ class StoredMetadataReader {
                           image.cluster_id(),
                           voters_,
                           has_records ? std::optional(tiered_.ids()) : std::nullopt,
-                          node_configs_};
+                          node_configs_,
+                          std::move(replicas_)};
   }
 
  private:
@@ -156,7 +157,24 @@ class StoredMetadataReader {
       values.erase(std::string(config->name));
   }
 
+  void note_replica(Bytes record, const RecordPosition& at) {
+    using namespace protocol;
+    if (replicas_of_ == kNoBroker || !is_one_of<PartitionRecord, PartitionChangeRecord>(record)) return;
+    const auto decoded = decode_metadata_record(record);
+    if (!decoded) return;
+    const auto note = [&](const auto& partition, const auto& replicas) {
+      if (std::ranges::find(replicas, replicas_of_.value) != replicas.end())
+        replicas_[{partition.topic_id, PartitionId(partition.partition_id)}] = {at.offset, at.epoch};
+    };
+    if (const auto* created = std::get_if<PartitionRecord>(&decoded->record))
+      note(*created, created->replicas);
+    if (const auto* changed = std::get_if<PartitionChangeRecord>(&decoded->record);
+        changed && changed->replicas)
+      note(*changed, *changed->replicas);
+  }
+
   Status replay(Bytes record, const RecordPosition& at) {
+    note_replica(record, at);
     note_node_config(record);
     tiered_.replay(record);
     if (!is_about_topics(record)) replayed_ = replay_.replay(record, at);
@@ -174,6 +192,8 @@ class StoredMetadataReader {
 
   io::FileSystem& files_;
   const std::string directory_;
+  const BrokerId replicas_of_;
+  StoredMetadata::Replicas replicas_;
   ImageReplay replay_;
   OffsetAndEpoch end_ = kBootstrapSnapshot;  // of what is replayed
   Status replayed_;
@@ -191,8 +211,9 @@ bool has_supported_levels(const protocol::ApiVersionsResponse& response) {
 
 }  // namespace
 
-Result<StoredMetadata> read_stored_metadata(io::FileSystem& files, const std::string& metadata_log_dir) {
-  return StoredMetadataReader(files, raft_directory(metadata_log_dir)).read();
+Result<StoredMetadata> read_stored_metadata(io::FileSystem& files, const std::string& metadata_log_dir,
+                                            BrokerId replicas_of) {
+  return StoredMetadataReader(files, raft_directory(metadata_log_dir), replicas_of).read();
 }
 
 FeatureProbe::FeatureProbe(io::Lane& lane, ports::PeersPort& peers,

@@ -25,11 +25,15 @@ struct StoredMetadata {
   // The dynamic configurations, by node id.
   using NodeConfigs = std::map<std::string, std::map<std::string, std::string, std::less<>>>;
   NodeConfigs node_configs;
+  // The partitions that were assigned to one broker at any point, with the position of the last record that says so.
+  using Replicas = std::map<TopicPartition, OffsetAndEpoch>;
+  Replicas replicas;
 };
 
 // Blocking and read-only. Replays the newest snapshot and the log without the records of topics and configurations.
 // The error names a record that this release can't replay.
-Result<StoredMetadata> read_stored_metadata(io::FileSystem& files, const std::string& metadata_log_dir);
+Result<StoredMetadata> read_stored_metadata(io::FileSystem& files, const std::string& metadata_log_dir,
+                                            BrokerId replicas_of = kNoBroker);
 
 // Asks controllers whether the cluster's feature levels are supported today: a node that was down while they were
 // lowered has the old levels in its own log. Owner: `lane`.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "metadata/history_number.h"
 #include "replication/driver/assignment_step.h"
 
 namespace moldau {
@@ -38,6 +39,10 @@ bool depends_on_any(const PartitionRegistration& partition, BrokerId self,
                              [&](int32_t id) { return id != self.value && brokers.contains(BrokerId(id)); });
 }
 
+bool is_rollback(const ClusterDelta& delta, const ClusterImage& after) {
+  return delta.before && history_number(delta.before->end().epoch) != history_number(after.end().epoch);
+}
+
 bool lists_partition(const ClusterDelta& delta, const TopicPartition& id) {
   const auto change = delta.topics.find(id.topic_id);
   return change != delta.topics.end() && change->second.partitions.contains(id.partition);
@@ -60,7 +65,7 @@ Assignment::Assignment(Parts parts)
                     create_in_background(std::move(creation), std::move(done));
                   }),
       remover_({p_.lane, p_.logger, p_.random, p_.directories, p_.partitions,
-                [this](size_t root, const Error& error) { fail_root(root, error); }}) {}
+                [this](size_t root, const Error& error) { fail_root(root, error); }, p_.unassigned}) {}
 
 // They are the only evidence that a log is gone. The first step looks for missing logs, except for partitions that may be
 // in a missing directory.
@@ -132,8 +137,7 @@ void Assignment::run_phase(Step& before, Phase phase) {
     case Phase::kCheckpoint: {
       if (std::exchange(first_, false)) {
         for (const auto& [name, found] : std::exchange(found_.current, {}))
-          remover_.rename_to_stray({found.root, found.log.name},
-                                   "is not assigned to this broker in the metadata");
+          remover_.dispose(*image_, found.root, found.log, "is not assigned to this broker in the metadata");
         writer_.start();
         restart_moves();
       }
@@ -265,10 +269,14 @@ void Assignment::set_deleted_aside(const std::shared_ptr<Step>& step, const LogN
   const DataDirectories::Place place = p_.directories.place_of(*log);  // a move may just have changed it
   const int64_t delay_ms = log->options().file_delete_delay_ms;
   ++busy_[name].users;
-  remover_.rename_and_remove(place, delay_ms, std::move(log), [this, step, name] {
+  io::Task renamed = [this, step, name] {
     release(name);
     step->finish_one();
-  });
+  };
+  if (step->delta && is_rollback(*step->delta, *step->image))  // A3
+    return remover_.rename_to_stray(place, "is not assigned to this broker in the recovered metadata",
+                                    std::move(log), std::move(renamed));
+  remover_.rename_and_remove(place, delay_ms, std::move(log), std::move(renamed));
 }
 
 // ---- 2: changes

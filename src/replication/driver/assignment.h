@@ -22,7 +22,7 @@
 //   A2  when a step is done, every partition that the image gives to this broker is in its lane's table, or offline there, or
 //       another broker leads it and its log is still to be created
 //
-//   A3  a directory that no image names by its topic id is set aside as -stray, never removed, never served
+//   A3  a log is removed only if the metadata proves that it was deleted or moved. Any other unassigned one is set aside as -stray
 //
 //   A4  the clean-shutdown marker is written only if nothing is left to recover: all logs were loaded, or the stop before
 //       this run was clean (KAFKA-15375)
@@ -80,6 +80,7 @@ class Assignment final : private ReplicaMoves::Host {
     // root_of() or is_lost() of a partition has changed, and not through a step.
     std::function<void(const ClusterImage&, const TopicPartition&)> on_directory_changed{};
     io::StallWatch* stalls = nullptr;
+    LogRemover::Unassigned unassigned{};
   };
   explicit Assignment(Parts parts);
 

@@ -74,9 +74,9 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
       hosted.place = {root, log.name};
       return load(step, id, std::move(hosted), std::move(how));
     }
-    remover_.rename_to_stray({root, log.name}, log.topic_id
-                                                   ? "belongs to a topic that is no longer in the metadata"
-                                                   : "has no topic id in partition.metadata");
+    remover_.dispose(*step->image, root, log,
+                     log.topic_id ? "belongs to a topic that is no longer in the metadata"
+                                  : "has no topic id in partition.metadata");
     replaces = log.topic_id.has_value();
     found_.current.erase(found);
   }

@@ -105,7 +105,7 @@ void Assignment::restart_moves() {
     else if (!log.topic_id && log.topic_id_problem.empty())
       discard({root, log.name}, [] {});  // its creation was interrupted
     else if (!is_ours(*image_, id))
-      remover_.rename_to_stray({root, log.name}, "is not assigned to this broker in the metadata");
+      remover_.dispose(*image_, root, log, "is not assigned to this broker in the metadata");
   }
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/random.h"
+#include "metadata/cluster_image.h"
 #include "replication/logs/hosted_logs.h"
 #include "replication/partition/partitions.h"
 
@@ -14,6 +15,12 @@ namespace moldau {
 class LogRemover {
  public:
   using Place = DataDirectories::Place;
+  // For logs that a start finds and the metadata doesn't assign to this broker. The functions may be empty.
+  struct Unassigned {
+    std::function<bool(const ClusterImage&, const TopicPartition&)> was_removed;
+    std::function<void(const Place&, const std::string& why)> on_stray;
+    int64_t delete_delay_ms = 0;
+  };
   struct Parts {
     io::Lane& lane;
     io::Logger& logger;
@@ -21,6 +28,7 @@ class LogRemover {
     DataDirectories& directories;
     Partitions& partitions;
     std::function<void(size_t root, const Error&)> fail_root;
+    Unassigned unassigned;
   };
   // Begins to remove the -delete directories that an earlier run has left.
   explicit LogRemover(Parts parts);
@@ -28,7 +36,10 @@ class LogRemover {
   // Closes `log`, if there is one. `renamed` runs when the name is free, or the log directory has failed.
   void rename_and_remove(const Place& place, int64_t delay_ms, std::unique_ptr<Log> log, io::Task renamed);
   void remove(const Place& deleted, int64_t delay_ms);
-  void rename_to_stray(const Place& place, std::string_view why);
+  // Removes the log if `image` proves that it was deleted or moved. Otherwise renames it to -stray.
+  void dispose(const ClusterImage& image, size_t root, const FoundLog& log, std::string_view why);
+  void rename_to_stray(const Place& place, std::string_view why, std::unique_ptr<Log> log = nullptr,
+                       io::Task ended = {});
 
   // A write has found no space. Frees what it can.
   void on_full(size_t root);
@@ -43,6 +54,7 @@ class LogRemover {
     Instant since{}, last{};
   };
   bool is_full(size_t root) const;
+  void not_renamed(size_t root, const Error& error);
 
   Parts p_;
   std::vector<std::optional<Full>> full_;  // by root
