@@ -64,7 +64,8 @@ void AdminSide::serve(Parts parts) {
                  [this] { return parts_->images.shared(home_); },
                  [this](std::function<void(health::TlsFailures)> done) {
                    handshakes_.run(tls_targets(), std::move(done));
-                 }});
+                 },
+                 std::bind_front(&admin::StorageService::survey, &parts_->storage)});
 }
 
 // This node is among them, because the others must be able to connect to it.

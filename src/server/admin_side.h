@@ -12,6 +12,7 @@
 #include "admin/admin_port.h"
 #include "admin/health_probes.h"
 #include "admin/scraper.h"
+#include "admin/storage/storage_service.h"
 #include "controller/driver/controller.h"
 #include "ports/quorum.h"
 #include "raft/metadata/metadata_follower.h"
@@ -29,6 +30,7 @@ class AdminSide final : public http::Handler {
     std::string cluster_id;
     RaftDriver& raft;
     ports::PeersPort& peers;
+    admin::StorageService& storage;
   };
 
   AdminSide(io::Runtime& runtime, const NodeOptions& options, const NodeSecurity& security,

@@ -77,19 +77,48 @@ std::unique_ptr<api::Services> make_services(const ServiceParts& parts, const No
   return services;
 }
 
-std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const NodeOptions& options) {
+std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const NodeOptions& options,
+                                                 admin::StorageService& storage) {
   io::Runtime& runtime = parts.services.runtime;
   return std::make_unique<admin::NodeReports>(
       runtime,
       admin::NodeReports::Sources{
           .node = options.node_id,
           .min_insync_replicas = static_cast<int32_t>(options.integer("min.insync.replicas")),
-          .survey = {parts.services.quorum, parts.controller_peers,
+          .survey = {parts.services.quorum,
+                     parts.controller_peers,
                      [&raft = parts.raft] { return raft.leader().endpoint; },
-                     [&images = parts.images, &runtime] { return images.shared(runtime.control_lane()); }},
+                     [&images = parts.images, &runtime] { return images.shared(runtime.control_lane()); },
+                     {},
+                     std::bind_front(&admin::StorageService::survey, &storage)},
           .controller =
               [parts](const ports::ReportRequest& request) { return controller_report(parts, request); },
           .traffic = [parts](size_t lane) { return lane_traffic(parts, lane); }});
+}
+
+std::unique_ptr<admin::StorageService> make_storage_service(const ReportParts& parts,
+                                                            const NodeOptions& options,
+                                                            ports::MetadataScrubPort& metadata,
+                                                            ports::PeersPort* broker_peers) {
+  io::Runtime& runtime = parts.services.runtime;
+  const auto voters = [&raft = parts.raft, &options] {
+    std::map<BrokerId, io::Endpoint> found;
+    for (const auto& [id, voter] : raft.quorum().voters().nodes())
+      for (const VoterEndpoint& at : voter.endpoints)
+        if (at.listener == options.controller_listener_names.front()) found[id] = {at.host, at.port};
+    return found;
+  };
+  return std::make_unique<admin::StorageService>(
+      admin::StorageService::Parts{
+          .runtime = runtime,
+          .metadata = metadata,
+          .partitions = parts.broker ? &parts.broker->partitions() : nullptr,
+          .unknown_logs = parts.broker ? &parts.broker->unknown_logs() : nullptr,
+          .metadata_log_dir = options.metadata_log_dir,
+          .image = [&images = parts.images, &runtime] { return images.shared(runtime.control_lane()); },
+          .peers = {options.node_id, parts.controller_peers, broker_peers, options.inter_broker_listener_name,
+                    voters}},
+      config::BrokerValues{options.given});
 }
 
 }  // namespace moldau::server

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "admin/node_reports.h"
+#include "admin/storage/storage_service.h"
 #include "api/services.h"
 #include "server/broker_side.h"
 #include "server/client_side.h"
@@ -34,6 +35,12 @@ struct ReportParts {  // all outlive the reports
   ports::PeersPort& controller_peers;
 };
 
-std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const NodeOptions& options);
+std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const NodeOptions& options,
+                                                 admin::StorageService& storage);
+// `broker_peers` is null on a node that is only a controller.
+std::unique_ptr<admin::StorageService> make_storage_service(const ReportParts& parts,
+                                                            const NodeOptions& options,
+                                                            ports::MetadataScrubPort& metadata,
+                                                            ports::PeersPort* broker_peers);
 
 }  // namespace moldau::server

@@ -128,6 +128,7 @@ class Node::Core : public ImageSubscriber,
   std::unique_ptr<OwnQuorum> quorum_;
   std::unique_ptr<api::Authorization> authorization_;  // null: there is no authorizer
   std::unique_ptr<api::Services> services_;
+  std::unique_ptr<admin::StorageService> storage_service_;
   std::unique_ptr<admin::NodeReports> reports_;
   std::unique_ptr<ClusterIdDiscovery> discovery_;
   io::Timer start_limit_;
@@ -308,6 +309,7 @@ void Node::Core::apply(ImageChange change, io::Task done) {
   stored_config_.clear();
   const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);
   clients_.set_limits(values);
+  storage_service_->reconfigure(values);
   const auto reserve = config::broker_value(*config::find_broker_key(kDiskReserveKey), values);
   // A controller of Apache Kafka stores any text for this key.
   disks_.set_reserve(std::max(io::kAutomaticReserve,
@@ -335,9 +337,12 @@ void Node::Core::serve_controllers() {
                             options_, cluster_id());
   services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
   services_->authorization = authorization_.get();
-  reports_ = make_reports({*services_, clients_, broker_.get(), controllers_->own(), follower_->images(),
-                           *storage_->raft, *controller_peers_},
-                          options_);
+  const ReportParts parts{*services_,          clients_,        broker_.get(),     controllers_->own(),
+                          follower_->images(), *storage_->raft, *controller_peers_};
+  storage_service_ =
+      make_storage_service(parts, options_, *metadata_repair_, broker_peers_ ? &*broker_peers_ : nullptr);
+  services_->storage = storage_service_.get();
+  reports_ = make_reports(parts, options_, *storage_service_);
   services_->reports = reports_.get();
   if (Controller* own = controllers_->own()) clients_.observe_controller_closes(own->close_observer());
   clients_.open_controllers(*services_);
@@ -350,7 +355,8 @@ void Node::Core::running() {
   discovery_->stop();
   add_metrics();
   admin_.serve({controllers_->own(), follower_->images(), *quorum_, cluster_id(), *storage_->raft,
-                *controller_peers_});
+                *controller_peers_, *storage_service_});
+  storage_service_->start();
   if (broker_) broker_->start_upkeep();
   if (events_.on_running) events_.on_running();
 }
@@ -368,6 +374,7 @@ void Node::Core::add_early_metrics() {
 
 void Node::Core::add_metrics() {
   storage_->raft->add_metrics(metrics_);
+  storage_service_->add_metrics(metrics_);
   clients_.quotas().add_metrics(metrics_);
   metrics::ReplicaParts replicas{services_->fetch_counters,
                                  static_cast<int32_t>(options_.integer("min.insync.replicas")),
@@ -412,6 +419,7 @@ void Node::Core::shut_down() {
 void Node::Core::close_clients() {
   admin_.stop([this] {
     if (reports_) reports_->stop();
+    if (storage_service_) storage_service_->stop();
     security_.close();
     clients_.close([self = shared_from_this()] { self->close_logs(); });
   });

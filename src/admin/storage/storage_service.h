@@ -1,0 +1,71 @@
+// StorageService: owns the node's scrubber, and reports damage to commands, health probes and /metrics.
+//
+// Invariants
+//   fresh     A report comes from a sample that began after its request had arrived. Requests that wait share the next one.
+//   bounded   At most kMaxRequests wait. A stalled lane has at most one sampling task in its queue.
+//   one reply Each request gets one result, also after stop().
+// Owner: the control lane.
+#pragma once
+#include <optional>
+
+#include "admin/storage/storage_metrics.h"
+#include "admin/storage/storage_peers.h"
+#include "config/resolution.h"
+#include "ports/metrics.h"
+#include "replication/scrub/hosted_scrub.h"
+
+namespace moldau::admin {
+
+class StorageService final : public ports::StoragePort {
+ public:
+  static constexpr size_t kMaxRequests = 256;
+  static constexpr Duration kLaneTimeout = std::chrono::seconds(1);
+
+  struct Parts {  // all outlive the service
+    io::Runtime& runtime;
+    ports::MetadataScrubPort& metadata;
+    Partitions* partitions;  // null, as the next: the node is only a controller
+    const ports::UnknownLogsPort* unknown_logs;
+    std::string metadata_log_dir;
+    std::function<std::shared_ptr<const ClusterImage>()> image;
+    StoragePeers::Parts peers;
+  };
+
+  StorageService(Parts parts, const config::BrokerValues& values);
+
+  void start();  // once the logs are loaded
+  void stop();
+  void reconfigure(const config::BrokerValues& values);
+  void add_metrics(metrics::Registry& registry);
+
+  void handle(io::Lane& from, ports::StorageRequest request, Done done) override;
+  // The reports of all nodes that respond within StoragePeers::kTimeout. `done` may not run after stop().
+  void survey(std::function<void(health::StorageReports)> done);
+
+ private:
+  using OnSample = std::move_only_function<void(const Result<StorageSample>&)>;
+  using OnReport = StoragePeers::Done;
+
+  void execute(const ports::StorageRequest& request, OnReport done);
+  void skip(const ports::StorageRequest& request, OnReport done);
+  void describe(const ports::StorageRequest& request, OnReport done);
+  void sample(OnSample done);
+  void begin_sample();
+  StorageSample merge(std::vector<ports::DamageSample> parts) const;
+  void fail_samples(const Error& error);
+
+  const Parts parts_;
+  io::Lane& home_;
+  std::unique_ptr<HostedScrub> logs_;
+  Scrubber scrubber_;
+  StoragePeers peers_;
+  std::optional<Error> unavailable_;
+  std::map<uint64_t, Done> requests_;
+  uint64_t next_request_ = 0;
+  std::vector<OnSample> sampling_, next_sample_;
+  bool lane_is_overdue_ = false;
+  io::Timer lane_timeout_;
+  io::Lifetime lifetime_;
+};
+
+}  // namespace moldau::admin
