@@ -23,7 +23,8 @@ TEXTS = ("error_message", "batch_index_error_message")
 TOKEN_TIMES = ("issue_timestamp", "expiry_timestamp", "max_timestamp")
 HOUR_MS = 3_600_000
 # Configuration keys that Apache Kafka doesn't have.
-OURS = {"broker.crash.detection.enable", "enable.under.replicated.topic.creation", "moldau.admin.listener", "quorum.acks.version",
+OURS = {"log.scrub.bytes.per.second", "log.scrub.enable", "log.scrub.interval.ms",
+        "broker.crash.detection.enable", "enable.under.replicated.topic.creation", "moldau.admin.listener", "quorum.acks.version",
         "unclean.recovery.timeout.ms"}
 # Kafka builds these from hash maps: their order says nothing.
 UNORDERED_ROWS = {"CreatePartitions": ("results", "name"), "DeleteRecords": ("topics", "name"),
