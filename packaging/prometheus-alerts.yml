@@ -138,6 +138,26 @@ groups:
         annotations:
           summary: "{{ $value }} replicas wait for a broker. Add or start brokers."
 
+      - alert: MoldauNoIntactCopy
+        expr: moldau_damaged_offsets{state="no_intact_copy"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No replica of {{ $labels.topic }}-{{ $labels.partition }} has offsets {{ $labels.offsets }} intact. See `moldau storage damage`."
+
+      - alert: MoldauRepairStalled
+        expr: max without (state) (moldau_damaged_offsets{state!="no_intact_copy"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not repaired offsets {{ $labels.offsets }} of {{ $labels.topic }}-{{ $labels.partition }}. Start all replicas."
+
+      - alert: MoldauDamageFound
+        expr: increase(moldau_damage_found_total[30m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found damage in its logs. Check its disks."
+
       - alert: MoldauFileDescriptorsLow
         expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) moldau_ready
         for: 5m

@@ -176,3 +176,19 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="MoldauConsumerGroupStalled",job="c"}', value: 1}
+
+  - name: one range is repaired, one waits, one has no intact copy
+    interval: 1m
+    input_series:
+      - {series: 'moldau_damage_found_total{job="c",instance="a"}', values: 0 0 0 1x10}
+      - {series: 'moldau_damaged_offsets{job="c",instance="a",topic="t",partition="0",offsets="0-4",state="repairing"}', values: _ _ _ 5 stale}
+      - {series: 'moldau_damaged_offsets{job="c",instance="b",topic="t",partition="1",offsets="0-4",state="waiting"}', values: 5x10}
+      - {series: 'moldau_damaged_offsets{job="c",instance="d",topic="t",partition="2",offsets="0-4",state="no_intact_copy"}', values: _ _ 5x10}
+    promql_expr_test:
+      - {eval_time: 2m, expr: *firing, exp_samples: []}
+      - eval_time: 10m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauDamageFound",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauRepairStalled",job="c",instance="b"}', value: 1}
+          - {labels: '{alertname="MoldauNoIntactCopy",job="c",instance="d"}', value: 1}

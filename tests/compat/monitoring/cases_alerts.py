@@ -8,6 +8,7 @@ import re
 import resource
 import time
 
+from compat.healing.small_logs import damage_at, fill
 from compat.monitoring.alert_rules import RULES, add_tls_listener, commit_offset, promtool
 from compat.storage.two_directories import TwoDirectories
 from harness import batches, bodies
@@ -205,3 +206,17 @@ def alerts_fire_for_a_certificate_that_expires(context):
     recorder.expect("MoldauCertificateExpiring")
     authority.issue("node", days=1)
     recorder.expect("MoldauCertificateExpiryImminent")
+
+
+@outage_case
+def alerts_fire_for_damage(context):
+    cluster = Cluster(context, ["moldau"] * 2).start()
+    one, two = cluster.brokers.values()
+    fill(one, [1, 2], "pair")
+    fill(one, [1], "alone")
+    recorder = Recorder(context, cluster.controller, one)
+    two.stop()
+    for topic in ("pair", "alone"):
+        damage_at(one, 5, topic)
+    moldau_json(one, "storage scrub --node 1", code=1)
+    recorder.expect("MoldauDamageFound", "MoldauNoIntactCopy", "MoldauRepairStalled", "MoldauBrokerFenced", minutes=7)

@@ -2,6 +2,7 @@
 import pathlib
 import re
 
+from compat.healing.small_logs import damage_at, fill
 from compat.monitoring.alert_rules import RULES, add_tls_listener, commit_offset, promtool
 from harness import ROOT
 from harness.admin_port import metrics
@@ -30,6 +31,9 @@ def used_cluster(context):
     moldau_json(cluster, "topic create t --replica-assignment 1:2:3")
     moldau_json(cluster, "produce t", input=b"a\nb\n")
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
+    fill(cluster.brokers[1], [1], "damaged")
+    damage_at(cluster.brokers[1], 5, "damaged")
+    moldau_json(cluster, "storage scrub damaged --node 1", code=1)
     return cluster
 
 
