@@ -31,6 +31,7 @@ import figures_app
 import figures_cluster
 import figures_console
 import figures_coordinators
+import figures_damage
 import figures_idle
 import figures_leader_kill
 import figures_node
@@ -42,7 +43,7 @@ from subjects import ROOT
 FIGURES = [*figures.FIGURES, *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES,
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
-           *figures_console.FIGURES]
+           *figures_console.FIGURES, *figures_damage.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 DEFAULT_SET = ["first", "produce", "small", "fetch", "open-cpu", "app", "app-java", "cluster-app", "cluster-app-java", "beside-idle",
                "leader-kill", "leader-kill-controller"]
