@@ -160,7 +160,7 @@ TEST(RaftDriverTest, old_snapshots_go_by_time_too) {
   EXPECT_EQ(w.process().raft()->snapshots().size(), 1u);
 }
 
-TEST(RaftDriverTest, a_snapshot_that_is_cut_off_is_a_fault_with_its_name) {
+TEST(RaftDriverTest, the_log_replaces_a_snapshot_that_is_cut_off) {
   CountingOptions options = test::counting_options();
   options.snapshot_every = 20;
   RaftWorld w(10, options);
@@ -171,8 +171,8 @@ TEST(RaftDriverTest, a_snapshot_that_is_cut_off_is_a_fault_with_its_name) {
   const auto file = w.node().disk().open("/data/__cluster_metadata-0/" + name, io::OpenMode::kReadWrite);
   ASSERT_TRUE((*file)->truncate(100));
   w.world().start(w.node());
-  ASSERT_TRUE(w.world().run_until([&] { return !w.oracle.faults.empty(); }, 10s));
-  EXPECT_NE(w.oracle.faults[0].find(name), std::string::npos) << w.oracle.faults[0];
+  ASSERT_TRUE(w.run_until_done(80));
+  EXPECT_EQ(w.process().repair().damage().found, 1U);
 }
 
 // ---- the end

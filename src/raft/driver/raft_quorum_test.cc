@@ -3,8 +3,7 @@
 
 #include <cstdlib>
 
-#include "raft/driver/testdata/counting_node.h"
-#include "raft/driver/testdata/direct_peers.h"
+#include "raft/driver/testdata/quorum_of_drivers.h"
 
 namespace moldau {
 namespace {
@@ -13,135 +12,8 @@ using namespace std::chrono_literals;
 using test::CountingNode;
 using test::CountingOptions;
 using test::Oracle;
-
-enum class Voters { kConfigured, kInLog };
-
-class QuorumOfDrivers {
- public:
-  QuorumOfDrivers(uint64_t seed, int voters, int observers, CountingOptions options,
-                  Voters where = Voters::kConfigured)
-      : world_({.seed = seed}), network_(world_), options_(std::move(options)) {
-    for (int i = 1; i <= voters; ++i)
-      voters_.push_back(where == Voters::kInLog ? dynamic_voter(i)
-                                                : VoterNode{{BrokerId(i), {}}, endpoint(i)});
-    if (where == Voters::kInLog) {
-      options_.first_voters = VoterSet(std::exchange(voters_, {}));
-      for (int i = 1; i <= voters + observers; ++i) options_.raft.bootstrap.push_back(endpoint(i).front());
-    }
-    for (int i = 1; i <= voters + observers; ++i) {
-      nodes_.push_back(&world_.add_node("n" + std::to_string(i),
-                                        [this, i](io::Runtime& r) { return make(i, r); }, {.lanes = 1}));
-      network_.set_servers_node(i, *nodes_.back());
-    }
-  }
-
-  static VoterNode dynamic_voter(int number) {
-    return {key_of(number), endpoint(number), kStaticKraftVersion, kDynamicKraftVersion};
-  }
-  static ReplicaKey key_of(int number) { return {BrokerId(number), Uuid{77, static_cast<uint64_t>(number)}}; }
-  // By the log of the one that leads; empty: nobody does.
-  VoterSet voters() {
-    const int number = leader();
-    return number ? process(number).raft()->voter_history().voters() : VoterSet();
-  }
-  // Asks the leader to make the node a voter, or to take its vote away; `done` hears the outcome.
-  void change(
-      int number, bool add, std::function<void(Status)> done = [](const Status&) {}) {
-    const int at = leader();
-    if (!at) return;
-    node(at).post([this, at, number, add, done] {
-      if (!open(at)) return;
-      if (add)
-        process(at).raft()->add_voter(dynamic_voter(number), true, done);
-      else
-        process(at).raft()->remove_voter(key_of(number), done);
-    });
-  }
-
-  sim::SimWorld& world() { return world_; }
-  test::DirectNetwork& network() { return network_; }
-  int size() const { return static_cast<int>(nodes_.size()); }
-  sim::SimNode& node(int number) { return *nodes_[static_cast<size_t>(number) - 1]; }
-  CountingNode& process(int number) { return node(number).process<CountingNode>(); }
-  bool open(int number) { return node(number).running() && process(number).raft(); }
-
-  int leader() {
-    int found = 0;
-    for (int i = 1; i <= size(); ++i)
-      if (open(i) && process(i).leads() &&
-          (!found || process(i).raft()->leader().epoch > process(found).raft()->leader().epoch))
-        found = i;
-    return found;
-  }
-  // Everybody who runs has all that anybody heard.
-  bool all_have_all() {
-    for (int i = 1; i <= size(); ++i)
-      if (!open(i) || process(i).list() != oracle.committed) return false;
-    return true;
-  }
-  std::string state() {
-    std::string out;
-    for (int i = 1; i <= size(); ++i) {
-      out += "\nn" + std::to_string(i) + ": ";
-      if (!open(i)) {
-        out += "isn't there";
-        continue;
-      }
-      const Quorum& quorum = process(i).raft()->quorum();
-      out += "role " + std::to_string(static_cast<int>(quorum.role())) + ", epoch " +
-             std::to_string(quorum.epoch().value) + ", leader " +
-             std::to_string(quorum.leader().leader.value) + ", log end " +
-             std::to_string(process(i).raft()->next_offset().value) + ", voters";
-      for (const BrokerId id : quorum.voters().ids()) out += " " + std::to_string(id.value);
-      if (quorum.is_leaving()) out += ", leaving";
-    }
-    return out;
-  }
-  void restart_missing() {
-    for (int i = 1; i <= size(); ++i)
-      if (!node(i).running()) world_.start(node(i));
-  }
-
-  Oracle oracle;
-  bool hosts_unknown = false;  // nodes that start from now on have no host in their own endpoints
-
- private:
-  static std::vector<VoterEndpoint> endpoint(int number) {
-    return {{"CONTROLLER", "n" + std::to_string(number), static_cast<uint16_t>(number)}};
-  }
-  std::unique_ptr<sim::Process> make(int number, io::Runtime& runtime) {
-    CountingOptions options = options_;
-    options.raft.node_id = BrokerId(number);
-    options.raft.directory_id = key_of(number).directory_id;
-    options.raft.listener = "CONTROLLER";
-    options.raft.cluster_id = "c";
-    options.raft.voters = VoterSet(voters_);
-    options.raft.own_endpoints = endpoint(number);
-    if (hosts_unknown) options.raft.own_endpoints.front().host.clear();
-    options.raft.peers = &peers_.emplace(number, test::DirectPeers(network_, number)).first->second;
-    network_.gone(number);
-    options.on_open = [this, number](CountingNode& node) {
-      Served& served = served_[number];
-      served.log = std::make_unique<MetadataLogServer>(node.runtime(), *node.raft());
-      served.voting = std::make_unique<VotingServer>(node.runtime(), *node.raft());
-      node.raft()->add_listener(*served.log);
-      network_.serve(number, {served.log.get(), served.voting.get()});
-    };
-    return std::make_unique<CountingNode>(runtime, oracle, options);
-  }
-
-  struct Served {
-    std::unique_ptr<MetadataLogServer> log;
-    std::unique_ptr<VotingServer> voting;
-  };
-  sim::SimWorld world_;
-  test::DirectNetwork network_;
-  CountingOptions options_;
-  std::vector<VoterNode> voters_;
-  std::map<int, test::DirectPeers> peers_;
-  std::map<int, Served> served_;
-  std::vector<sim::SimNode*> nodes_;
-};
+using test::QuorumOfDrivers;
+using test::VotersIn;
 
 CountingOptions options() {
   CountingOptions o = test::counting_options();
@@ -198,7 +70,7 @@ TEST(RaftQuorumTest, another_leads_soon_after_the_leader_has_said_goodbye) {
 }
 
 TEST(RaftQuorumTest, VotersThatDoNotKnowTheirHostKeepAndAnnounceThatOfTheVoterSet) {
-  QuorumOfDrivers q(1, 3, 1, options(), Voters::kInLog);
+  QuorumOfDrivers q(1, 3, 1, options(), VotersIn::kLog);
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 30s));
   const VoterSet before = q.voters();
   q.hosts_unknown = true;
@@ -213,7 +85,7 @@ TEST(RaftQuorumTest, VotersThatDoNotKnowTheirHostKeepAndAnnounceThatOfTheVoterSe
 
 TEST(RaftQuorumTest, ObserverAsksOthersIfTheLeadersAddressIsItsOwn) {
   constexpr int kObserver = 6;
-  QuorumOfDrivers q(1, 5, 1, options(), Voters::kInLog);
+  QuorumOfDrivers q(1, 5, 1, options(), VotersIn::kLog);
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 30s));
   const auto replace_leader = [&] {
     q.world().crash(q.node(q.leader()), sim::Crash::kProcessKill);
@@ -364,7 +236,7 @@ bool change_voter(QuorumOfDrivers& q, int number, bool add) {
 }
 
 TEST(RaftQuorumTest, a_quorum_of_one_grows_to_three_and_goes_on_without_its_first) {
-  QuorumOfDrivers q(5, 1, 2, options(), Voters::kInLog);
+  QuorumOfDrivers q(5, 1, 2, options(), VotersIn::kLog);
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 20s));
   ASSERT_EQ(q.leader(), 1);
   ASSERT_TRUE(change_voter(q, 2, true));
@@ -383,7 +255,7 @@ TEST(RaftQuorumTest, a_quorum_of_one_grows_to_three_and_goes_on_without_its_firs
 }
 
 TEST(RaftQuorumTest, AControllerThatObservesFlushesBeforeItFetches) {
-  QuorumOfDrivers q(5, 1, 1, options(), Voters::kInLog);
+  QuorumOfDrivers q(5, 1, 1, options(), VotersIn::kLog);
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 40 && q.all_have_all(); }, 20s));
   q.node(2).speed().hanging_percent = 100;
   q.node(2).speed().hanging_until = q.world().now() + 60s;
@@ -400,7 +272,7 @@ TEST(RaftQuorumTest, a_snapshot_has_the_voters_that_its_log_had) {
   o.snapshot_every = 50;
   o.raft.segment_bytes = 4096;
   o.raft.retention_bytes = 8000;
-  QuorumOfDrivers q(6, 1, 2, o, Voters::kInLog);
+  QuorumOfDrivers q(6, 1, 2, o, VotersIn::kLog);
   ASSERT_TRUE(q.world().run_until([&] { return q.oracle.committed.size() >= 20; }, 20s));
   q.world().crash(q.node(3), sim::Crash::kPowerLoss);
   ASSERT_TRUE(change_voter(q, 2, true));
@@ -446,7 +318,7 @@ void disturb(QuorumOfDrivers& q, sim::Prng& random) {
   }
 }
 
-class RaftQuorumSeeds : public testing::TestWithParam<Voters> {};
+class RaftQuorumSeeds : public testing::TestWithParam<VotersIn> {};
 
 // MOLDAU_SEED: the first, MOLDAU_SEEDS: how many.
 TEST_P(RaftQuorumSeeds, whatever_fails_nothing_committed_is_lost_and_it_goes_on_when_it_heals) {
@@ -469,7 +341,7 @@ TEST_P(RaftQuorumSeeds, whatever_fails_nothing_committed_is_lost_and_it_goes_on_
                   << "\n";
       });
     for (int round = 0; round < 40 && q.oracle.faults.empty(); ++round) {
-      if (GetParam() == Voters::kInLog && random.chance(30)) {
+      if (GetParam() == VotersIn::kLog && random.chance(30)) {
         const int number = static_cast<int>(random.between(1, q.size()));
         q.change(number, !q.voters().find(BrokerId(number)));
       } else {
@@ -498,9 +370,9 @@ TEST_P(RaftQuorumSeeds, whatever_fails_nothing_committed_is_lost_and_it_goes_on_
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(All, RaftQuorumSeeds, testing::Values(Voters::kConfigured, Voters::kInLog),
+INSTANTIATE_TEST_SUITE_P(All, RaftQuorumSeeds, testing::Values(VotersIn::kConfiguration, VotersIn::kLog),
                          [](const auto& which) {
-                           return which.param == Voters::kInLog ? "dynamic" : "configured";
+                           return which.param == VotersIn::kLog ? "dynamic" : "configured";
                          });
 
 }  // namespace

@@ -9,6 +9,8 @@
 
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/raft_driver.h"
+#include "raft/repair/file_repair.h"
+#include "raft/repair/metadata_repair.h"
 #include "sim/sim_world.h"
 
 namespace moldau::test {
@@ -50,12 +52,19 @@ class CountingNode : public sim::Process, public RaftListener {
             if (!runtime_.files().sync_dir("/")) return;
             if (!prepare_raft_directory(runtime_.files(), options_.raft.metadata_log_dir)) return;
             if (options_.first_voters && !format()) return;
+            const auto damage = repair_metadata_files(runtime_, options_.raft);
+            if (!damage) return void(*opened = std::unexpected(damage.error()));
+            damage_at_start_ = *damage;
             *opened = RaftDriver::open(runtime_, options_.raft);
           },
           [this, opened] {
             if (!*opened || !**opened) return fault(*opened ? Error{} : opened->error());
             raft_ = std::move(**opened);
             raft_->add_listener(*this);
+            repair_.emplace(*raft_, damage_at_start_, [this] {
+              if (next_ > Offset(0)) make_snapshot();
+              return making_;
+            });
             if (options_.on_open) options_.on_open(*this);
             raft_->start([this](const Error& e) { fault(e); });
             ++oracle_.starts;
@@ -64,6 +73,7 @@ class CountingNode : public sim::Process, public RaftListener {
   }
 
   RaftDriver* raft() { return raft_.get(); }
+  MetadataRepair& repair() { return *repair_; }
   io::Runtime& runtime() { return runtime_; }
   const std::vector<std::string>& list() const { return list_; }
   bool leads() const { return epoch_.value > 0; }
@@ -84,6 +94,7 @@ class CountingNode : public sim::Process, public RaftListener {
   }
   Status on_snapshot_end(WallMs) override {
     next_ = loading_.offset;
+    last_epoch_ = loading_.epoch;
     check_against_oracle();
     return {};
   }
@@ -181,6 +192,8 @@ class CountingNode : public sim::Process, public RaftListener {
   CountingOptions options_;
   io::Lane& lane_;
   std::unique_ptr<RaftDriver> raft_;
+  std::optional<ports::Damage> damage_at_start_;
+  std::optional<MetadataRepair> repair_;
   std::vector<std::string> list_;
   OffsetAndEpoch loading_;
   Offset next_{0};
