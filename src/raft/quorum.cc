@@ -107,7 +107,7 @@ bool Quorum::step(Instant now) {
       return false;
     case Role::kLeader:
       if (progress_->lost_majority(now) && !is_planted(PlantedBug::kNoCheckQuorum)) return resign(now), true;
-      lead_on(now);
+      for (const BrokerId voter : progress_->to_tell(now)) out_.begin_epoch.push_back(voter);
       return false;
   }
   return false;
@@ -138,10 +138,6 @@ Instant Quorum::next(Instant now) const {
 void Quorum::ask_votes(Instant now) {
   const VoteRequest request{start_.self, epoch_, log_end_, role_ == Role::kProspective};
   for (const BrokerId voter : ballot_.ask(now)) out_.votes.emplace_back(voter, request);
-}
-
-void Quorum::lead_on(Instant now) {
-  for (const BrokerId voter : progress_->to_tell(now)) out_.begin_epoch.push_back(voter);
 }
 
 // ---- roles

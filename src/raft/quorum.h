@@ -161,7 +161,6 @@ class Quorum {
   void become_leader(Instant now);
   void become_follower(const EpochLeader& leader, std::vector<VoterEndpoint> endpoints, Instant now);
   void leave_prospective(Instant now);
-  void lead_on(Instant now);
   EpochResponse on_epoch(const EpochLeader& leader, const std::vector<VoterEndpoint>& endpoints, Instant now);
   void hear(const EpochLeader& leader, const std::vector<VoterEndpoint>& endpoints, Instant now);
   bool may_vote(const VoteRequest& request, Instant now) const;
