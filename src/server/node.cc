@@ -341,6 +341,7 @@ void Node::Core::serve_controllers() {
                           follower_->images(), *storage_->raft, *controller_peers_};
   storage_service_ =
       make_storage_service(parts, options_, *metadata_repair_, broker_peers_ ? &*broker_peers_ : nullptr);
+  storage_service_->report_disks([this] { return disks_.online(); });
   services_->storage = storage_service_.get();
   reports_ = make_reports(parts, options_, *storage_service_);
   services_->reports = reports_.get();

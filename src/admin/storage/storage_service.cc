@@ -181,6 +181,10 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
     const auto image = parts_.image();
     for (const auto& [id, target] : peers_.targets(*image))
       if (!image->broker(id)) report.controllers.push_back(id.value);
+    if (disks_)
+      for (const io::DiskReserve* disk : disks_())
+        if (disk->is_full())
+          report.full_disks.push_back({disk->directory(), disk->space().usable_bytes, disk->reserve_bytes()});
     done(std::move(report));
   });
 }

@@ -11,6 +11,7 @@
 #include "admin/storage/storage_metrics.h"
 #include "admin/storage/storage_peers.h"
 #include "config/resolution.h"
+#include "io/reserve/disk_reserve.h"
 #include "ports/metrics.h"
 #include "replication/scrub/hosted_scrub.h"
 
@@ -35,6 +36,8 @@ class StorageService final : public ports::StoragePort {
 
   void start();  // once the logs are loaded
   void stop();
+  using Disks = std::function<std::vector<const io::DiskReserve*>()>;
+  void report_disks(Disks disks) { disks_ = std::move(disks); }
   void reconfigure(const config::BrokerValues& values);
   void add_metrics(metrics::Registry& registry);
 
@@ -59,6 +62,7 @@ class StorageService final : public ports::StoragePort {
   std::unique_ptr<HostedScrub> logs_;
   Scrubber scrubber_;
   StoragePeers peers_;
+  Disks disks_;
   std::optional<Error> unavailable_;
   std::map<uint64_t, Done> requests_;
   uint64_t next_request_ = 0;
