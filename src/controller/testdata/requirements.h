@@ -103,7 +103,7 @@ inline constexpr Requirement kRequirements[] = {
      "a restarted follower goes on in the current epoch"},
     {81, "to Offline: out of the ISR, data kept"},
     {82, "Offline to NonExistent: deletion", "files of a replica that was reassigned away vanish"},
-    {83, "the three states of a deletion", "a log that was deleted while its broker was down is set aside"},
+    {83, "the three states of a deletion", "a log that was deleted while its broker was down is removed"},
     {84, "onNewTopicCreation"},
     {85, "onNewPartitionCreation in one batch"},
     {86, "onBrokerFailure: partitions go offline"},

@@ -290,18 +290,16 @@ def s82_files_of_a_reassigned_replica_vanish(context):
 
 
 @case()
-def s83_a_log_that_was_deleted_while_its_broker_was_down_is_set_aside(context):
+def s83_a_log_that_was_deleted_while_its_broker_was_down_is_removed(context):
     cluster, name = context.cluster, context.topic()
     create(cluster, name, [3, 4], configs=GONE_AT_ONCE)
     produce(cluster, name)
-    kept = cluster.brokers[4].log_bytes(name)
     cluster.brokers[4].kill9()
     delete(cluster, name)
     create(cluster, name, [3])  # the name is free at once, and isn't mistaken for the former one
     cluster.brokers[4].start()
-    aside = [p for p in cluster.brokers[4].data.iterdir() if p.name.startswith(f"{name}-0.") and p.name.endswith("-stray")]
-    assert len(aside) == 1 and folders(cluster.brokers[4], name) == [aside[0].name], folders(cluster.brokers[4], name)
-    assert b"".join(p.read_bytes() for p in sorted(aside[0].glob("*.log"))) == kept
+    wait_until(lambda: all(folder.endswith("-delete") for folder in folders(cluster.brokers[4], name)), PATIENCE_S,
+               lambda: folders(cluster.brokers[4], name))
     whole(cluster)
 
 
