@@ -11,6 +11,7 @@
 //
 // The same holds for a formatted voter whose metadata log was removed. In a dynamic quorum it lost the list of voters
 // with the log, so only catching up ends its wait.
+// It also holds for a voter whose log predates a recovery, so that even a majority of those cannot elect an old log.
 #pragma once
 #include <map>
 #include <vector>
@@ -23,6 +24,14 @@ namespace moldau {
 inline bool is_up_to_date(const OffsetAndEpoch& candidate, const OffsetAndEpoch& other) {
   return candidate.epoch > other.epoch ||
          (candidate.epoch == other.epoch && candidate.offset >= other.offset);
+}
+
+// `moldau quorum recover` skips at least this many epochs. Elections alone do not, because each leader writes a record.
+inline constexpr int32_t kRecoveryEpochGap = 100'000;
+
+// Whether a log whose last record has epoch `log` is from before a recovery, given that the quorum has reached `current`.
+inline bool predates_recovery(LeaderEpoch log, LeaderEpoch current) {
+  return int64_t{current.value} - log.value >= kRecoveryEpochGap;
 }
 
 class FreshVoter {

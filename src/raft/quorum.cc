@@ -21,6 +21,12 @@ std::optional<FreshVoter> restriction(const Quorum::Start& start) {
   return FreshVoter(start.voters, start.self.id, Duration(0));
 }
 
+void restrict_after_recovery(std::optional<FreshVoter>& fresh, const Quorum::Start& start,
+                             const OffsetAndEpoch& log_end, LeaderEpoch epoch) {
+  if (!fresh && predates_recovery(log_end.epoch, epoch))
+    fresh.emplace(start.voters, start.self.id, Duration(0));
+}
+
 }  // namespace
 
 Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& stored,
@@ -38,6 +44,7 @@ Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& 
   q.epoch_ = std::max({stored_epoch, log_end.epoch, q.start_.flushed_end.epoch});
   const BrokerId self = q.start_.self.id;
   if (!is_planted(PlantedBug::kFreshVoterVotesAtOnce)) q.fresh_ = restriction(q.start_);
+  restrict_after_recovery(q.fresh_, q.start_, log_end, q.epoch_);
   if (stored && stored_epoch == q.epoch_) {
     if (stored->voted_for != kNoBroker) q.voted_for_ = ReplicaKey{stored->voted_for, stored->voted_directory};
     if (stored->leader == self && q.may_stand()) {
@@ -166,6 +173,7 @@ void Quorum::become_unattached(LeaderEpoch epoch, Instant now) {
   if (epoch > epoch_) voted_for_.reset();
   if (leader_ != kNoBroker) out_.leader_changed = true;
   epoch_ = epoch;
+  restrict_after_recovery(fresh_, start_, log_end_, epoch_);
   leader_ = kNoBroker;
   leader_endpoints_.clear();
   role_ = Role::kUnattached;
@@ -226,6 +234,7 @@ void Quorum::become_follower(const EpochLeader& leader, std::vector<VoterEndpoin
   if (leader.epoch > epoch_) voted_for_.reset();
   out_.leader_changed = true;
   epoch_ = leader.epoch;
+  restrict_after_recovery(fresh_, start_, log_end_, epoch_);
   leader_ = leader.leader;
   leader_endpoints_ = std::move(endpoints);
   role_ = Role::kFollower;

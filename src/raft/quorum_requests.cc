@@ -9,6 +9,7 @@ namespace {
 // Between voters that notice their leader's end together: enough for an election, so that they don't split the vote.
 constexpr Duration kTurnToStand = std::chrono::milliseconds(100);
 constexpr int64_t kDisconnectsOfTheDead = 3;  // in a row: the leader is taken for dead
+constexpr int kElectionsToYield = 5;
 
 }  // namespace
 
@@ -141,7 +142,14 @@ void Quorum::hear(const EpochLeader& leader, const std::vector<VoterEndpoint>& e
   const bool reachable = somebody_else && !at.empty();
   if (leader.epoch > epoch_) {
     if (reachable) return become_follower(leader, std::move(at), now);
-    return become_unattached(leader.epoch, now);
+    // A voter that was just formatted has found an older quorum. A voter with its log must win before two empty ones can.
+    const bool yields = epoch_ == LeaderEpoch(0) && !fresh_;
+    become_unattached(leader.epoch, now);
+    if (yields)
+      deadline_ =
+          std::max(deadline_, now + std::min(start_.times.election_timeout, kForever / kElectionsToYield) *
+                                        kElectionsToYield);
+    return;
   }
   // One that lost touch with the leader asks the others to the end: that one of them still hears it decides nothing.
   const bool seeks = role_ == Role::kUnattached || role_ == Role::kCandidate ||

@@ -80,9 +80,8 @@ void RaftDriver::start(std::function<void(const Error&)> on_fault) {
                   " was removed, or is new. This controller "
                   "doesn't vote until it has caught up with a leader, or has heard from every "
                   "voter of controller.quorum.voters. "
-                  "If the cluster is not new and no leader can be elected, stop this node and copy that "
-                  "directory from the voter "
-                  "with the longest log");
+                  "If the cluster is not new and no leader can be elected, start the other voters. If most "
+                  "of them have lost their logs, see docs/operate/recover.md");
   core_.enter([] {});
   log_.owner().flush();  // a killed process has left in the page cache what a power loss would take
 }
