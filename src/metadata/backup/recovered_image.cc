@@ -1,0 +1,270 @@
+#include "metadata/backup/recovered_image.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "metadata/image_replay.h"
+#include "metadata/safety_version.h"
+#include "metadata/topic_names.h"
+
+namespace moldau {
+namespace {
+
+constexpr int32_t kLostPartitionChanges = 100'000;
+constexpr int64_t kLostProducerIds = 1'000'000'000;
+// Ids also rise with the clock, so that restoring one backup twice does not hand them out twice.
+constexpr int64_t kProducerIdsPerMs = 1000;
+constexpr int32_t kMaxListedPartition = 1'000'000;
+
+using LogHolders = std::map<BrokerId, const ListedLog*>;
+
+struct ListedTopic {
+  std::string name;
+  std::map<PartitionId, LogHolders> partitions;
+};
+
+auto log_rank(const ListedLog& log) {
+  return std::tie(log.end.epoch, log.end.offset);
+}
+
+// The replica with the best listed log; kNoBroker if none has a log.
+BrokerId best_holder(const ReplicaList& replicas, const LogHolders& holders) {
+  BrokerId best = kNoBroker;
+  for (const int32_t id : replicas.raw()) {
+    const auto held = holders.find(BrokerId(id));
+    if (held != holders.end() && (best == kNoBroker || log_rank(*held->second) > log_rank(*holders.at(best))))
+      best = held->first;
+  }
+  return best;
+}
+
+BrokerId most_trusted_replica(const PartitionRegistration& p) {
+  if (p.has_leader()) return p.leader;
+  for (const ReplicaList* list : {&p.isr, &p.elr, &p.last_known_elr, &p.replicas})
+    for (const int32_t id : list->raw())
+      if (id >= 0 && p.replicas.contains(BrokerId(id))) return BrokerId(id);
+  return kNoBroker;
+}
+
+class ImageRecovery {
+ public:
+  ImageRecovery(const ClusterImage& source, std::span<const NodeBackup> nodes)
+      : source_(source),
+        version_(source.metadata_version()),
+        nodes_(nodes),
+        replay_(std::make_shared<ClusterImage>(source)) {
+    for (const NodeBackup& node : nodes)
+      for (const ListedLog& log : node.logs) {
+        ListedTopic& topic = listed_[log.id.topic_id];
+        topic.name = log.topic;
+        topic.partitions[log.id.partition][node.node] = &log;
+      }
+  }
+
+  Result<RecoveredImage> run(WallMs now) {
+    fence_brokers();
+    for (const auto& [id, topic] : listed_)
+      if (!source_.topic(id)) add_topic(id, topic);
+    const auto topics = replay_.image().topics();
+    topics.for_each([&](const Uuid&, const TopicImage& topic) { reset_topic(topic); });
+    const int64_t used = std::max(source_.next_producer_id().value_or(0), now * kProducerIdsPerMs);
+    write(protocol::ProducerIdsRecord{
+        .broker_id = -1,
+        .broker_epoch = -1,
+        .next_producer_id = std::min(used, INT64_MAX - kLostProducerIds) + kLostProducerIds});
+    TRY(status_);
+    return RecoveredImage{replay_.image(), std::move(notes_)};
+  }
+
+ private:
+  template <class Record>
+  void write(const Record& record, int16_t version = 0) {
+    RecordBuffer encoded;
+    encoded.add(record, version);
+    if (status_)
+      status_ = replay_.replay(encoded[0], {source_.offset(), source_.epoch(), source_.last_timestamp()});
+  }
+
+  void fence_brokers() {
+    source_.brokers().for_each([&](BrokerId, BrokerRegistration broker) {
+      broker.fenced = true;
+      broker.in_controlled_shutdown = false;
+      write(broker.to_record(version_), version_.register_broker_record);
+    });
+    // An election waits only for the logs of registered brokers.
+    for (const NodeBackup& node : nodes_) {
+      if (node.logs.empty() || source_.broker(node.node)) continue;
+      BrokerRegistration broker{.id = node.node, .epoch = BrokerEpoch(0), .log_dirs = node.directories};
+      for (const SupportedFeature& feature : registered_features())
+        broker.features[std::string(feature.name)] = {feature.min_level, feature.max_level};
+      write(broker.to_record(version_), version_.register_broker_record);
+    }
+  }
+
+  void configure(std::string_view topic, std::string_view key, std::string_view value) {
+    write(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(ConfigType::kTopic),
+                                 .resource_name = topic,
+                                 .name = key,
+                                 .value = value});
+  }
+
+  // No record sets the epochs of an existing partition.
+  void remove_partitions(const TopicImage& topic) {
+    const ConfigValues* found = replay_.image().configs(ConfigType::kTopic, topic.name);
+    const ConfigValues values = found ? *found : ConfigValues();
+    write(protocol::RemoveTopicRecord{.topic_id = topic.id});
+    write(protocol::TopicRecord{.name = topic.name, .topic_id = topic.id});
+    values.for_each(
+        [&](const std::string& key, const std::string& value) { configure(topic.name, key, value); });
+  }
+
+  void add_topic(const Uuid& id, const ListedTopic& topic) {
+    const auto knew_it_earlier = [&](const NodeBackup& node) {
+      return node.image.topic(id) && is_older(node.image, source_);
+    };
+    if (std::ranges::any_of(nodes_, knew_it_earlier)) return;  // deleted while its broker was down
+    if (const TopicImage* namesake = replay_.image().topic(topic.name)) {
+      if (listed_.contains(namesake->id))
+        return notes_.push_back(
+            fmt::format("topic {} has logs with two topic ids. It gets id {}; brokers keep the logs of id {} "
+                        "in -stray directories",
+                        topic.name, namesake->id.text(), id.text()));
+      write(protocol::RemoveTopicRecord{.topic_id = namesake->id});
+    }
+    write(protocol::TopicRecord{.name = topic.name, .topic_id = id});
+    configure(topic.name, "cleanup.policy", is_internal_topic(topic.name) ? "compact" : "delete");
+    configure(topic.name, "retention.ms", "-1");
+    configure(topic.name, "retention.bytes", "-1");
+    notes_.push_back(
+        fmt::format("topic {} is not in the metadata, and is rebuilt from its logs{}", topic.name,
+                    is_internal_topic(topic.name)
+                        ? ""
+                        : ". Its configuration is lost: it keeps all records until you configure it"));
+  }
+
+  void reset_topic(const TopicImage& topic) {
+    auto& logs = listed_[topic.id].partitions;
+    const auto known = static_cast<int32_t>(topic.partitions.size());
+    const int32_t last = std::max(known - 1, logs.empty() ? 0 : logs.rbegin()->first.value);
+    if (last >= known && last > kMaxListedPartition) {
+      status_ =
+          invalid_config(fmt::format("the log {}-{} has an implausible partition number. Move its directory "
+                                     "away, and back that node up again",
+                                     topic.name, last));
+      return;
+    }
+    if (known > 0 && last >= known)
+      notes_.push_back(
+          fmt::format("topic {} has logs for {} partitions, and grows from {}", topic.name, last + 1, known));
+    remove_partitions(topic);
+    int32_t without_log = 0, moved = 0;
+    for (int32_t number = 0; number <= last; ++number) {
+      const PartitionId index(number);
+      const LogHolders& holders = logs[index];
+      const PartitionRegistration* before = topic.partition(index);
+      PartitionRegistration partition = before ? *before : PartitionRegistration{};
+      // A new partition whose logs are all missing goes to the brokers of the last one.
+      assign(partition, before || !holders.empty() ? holders : logs.rbegin()->second, number);
+      without_log += holders.empty() ? 1 : 0;
+      moved += before && before->replicas != partition.replicas ? 1 : 0;
+      write(without_leader(partition, holders).to_record(topic.id, index), version_.partition_record);
+    }
+    if (moved > 0)
+      notes_.push_back(
+          fmt::format("topic {}: {} of {} partitions have logs on other brokers, which become replicas",
+                      topic.name, moved, last + 1));
+    if (without_log > 0)
+      notes_.push_back(
+          fmt::format("topic {}: {} of {} partitions have no log on these nodes. Their records are on other "
+                      "brokers, lost or deleted",
+                      topic.name, without_log, last + 1));
+  }
+
+  // A broker with an unassigned log replaces a placeholder, or a replica that is known to have no log, or else is added.
+  void assign(PartitionRegistration& p, const LogHolders& holders, int32_t number) const {
+    std::vector<int32_t> replicas = p.replicas.to_vector();
+    const BrokerId best = best_holder(p.replicas, holders);
+    const auto is_vacant = [&](int32_t id) {
+      return id < 0 || (!holders.contains(BrokerId(id)) &&
+                        std::ranges::find(nodes_, BrokerId(id), &NodeBackup::node) != nodes_.end());
+    };
+    for (const auto& [id, log] : holders) {
+      const bool superseded = best != kNoBroker && log->end.epoch < p.leader_epoch &&
+                              log_rank(*log) <= log_rank(*holders.at(best));
+      if (p.replicas.contains(id) || superseded) continue;
+      if (const auto vacant = std::ranges::find_if(replicas, is_vacant); vacant != replicas.end())
+        *vacant = id.value;
+      else
+        replicas.push_back(id.value);
+    }
+    if (p.replicas.empty() && !replicas.empty())  // spreads the preferred leaders
+      std::ranges::rotate(replicas, replicas.begin() + number % std::ssize(replicas));
+    std::vector<Uuid> directories;
+    for (const int32_t id : replicas) {
+      const auto held = holders.find(BrokerId(id));
+      directories.push_back(held == holders.end() ? p.directory_of(BrokerId(id)) : held->second->directory);
+    }
+    if (ReplicaList(replicas) != p.replicas) p.adding_replicas = p.removing_replicas = ReplicaList();
+    p.replicas = ReplicaList(replicas);
+    p.directories = DirectoryList(directories);
+  }
+
+  // The controller's condition for an election from reported logs.
+  bool brokers_report_logs(const ReplicaList& replicas) const {
+    int registered = 0;
+    for (const int32_t id : replicas.raw())
+      if (const BrokerRegistration* broker = replay_.image().broker(BrokerId(id))) {
+        if (!has_safety_version(broker->features)) return false;
+        ++registered;
+      }
+    return registered > 1;
+  }
+
+  static int32_t skip_lost_changes(int32_t epoch) {
+    return std::min(epoch, INT32_MAX - 2 * kLostPartitionChanges) + kLostPartitionChanges;
+  }
+
+  PartitionRegistration without_leader(const PartitionRegistration& p, const LogHolders& holders) const {
+    LeaderEpoch epoch = p.leader_epoch;
+    for (const auto& [id, log] : holders) epoch = std::max(epoch, log->end.epoch);
+    PartitionRegistration out{.replicas = p.replicas,
+                              .removing_replicas = p.removing_replicas,
+                              .adding_replicas = p.adding_replicas,
+                              .directories = p.directories,
+                              .leader_epoch = LeaderEpoch(skip_lost_changes(epoch.value)),
+                              .partition_epoch = PartitionEpoch(skip_lost_changes(p.partition_epoch.value))};
+    if (brokers_report_logs(p.replicas)) return out;
+    BrokerId best = best_holder(p.replicas, holders);
+    if (best == kNoBroker) best = most_trusted_replica(p);
+    if (best == kNoBroker) return out;
+    out.isr = ReplicaList{best.value};
+    // It leaves the ISR if it registers after an unclean stop, and is then elected as the last known leader.
+    if (source_.feature_level(kEligibleLeaderReplicasFeature) > 0) out.last_known_elr = out.isr;
+    return out;
+  }
+
+  const ClusterImage& source_;
+  const MetadataVersion& version_;
+  std::span<const NodeBackup> nodes_;
+  ImageReplay replay_;
+  std::map<Uuid, ListedTopic> listed_;
+  std::vector<std::string> notes_;
+  Status status_;
+};
+
+}  // namespace
+
+bool is_older(const ClusterImage& image, const ClusterImage& other) {
+  return std::tuple(!image.empty(), image.epoch(), image.offset()) <
+         std::tuple(!other.empty(), other.epoch(), other.offset());
+}
+
+Result<RecoveredImage> recover_image(const ClusterImage& source, std::span<const NodeBackup> nodes,
+                                     WallMs now) {
+  return ImageRecovery(source, nodes).run(now);
+}
+
+}  // namespace moldau
