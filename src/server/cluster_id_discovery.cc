@@ -1,5 +1,8 @@
 #include "server/cluster_id_discovery.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
 #include "raft/driver/raft_directory.h"
@@ -10,6 +13,7 @@ namespace {
 
 constexpr std::string_view kComponent = "server";
 constexpr Duration kSayEvery = std::chrono::seconds(5);
+constexpr Duration kProbeBeforeSaying = std::chrono::seconds(1);
 
 // Of the voters that haven't been heard, with their addresses.
 std::string names_of(const std::vector<BrokerId>& missing, const NodeOptions& options) {
@@ -30,16 +34,97 @@ ClusterIdDiscovery::ClusterIdDiscovery(Parts parts, Events events)
       home_(parts.runtime.control_lane()),
       state_(parts.storage.identity.cluster_id.empty() ? State::kUnknown : State::kKnown) {}
 
-void ClusterIdDiscovery::start() {
+std::vector<io::Endpoint> ClusterIdDiscovery::controllers_to_probe() const {
+  const auto& own = parts_.options.advertised_controllers;
+  std::vector<io::Endpoint> others;
+  for (const io::Endpoint& at : other_controllers(parts_.options))
+    if (std::ranges::find(own, at, &Listener::address) == own.end() &&
+        std::ranges::find(others, at) == others.end())
+      others.push_back(at);
+  return others;
+}
+
+void ClusterIdDiscovery::probe(Duration timeout, QuorumProbe::Done done) {
+  const RaftDriver& raft = *parts_.storage.raft;
+  probe_ = std::make_unique<QuorumProbe>(
+      home_, *raft.options().peers, controllers_to_probe(), raft.cluster().own(), timeout,
+      [this, done = std::move(done)](const std::vector<ProbedController>& controllers) {
+        probe_.reset();
+        done(controllers);
+      });
+}
+
+void ClusterIdDiscovery::check_first_start(std::function<void()> then) {
+  const RaftDriver& raft = *parts_.storage.raft;
+  const Quorum& quorum = raft.quorum();
+  const OffsetAndEpoch start = raft.snapshots().empty() ? kBootstrapSnapshot : raft.snapshots().back().id;
+  // A former leader starts as kResigned, and a former candidate in a later epoch.
+  const bool is_first = quorum.role() == Quorum::Role::kUnattached &&
+                        OffsetAndEpoch{raft.next_offset(), quorum.epoch()} == start;
+  if (!is_first || !quorum.is_voter() || quorum.voters().size() > 1 || controllers_to_probe().empty())
+    return then();
+  probe(raft.options().request_timeout,
+        [this, start, then = std::move(then)](const std::vector<ProbedController>& controllers) {
+          if (const Status alone = check_no_other_quorum(controllers, start.epoch); !alone)
+            return events_.on_failed(alone.error());
+          parts_.runtime.logger().info(kComponent, "starting a quorum with this node as its only voter: " +
+                                                       describe_responses(controllers));
+          then();
+        });
+}
+
+void ClusterIdDiscovery::say_later() {
   say_timer_ = home_.after(kSayEvery, [this] { say(); });
+  probe_timer_ = home_.after(kSayEvery - kProbeBeforeSaying, [this] {
+    if (has_leader() || !parts_.storage.raft->refused_by().empty() || controllers_to_probe().empty())
+      return probed_.clear();
+    probe(kProbeBeforeSaying * 9 / 10,
+          [this](const std::vector<ProbedController>& controllers) { probed_ = controllers; });
+  });
+}
+
+void ClusterIdDiscovery::start() {
+  say_later();
   if (state_ == State::kKnown) events_.on_known(parts_.storage.identity.cluster_id);
 }
 
 void ClusterIdDiscovery::stop() {
   say_timer_.cancel();
+  probe_timer_.cancel();
+  probe_.reset();
+}
+
+void ClusterIdDiscovery::warn_of_replaced_disk() {
+  const RaftDriver& raft = *parts_.storage.raft;
+  const VoterNode* voter = raft.quorum().voters().find(parts_.options.node_id);
+  if (!voter || raft.quorum().is_voter() || raft.options().auto_join || !parts_.options.is_controller ||
+      !has_leader() || std::exchange(warned_of_disk_, true))
+    return;
+  parts_.runtime.logger().warn(
+      kComponent,
+      fmt::format("this controller has a new disk and does not vote: voter {0} has directory id {1}, this "
+                  "node {2}. If the old disk will not return, run "
+                  "moldau quorum remove {0} --directory-id {1}, then moldau quorum add {0} --listener "
+                  "NAME://HOST:PORT",
+                  voter->key.id.value, voter->key.directory_id.text(), raft.options().directory_id.text()));
+}
+
+// The broker's registration and the epochs of its replicas may not exist in the recovered metadata.
+Status ClusterIdDiscovery::check_same_history() {
+  const RaftDriver& raft = *parts_.storage.raft;
+  const ClusterImage& image = parts_.follower.replay().image();
+  if (!parts_.options.is_broker || image.empty()) return {};
+  if (followed_epoch_ && predates_recovery(*followed_epoch_, image.epoch()))
+    return fail(
+        ErrorCode::kStaleBrokerEpoch,
+        "the metadata quorum was recovered while this broker ran with the old metadata. Start it again");
+  if (raft.high_watermark() && image.epoch() == raft.quorum().epoch()) followed_epoch_ = image.epoch();
+  return {};
 }
 
 Status ClusterIdDiscovery::on_commits_delivered() {
+  TRY(check_same_history());
+  warn_of_replaced_disk();
   const ImageReplay& replay = parts_.follower.replay();
   if (compared_ || !replay.is_whole() || replay.image().empty()) return {};
   const ClusterImage& image = replay.image();
@@ -100,8 +185,20 @@ void ClusterIdDiscovery::store(const std::string& id) {
 void ClusterIdDiscovery::say() {
   if (state_ != State::kKnown || !has_leader())
     parts_.runtime.logger().warn(
-        kComponent, "the node " + with_config_arguments(waits_for(), parts_.options.config_arguments));
-  say_timer_ = home_.after(kSayEvery, [this] { say(); });
+        kComponent,
+        "the node " + with_config_arguments(waits_for(), parts_.options.config_arguments) + probe_findings());
+  say_later();
+}
+
+std::string ClusterIdDiscovery::probe_findings() const {
+  if (probed_.empty() || has_leader()) return {};
+  std::string text = ". Other controllers: " + describe_responses(probed_);
+  if (parts_.storage.raft->quorum().epoch() > LeaderEpoch(0))
+    text +=
+        ". The cluster exists, so do not format its voters. If most of them have permanently lost their "
+        "metadata logs, "
+        "see moldau quorum recover in docs/operate/recover.md";
+  return text;
 }
 
 // That it follows: not one that it only remembers or was told of, nor one of another cluster, which refuses it.
@@ -129,8 +226,12 @@ std::string ClusterIdDiscovery::without_leader() const {
     return missing.empty() ? none : none + "; no response from " + names_of(missing, options);
   }
   const std::string none = "none of controller.quorum.bootstrap.servers reports a leader";
-  if (!options.is_controller || state_ == State::kKnown) return none;
-  return none + ". To start a new quorum without controller.quorum.voters, format its first controller: " +
+  if (!options.is_controller || state_ == State::kKnown || raft.quorum().epoch() > LeaderEpoch(0))
+    return none;
+  // With a new id, the command cannot harm a cluster whose controllers are only down.
+  return none +
+         ". Only to start a new, empty cluster, format its first controller with a new id from moldau "
+         "storage random-uuid: " +
          "moldau storage format --standalone --cluster-id ID --config FILE";
 }
 

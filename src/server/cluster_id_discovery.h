@@ -9,12 +9,14 @@
 //   D1  nothing is said in the name of a cluster before its id is committed, and in the directories
 //   D2  a node never changes its cluster: another id in the log is a fault, and the files stay as they are
 //   D3  while it waits, or, its id known, for a leader of the quorum, it says every 5 s what for
+//   D4  a sole voter asks the other controllers before it begins a quorum
 // Owner: the control lane.
 #pragma once
 #include <functional>
 #include <string>
 
 #include "raft/metadata/metadata_follower.h"
+#include "server/probe/quorum_probe.h"
 #include "server/storage.h"
 
 namespace moldau::server {
@@ -36,6 +38,8 @@ class ClusterIdDiscovery final : public RaftListener {
 
   // RaftListener; after the follower.
   Status on_commits_delivered() override;
+  // Before raft starts (D4). Calls `then`, or on_failed; neither after stop().
+  void check_first_start(std::function<void()> then);
   // When raft has started. on_known comes at once if the directories have the id.
   void start();
   void stop();  // also when the node has started: it has nothing to say any more
@@ -46,7 +50,13 @@ class ClusterIdDiscovery final : public RaftListener {
   enum class State { kUnknown, kStoring, kKnown };
 
   void store(const std::string& id);
+  std::vector<io::Endpoint> controllers_to_probe() const;
+  void probe(Duration timeout, QuorumProbe::Done done);
+  void say_later();
   void say();
+  void warn_of_replaced_disk();
+  Status check_same_history();
+  std::string probe_findings() const;
   bool has_leader() const;
   std::string without_leader() const;
   std::string how_to_format() const;
@@ -56,6 +66,11 @@ class ClusterIdDiscovery final : public RaftListener {
   io::Lane& home_;
   State state_;
   bool compared_ = false;  // with the log
+  bool warned_of_disk_ = false;
+  std::optional<LeaderEpoch> followed_epoch_;  // of the last image that a leader has confirmed
+  std::unique_ptr<QuorumProbe> probe_;
+  std::vector<ProbedController> probed_;
+  io::Timer probe_timer_;
   io::Timer say_timer_;
   io::Timer store_timer_;
   io::Lifetime lifetime_;

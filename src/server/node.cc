@@ -244,10 +244,12 @@ void Node::Core::on_storage(Result<Storage> opened) {
   controllers_->attach(*storage_->raft);
   if (options_.is_broker) build_broker();
   storage_->raft->add_listener(*log_server_);
-  storage_->raft->start([this](const Error& error) { fail(error); });
-  serve_controllers();
-  discovery_->start();
-  watch_disks();
+  discovery_->check_first_start([this] {
+    storage_->raft->start([this](const Error& error) { fail(error); });
+    serve_controllers();
+    discovery_->start();
+    watch_disks();
+  });
 }
 
 // Who reads the id begins here.
