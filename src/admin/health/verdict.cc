@@ -132,15 +132,22 @@ void add_awaited_repair(Verdict& verdict, const ClusterState& state, int32_t sto
     }
 }
 
+std::string why_voter_lags(const QuorumView& quorum, const QuorumMember& voter) {
+  if (!quorum.is_caught_up(voter.id))
+    return fmt::format("voter {} is not caught up with active controller {}", voter.id, quorum.leader);
+  return fmt::format(
+      "voter {0} runs with a new disk, and does not vote. If the old disk will not return, run `moldau "
+      "quorum remove {0}`, then `moldau quorum add {0}`",
+      voter.id);
+}
+
 }  // namespace
 
 Verdict judge_health(const ClusterState& state) {
   Verdict verdict;
   for (const QuorumMember& member : state.quorum.members)
     if (member.is_voter && !member.caught_up)
-      verdict.reasons.push_back(
-          {"lagging_voter", fmt::format("voter {} is not caught up with active controller {}", member.id,
-                                        state.quorum.leader)});
+      verdict.reasons.push_back({"lagging_voter", why_voter_lags(state.quorum, member)});
   for (const auto& [id, broker] : state.brokers) {
     switch (broker.condition) {
       case BrokerCondition::kUp: break;
