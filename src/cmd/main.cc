@@ -14,6 +14,7 @@
 #include "cmd/client.h"
 #include "cmd/config_check.h"
 #include "cmd/migrate_command.h"
+#include "cmd/recovery_commands.h"
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
@@ -39,6 +40,8 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cli::acl_command());
   clients.push_back(cli::user_command());
   clients.push_back(cmd::migrate_command());
+  clients.push_back(cmd::metadata_command());
+  std::ranges::transform(clients, clients.begin(), cmd::with_quorum_recover);
   for (const cli::ClientCommand& command : clients)
     all.push_back({command.name, command.description,
                    [command](Args args) { return cmd::run_client(cmd::with_config_check(command), args); },

@@ -14,6 +14,7 @@ enum class ReportKind : int8_t {
   kPartitionHistory = 2,  // DescribeQuorum
   kHealth = 3,            // DescribeCluster, on a broker listener
   kTraffic = 4,           // likewise
+  kMetadataBackup = 5,    // likewise; not JSON, but metadata/backup/node_backup.h
 };
 
 // The values of DescribeCluster's field `storage.action`. Each is followed by the node's report about damage.

@@ -2,6 +2,7 @@
 
 #include "config/internal_topics.h"
 #include "controller/status/controller_status.h"
+#include "metadata/backup/node_backup.h"
 
 namespace moldau::server {
 namespace {
@@ -20,8 +21,20 @@ api::AutoCreateOptions auto_create_options(const NodeOptions& options) {
   return out;
 }
 
+admin::NodeReports::Writer backup_report(const ReportParts& parts) {
+  const Quorum& quorum = parts.raft.quorum();
+  NodeBackup backup{.node = parts.raft.options().node_id,
+                    .cluster_id = parts.raft.cluster().own().value_or(""),
+                    .image = *parts.images.shared(parts.services.runtime.control_lane()),
+                    .quorum_epoch = quorum.epoch(),
+                    .dynamic_quorum = quorum.is_dynamic(),
+                    .voters = quorum.voters().ids()};
+  return [backup = std::move(backup)] { return encode_backup(backup); };
+}
+
 Result<admin::NodeReports::Writer> controller_report(const ReportParts& parts,
                                                      const ports::ReportRequest& request) {
+  if (request.kind == ReportKind::kMetadataBackup) return backup_report(parts);
   if (!parts.controller) return fail(ErrorCode::kNotLeaderOrFollower);
   if (request.kind == ReportKind::kControllerStatus) {
     auto status = parts.controller->status();

@@ -87,10 +87,14 @@ void handle_broker_describe_cluster(Services& services, Call call) {
     return call.refuse_whole(fits.error());
   if (request->storage.action != 0) return handle_storage_request(services, std::move(call), *request);
   if (request->report != 0) {
-    if (!require(services, call, AclOperation::kDescribe, ResourceType::kCluster, kClusterResource)) return;
-    return reply_with_report<DescribeClusterResponse>(services, std::move(call),
-                                                      {ReportKind{request->report}},
-                                                      {ReportKind::kHealth, ReportKind::kTraffic});
+    // A backup has the credentials, so it needs the same permission as fetching the metadata log.
+    const bool is_backup = ReportKind{request->report} == ReportKind::kMetadataBackup;
+    if (!require(services, call, is_backup ? AclOperation::kClusterAction : AclOperation::kDescribe,
+                 ResourceType::kCluster, kClusterResource))
+      return;
+    return reply_with_report<DescribeClusterResponse>(
+        services, std::move(call), {ReportKind{request->report}},
+        {ReportKind::kHealth, ReportKind::kTraffic, ReportKind::kMetadataBackup});
   }
   DescribeClusterResponse response;
   std::vector<BrokerId> unfenced;
