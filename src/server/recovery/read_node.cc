@@ -43,7 +43,7 @@ Status for_each_batch_in(io::FileSystem& files, const std::string& path,
       return fail(ErrorCode::kKafkaStorageError, "the rest of the file is incomplete or unreadable");
     if (chunk->empty()) return {};
     BatchWalk walk(*chunk, CrcCheck::kTrust);
-    for (NextBatch next = walk.next(); next.what == BatchFound::kBatch; next = walk.next()) TRY(visit(next));
+    for (NextBatch next = walk.next(); next.whole(); next = walk.next()) TRY(visit(next));
   }
 }
 
@@ -121,6 +121,7 @@ class IntactMetadataReader {
   }
 
   Status read_batch(const NextBatch& batch) {
+    if (batch.what != BatchFound::kBatch) return fail(ErrorCode::kKafkaStorageError, describe(batch));
     const BatchHeader header = batch.header();
     if (!in_log_ && header.base_offset() < end_.offset) return {};  // the snapshot has it
     in_log_ = true;
@@ -173,8 +174,9 @@ Result<OffsetAndEpoch> find_log_end(io::FileSystem& files, const std::string& di
   if (!known)  // a torn tail ends the log, as it will at the next start
     (void)for_each_batch_in(files, directory + "/" + offset_file_name(segments.back(), kLogSuffix),
                             [&](const NextBatch& batch) -> Status {
-                              if (!crc_matches(batch.bytes)) return fail(ErrorCode::kCorruptMessage);
-                              end = {batch.header().next_offset(), batch.header().leader_epoch()};
+                              if (!stored_crc_matches(batch.bytes)) return fail(ErrorCode::kCorruptMessage);
+                              end.offset = batch.last_offset() + int64_t{1};
+                              if (batch.what == BatchFound::kBatch) end.epoch = batch.header().leader_epoch();
                               return {};
                             });
   if (const auto epochs = parse_leader_epochs(
