@@ -56,6 +56,29 @@ TEST(QuorumTest, a_single_voter_leads_at_once_in_an_epoch_that_nobody_has_used) 
   }
 }
 
+TEST(QuorumTest, OldVotersElectOnlyTheRecoveredLog) {
+  const OffsetAndEpoch old{Offset(9), LeaderEpoch(4)}, recovered{Offset(1000), LeaderEpoch(300'000)};
+  for (const LeaderEpoch stored : {old.epoch, recovered.epoch}) {
+    Quorum quorum = restored(3, ElectionState{.epoch = stored}, old);
+    const auto grants = [&](int32_t id, const OffsetAndEpoch& end) {
+      quorum.on_voter_heard(BrokerId(id), true, end, kStart);
+      return quorum.on_vote({{BrokerId(id), {}}, recovered.epoch, end, true}, kStart).granted;
+    };
+    EXPECT_FALSE(grants(2, old));
+    EXPECT_TRUE(polled(quorum, kStart + std::chrono::hours(1)).votes.empty());
+    quorum.on_voter_heard(BrokerId(3), true, recovered, kStart);
+    EXPECT_FALSE(grants(2, old));
+    EXPECT_TRUE(grants(3, recovered));
+  }
+}
+
+TEST(QuorumTest, ANewlyFormattedVoterYieldsToAnOlderQuorum) {
+  Quorum quorum = restored(3, std::nullopt);
+  quorum.on_epoch_answer({ErrorCode::kNone, {kNoBroker, LeaderEpoch(4)}, {}}, kStart);
+  EXPECT_TRUE(polled(quorum, kStart + milliseconds(4000)).votes.empty());
+  EXPECT_FALSE(polled(quorum, kStart + milliseconds(5000)).votes.empty());
+}
+
 TEST(QuorumTest, the_high_watermark_moves_only_onto_records_of_the_epoch_and_never_back) {
   Quorum quorum = restored(1, ElectionState{.epoch = LeaderEpoch(1)}, {Offset(10), LeaderEpoch(1)});
   polled(quorum, kStart);
