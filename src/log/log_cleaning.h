@@ -23,10 +23,10 @@
 #include <vector>
 
 #include "io/file_system.h"
-#include "log/batch_cursor.h"
+#include "log/walk/batch_cursor.h"
 #include "log/cleaner/batch_cleaner.h"
 #include "log/cleaner/clean_choice.h"
-#include "log/index_build.h"
+#include "log/walk/index_build.h"
 #include "log/log_options.h"
 #include "log/log_works.h"
 #include "log/segment_search.h"

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "log/index_build.h"
+#include "log/walk/index_build.h"
 #include "log/log.h"
 #include "log/removed/removed_batches.h"
 #include "log/segment.h"

@@ -1,4 +1,4 @@
-#include "log/batch_cursor.h"
+#include "log/walk/batch_cursor.h"
 
 #include <algorithm>
 
