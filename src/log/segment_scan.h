@@ -16,15 +16,9 @@
 #include "io/file_system.h"
 #include "log/state/batch_frame.h"
 #include "log/state/producer_state.h"
+#include "log/state/scanned_batch.h"
 
 namespace moldau {
-
-struct ScannedBatch {
-  BatchFrame frame;
-  int64_t position = 0;
-  uint8_t header[kBatchHeaderSize] = {};  // format 2 only
-  std::optional<EndTransactionMarker> marker;
-};
 
 struct ScanRules {
   Offset base;  // of the segment

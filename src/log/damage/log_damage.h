@@ -18,6 +18,7 @@
 namespace moldau {
 
 inline constexpr std::string_view kDamageFile = "damaged-ranges";
+inline constexpr Offset kBeyondAnyOffset{INT64_MAX};
 
 struct DamagedRange {
   Offset first{0};  // may be below the log start offset
@@ -31,8 +32,12 @@ struct DamagedRange {
 
 // The producer state was computed from batches of which some were damaged. It is computed again after their repair.
 struct StateDoubt {
-  Offset from{0};                      // the first offset that was left out
-  std::optional<Offset> transactions;  // from here on, it is unknown which records are aborted
+  Offset from{0};  // the base offset of the first segment whose transaction index may be wrong
+  Offset end =
+      kBeyondAnyOffset;  // of the last one; without an end, the snapshots and the present state may be wrong too
+  Offset transactions = kBeyondAnyOffset;  // from here up to `end`, it is unknown which records are aborted
+
+  bool covers(Offset segment) const { return segment >= from && segment < end; }
   bool operator==(const StateDoubt&) const = default;
 };
 
@@ -63,8 +68,15 @@ class LogDamage {
   const std::optional<StateDoubt>& doubt() const { return doubt_; }
   void add_doubt(StateDoubt doubt);
   void clear_doubt();
-  // Forgets the segments below `first_segment`, and everything from the offset `end` on.
-  void keep_between(Offset first_segment, Offset end);
+  bool can_resolve_doubt() const;
+  bool hides_nothing(const DamagedRange& range) const {
+    return range.first == range.end || range.end <= log_start_;
+  }
+  void set_log_start(Offset log_start);
+  // A repair has brought records that compaction must see again, whatever its checkpoint says.
+  Offset dirty_from() const { return dirty_from_; }
+  void set_dirty_from(Offset offset);
+  void forget(Offset from, Offset end);  // the segments that begin there are gone
 
   // The content of kDamageFile, empty if none is needed. It has only offsets: the bytes are examined again at each start.
   std::string format() const;
@@ -77,6 +89,8 @@ class LogDamage {
   std::set<Offset> suspects_;
   std::set<Offset> bad_indexes_;
   std::optional<StateDoubt> doubt_;
+  Offset log_start_{0};
+  Offset dirty_from_ = kBeyondAnyOffset;
   uint64_t version_ = 0;
   std::function<void()> listener_;
 };

@@ -1,0 +1,113 @@
+#include "log/damage/batch_judge.h"
+
+#include <algorithm>
+
+namespace moldau {
+
+BatchJudge::BatchJudge(JudgeRules rules, int64_t position, Visitor visitor)
+    : rules_(std::move(rules)),
+      visitor_(std::move(visitor)),
+      next_(rules_.base),
+      position_(position),
+      epoch_(rules_.epoch_before) {}
+
+bool BatchJudge::may_follow(const BatchFrame& frame) const {
+  return frame.base_offset >= next_ && frame.last_offset < rules_.end &&
+         frame.last_offset - rules_.base <= INT32_MAX;
+}
+
+void BatchJudge::add(const ScannedBatch& batch) {
+  // The page cache may still show what the disk has lost.
+  for (const DamagedRange& range : rules_.known)
+    if (batch.position >= range.begin_byte && batch.position < range.end_byte) return;
+  waiting_.push_back(batch);
+  if (waiting_.size() > 2) decide();
+}
+
+void BatchJudge::add_bad_bytes(int64_t position, std::string_view reason) {
+  if (reasons_.size() < 8) reasons_.emplace_back(position, reason);  // only the first of a range is shown
+}
+
+void BatchJudge::finish(int64_t position) {
+  end_position_ = position;
+  while (!waiting_.empty()) decide();
+  close_range(rules_.end == kBeyondAnyOffset ? next_ : std::max(next_, rules_.end), position);
+}
+
+void BatchJudge::decide() {
+  const ScannedBatch batch = waiting_.front();
+  waiting_.pop_front();
+  if (has_wrong_offset(batch)) return add_bad_bytes(batch.position, "the base offset is wrong");
+  if (has_wrong_epoch(batch.frame)) return add_bad_bytes(batch.position, "the leader epoch is wrong");
+  close_range(batch.frame.base_offset, batch.position);
+  next_ = batch.frame.next_offset();
+  position_ = batch.end_position();
+  epoch_ = batch.frame.leader_epoch;
+  last_differed_ = differs_from_history(batch.frame);
+  history_differs_ = history_differs_ || last_differed_;
+  if (visitor_.on_batch) visitor_.on_batch(batch);
+}
+
+bool BatchJudge::has_wrong_offset(const ScannedBatch& batch) const {
+  const BatchFrame& frame = batch.frame;
+  if (!may_follow(frame)) return true;
+  const bool after_damage = batch.position > position_;
+  const bool dense = !rules_.compacted && frame.magic == kMagic2;
+  const Offset without_jump = next_ + (frame.next_offset() - frame.base_offset);
+  const bool jumps = frame.base_offset > next_;
+  if (waiting_.empty() && jumps && !frame.wrapper && without_jump == rules_.batch_end) return true;
+  const int64_t next_position = waiting_.empty() ? end_position_ : waiting_[0].position;
+  const bool before_damage = next_position > batch.end_position();
+  if (dense && jumps && before_damage && !after_damage) return true;
+  if (waiting_.empty()) return false;
+
+  const BatchFrame& second = waiting_[0].frame;
+  const Offset third = waiting_.size() > 1 ? waiting_[1].frame.base_offset : rules_.end;
+  const bool second_is_confirmed = second.next_offset() == third;
+  if (second.base_offset >= frame.next_offset())
+    return dense && after_damage && !before_damage && second_is_confirmed &&
+           second.base_offset > frame.next_offset();
+  // They overlap: this one was raised, or the second was lowered.
+  if (second.base_offset < without_jump) return false;
+  return frame.next_offset() + (second.next_offset() - second.base_offset) != third;
+}
+
+bool BatchJudge::differs_from_history(const BatchFrame& frame) const {
+  if (frame.leader_epoch == kNoLeaderEpoch || frame.base_offset >= rules_.epochs_end) return false;
+  return rules_.epochs.epoch_for_offset(frame.last_offset).value_or(frame.leader_epoch) != frame.leader_epoch;
+}
+
+bool BatchJudge::has_wrong_epoch(const BatchFrame& frame) const {
+  const LeaderEpoch epoch = frame.leader_epoch;
+  if (epoch.value < 0) return epoch != kNoLeaderEpoch;
+  const LeaderEpoch second = waiting_.empty() ? kNoLeaderEpoch : waiting_[0].frame.leader_epoch;
+  if (frame.base_offset < rules_.epochs_end)
+    return differs_from_history(frame) && !(last_differed_ && epoch == epoch_) &&
+           !(second == epoch && differs_from_history(waiting_[0].frame));
+  if (epoch < epoch_) return second != epoch;
+  return second.value >= 0 && second < epoch && second >= epoch_ &&
+         waiting_.back().frame.leader_epoch < epoch;
+}
+
+void BatchJudge::close_range(Offset end, int64_t end_byte) {
+  const bool has_bytes = end_byte > position_;
+  if (!has_bytes && end == next_) return;
+  DamagedRange range{next_, end, rules_.base, position_, end_byte, "the batches are missing"};
+  for (const auto& [position, reason] : reasons_)
+    if (has_bytes && position == position_) range.reason = reason;
+  std::erase_if(reasons_, [&](const auto& reason) { return reason.first < end_byte; });
+  Offset known_first = end, known_end = next_;
+  for (const DamagedRange& known : rules_.known) {
+    if (known.first >= end || known.end <= next_) continue;
+    known_first = std::min(known_first, known.first), known_end = std::max(known_end, known.end);
+    if (!known.reason.empty()) range.reason = known.reason;
+  }
+  if (!has_bytes) {
+    if (known_first >= known_end) return;
+    range.first = std::max(next_, known_first), range.end = std::min(end, known_end);
+  }
+  ranges_.push_back(std::move(range));
+  if (visitor_.on_range) visitor_.on_range(ranges_.back());
+}
+
+}  // namespace moldau

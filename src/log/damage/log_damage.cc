@@ -1,0 +1,132 @@
+#include "log/damage/log_damage.h"
+
+#include <algorithm>
+
+#include "base/assert.h"
+#include "log/damage/checked_rows.h"
+
+namespace moldau {
+namespace {
+
+enum DamageRow : int64_t { kRangeRow = 1, kBadIndexesRow = 2, kDoubtRow = 3, kDirtyRow = 4 };
+
+}  // namespace
+
+std::vector<DamagedRange> LogDamage::in_segment(Offset segment) const {
+  return {std::ranges::lower_bound(ranges_, segment, {}, &DamagedRange::segment),
+          std::ranges::upper_bound(ranges_, segment, {}, &DamagedRange::segment)};
+}
+
+const DamagedRange* LogDamage::next_from(Offset offset) const {
+  const auto found = std::ranges::upper_bound(ranges_, offset, {}, &DamagedRange::end);
+  return found == ranges_.end() ? nullptr : &*found;
+}
+
+bool LogDamage::contains(Offset offset) const {
+  const DamagedRange* range = next_from(offset);
+  return range && range->first <= offset;
+}
+
+bool LogDamage::can_resolve_doubt() const {
+  return doubt_ && std::ranges::none_of(ranges_, [&](const DamagedRange& range) {
+           return range.segment >= doubt_->from && range.segment < doubt_->end;
+         });
+}
+
+bool LogDamage::needs_local_repair() const {
+  return can_resolve_doubt() ||
+         std::ranges::any_of(ranges_, [&](const DamagedRange& range) { return hides_nothing(range); }) ||
+         std::ranges::any_of(bad_indexes_, [&](Offset segment) { return in_segment(segment).empty(); });
+}
+
+void LogDamage::suspect(Offset offset) {
+  if (suspects_.insert(offset).second && listener_) listener_();
+}
+
+void LogDamage::clear_suspects(Offset from, Offset end) {
+  std::erase_if(suspects_, [&](Offset offset) { return offset >= from && offset < end; });
+}
+
+void LogDamage::set_ranges(Offset segment, const std::vector<DamagedRange>& ranges) {
+  if (in_segment(segment) == ranges) return;
+  int64_t byte = 0;
+  for (const DamagedRange& range : ranges) {
+    ASSERT(range.segment == segment && range.first <= range.end && range.begin_byte >= byte,
+           "ranges are ordered");
+    byte = range.end_byte;
+  }
+  std::erase_if(ranges_, [&](const DamagedRange& range) { return range.segment == segment; });
+  ranges_.insert(std::ranges::lower_bound(ranges_, segment, {}, &DamagedRange::segment), ranges.begin(),
+                 ranges.end());
+  changed();
+}
+
+void LogDamage::set_bad_indexes(Offset segment, bool bad) {
+  if (bad ? bad_indexes_.insert(segment).second : bad_indexes_.erase(segment) > 0) changed();
+}
+
+void LogDamage::add_doubt(StateDoubt doubt) {
+  if (doubt_)
+    doubt = {std::min(doubt.from, doubt_->from), std::max(doubt.end, doubt_->end),
+             std::min(doubt.transactions, doubt_->transactions)};
+  if (doubt_ == doubt) return;
+  doubt_ = doubt;
+  changed();
+}
+
+void LogDamage::clear_doubt() {
+  if (!doubt_) return;
+  doubt_.reset();
+  changed();
+}
+
+void LogDamage::set_dirty_from(Offset offset) {
+  if (dirty_from_ == offset) return;
+  dirty_from_ = offset;
+  changed();
+}
+
+void LogDamage::set_log_start(Offset log_start) {
+  log_start_ = log_start;
+  if (!ranges_.empty() && ranges_.front().first < log_start) changed();
+}
+
+void LogDamage::forget(Offset from, Offset end) {
+  const auto goes = [&](Offset segment) { return segment >= from && segment < end; };
+  clear_suspects(from, end);
+  if (doubt_ && doubt_->from >= from && doubt_->end <= end) clear_doubt();
+  const size_t ranges =
+      std::erase_if(ranges_, [&](const DamagedRange& range) { return goes(range.segment); });
+  if (ranges + std::erase_if(bad_indexes_, goes) > 0) changed();
+}
+
+void LogDamage::changed() {
+  ++version_;
+  if (listener_) listener_();
+}
+
+std::string LogDamage::format() const {
+  std::vector<CheckedRow> rows;
+  rows.reserve(ranges_.size() + bad_indexes_.size() + 2);
+  for (const DamagedRange& range : ranges_)
+    rows.push_back({kRangeRow, range.segment.value, range.first.value, range.end.value});
+  for (const Offset segment : bad_indexes_) rows.push_back({kBadIndexesRow, segment.value, 0, 0});
+  if (doubt_) rows.push_back({kDoubtRow, doubt_->from.value, doubt_->end.value, doubt_->transactions.value});
+  if (dirty_from_ != kBeyondAnyOffset) rows.push_back({kDirtyRow, dirty_from_.value, 0, 0});
+  return format_checked_rows(rows);
+}
+
+LogDamage LogDamage::parse(std::string_view text) {
+  LogDamage damage;
+  for (const CheckedRow& row : parse_checked_rows(text)) {
+    const Offset at(row[1]);
+    if (row[0] == kRangeRow)
+      damage.ranges_.push_back({.first = Offset(row[2]), .end = Offset(row[3]), .segment = at});
+    if (row[0] == kBadIndexesRow) damage.bad_indexes_.insert(at);
+    if (row[0] == kDoubtRow) damage.doubt_ = StateDoubt{at, Offset(row[2]), Offset(row[3])};
+    if (row[0] == kDirtyRow) damage.dirty_from_ = at;
+  }
+  return damage;
+}
+
+}  // namespace moldau

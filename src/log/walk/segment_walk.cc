@@ -1,0 +1,166 @@
+#include "log/walk/segment_walk.h"
+
+#include <isa-l/crc.h>
+
+#include <algorithm>
+
+#include "base/crc32c.h"
+#include "log/state/producer_state.h"
+#include "log/state/segment_names.h"
+
+namespace moldau {
+namespace {
+
+constexpr int64_t kWalkPageBytes = 4096;
+constexpr int64_t kUnlikelyBatchBytes = 8 << 20;
+
+uint32_t stored_sum(const BatchFrame& frame, Bytes head) {
+  return frame.magic == kMagic2 ? BatchHeader(head.data()).crc()
+                                : load_be<uint32_t>(head.data() + kBatchOverhead);
+}
+
+}  // namespace
+
+io::IoResult<std::shared_ptr<io::File>> open_if_present(io::FileSystem& files, const std::string& path) {
+  auto file = files.open(path, io::OpenMode::kRead);
+  if (file || file.error().kind != io::IoError::Kind::kNotFound) return file;
+  TRY_ASSIGN(const bool has_directory, files.exists(parent_directory(path)));
+  if (has_directory) return nullptr;
+  return file;
+}
+
+SegmentWalk::SegmentWalk(JudgeRules rules, int64_t from, int64_t to, BatchJudge::Visitor visitor)
+    : judge_(std::move(rules), from, std::move(visitor)),
+      position_(from),
+      to_(to),
+      search_budget_((4 * (to - from)) + (256 << 20)) {
+  block_bytes_ = std::clamp(to - from, kWalkPageBytes, block_bytes_);
+}
+
+void SegmentWalk::limit_to(int64_t end) {
+  limit_ = end;
+  block_bytes_ = std::clamp(end - position_ + kWalkPageBytes, kWalkPageBytes, block_bytes_);
+}
+
+// At least `need` bytes, unless the file ends.
+io::IoResult<Bytes> SegmentWalk::bytes_at(int64_t position, int64_t need) {
+  if (!file_ || position >= to_) return Bytes();
+  if (position < block_begin_ || std::min(position + need, to_) > block_end_) {
+    if (!block_) block_ = std::make_unique_for_overwrite<uint8_t[]>(static_cast<size_t>(block_bytes_));
+    const int64_t wanted = std::min(position >= limit_ ? kWalkPageBytes : block_bytes_, to_ - position);
+    if (only_cache_ && !file_->cached(position, wanted))
+      return std::unexpected(io::IoError{io::IoError::Kind::kBusy, {}});
+    const MutableBytes into(block_.get(), static_cast<size_t>(wanted));
+    TRY_ASSIGN(const size_t read,
+               bypass_cache_ ? file_->read_uncached(position, into) : file_->read_at(position, into));
+    block_begin_ = position, block_end_ = position + static_cast<int64_t>(read);
+    bytes_read_ += static_cast<int64_t>(read);
+  }
+  return Bytes(block_.get() + (position - block_begin_), static_cast<size_t>(block_end_ - position));
+}
+
+io::IoResult<bool> SegmentWalk::sum_matches(int8_t magic, int64_t position, int64_t end, uint32_t stored) {
+  uint32_t crc = 0;
+  for (int64_t at = position + static_cast<int64_t>(magic == kMagic2 ? kCrcCoverageStart : kMagicOffset);
+       at < end;) {
+    TRY_ASSIGN(Bytes part, bytes_at(at, 1));
+    if (part.empty()) return false;
+    part = part.first(std::min(part.size(), static_cast<size_t>(end - at)));
+    crc = magic == kMagic2 ? crc32c_extend(crc, part) : crc32_gzip_refl(crc, part.data(), part.size());
+    at += std::ssize(part);
+  }
+  if (bad_ && crc != stored) search_budget_ -= end - position;
+  return crc == stored;
+}
+
+io::IoResult<bool> SegmentWalk::is_boundary(int64_t position) {
+  if (position == to_) return true;
+  TRY_ASSIGN(const Bytes head, bytes_at(position, kBatchHeaderSize));
+  const auto frame = parse_batch_frame(head);
+  return frame && judge_.may_follow(*frame) && position + frame->size <= to_;
+}
+
+// Moves over the batch at the position, or returns what is wrong with it.
+io::IoResult<std::string_view> SegmentWalk::take_batch() {
+  TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
+  if (head.empty()) return file_ ? "the file is too short" : "the file is missing";
+  const auto frame = parse_batch_frame(head);
+  if (!frame) return "no batch begins there";
+  ScannedBatch batch{.frame = *frame, .position = position_};
+  if (batch.end_position() > to_) return "the batch is incomplete";
+  if (frame->magic == kMagic2) std::copy_n(head.data(), kBatchHeaderSize, batch.header);
+  const uint32_t stored = stored_sum(*frame, head);
+  if (batch.end_position() <= limit_) {
+    TRY_ASSIGN(const bool matches, sum_matches(frame->magic, position_, batch.end_position(), stored));
+    if (!matches) return "the checksum is wrong";
+  }
+  if (limit_ == INT64_MAX && BatchHeader(batch.header).is_control() && frame->size <= kWalkPageBytes) {
+    TRY_ASSIGN(const Bytes whole, bytes_at(position_, frame->size));
+    if (std::ssize(whole) >= frame->size) batch.marker = end_transaction_marker(BatchHeader(whole.data()));
+  }
+  if (rejects_ && rejects_(batch))
+    judge_.add_bad_bytes(position_, "the base offset is wrong");
+  else
+    judge_.add(batch);
+  position_ = batch.end_position();
+  bad_.reset();
+  return std::string_view();
+}
+
+io::IoStatus SegmentWalk::step() {
+  TRY_ASSIGN(const std::string_view problem, take_batch());
+  if (problem.empty()) return {};
+  judge_.add_bad_bytes(position_, problem);
+  if (limit_ != INT64_MAX) {
+    position_ = to_;
+    return {};
+  }
+  BadBatch bad{.position = position_};
+  TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
+  if (const auto frame = parse_batch_frame(head)) {
+    bad.crc = stored_sum(*frame, head), bad.magic = frame->magic;
+    TRY_ASSIGN(const bool lands, is_boundary(position_ + frame->size));
+    if (lands) bad.end = position_ + frame->size;
+  }
+  bad_ = bad;
+  ++position_;
+  return {};
+}
+
+io::IoStatus SegmentWalk::search() {
+  if (position_ == bad_->end) return step();
+  TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
+  if (head.empty() || search_budget_ <= 0) {
+    position_ = position_ < bad_->end ? bad_->end : to_;
+    return {};
+  }
+  const auto frame = parse_batch_frame(head);
+  bool candidate = frame && judge_.may_follow(*frame) && position_ + frame->size <= to_;
+  if (candidate && (frame->magic != kMagic2 || frame->size > kUnlikelyBatchBytes)) {
+    search_budget_ -= kWalkPageBytes;
+    TRY_ASSIGN(candidate, is_boundary(position_ + frame->size));
+  }
+  // A record's value may be a batch. Inside the bad batch, another one begins only if the length is what was damaged.
+  if (candidate && position_ < bad_->end) {
+    TRY_ASSIGN(candidate, sum_matches(bad_->magic, bad_->position, position_, bad_->crc));
+  }
+  if (candidate) TRY(take_batch());
+  if (bad_) ++position_;
+  return {};
+}
+
+io::IoResult<int64_t> SegmentWalk::run(const io::File* file, int64_t max_bytes) {
+  file_ = file;
+  bytes_read_ = 0;
+  const int64_t begin = position_;
+  while (position_ < to_ && judge_.position() < limit_) {
+    if (position_ - begin >= std::max<int64_t>(max_bytes, 1) || bytes_read_ - block_bytes_ > max_bytes)
+      return bytes_read_;
+    TRY(bad_ ? search() : step());
+  }
+  if (!done_ && position_ >= to_) judge_.finish(to_);
+  done_ = true;
+  return bytes_read_;
+}
+
+}  // namespace moldau

@@ -1,0 +1,63 @@
+// SegmentWalk: reads a .log file in slices, verifies the checksums, finds the next batch behind bad bytes, and lets a BatchJudge
+// decide the rest. Blocking. Its time is linear in the size of the file, and its memory is one block.
+#pragma once
+#include <memory>
+
+#include "io/file_system.h"
+#include "log/damage/batch_judge.h"
+
+namespace moldau {
+
+class SegmentWalk {
+ public:
+  // `to` may lie beyond the end of the file, whose missing bytes are then damage.
+  SegmentWalk(JudgeRules rules, int64_t from, int64_t to, BatchJudge::Visitor visitor = {});
+
+  // For a read that serves the bytes below `end`: looks only at a few headers behind them, and ends at the first bad byte.
+  void limit_to(int64_t end);
+  // Fails with kBusy instead of waiting for the disk.
+  void use_only_cache() { only_cache_ = true; }
+  void bypass_cache(bool bypass) { bypass_cache_ = bypass; }
+  void reject_if(std::function<bool(const ScannedBatch&)> rejects) { rejects_ = std::move(rejects); }
+
+  // Returns the number of bytes that it has read: about `max_bytes`, at least one batch. Null: the file is missing.
+  io::IoResult<int64_t> run(const io::File* file, int64_t max_bytes = INT64_MAX);
+  bool done() const { return done_; }
+  int64_t position() const { return position_; }
+  const BatchJudge& judge() const { return judge_; }
+
+ private:
+  struct BadBatch {
+    int64_t position = 0;
+    int64_t end = 0;  // by its length field, if another batch begins there
+    uint32_t crc = 0;
+    int8_t magic = kMagic2;
+  };
+  io::IoResult<Bytes> bytes_at(int64_t position, int64_t need);
+  io::IoResult<bool> sum_matches(int8_t magic, int64_t position, int64_t end, uint32_t stored);
+  io::IoResult<bool> is_boundary(int64_t position);
+  io::IoResult<std::string_view> take_batch();
+  io::IoStatus step();
+  io::IoStatus search();
+
+  BatchJudge judge_;
+  std::function<bool(const ScannedBatch&)> rejects_;
+  const io::File* file_ = nullptr;
+  int64_t position_;
+  int64_t to_;
+  int64_t limit_ = INT64_MAX;
+  int64_t block_bytes_ = 256 << 10;
+  int64_t search_budget_;        // bytes of checksums that may turn out wrong
+  std::optional<BadBatch> bad_;  // set: searching for the next batch
+  std::unique_ptr<uint8_t[]> block_;
+  int64_t block_begin_ = 0, block_end_ = 0;
+  int64_t bytes_read_ = 0;
+  bool only_cache_ = false;
+  bool bypass_cache_ = false;
+  bool done_ = false;
+};
+
+// Null if the file is missing from a directory that exists.
+io::IoResult<std::shared_ptr<io::File>> open_if_present(io::FileSystem& files, const std::string& path);
+
+}  // namespace moldau
