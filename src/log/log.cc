@@ -131,6 +131,7 @@ Result<bool> Log::advance_log_start(Offset to, Offset high_watermark) {
                                                   std::to_string(high_watermark.value));
   if (to <= log_start_) return false;
   log_start_ = to;
+  damage_.set_log_start(to);
   if (epochs_.truncate_from_start(to)) ++epochs_version_;
   producers_.on_log_start_advanced(to);
   return true;

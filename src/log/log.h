@@ -21,6 +21,7 @@
 //   L4  indexes, leader epochs and producer state are functions of the batches below log end; what is missing on disk
 //       after a crash is rebuilt from them
 //   L5  a FileRange that was handed out stays readable while it is held, whatever happens to its segment
+//   L6  no reader gets a byte of a damaged range, or moves past one without an error
 #pragma once
 #include <algorithm>
 #include <deque>
@@ -84,8 +85,6 @@ struct LogOpen {
   std::optional<Offset> cleaned_to;  // from cleaner-offset-checkpoint; nullopt: it was never compacted
   bool clean_shutdown = false;       // the directory had a clean-shutdown marker: nothing is scanned
   bool never_compacted = false;  // on any replica, as the metadata log: a gap in the offsets proves damage
-  // Only the process has ended, so no write but the last can be torn: other bad bytes are damage, not the end of the log.
-  bool writes_survived = false;
   WallMs now_ms = 0;
   uint64_t jitter_seed = 0;  // where segment.jitter.ms is drawn from
   // Called between blocks of work from the thread that opens; returning false stops the opening with an error.
@@ -150,6 +149,7 @@ struct LogRead {
   int64_t position = 0;    // kUnknownPosition only if the range is empty
   int64_t first_batch_bytes = 0;        // of the first batch, all of it
   bool first_entry_incomplete = false;  // the first batch is larger than what was allowed
+  Offset verified_end{0};               // after the last whole batch of the range, if that was verified
   std::vector<AbortedTransaction> aborted;
   // Not null: nothing above is valid yet, the answer needs the disk. Run it in the pool, then read(request, cold) again.
   std::shared_ptr<ColdRead> cold;
@@ -163,7 +163,7 @@ struct EpochEndOffset {
 class Log {
  public:
   // Blocking. Loads the directory, recovers what an unclean stop left, and returns the log detached. Never fails because
-  // of what is in the files, only because of I/O errors: damage is cut off or rebuilt, with a line for the logger.
+  // of what is in the files, only because of I/O errors: damage is cut off, rebuilt or kept in damage(), with a line for the logger.
   static Result<std::unique_ptr<Log>> open(io::FileSystem& files, io::Logger& logger, const LogOpen& how);
   ~Log();
 
@@ -187,6 +187,7 @@ class Log {
   Result<AppendResult> append_as_follower(Bytes batches, const AppendOptions& how);
 
   // OFFSET_OUT_OF_RANGE below log start or beyond log end; OFFSET_MOVED_TO_TIERED_STORAGE if is_remote().
+  // CORRUPT_MESSAGE at damage, which is then in damage(); a read that begins before damage ends there.
   // `answered`: the ColdRead that an earlier call returned, run.
   Result<LogRead> read(const ReadRequest& request, const std::shared_ptr<ColdRead>& answered = nullptr);
   // The segments' bytes from `position` of `segment_base` up to the log's end: a follower's lag in bytes.
@@ -326,7 +327,12 @@ class Log {
   void on_renamed(const std::string& directory);
 
  private:
+  friend class LogExaminer;
   friend class LogLoader;
+  friend class LogRepair;
+  friend class ReadVerifier;
+  friend class SegmentCheck;
+  friend class StoredEvidence;
   struct PendingSnapshot {
     Offset offset;
     std::string content;
@@ -374,7 +380,6 @@ class Log {
                             LogRead& out);
 
   // compaction
-  std::vector<std::string> file_names(const Segment& segment) const;
   void install_cleaned(LogCleaning& cleaning);
 
   // flush
@@ -434,6 +439,8 @@ class Log {
       std::make_shared<int>(0);  // held by views; a new one for each layout_
   std::optional<Offset> cleaned_to_;
   mutable LogDamage damage_;
+  uint64_t damage_written_ = 0;    // the version that its file holds
+  uint32_t segment_list_sum_ = 0;  // of that file
   bool cleaning_ = false;
   int retaining_ = 0;  // retention's works that are out
   std::deque<DroppedSegment>

@@ -160,7 +160,12 @@ Offset Log::next_segment_base(const Appending& a) const {
 Status Log::write(const Appending& a) {
   Segment& segment = active();
   if (!segment.files) segment.files = std::make_unique<SegmentFiles>();
-  const auto file = open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kReadWrite);
+  auto file = open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kReadWrite);
+  if (!file && file.error().kind == io::IoError::Kind::kNotFound) {  // its batches become a damaged range
+    damage_.suspect(segment.base);
+    names_pending_ = true;
+    file = open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kCreate);
+  }
   if (!file) return storage_error("open the segment", file.error(), !may_heal(file.error()));
   const auto written = (*file)->write_at(segment.size, a.bytes);
   if (written) return {};
@@ -329,6 +334,11 @@ Status Log::complete_open(WallMs now_ms) {
   for (SegmentOpen::Wanted& wanted : work->wanted_) {
     auto& file = wanted.file;
     if (!file && wanted.suffix != kLogSuffix) continue;  // the next flush writes the index
+    if (!file && !work->rolls_ && file.error().kind == io::IoError::Kind::kNotFound) {  // as in write()
+      damage_.suspect(active().base);
+      names_pending_ = true;
+      file = files_.open(work->stem_ + std::string(kLogSuffix), io::OpenMode::kCreate);
+    }
     if (!file)
       return storage_error(work->rolls_ ? "create a segment" : "open the segment", file.error(),
                            !may_heal(file.error()));

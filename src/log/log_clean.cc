@@ -19,7 +19,7 @@ CleaningRules rules_of(const LogOptions& options) {
 }  // namespace
 
 std::unique_ptr<DirtyScan> Log::prepare_dirty_scan(WallMs now_ms) const {
-  if (fenced_ || closed_ || !options_.cleanup_compact) return nullptr;
+  if (fenced_ || closed_ || !options_.cleanup_compact || damage_.any()) return nullptr;
   auto scan = std::make_unique<DirtyScan>();
   scan->files_ = &files_;
   scan->layout_ = layout_;
@@ -98,7 +98,7 @@ Result<DirtySection> Log::complete_dirty_scan(std::unique_ptr<DirtyScan> scan, W
 
 std::unique_ptr<LogCleaning> Log::prepare_cleaning(const DirtySection& section, const CleaningOptions& how,
                                                    WallMs now_ms) {
-  if (fenced_ || closed_ || cleaning_ || retaining_ > 0) return nullptr;
+  if (fenced_ || closed_ || cleaning_ || retaining_ > 0 || damage_.any()) return nullptr;
   Offset durable = recovery_point_;
   if (!pending_snapshots_.empty()) durable = std::min(durable, pending_snapshots_.front().offset - 1);
   size_t count = 0;
@@ -113,13 +113,15 @@ std::unique_ptr<LogCleaning> Log::prepare_cleaning(const DirtySection& section, 
   cleaning->options_ = options_;
   cleaning->now_ms_ = now_ms;
   cleaning->log_start_ = local_start();
-  cleaning->first_dirty_ = std::max(section.first_dirty, segments_.front()->base);
+  cleaning->first_dirty_ = std::max(
+      std::min(section.first_dirty, std::max(damage_.dirty_from(), local_start())), segments_.front()->base);
   cleaning->round_end_ = end_of(count - 1);
   cleaning->round_segments_ = count;
   for (size_t i = 0; i < segments_.size(); ++i) {
     SegmentView& view = cleaning->views_.emplace_back(view_of(i));
     view.stem = segments_[i]->path(directory_, "");
     view.pin.reset();  // or a cleaning would wait for itself
+    if (i < count) cleaning->audits_.push_back(LogExaminer::audit(*this, i));
     cleaning->modified_ms_.push_back(segments_[i]->touched_ms);
   }
   cleaning->producers_ = last_of_producers(producers_);
@@ -180,11 +182,12 @@ void Log::install_cleaned(LogCleaning& c) {
     fresh->touched_ms = old.touched_ms;  // the last source's, as in Kafka
     size_ -= old.size;
     c.summary_.bytes_before += old.size;
-    std::vector<std::string>& names = c.replaced_.emplace_back(file_names(old));
+    std::vector<std::string>& names = c.replaced_.emplace_back(old.file_names());
     if (i > 0 && std::erase(snapshots_, old.base) > 0)  // no segment begins there any more
       names.push_back(offset_file_name(old.base, kSnapshotSuffix));
     c.removal_->segments_.push_back(names);
   }
+  damage_.forget(fresh->base, end_of(first + group.count - 1));  // they were intact when they were read
   size_ += fresh->size;
   witness_.note(extent_of(*this));
   c.summary_.bytes_after += fresh->size;
@@ -201,6 +204,7 @@ Status Log::complete_cleaning(LogCleaning& c) {
   ASSERT(c.turn_ == LogCleaning::Turn::kOver && cleaning_, "a cleaning is handed back before it is over");
   cleaning_ = false;
   --works_outstanding_;
+  if (c.suspect_) damage_.suspect(*c.suspect_);
   if (!c.status_) {
     const std::string sentence = name() + ": cannot be compacted: " + c.status_.error().message;
     if (c.status_.error().code == ErrorCode::kKafkaStorageError && !c.passes_) fence(sentence);
@@ -213,6 +217,8 @@ Status Log::complete_cleaning(LogCleaning& c) {
   }
   c.summary_.to = c.map_end_;
   cleaned_to_ = c.map_end_;
+  if (damage_.dirty_from() != kBeyondAnyOffset)
+    damage_.set_dirty_from(c.map_end_ < c.round_end_ ? c.map_end_ : kBeyondAnyOffset);
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "log/damage/checked_rows.h"
 #include "log/segment.h"
 #include "log/state/segment_names.h"
 
@@ -44,7 +45,8 @@ Status LogCleaning::check(const io::IoStatus& done) {
   return std::unexpected(io::IoError(done.error()).to_error());
 }
 
-std::unexpected<Error> LogCleaning::search_failed(const Miss& miss) {
+std::unexpected<Error> LogCleaning::search_failed(size_t segment, const Miss& miss) {
+  if (miss.corrupt) suspect_ = views_[segment].base;
   if (!miss.error)
     return fail(ErrorCode::kKafkaStorageError, "internal error: a blocking segment search did not finish");
   passes_ = may_heal(*miss.error);
@@ -67,7 +69,7 @@ int64_t LogCleaning::run(int64_t bytes) {
   }
   Status done;
   switch (stage_) {
-    case Stage::kMap: done = map_some(bytes); break;
+    case Stage::kMap: done = audits_.empty() ? map_some(bytes) : audit_some(bytes); break;
     case Stage::kWrite: done = write_some(bytes); break;
     default: done = change_names(); break;
   }
@@ -79,13 +81,9 @@ int64_t LogCleaning::run(int64_t bytes) {
 }
 
 Result<std::shared_ptr<const io::File>> LogCleaning::open_log(size_t segment) {
-  SegmentView& view = views_[segment];
-  if (!view.log) {
-    auto file = files_->open(path(view.base, kLogSuffix, ""), io::OpenMode::kRead);
-    if (!file) return std::unexpected(check(std::unexpected(std::move(file).error())).error());
-    view.log = std::move(*file);
-  }
-  return view.log;
+  auto file = SegmentSearch(files_, views_[segment], SegmentSearch::Waiting::kAllowed).log_file();
+  if (!file) return search_failed(segment, file.error());
+  return *file;
 }
 
 // Of the transactions that were aborted, those that overlap the range; their markers may lie in later segments.
@@ -97,7 +95,7 @@ Result<std::vector<AbortedTransaction>> LogCleaning::aborted_between(size_t segm
     SegmentSearch search(files_, views_[i], SegmentSearch::Waiting::kAllowed);
     const auto complete = search.collect_aborted(from, below, found);
     views_[i].txns.reset();
-    if (!complete) return search_failed(complete.error());
+    if (!complete) return search_failed(i, complete.error());
     if (*complete) break;
   }
   return found;
@@ -106,6 +104,35 @@ Result<std::vector<AbortedTransaction>> LogCleaning::aborted_between(size_t segm
 void LogCleaning::next_source() {
   cursor_.reset();
   views_[source_++].close_files();
+}
+
+Result<std::optional<BatchCursor::Found>> LogCleaning::read_batch() {
+  auto found = cursor_->next();
+  if (!found && found.error().code == ErrorCode::kCorruptMessage) suspect_ = views_[source_].base;
+  return found;
+}
+
+// A wrong offset, a lost tail or a wrong transaction index would look right in the cleaned segment.
+Status LogCleaning::audit_some(int64_t bytes) {
+  while (!audits_.empty()) {
+    SegmentAudit& audit = *audits_.front();
+    const auto read = audit.run(*files_, bytes - moved_);
+    if (!read) return check(std::unexpected(read.error()));
+    moved_ += *read;
+    if (!audit.done()) return {};
+    if (!audit.findings().ranges.empty() || audit.findings().bad_transactions) {
+      suspect_ = audit.view().base;
+      return fail(ErrorCode::kCorruptMessage, path(*suspect_, kLogSuffix, "") + " is damaged");
+    }
+    audits_.pop_front();
+    if (moved_ >= bytes && !audits_.empty()) return {};
+  }
+  // A list from before the log was compacted would make the gaps look like losses.
+  const std::string list = directory_ + "/" + std::string(kSegmentListFile);
+  const auto text = files_->read_whole(list);
+  if (!text && text.error().kind != io::IoError::Kind::kNotFound) return check(std::unexpected(text.error()));
+  const auto rows = parse_checked_rows(text.value_or(""));
+  return rows.empty() || rows.front()[1] < 0 ? Status() : check(files_->remove_all(list));
 }
 
 // ---- map
@@ -119,7 +146,7 @@ Status LogCleaning::map_some(int64_t bytes) {
       TRY_ASSIGN(auto file, open_log(source_));
       if (first_dirty_ > view.base) {
         const auto at = SegmentSearch(files_, view, SegmentSearch::Waiting::kAllowed).locate(first_dirty_);
-        if (!at) return search_failed(at.error());
+        if (!at) return search_failed(source_, at.error());
         from = *at ? (*at)->position : view.size;
       }
       TRY_ASSIGN(const auto aborted, aborted_between(source_, std::max(first_dirty_, view.base), view.end));
@@ -127,7 +154,7 @@ Status LogCleaning::map_some(int64_t bytes) {
       cursor_.emplace(std::move(file), from, view.size);
     }
     while (!full) {
-      TRY_ASSIGN(const auto found, cursor_->next());
+      TRY_ASSIGN(const auto found, read_batch());
       if (!found) break;
       moved_ += found->frame.size;
       TRY(map_batch(*found, full));
@@ -237,7 +264,7 @@ Status LogCleaning::write_some(int64_t bytes) {
   for (; source_ < group.first + group.count; next_source()) {
     if (!cursor_) TRY(open_source());
     for (;;) {
-      TRY_ASSIGN(const auto found, cursor_->next());
+      TRY_ASSIGN(const auto found, read_batch());
       if (!found) break;
       moved_ += found->frame.size;
       if (is_unmapped_legacy(found->frame)) {

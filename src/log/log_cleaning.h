@@ -23,13 +23,14 @@
 #include <vector>
 
 #include "io/file_system.h"
-#include "log/walk/batch_cursor.h"
 #include "log/cleaner/batch_cleaner.h"
 #include "log/cleaner/clean_choice.h"
-#include "log/walk/index_build.h"
+#include "log/log_examiner.h"
 #include "log/log_options.h"
 #include "log/log_works.h"
 #include "log/segment_search.h"
+#include "log/walk/batch_cursor.h"
+#include "log/walk/index_build.h"
 
 namespace moldau {
 
@@ -72,7 +73,7 @@ class LogCleaning {
   bool stopped() const { return stopped_; }
 
   // ---- when it is over
-  // CORRUPT_MESSAGE: the log can't be cleaned, ever; KAFKA_STORAGE_ERROR: reading or writing failed; unless it passes, for good.
+  // CORRUPT_MESSAGE: the log is damaged, or can never be cleaned; KAFKA_STORAGE_ERROR: reading or writing failed; unless it passes, for good.
   const Status& status() const { return status_; }
   bool passes() const { return passes_; }  // the error: a full disk, or too few descriptors
   struct Summary {
@@ -121,6 +122,8 @@ class LogCleaning {
   void enter(Stage stage);
   void fail_with(Error error);
   void next_source();
+  Status audit_some(int64_t bytes);
+  Result<std::optional<BatchCursor::Found>> read_batch();
   Status map_some(int64_t bytes);
   Status map_batch(const BatchCursor::Found& found, bool& full);
   Status finish_map();
@@ -138,7 +141,7 @@ class LogCleaning {
   Result<std::vector<AbortedTransaction>> aborted_between(size_t segment, Offset from, Offset below);
   Result<std::shared_ptr<const io::File>> open_log(size_t segment);
   void plan_rename(std::string_view suffix, std::string_view from, std::string_view to);
-  std::unexpected<Error> search_failed(const Miss& miss);
+  std::unexpected<Error> search_failed(size_t segment, const Miss& miss);
   Status check(const io::IoStatus& done);
   std::string path(Offset base, std::string_view suffix, std::string_view last) const;
   Offset base_of(const Group& group) const { return views_[group.first].base; }
@@ -154,6 +157,8 @@ class LogCleaning {
   size_t round_segments_ = 0;        // of views_: those that begin below round_end_
   std::vector<SegmentView> views_;   // of all the log's segments, as they were at the beginning
   std::vector<WallMs> modified_ms_;  // of each of views_
+  std::deque<std::unique_ptr<SegmentAudit>> audits_;  // of the round's segments, before any is mapped
+  std::optional<Offset> suspect_;                     // the segment whose damage has ended the cleaning
   LastOfProducers producers_;
   std::unique_ptr<OffsetMap> map_;
   Offset map_end_{0};

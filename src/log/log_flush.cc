@@ -2,7 +2,9 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/crc32c.h"
 #include "log/log.h"
+#include "log/log_examiner.h"
 #include "log/segment.h"
 #include "log/segment_scan.h"
 #include "log/state/checkpoint_files.h"
@@ -23,6 +25,7 @@ io::IoStatus FlushWork::rewrite(const Records& records, io::File& file) {
   }
   // The modification time is the age of a segment without timestamps. An append meanwhile has rightly changed it.
   if (before && file.size() == before->size) (void)files_->set_modified(records.path, before->modified_ms);
+  if (records.damaged) return {};
   TRY_ASSIGN(const ScanEnd end, scan_segment(file, records.rewrite_from, records.rewrite_to,
                                              {.base = records.base}, [](const ScannedBatch&) {}));
   if (end.problem.empty()) return {};
@@ -64,7 +67,9 @@ io::IoStatus FlushWork::write_and_sync(Part& part) {
 
 io::IoStatus FlushWork::write_rest() {
   for (Part& part : parts_) TRY(write_and_sync(part));
-  for (const SmallFile& file : small_files_) TRY(files_->replace(file.path, as_bytes(file.content)));
+  for (const SmallFile& file : small_files_)
+    TRY(file.content.empty() ? files_->remove_all(file.path)
+                             : files_->replace(file.path, as_bytes(file.content)));
   return {};
 }
 
@@ -89,12 +94,14 @@ void FlushWork::run() {
 
 void Log::add_segment(FlushWork& work, size_t index) const {
   const Segment& segment = *segments_[index];
-  work.records_.push_back({.base = segment.base,
-                           .path = segment.path(directory_, kLogSuffix),
-                           .file = segment.files ? segment.files->log.open_file() : nullptr,
-                           .size = segment.size,
-                           .rewrite_from = segment.unsynced_from,
-                           .rewrite_to = segment.watched_from()});
+  work.records_.push_back(
+      {.base = segment.base,
+       .path = segment.path(directory_, kLogSuffix),
+       .file = segment.files ? segment.files->log.open_file() : nullptr,
+       .size = segment.size,
+       .rewrite_from = segment.unsynced_from,
+       .rewrite_to = segment.watched_from(),
+       .damaged = !damage_.in_segment(segment.base).empty() || damage_.suspects().contains(segment.base)});
   const auto part = [&](std::string_view suffix) -> FlushWork::Part& {
     return work.parts_.emplace_back(segment.path(directory_, suffix));
   };
@@ -130,6 +137,18 @@ std::unique_ptr<FlushWork> Log::make_flush(Offset up_to, bool everything) {
   while (first > 0 && segments_[first - 1]->growing) --first;  // closed since, with one more index entry
   for (size_t i = first; i < segments_.size() && (segments_[i]->base < up_to || everything); ++i)
     add_segment(*work, i);
+  work->damage_version_ = damage_.version();
+  work->segment_list_sum_ = segment_list_sum_;
+  const bool damage_changed = damage_.version() != damage_written_;
+  if (everything || damage_changed || !pending_snapshots_.empty()) {
+    std::string list = LogExaminer::segment_list(*this);
+    work->segment_list_sum_ = crc32c(as_bytes(list));
+    if (work->segment_list_sum_ != segment_list_sum_)
+      work->small_files_.push_back({directory_ + "/" + std::string(kSegmentListFile), std::move(list)});
+  }
+  // Before the snapshots, which it may put in doubt.
+  if (damage_changed)
+    work->small_files_.push_back({directory_ + "/" + std::string(kDamageFile), damage_.format()});
   for (const PendingSnapshot& snapshot : pending_snapshots_) {
     work->small_files_.push_back(
         {directory_ + "/" + offset_file_name(snapshot.offset, kSnapshotSuffix), snapshot.content});
@@ -139,7 +158,7 @@ std::unique_ptr<FlushWork> Log::make_flush(Offset up_to, bool everything) {
   if (epochs_version_ != epochs_written_)
     work->small_files_.push_back(
         {directory_ + "/" + std::string(kLeaderEpochFile), format_leader_epochs(epochs_.entries())});
-  work->sync_directory_ |= names_pending_;
+  work->sync_directory_ |= names_pending_ || damage_changed;
   names_pending_ = false;
   flushing_ = true;
   ++works_outstanding_;
@@ -154,7 +173,8 @@ bool Log::flush_due() const {
 std::unique_ptr<FlushWork> Log::prepare_flush(Offset up_to) {
   if (fenced_ || closed_ || flushing_ || truncation_unfinished()) return nullptr;
   up_to = std::min(up_to, log_end_);
-  const bool small_files = !pending_snapshots_.empty() || epochs_version_ != epochs_written_;
+  const bool small_files = !pending_snapshots_.empty() || epochs_version_ != epochs_written_ ||
+                           damage_.version() != damage_written_;
   const bool closed_segments = segments_.size() > 1 && segments_[segments_.size() - 2]->growing;
   if (up_to <= recovery_point_ && !names_pending_ && !small_files && !closed_segments) return nullptr;
   return make_flush(up_to, false);
@@ -199,6 +219,8 @@ Status Log::complete_flush(std::unique_ptr<FlushWork> work) {
            work->snapshots_.end();
   });
   epochs_written_ = work->epochs_version_;
+  damage_written_ = work->damage_version_;
+  segment_list_sum_ = work->segment_list_sum_;
   recovery_point_ = std::max(recovery_point_, std::min(work->up_to_, log_end_));
   return {};
 }

@@ -32,6 +32,9 @@ Result<std::unique_ptr<Log>> LogLoader::load() {
   const Status restored = log_->restore_active(how_.now_ms);
   if (!restored && how_.shortage) *how_.shortage = log_->shortage();
   TRY(restored);
+  log_->active().hot_from = log_->active().size;
+  // The next segment's name preserves the log end offset. Without space for it, the repair rolls.
+  if (!log_->damage_.in_segment(log_->active_base()).empty()) (void)log_->roll(how_.now_ms);
   for (auto& segment : log_->segments_) segment->files.reset();
   log_->witness_ = how_.witness;
   return std::move(log_);
@@ -42,9 +45,14 @@ io::IoStatus LogLoader::load_files() {
   TRY(list());
   TRY(tidy());
   TRY(find_segments());
+  durable_end_ = how_.clean_shutdown || how_.after_process_crash ? kBeyondAnyOffset
+                                                                 : how_.recovery_point.value_or(Offset(0));
+  TRY(evidence_.emplace(*log_, how_, names_).read());
+  TRY(evidence_->restore_segments(durable_end_));
   TRY(remove_orphans());
   TRY(read_epochs());
-  log_->cleaned_to_ = how_.cleaned_to;
+  if (how_.cleaned_to) log_->cleaned_to_ = std::min(*how_.cleaned_to, log_->damage_.dirty_from());
+  TRY(evidence_->check_segments());
   // Neither the policy nor the cleaner's checkpoint rules out gaps: a follower copies those of its leader.
   if (how_.never_compacted) contiguous_from_ = how_.recovery_point.value_or(Offset(0));
   if (is_planted(PlantedBug::kRecoveryTruncatesAtGap) && !log_->options_.cleanup_compact &&
@@ -77,6 +85,11 @@ io::IoStatus LogLoader::tidy() {
     removed_.delete_if_expired(name);
     if (name.ends_with(kDeletedSuffix) && !name.ends_with(kRaftSnapshotDeleted)) doomed.push_back(name);
     const auto offset = offset_of_file_name(name);
+    // Left alone, this index would show that its segment has vanished.
+    if (offset && name.ends_with(kTimeIndexSuffix) &&
+        !names_.contains(offset_file_name(*offset, kLogSuffix)) &&
+        names_.contains(offset_file_name(*offset, kLogSuffix) + std::string(kDeletedSuffix)))
+      undone.push_back(name);
     if (name.ends_with(kCleanedSuffix)) {
       doomed.push_back(name);
       if (offset && (!lowest_cleaned || *offset < *lowest_cleaned)) lowest_cleaned = offset;
@@ -214,8 +227,10 @@ io::IoStatus LogLoader::rebuild_epochs(size_t segments) {
   for (size_t i = 0; i < segments; ++i) {
     const Segment& segment = *log_->segments_[i];
     TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, kLogSuffix), io::OpenMode::kRead));
-    TRY(scan_segment(*file, 0, segment.size, {.base = segment.base, .check_sums = false},
-                     [&](const ScannedBatch& batch) { take_epoch(batch.frame); }));
+    const LeaderEpoch before = log_->epochs_.empty() ? kNoLeaderEpoch : log_->epochs_.latest()->epoch;
+    SegmentWalk walk({.base = segment.base, .epochs_end = Offset(0), .epoch_before = before}, 0, segment.size,
+                     {.on_batch = [&](const ScannedBatch& batch) { take_epoch(batch.frame); }});
+    TRY(walk.run(file.get()));
   }
   return {};
 }
@@ -273,6 +288,7 @@ io::IoStatus LogLoader::finish() {
     TRY(log.remove_snapshots_above(Offset(-1)));
   }
   log.log_start_ = std::max(log_start, log.segments_.front()->base);
+  log.damage_.set_log_start(log.log_start_);
   const Offset checkpoint = how_.clean_shutdown ? log.log_end_ : how_.recovery_point.value_or(Offset(0));
   log.recovery_point_ = std::min(checkpoint, log.log_end_);
   if (log.cleaned_to_)

@@ -4,20 +4,50 @@
 //   tidy        removes what earlier processes meant to remove, completes or drops an interrupted compaction
 //   find        the segments, their sizes, which index files are missing
 //   clean stop  trusts the files; looks only at the active segment's tail
-//   otherwise   scans from the segment of the recovery point on, cuts at the first batch that isn't valid, and rebuilds
+//   otherwise   scans from the segment of the recovery point on, cuts at the first invalid batch that wasn't durable, and rebuilds
 //               what follows from the batches: indexes, epochs, producers' state
 #pragma once
 #include <set>
 #include <string>
 #include <vector>
 
-#include "log/walk/index_build.h"
 #include "log/log.h"
+#include "log/log_examiner.h"
 #include "log/removed/removed_batches.h"
 #include "log/segment.h"
 #include "log/segment_scan.h"
+#include "log/walk/index_build.h"
 
 namespace moldau {
+
+// What the side files and the indexes say about damage that happened while the log was closed, or that was known before.
+class StoredEvidence {
+ public:
+  StoredEvidence(Log& log, const LogOpen& how, std::set<std::string>& names)
+      : log_(log), how_(how), names_(names) {}
+
+  io::IoStatus read();
+  // Gives each segment below `durable_end` whose .log has vanished an empty one, and a range.
+  io::IoStatus restore_segments(Offset durable_end);
+  // Checks the flushed segments that had damage, or that are shorter than they were.
+  io::IoStatus check_segments();
+  std::optional<uint32_t> txn_sum(Offset segment) const;
+
+ private:
+  struct Listed {
+    Offset end{-1};  // -1: the size proves nothing
+    int64_t size = 0;
+    uint32_t txn_sum = 0;
+  };
+  io::IoResult<std::string> read_file(std::string_view name) const;
+  io::IoResult<bool> has_vanished(Offset base) const;
+  io::IoResult<bool> ends_before(size_t segment, std::optional<Offset> offset) const;
+
+  Log& log_;
+  const LogOpen& how_;
+  std::set<std::string>& names_;
+  std::map<Offset, Listed> listed_;
+};
 
 class LogLoader {
  public:
@@ -40,6 +70,10 @@ class LogLoader {
   io::IoStatus load_clean();
   io::IoStatus recover();
   io::IoResult<ScanEnd> recover_segment(size_t index, Offset next, LeaderEpoch epoch);
+  io::IoResult<ScanEnd> recover_durable(size_t index, const io::File& file, const ScanRules& rules,
+                                        const std::function<void(const ScannedBatch&)>& visit);
+  io::IoResult<Offset> end_of_last_batch(const io::File& file, const DamagedRange& range);
+  io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   void take_snapshot(size_t index);
   io::IoStatus set_aside_segments(size_t first);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
@@ -71,6 +105,9 @@ class LogLoader {
   RemovedBatches removed_{files_, logger_, how_.directory, how_.now_ms};
   std::unique_ptr<Log> log_;
   std::set<std::string> names_;  // of the files in the directory
+  Offset durable_end_{0};        // bad bytes below it are damage, not a torn write
+  LeaderEpochs stored_epochs_;
+  std::optional<StoredEvidence> evidence_;
   bool names_changed_ = false;
   RecoveryProgress progress_;
   Offset contiguous_from_{std::numeric_limits<int64_t>::max()};  // see ScanRules

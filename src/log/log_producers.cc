@@ -3,6 +3,7 @@
 #include <climits>
 
 #include "log/log.h"
+#include "log/log_examiner.h"
 #include "log/segment.h"
 #include "log/segment_scan.h"
 #include "log/segment_search.h"
@@ -92,7 +93,8 @@ io::IoStatus Log::recall_batches(Offset before, WallMs now_ms) {
       if (!at || !*at) continue;  // a help that fails is none
       from = (**at).position;
     }
-    TRY_ASSIGN(const auto file, files_.open(segment.path(directory_, kLogSuffix), io::OpenMode::kRead));
+    TRY_ASSIGN(const auto file, open_if_present(files_, segment.path(directory_, kLogSuffix)));
+    if (!file || !damage_.in_segment(segment.base).empty()) continue;
     TRY_ASSIGN(const ScanEnd end,
                scan_segment(*file, from, segment.size, {.base = segment.base, .check_sums = false},
                             [&](const ScannedBatch& scanned) {
@@ -118,16 +120,15 @@ io::IoStatus Log::reload_producers(Offset up_to, WallMs now_ms) {
   if (!from) return std::unexpected(from.error());
   TRY(recall_batches(*from, now_ms));
   for (size_t i = segment_floor(*from); i < segments_.size() && segments_[i]->base < up_to; ++i) {
-    Segment& segment = *segments_[i];
-    if (segment.size == 0 || end_of(i) <= *from) continue;
-    const auto file = files_.open(segment.path(directory_, kLogSuffix), io::OpenMode::kRead);
-    if (!file) return std::unexpected(file.error());
-    const auto end = scan_segment(**file, 0, segment.size, {.base = segment.base, .check_sums = false},
-                                  [&](const ScannedBatch& batch) {
-                                    if (batch.frame.base_offset >= *from && batch.frame.base_offset < up_to)
-                                      replay(batch, now_ms, nullptr);
-                                  });
-    if (!end) return std::unexpected(end.error());
+    if (end_of(i) <= *from) continue;
+    LogExaminer examiner(*this);
+    const auto on_batch = [&](const ScannedBatch& batch) {
+      if (batch.frame.base_offset >= *from && batch.frame.base_offset < up_to) replay(batch, now_ms, nullptr);
+    };
+    const auto on_range = [&](const DamagedRange& range) {
+      if (range.end > *from && range.first < up_to) examiner.doubt_state(range, kBeyondAnyOffset);
+    };
+    TRY(examiner.walk(i, {on_batch, on_range}));
   }
   return {};
 }

@@ -4,19 +4,99 @@
 
 #include "base/simulation_hooks.h"
 #include "log/log.h"
+#include "log/log_examiner.h"
 #include "log/segment.h"
 
 namespace moldau {
 namespace {
 
 constexpr int kMaxColdTxnIndexes = 16;  // for one trip to the pool: each holds a descriptor
+constexpr int64_t kMaxVerifiedOnLane = 64 << 10;
 
 std::unexpected<Error> read_error(const std::string& name, const Miss& miss) {
   return fail(miss.corrupt ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError,
               name + ": cannot read: " + miss.error->message);
 }
 
+std::unexpected<Error> damaged_at(const std::string& name, Offset offset) {
+  return fail(ErrorCode::kCorruptMessage,
+              name + ": the log is damaged at offset " + std::to_string(offset.value));
+}
+
 }  // namespace
+
+Search<ColdRead::Verified> ColdRead::verify(SegmentSearch& search, int64_t size, const ColdQuestion& question,
+                                            Verification how, bool only_cache) {
+  int64_t from = question.position;
+  if (how.after_gap) {  // a damaged header may have hidden the batch from the search
+    TRY_ASSIGN(from, search.position_before(question.from));
+  }
+  for (const DamagedRange& known : std::exchange(how.rules.known, {})) {
+    if (known.end <= question.from)
+      from = std::max(from, known.end_byte);
+    else
+      size = std::min(size, known.begin_byte), how.rules.end = std::min(how.rules.end, known.first);
+  }
+  if (only_cache && how.end - from > kMaxVerifiedOnLane) return std::unexpected(Miss{});
+  TRY_ASSIGN(const auto file, search.log_file());
+  Verified verified{.end = how.end};
+  how.rules.compacted = true;  // the batches before are unknown, so the first one seems to follow a gap
+  SegmentWalk walk(std::move(how.rules), from, size, {.on_batch = [&](const ScannedBatch& batch) {
+                     if (batch.end_position() <= how.end) verified.next = batch.frame.next_offset();
+                   }});
+  walk.limit_to(how.end);
+  if (only_cache) walk.use_only_cache();
+  if (const auto done = walk.run(file.get()); !done)
+    return std::unexpected(only_cache && done.error().kind == io::IoError::Kind::kBusy ? Miss{}
+                                                                                       : Miss{done.error()});
+  verified.met_damage = !walk.judge().ranges().empty();
+  if (verified.met_damage) verified.end = std::min(how.end, walk.judge().ranges().front().begin_byte);
+  return verified;
+}
+
+// Verifies what a read is about to return, unless it is the hot tail.
+class ReadVerifier {
+ public:
+  ReadVerifier(Log& log, size_t index, Offset offset) : log_(log), index_(index), offset_(offset) {}
+
+  bool is_hot(const io::FileRange& range) const {
+    Segment& segment = *log_.segments_[index_];
+    if (&segment != &log_.active() || range.position < segment.hot_from) return false;
+    if (log_.damage_.suspects().lower_bound(segment.base) != log_.damage_.suspects().end()) return false;
+    if (range.length <= kMaxVerifiedOnLane && !log_.recent_.find(offset_)) return false;
+    if (range.file->cached(range.position, range.length)) return true;
+    segment.hot_from = segment.size;
+    return false;
+  }
+
+  // Shortens out.range to its intact beginning, or sets out.cold.
+  Status verify(bool after_gap, ColdRead* answered, LogRead& out) const {
+    const Segment& segment = *log_.segments_[index_];
+    io::FileRange& range = out.range;
+    const ColdQuestion question{ColdQuestion::Kind::kVerify, segment.base, offset_, Offset(0),
+                                range.position};
+    const ColdRead::Verification how{LogExaminer::rules(log_, index_), range.position + range.length,
+                                     after_gap};
+    const auto found = log_.search<ColdRead::Verified>(
+        index_, answered, question, out.cold,
+        [&](SegmentSearch& search) { return ColdRead::verify(search, segment.size, question, how, true); });
+    if (!found && found.error().error) return read_error(log_.name(), found.error());
+    if (!found) {
+      out.cold->lookups_.back().verification = how;
+      return {};
+    }
+    if (found->met_damage) log_.damage_.suspect(segment.base);
+    if (found->met_damage && found->end <= range.position) return damaged_at(log_.name(), offset_);
+    range.length = std::min(range.length, found->end - range.position);
+    out.verified_end = found->next;
+    return {};
+  }
+
+ private:
+  Log& log_;
+  size_t index_;
+  Offset offset_;
+};
 
 void ColdRead::run(Lookup& lookup) {
   if (lookup.writable && !lookup.view.log) {
@@ -47,7 +127,11 @@ void ColdRead::run(Lookup& lookup) {
       });
       break;
     }
-    case ColdQuestion::Kind::kOpen: keep(search.frame_at(0), [](auto&) { return Answer(); }); break;
+    case ColdQuestion::Kind::kVerify:
+      keep(verify(search, lookup.view.size, q, lookup.verification, false),
+           [](auto& verified) { return Answer(verified); });
+      break;
+    case ColdQuestion::Kind::kOpen: keep(search.log_file(), [](auto&) { return Answer(); }); break;
   }
   lookup.index_damaged = search.index_damaged();
   lookup.done = true;
@@ -63,6 +147,9 @@ SegmentView Log::view_of(size_t index) const {
   SegmentView view{.base = segment.base, .end = end_of(index), .size = segment.size};
   view.swapping = segment.swapping;
   view.pin = readers_;
+  if (segment.growing || segment.txn_entries != kUnknownEntries) view.txn_sum = segment.aborted.sum();
+  view.damaged = damage_.in_segment(segment.base);
+  view.stale_indexes = damage_.bad_indexes().contains(segment.base);
   if (segment.files) {
     view.log = segment.files->log.open_file();
     view.offsets = segment.files->offsets.open_file();
@@ -88,10 +175,8 @@ void Log::install(ColdRead& answered) {
     const size_t index = segment_floor(lookup.view.base);
     Segment& segment = *segments_[index];
     if (!lookup.done || segment.base != lookup.view.base) continue;
-    if (lookup.index_damaged)
-      logger_.warn("log", segment.path(directory_, kOffsetIndexSuffix) +
-                              " is corrupt; lookups will scan the segment. To rebuild it, stop the "
-                              "node and delete the file");
+    if (lookup.index_damaged && lookup.view.damaged.empty() && !lookup.view.stale_indexes)
+      damage_.suspect(segment.base);
     if (!segment.files) segment.files = std::make_unique<SegmentFiles>();
     const auto keep = [&](FileSlot& slot, std::shared_ptr<const io::File>& file) {
       if (file && !slot.open_file()) slot.put(std::const_pointer_cast<io::File>(file), cache_);
@@ -114,6 +199,7 @@ Search<T> Log::search(size_t index, ColdRead* answered, const ColdQuestion& ques
   if (answered && answered->layout_ == layout_)
     for (const ColdRead::Lookup& known : answered->lookups_)
       if (known.done && known.question == question) {
+        if (known.miss && known.miss->corrupt) damage_.suspect(question.segment);
         if (known.miss) return std::unexpected(*known.miss);
         if (const T* answer = std::get_if<T>(&known.answer)) return *answer;
       }
@@ -121,6 +207,9 @@ Search<T> Log::search(size_t index, ColdRead* answered, const ColdQuestion& ques
   if (view.log || question.kind == ColdQuestion::Kind::kAborted) {
     SegmentSearch quick(nullptr, view, SegmentSearch::Waiting::kNever);
     auto found = run(quick);
+    if ((!found && found.error().corrupt) ||
+        (quick.index_damaged() && view.damaged.empty() && !view.stale_indexes))
+      damage_.suspect(question.segment);
     if (found || found.error().error) return found;
   }
   if (!cold) {
@@ -158,7 +247,13 @@ Result<LogRead> Log::read(const ReadRequest& request, const std::shared_ptr<Cold
   if (is_remote(request.offset))
     return fail(ErrorCode::kOffsetMovedToTieredStorage, name() + ": no local segment has this offset");
   if (answered) install(*answered);
-  const Offset bound = std::min(request.upper_bound, log_end_);
+  Offset bound = std::min(request.upper_bound, log_end_);
+  if (const auto& doubt = damage_.doubt();
+      doubt && request.aborted_transactions && request.offset < std::min(bound, doubt->end)) {
+    if (request.offset >= doubt->transactions)
+      return fail(ErrorCode::kCorruptMessage, name() + ": damage hides which transactions were aborted");
+    bound = std::min(bound, doubt->transactions);
+  }
   LogRead out;
   if (request.offset == log_end_) {  // as most that wait: touches no segment but the last
     out.segment_base = active().base, out.position = active().size;
@@ -185,17 +280,28 @@ Result<LogRead> Log::read(const ReadRequest& request, const std::shared_ptr<Cold
 Result<bool> Log::read_segment(size_t index, const ReadRequest& request, Offset bound, ColdRead* answered,
                                LogRead& out) {
   Segment& segment = *segments_[index];
+  const DamagedRange* damage = damage_.next_from(request.offset);
+  if (damage && damage->segment != segment.base) damage = nullptr;
+  if (damage && (damage->first <= request.offset || damage->begin_byte == 0))
+    return damaged_at(name(), damage->first);
   if (segment.size == 0) return false;
   const auto at = locate(index, request.offset, answered, out.cold);
   if (!at && at.error().error) return read_error(name(), at.error());
-  int64_t limit = segment.size;
-  if (bound < end_of(index)) {
+  int64_t limit = damage ? damage->begin_byte : segment.size;
+  if (bound < (damage ? damage->first : end_of(index))) {
     const auto end = locate(index, bound, answered, out.cold);
     if (!end && end.error().error) return read_error(name(), end.error());
-    if (end && *end) limit = (*end)->position;
+    if (end && *end) limit = std::min(limit, (*end)->position);
   }
   if (out.cold) return true;
-  if (!*at) return false;
+  if (damage && (!*at || (*at)->position >= damage->begin_byte)) return damaged_at(name(), damage->first);
+  const ReadVerifier verifier(*this, index, request.offset);
+  if (!*at) {
+    LogRead rest{.range = {nullptr, segment.size, 0}};
+    TRY(verifier.verify(true, answered, rest));
+    out.cold = std::move(rest.cold);
+    return out.cold != nullptr;
+  }
   const Located& batch = **at;
 
   out.segment_base = segment.base;
@@ -205,7 +311,15 @@ Result<bool> Log::read_segment(size_t index, const ReadRequest& request, Offset 
   const bool at_tail = request.tail_cache && index + 1 == segments_.size() &&
                        segment.size - batch.position <= TailCache::kMaxRange;
   if (at_tail) tail_.on_read(*request.tail_cache);
-  if (length <= 0) return true;
+  if (length <= 0) {
+    // A damaged header may be what puts this batch beyond the bound.
+    if (allowed > 0 && !recent_.find(request.offset)) {
+      LogRead first{.range = {nullptr, batch.position, batch.size}};
+      TRY(verifier.verify(true, answered, first));
+      out.cold = std::move(first.cold);
+    }
+    return true;
+  }
   if (at_tail && length <= request.max_copied) out.copy = tail_.read(batch.position, length);
   if (out.copy.empty() && (!segment.files || !segment.files->log.open_file())) {
     (void)search<std::monostate>(
@@ -217,8 +331,13 @@ Result<bool> Log::read_segment(size_t index, const ReadRequest& request, Offset 
   out.range = {nullptr, batch.position, length};
   if (out.copy.empty()) {
     auto file = open_slot(segment.files->log, segment, kLogSuffix, io::OpenMode::kReadWrite);
-    if (!file) return read_error(name(), Miss{file.error()});
+    const bool missing = !file && file.error().kind == io::IoError::Kind::kNotFound;
+    if (missing) damage_.suspect(segment.base);
+    if (!file) return read_error(name(), Miss{file.error(), missing});
     out.range.file = std::move(*file);
+    const bool after_gap = batch.base_offset > request.offset;
+    if (after_gap || !verifier.is_hot(out.range)) TRY(verifier.verify(after_gap, answered, out));
+    if (out.cold) return true;
   }
   out.first_batch_bytes = batch.size;
   out.first_entry_incomplete = allowed < batch.size;
@@ -243,7 +362,7 @@ Status Log::collect_aborted(size_t index, const ReadRequest& request, ColdRead* 
         out.cold, [&](SegmentSearch& s) { return s.offset_bound(end_position); });
     if (!bound && bound.error().error) return read_error(name(), bound.error());
     if (!bound) return {};
-    below = *bound;
+    below = std::max(*bound, out.verified_end);  // the index may be damaged
   }
   int misses_left = internal_limit("transaction indexes of a cold read", kMaxColdTxnIndexes);
   for (bool stable = false; !stable && misses_left > 0 && index < segments_.size(); ++index) {

@@ -50,30 +50,50 @@ void LogLoader::keep_indexes_in_memory(Segment& segment, const IndexBuild& index
   if (!indexes.txns.empty()) segment.txn_entries = kUnknownEntries;
 }
 
-// From the headers alone; nothing is cut: what lies below the recovery point was durable once, and what follows still is.
+// For a segment whose indexes are about to be written without its damaged batches.
+io::IoStatus LogLoader::keep_damage(size_t index, IndexBuild& indexes) {
+  LogDamage& damage = log_->damage_;
+  const SegmentView view = LogExaminer::view(*log_, index);
+  if (view.damaged.empty()) return {};
+  damage.set_bad_indexes(view.base, true);
+  // Only the old index still knows the abort markers among them.
+  TRY_ASSIGN(const auto old, read_txn_index(files_, view));
+  for (const TxnEntry& entry : old)
+    if (damage.contains(entry.txn.last_offset)) indexes.txns.push_back(entry);
+  std::ranges::sort(indexes.txns, {}, [](const TxnEntry& entry) { return entry.txn.last_offset; });
+  const auto stored = files_.replace(path(kDamageFile), as_bytes(damage.format()));
+  return stored || stored.error().kind == io::IoError::Kind::kNoSpace ? io::IoStatus() : stored;
+}
+
+// Nothing is cut: what lies below the recovery point was durable once, and what follows still is.
 io::IoStatus LogLoader::rebuild_indexes(size_t index) {
   Segment& segment = *log_->segments_[index];
   TRY(log_->reload_producers(segment.base, how_.now_ms));
-  TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, kLogSuffix), io::OpenMode::kRead));
   IndexBuild indexes;
   std::vector<AbortedTransaction> aborted;
-  TRY_ASSIGN(const ScanEnd end,
-             scan_segment(*file, 0, segment.size, {.base = segment.base, .check_sums = false},
-                          [&](const ScannedBatch& batch) {
-                            indexes.note(batch.frame, batch.position, segment.base,
-                                         how_.options.index_interval_bytes);
-                            log_->replay(batch, how_.now_ms, &aborted);
-                          }));
+  LogExaminer examiner(*log_);
+  const auto on_batch = [&](const ScannedBatch& batch) {
+    indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
+    log_->replay(batch, how_.now_ms, &aborted);
+  };
+  TRY(examiner.walk(index, {on_batch, [&](const DamagedRange& range) {
+                              examiner.doubt_state(range, log_->end_of(index));
+                            }}));
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
-  if (!end.problem.empty())
-    warn(segment.path("", kLogSuffix) + " is damaged at byte " + std::to_string(end.valid_bytes) + ": " +
-         end.problem);
-  return write_indexes(segment, indexes);
+  TRY(keep_damage(index, indexes));
+  const auto written = write_indexes(segment, indexes);
+  if (written || written.error().kind != io::IoError::Kind::kNoSpace) return written;
+  // A full disk must not keep the log from loading.
+  segment.offset_entries = segment.time_entries = segment.txn_entries = 0;
+  log_->damage_.set_bad_indexes(segment.base, true);
+  if (!aborted.empty()) log_->damage_.add_doubt({segment.base, log_->end_of(index), Offset(0)});
+  return {};
 }
 
 io::IoStatus LogLoader::check_txn_index(size_t index) {
   Segment& segment = *log_->segments_[index];
-  if (segment.txn_entries == 0) return {};
+  const std::optional<uint32_t> sum = evidence_->txn_sum(segment.base);
+  if (segment.txn_entries == 0) return sum.value_or(0) == 0 ? io::IoStatus() : rebuild_indexes(index);
   TRY_ASSIGN(const std::string bytes,
              files_.read_whole(segment.path(how_.directory, kTxnIndexSuffix), int64_t{1} << 31));
   Offset last = segment.base - 1;
@@ -89,7 +109,7 @@ io::IoStatus LogLoader::check_txn_index(size_t index) {
     segment.aborted.add(txn);
   }
   segment.txn_entries = static_cast<int32_t>(bytes.size() / TxnEntry::kSize);
-  if (sound) return {};
+  if (sound) return !sum || sum == segment.aborted.sum() ? io::IoStatus() : rebuild_indexes(index);
   warn(segment.path("", kTxnIndexSuffix) + " doesn't match its segment; rebuilding it");
   return rebuild_indexes(index);
 }
@@ -137,6 +157,10 @@ io::IoStatus LogLoader::load_clean() {
          std::to_string(end.valid_bytes) + "): recovering");
     return recover();
   }
+  // A clean stop leaves the recovery point and a snapshot at the log end.
+  const bool ends_elsewhere = active.size > 0 && !log.snapshots_.empty() &&
+                              log.snapshots_.back() == how_.recovery_point && end.next != how_.recovery_point;
+  if (ends_elsewhere || !log.damage_.in_segment(active.base).empty()) return recover();
   log.log_end_ = std::max(end.next, active.base);
   for (size_t i = 0; i <= last; ++i) {
     const Segment& segment = *log.segments_[i];
@@ -218,6 +242,7 @@ io::IoStatus LogLoader::recover() {
     else
       TRY(rebuild_indexes(i));
   }
+  stored_epochs_ = log.epochs_;
   if (log.epochs_.truncate_from_end(log.segments_[first]->base)) ++log.epochs_version_;
   log.log_end_ = log.segments_[first]->base;
   TRY(log.reload_producers(log.log_end_, how_.now_ms));
@@ -247,6 +272,88 @@ void LogLoader::take_snapshot(size_t index) {
   snapshots.insert(place, at);
 }
 
+// If the bytes at the end of the log are one whole batch that was durable: its end offset. Otherwise the range's first offset.
+io::IoResult<Offset> LogLoader::end_of_last_batch(const io::File& file, const DamagedRange& range) {
+  std::array<uint8_t, kBatchHeaderSize> bytes{};
+  TRY(file.read_at(range.begin_byte, bytes));
+  const BatchHeader header(bytes.data());
+  const Offset end = range.first + header.last_offset_delta() + 1;
+  const bool whole =
+      static_cast<int64_t>(header.size()) == range.end_byte - range.begin_byte && header.record_count() > 0;
+  const bool counted = header.base_offset() == range.first && header.record_count() == end - range.first;
+  return whole && end > range.first && end <= durable_end_ && (counted || end == how_.recovery_point)
+             ? end
+             : range.first;
+}
+
+// Visits the batches as far as they were durable, also those behind damage, and records the ranges.
+io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& file, const ScanRules& rules,
+                                                 const std::function<void(const ScannedBatch&)>& visit) {
+  const Segment& segment = *log_->segments_[index];
+  const bool is_last = index + 1 == log_->segments_.size();
+  JudgeRules judging = LogExaminer::rules(*log_, index);
+  const Offset durable_end =
+      judging.known.empty() ? durable_end_ : std::max(durable_end_, judging.known.back().first + 1);
+  ScanEnd end{.next = rules.next, .epoch = rules.epoch_before};
+  if (segment.base >= durable_end) return end;
+  if (is_last) judging.end = kBeyondAnyOffset;
+  judging.epochs = stored_epochs_;
+  judging.epochs_end = stored_epochs_.empty() ? Offset(0) : how_.recovery_point.value_or(Offset(0));
+  judging.epoch_before = rules.epoch_before;
+  judging.batch_end = how_.recovery_point.value_or(Offset(-1));
+
+  LogExaminer examiner(*log_);
+  std::vector<DamagedRange> ranges;
+  std::optional<DamagedRange> tail;
+  bool stopped = false;
+  const auto keep = [&](const DamagedRange& range) {
+    ranges.push_back(range);
+    examiner.doubt_state(range, kBeyondAnyOffset);
+    for (const EpochEntry& entry : stored_epochs_.entries())
+      if (entry.start >= range.first && entry.start < std::min(range.end, judging.epochs_end))
+        log_->assign_epoch(entry.epoch, entry.start);
+    end.valid_bytes = range.end_byte, end.next = range.end;
+  };
+  const auto on_batch = [&](const ScannedBatch& batch) {
+    stopped = stopped ||
+              (end.next >= durable_end && (ranges.empty() || ranges.back().end_byte < batch.position)) ||
+              (end.next >= contiguous_from_ && batch.frame.base_offset != end.next);
+    if (stopped) return;
+    visit(batch);
+    end.valid_bytes = batch.end_position(), end.next = batch.frame.next_offset();
+    end.epoch = std::max(end.epoch, batch.frame.leader_epoch);
+  };
+  const auto on_range = [&](const DamagedRange& range) {
+    stopped = stopped || range.first >= durable_end;
+    if (stopped) return;
+    if (is_last && range.end_byte == segment.size)
+      tail = range;
+    else
+      keep(range);
+  };
+  SegmentWalk walk(judging, 0, segment.size, {on_batch, on_range});
+  while (!walk.done() && !stopped) {
+    const int64_t before = end.valid_bytes;
+    TRY(walk.run(&file, 1 << 20));
+    if (!report(end.valid_bytes - before))
+      return std::unexpected(io::IoError{io::IoError::Kind::kClosed, file.path() + ": recovery was stopped"});
+  }
+  const Offset next = std::max(end.next, segment.base);
+  if (tail) {
+    TRY_ASSIGN(tail->end, end_of_last_batch(file, *tail));
+    if (tail->end > tail->first)
+      keep(*tail);
+    else
+      end.problem = tail->reason;
+  } else if (!stopped && next < durable_end) {
+    TRY_ASSIGN(const bool hole, hole_after(index, next));
+    if (hole)
+      keep({next, rules.next_segment, segment.base, segment.size, segment.size, "the batches are missing"});
+  }
+  examiner.record(index, ranges);
+  return end;
+}
+
 io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, LeaderEpoch epoch) {
   Segment& segment = *log_->segments_[index];
   TRY_ASSIGN(const auto file, files_.open(segment.path(how_.directory, kLogSuffix), io::OpenMode::kRead));
@@ -257,16 +364,22 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   rules.progress = [&](int64_t bytes) { return report(bytes); };
   IndexBuild indexes;
   std::vector<AbortedTransaction> aborted;
-  TRY_ASSIGN(ScanEnd end, scan_segment(*file, 0, segment.size, rules, [&](const ScannedBatch& batch) {
-               indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
-               take_epoch(batch.frame);
-               // The earlier process may have seen a sync of these bytes fail (S4).
-               if (batch.frame.last_offset >= how_.recovery_point.value_or(Offset(0)))
-                 segment.unsynced_from = std::min(segment.unsynced_from, batch.position);
-               log_->replay(batch, how_.now_ms, &aborted);
-             }));
+  const auto visit = [&](const ScannedBatch& batch) {
+    indexes.note(batch.frame, batch.position, segment.base, how_.options.index_interval_bytes);
+    take_epoch(batch.frame);
+    // The earlier process may have seen a sync of these bytes fail (S4).
+    if (batch.frame.last_offset >= how_.recovery_point.value_or(Offset(0)))
+      segment.unsynced_from = std::min(segment.unsynced_from, batch.position);
+    log_->replay(batch, how_.now_ms, &aborted);
+  };
+  TRY_ASSIGN(ScanEnd end, recover_durable(index, *file, rules, visit));
+  if (end.problem.empty() && end.valid_bytes < segment.size) {
+    rules.next = end.next, rules.epoch_before = end.epoch;
+    TRY_ASSIGN(end, scan_segment(*file, end.valid_bytes, segment.size, rules, visit));
+  }
   for (const AbortedTransaction& txn : aborted) indexes.txns.push_back({txn});
   TRY(remove_damage(index, end));  // first, because the old index may be the evidence
+  TRY(keep_damage(index, indexes));
   auto written = write_indexes(segment, indexes);
   if (!written && (written.error().kind != io::IoError::Kind::kNoSpace || how_.clean_shutdown))
     return std::unexpected(std::move(written).error());

@@ -151,7 +151,7 @@ void Log::drop_oldest(size_t count, std::vector<std::string>& reasons) {
     const Segment& segment = *segments_[i];
     size_ -= segment.size;
     witness_.note(extent_of(*this));
-    dropped_.push_back({file_names(segment), std::move(reasons[i])});
+    dropped_.push_back({segment.file_names(), std::move(reasons[i])});
     if (std::ranges::binary_search(snapshots_, segment.base))
       dropped_.back().names.push_back(offset_file_name(segment.base, kSnapshotSuffix));
   }
@@ -163,6 +163,7 @@ void Log::drop_oldest(size_t count, std::vector<std::string>& reasons) {
   std::erase_if(pending_snapshots_,
                 [&](const PendingSnapshot& pending) { return is_dropped(pending.offset); });
   segments_.erase(segments_.begin(), segments_.begin() + static_cast<ptrdiff_t>(count));
+  damage_.forget(Offset(0), segments_.front()->base);
   recovery_point_ = std::max(recovery_point_, segments_.front()->base);
 }
 
@@ -205,14 +206,6 @@ Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<
   }
   ++works_outstanding_, ++retaining_;
   return removal;
-}
-
-std::vector<std::string> Log::file_names(const Segment& segment) const {
-  std::vector<std::string> names;
-  for (const std::string_view suffix : kSegmentSuffixes)
-    if (suffix != kTxnIndexSuffix || segment.txn_entries != 0)
-      names.push_back(offset_file_name(segment.base, suffix));
-  return names;
 }
 
 io::IoStatus SegmentRemoval::set_aside(const std::string& name) {

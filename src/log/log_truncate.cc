@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "log/log.h"
+#include "log/log_examiner.h"
 #include "log/segment.h"
 #include "log/state/checkpoint_files.h"
 
@@ -63,6 +64,7 @@ io::IoStatus Log::drop_segments_from(size_t first) {
     }
     if (auto synced = files_.sync_dir(directory_); !synced) return synced;
     size_ -= last.size;
+    damage_.forget(last.base, kBeyondAnyOffset);
     segments_.pop_back();
   }
   return {};
@@ -109,6 +111,7 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
   TRY(shorten_indexes(active()));
   TRY(restore_active(now_ms));
   log_start_ = std::min(log_start_, log_end_);
+  damage_.set_log_start(log_start_);
   local_start_ = std::min(local_start_, log_end_);
   if (cleaned_to_) cleaned_to_ = std::min(*cleaned_to_, log_end_);
   synced_end_ = recovery_point_ = std::min(recovery_point_, active().base);  // its index files changed
@@ -124,17 +127,34 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
 Status Log::cut_segment(size_t index, Offset to, WallMs now_ms) {
   Segment& segment = *segments_[index];
   segment.revision = layout_;
-  SegmentView view = view_of(index);
-  view.stem = segment.path(directory_, "");
-  const auto at = SegmentSearch(&files_, view, SegmentSearch::Waiting::kAllowed).locate(to);
+  SegmentView view = LogExaminer::view(*this, index);
+  SegmentSearch search(&files_, view, SegmentSearch::Waiting::kAllowed);
+  std::vector<AbortedTransaction> none;
+  auto at = search.locate(to);
+  // Damage must neither move the cut nor get into the shortened transaction index unnoticed.
+  if (!at || !*at || (*at)->base_offset != to || !search.collect_aborted(to, Offset(0), none)) {
+    if (const auto checked = LogExaminer(*this).check(index); !checked)
+      return truncation_failed(checked.error());
+    view.damaged = damage_.in_segment(segment.base);
+    at = search.locate(to);
+    if (!at && at.error().corrupt && at.error().error->kind == io::IoError::Kind::kNotFound)
+      at = std::nullopt;
+  }
   if (!at) return truncation_failed(at.error().error.value_or(io::IoError{}));
-  const int64_t cut = *at ? (*at)->position : segment.size;
+  int64_t cut = *at ? (*at)->position : segment.size;
+  Offset end = *at ? std::min(to, (*at)->base_offset) : to;
+  // The log does not end with a damaged range: the follower fetches it again.
+  std::vector<DamagedRange>& ranges = view.damaged;
+  for (; !ranges.empty() && ranges.back().end_byte >= cut; ranges.pop_back())
+    cut = std::min(cut, ranges.back().begin_byte), end = std::min(end, ranges.back().first);
 
-  auto file = files_.open(segment.path(directory_, kLogSuffix), io::OpenMode::kReadWrite);
+  auto file = files_.open(segment.path(directory_, kLogSuffix), io::OpenMode::kCreate);
   if (!file) return truncation_failed(file.error());
   if (const auto done = (*file)->truncate(cut); !done) return storage_error("truncate", done.error(), true);
   if (const auto done = (*file)->sync(); !done) return storage_error("truncate", done.error(), true);
-  log_end_ = *at ? std::min(to, (*at)->base_offset) : to;
+  log_end_ = end;
+  damage_.set_ranges(segment.base, ranges);
+  segment.hot_from = cut;
   // The sync has covered all but what still has to be written again (S4).
   if (segment.unsynced_from >= std::min(segment.watched_from(), cut)) {
     segment.unsynced_from = cut;
@@ -162,13 +182,16 @@ Status Log::shorten_indexes(Segment& segment) {
     done = shorten(files_, path(kTimeIndexSuffix), growing.times,
                    grew ? growing.times.written() : segment.time_entries,
                    [&](const TimeEntry& e) { return below_end(e.relative_offset); });
+  AbortedBounds aborted;
   if (done && (segment.txn_entries != 0 || growing.txns.count() > 0))
     done = shorten(files_, path(kTxnIndexSuffix), growing.txns,
-                   grew ? growing.txns.written() : segment.txn_entries,
-                   [&](const TxnEntry& e) { return e.txn.last_offset < log_end_; });
+                   grew ? growing.txns.written() : segment.txn_entries, [&](const TxnEntry& e) {
+                     if (e.txn.last_offset < log_end_) aborted.add(e.txn);
+                     return e.txn.last_offset < log_end_;
+                   });
   if (!done) return truncation_failed(done.error());
   segment.growing = std::make_unique<GrowingIndexes>(std::move(growing));
-  segment.aborted = AbortedBounds::unknown();
+  segment.aborted = aborted;
   return {};
 }
 
@@ -185,8 +208,7 @@ Status Log::restore_active(WallMs now_ms) {
       const io::IoError error = miss.error.value_or(io::IoError{});
       return storage_error("read the active segment", error, !may_heal(error));
     }
-    logger_.warn("log", segment.path(directory_, kLogSuffix) + " is damaged" +
-                            (miss.error ? ": " + miss.error->message : std::string()));
+    damage_.suspect(segment.base);
     return {};
   };
   growing.bytes_since_entry = 0;
@@ -252,6 +274,8 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
   segments_.push_back(std::move(fresh));
   local_start_ = log_end_ = start;
   log_start_ = log_start.value_or(start);
+  damage_.forget(Offset(0), kBeyondAnyOffset);
+  damage_.set_log_start(log_start_);
   if (cleaned_to_) cleaned_to_ = std::min(*cleaned_to_, start);
   synced_end_ = recovery_point_ = start;
   epochs_.clear();

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "io/file_system.h"
+#include "log/damage/batch_judge.h"
 #include "log/log_options.h"
 #include "log/segment_search.h"
 
@@ -53,6 +54,7 @@ class FlushWork {
     std::shared_ptr<io::File> file;  // null: opened by the work
     int64_t size = 0;
     int64_t rewrite_from = 0, rewrite_to = 0;  // S4 of segment.h
+    bool damaged = false;  // known or suspected, so the checksums say nothing about the write-back
     bool synced = false;
   };
   struct Part {  // an index file: written where it isn't yet, then synced
@@ -63,7 +65,7 @@ class FlushWork {
   };
   struct SmallFile {  // replaced as a whole: a crash leaves either the old or the new content
     std::string path;
-    std::string content;
+    std::string content;  // empty: the file is removed
   };
   struct Written {  // entries that the index files of a segment hold afterwards
     Offset segment;
@@ -87,6 +89,8 @@ class FlushWork {
   std::vector<Written> written_;
   std::vector<Offset> snapshots_;
   uint64_t epochs_version_ = 0;
+  uint64_t damage_version_ = 0;
+  uint32_t segment_list_sum_ = 0;
   bool sync_directory_ = false;
   bool sync_failed_ = false;
   bool records_durable_ = false;  // with their names, whatever failed afterwards
@@ -103,13 +107,18 @@ class TimestampSearch {
   void run();
   // After run(). nullopt: no such record. An error: reading failed, or the batch can't be read.
   const Result<std::optional<Found>>& found() const { return found_; }
+  // The segment in which it has met new damage, for LogDamage::suspect().
+  std::optional<Offset> suspect() const { return suspect_; }
 
  private:
   friend class Log;
   struct Candidate {
     SegmentView view;
     std::optional<SegmentSearch::MaxTimestamp> max;  // if known
+    JudgeRules rules;
   };
+  void enter(const Candidate& candidate);
+  static Status verify(const Candidate& candidate, int64_t from, int64_t to);
   Result<std::optional<Found>> first_at_or_after();
   Result<std::optional<Found>> largest();
   Result<std::optional<Found>> in_batch(const SegmentView& view, const BatchFrame& frame, int64_t position,
@@ -120,6 +129,7 @@ class TimestampSearch {
   Offset log_start_{0};
   std::vector<Candidate> candidates_;
   Result<std::optional<Found>> found_;
+  std::optional<Offset> suspect_;
 };
 
 class RetentionScan {

@@ -64,9 +64,19 @@ struct Segment {
   std::unique_ptr<GrowingIndexes> growing;
   // Compaction has just put it here: its files' names still end in .swap, or lose that at this moment.
   bool swapping = false;
+  // From here on, this process has written the bytes and no reader has missed them in the page cache.
+  int64_t hot_from = 0;
+  bool history_differs = false;  // see BatchJudge
 
   // S4: where the bytes begin that a sync through the open file covers.
   int64_t watched_from() const { return files ? std::min(files->log.watched_from(), size) : size; }
+
+  std::vector<std::string> file_names() const {
+    std::vector<std::string> names;
+    for (const std::string_view suffix : kSegmentSuffixes)
+      if (suffix != kTxnIndexSuffix || txn_entries != 0) names.push_back(offset_file_name(base, suffix));
+    return names;
+  }
 
   // Where its file is; without a suffix, what comes before every one.
   std::string path(const std::string& directory, std::string_view suffix) const {

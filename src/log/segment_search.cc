@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/crc32c.h"
 #include "log/state/segment_names.h"
 #include "record/legacy_reader.h"
 
@@ -19,6 +20,9 @@ std::unexpected<Miss> needs_disk() {
 }
 std::unexpected<Miss> failed(io::IoError error) {
   return std::unexpected(Miss{std::move(error)});
+}
+std::unexpected<Miss> damaged_file(std::string message) {
+  return std::unexpected(Miss{io::IoError{.message = std::move(message)}, true});
 }
 std::unexpected<Miss> no_batch(const io::File& file, int64_t position) {
   return std::unexpected(Miss{
@@ -44,6 +48,9 @@ Search<std::shared_ptr<const io::File>> SegmentSearch::open(std::shared_ptr<cons
   auto file = files_->open(view_.swapping ? path + std::string(kSwapSuffix) : path, io::OpenMode::kRead);
   if (!file && view_.swapping && file.error().kind == io::IoError::Kind::kNotFound)
     file = files_->open(path, io::OpenMode::kRead);  // it has its name by now
+  if (!file && file.error().kind == io::IoError::Kind::kNotFound &&
+      files_->exists(parent_directory(path)).value_or(false))
+    return std::unexpected(Miss{std::move(file).error(), true});
   if (!file) return failed(std::move(file).error());
   return slot = std::move(*file);
 }
@@ -83,6 +90,10 @@ Search<SegmentSearch::Between<Entry>> SegmentSearch::between(std::shared_ptr<con
   if (!known) return std::unexpected(known.error());
   if (*known == 0) return found;
   const auto file = open(slot, suffix);
+  if (!file && file.error().corrupt) {
+    index_damaged_ = true;
+    return Between<Entry>{};
+  }
   if (!file) return std::unexpected(file.error());
 
   constexpr int32_t kPerPage = kPage / Entry::kSize;
@@ -163,14 +174,21 @@ Search<SegmentSearch::Scanned> SegmentSearch::scan(const Floor& from, Offset tar
   int64_t block_begin = 0, block_end = 0;
   Offset lowest = view_.base;
   for (int64_t position = from.position; position < view_.size;) {
-    const int64_t header_end = std::min(position + static_cast<int64_t>(kBatchHeaderSize), view_.size);
+    const auto damage = std::ranges::upper_bound(view_.damaged, position, {}, &DamagedRange::end_byte);
+    if (damage != view_.damaged.end() && damage->begin_byte <= position) {
+      if (position == from.position && !from.sure && damage->first > target) return Scanned{{}, true};
+      position = damage->end_byte;
+      continue;
+    }
+    const int64_t intact_end = damage == view_.damaged.end() ? view_.size : damage->begin_byte;
+    const int64_t header_end = std::min(position + static_cast<int64_t>(kBatchHeaderSize), intact_end);
     if (position < block_begin || header_end > block_end) {
       block_begin = position;
-      block_end = std::min(position + static_cast<int64_t>(kScanBlock), view_.size);
+      block_end = std::min(position + static_cast<int64_t>(kScanBlock), intact_end);
       const auto whole =
           read(**log, block_begin, MutableBytes(block).first(static_cast<size_t>(block_end - block_begin)));
       if (!whole) return std::unexpected(whole.error());
-      if (!*whole) return failed({io::IoError::Kind::kFailed, (*log)->path() + " is shorter than the log"});
+      if (!*whole) return damaged_file((*log)->path() + " is shorter than the log");
     }
     const auto frame = parse_batch_frame(Bytes(block).subspan(static_cast<size_t>(position - block_begin),
                                                               static_cast<size_t>(header_end - position)));
@@ -205,7 +223,15 @@ Search<std::optional<Located>> SegmentSearch::locate(Offset target) {
 }
 
 Search<int64_t> SegmentSearch::last_indexed_position() {
-  const auto floor = floor_of(Offset(std::numeric_limits<int64_t>::max()));
+  return position_before(kBeyondAnyOffset);
+}
+
+Search<std::shared_ptr<const io::File>> SegmentSearch::log_file() {
+  return open(view_.log, kLogSuffix);
+}
+
+Search<int64_t> SegmentSearch::position_before(Offset offset) {
+  const auto floor = floor_of(offset - 1);
   if (!floor) return std::unexpected(floor.error());
   if (floor->sure) return 0;
   const auto frame = plausible_frame_at(floor->position);
@@ -227,10 +253,11 @@ Search<Offset> SegmentSearch::offset_bound(int64_t position) {
 }
 
 Search<bool> SegmentSearch::collect_aborted(Offset from, Offset below, std::vector<AbortedTransaction>& out) {
-  // True: no later transaction can overlap.
-  const auto take = [&](const AbortedTransaction& txn) {
-    if (txn.last_offset >= from && txn.first_offset < below) out.push_back(txn);
-    return txn.last_stable_offset >= below;
+  bool complete = false;  // no later transaction can overlap
+  uint32_t sum = 0;       // of the whole index: a wrong entry would expose aborted records
+  const auto take = [&](const TxnEntry& entry) {
+    if (entry.txn.last_offset >= from && entry.txn.first_offset < below) out.push_back(entry.txn);
+    complete = entry.txn.last_stable_offset >= below;
   };
   const auto count = entries_in_file<TxnEntry>(view_.txns, kTxnIndexSuffix, view_.txn_entries);
   if (!count) return std::unexpected(count.error());
@@ -243,15 +270,19 @@ Search<bool> SegmentSearch::collect_aborted(Offset from, Offset below, std::vect
     const auto whole = read(**file, int64_t{begin} * static_cast<int64_t>(TxnEntry::kSize),
                             MutableBytes(page).first(static_cast<size_t>(end - begin) * TxnEntry::kSize));
     if (!whole) return std::unexpected(whole.error());
-    if (!*whole)
-      return failed({io::IoError::Kind::kFailed, (*file)->path() + " is shorter than its entries"});
-    for (int32_t i = begin; i < end; ++i)
-      if (take(TxnEntry::load(page.data() + static_cast<size_t>(i - begin) * TxnEntry::kSize).txn))
-        return true;
+    if (!*whole) return damaged_file((*file)->path() + " is shorter than its entries");
+    sum = crc32c_extend(sum, Bytes(page).first(static_cast<size_t>(end - begin) * TxnEntry::kSize));
+    for (int32_t i = begin; i < end && !complete; ++i)
+      take(TxnEntry::load(page.data() + static_cast<size_t>(i - begin) * TxnEntry::kSize));
   }
-  for (const TxnEntry& entry : view_.txn_tail)
-    if (take(entry.txn)) return true;
-  return false;
+  for (const TxnEntry& entry : view_.txn_tail) {
+    if (!complete) take(entry);
+    entry.store(page.data());
+    sum = crc32c_extend(sum, Bytes(page).first(TxnEntry::kSize));
+  }
+  if (view_.txn_sum.value_or(sum) != sum)
+    return damaged_file(offset_file_name(view_.base, kTxnIndexSuffix) + " is damaged");
+  return complete;
 }
 
 // What an entry of the time index says, if the batch that it speaks of says the same.

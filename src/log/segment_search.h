@@ -13,6 +13,7 @@
 
 #include "base/ids.h"
 #include "io/file_system.h"
+#include "log/damage/log_damage.h"
 #include "log/state/batch_frame.h"
 #include "log/state/index_entries.h"
 #include "log/state/recent_batches.h"
@@ -37,6 +38,9 @@ struct SegmentView {
   std::vector<OffsetEntry> offset_tail;
   std::vector<TimeEntry> time_tail;
   std::vector<TxnEntry> txn_tail;
+  std::optional<uint32_t> txn_sum;    // of the transaction index, with its tail
+  std::vector<DamagedRange> damaged;  // locate() steps over them
+  bool stale_indexes = false;         // they wait to be rebuilt
 
   // A task that visits many segments calls this after each, so that it holds few descriptors. Needs `stem` to go on.
   void close_files() { log.reset(), offsets.reset(), times.reset(), txns.reset(); }
@@ -45,7 +49,7 @@ struct SegmentView {
 // No answer: without an error, because it needs the disk.
 struct Miss {
   std::optional<io::IoError> error;
-  bool corrupt = false;  // reading went well, but what was read is no batch
+  bool corrupt = false;  // reading went well, but a file is missing or damaged
 };
 template <class T>
 using Search = std::expected<T, Miss>;
@@ -71,6 +75,9 @@ class SegmentSearch {
   };
   Search<MaxTimestamp> max_timestamp();
   Search<std::optional<TimeEntry>> last_time_entry();
+  // Of an indexed batch that ends below `offset`, or 0.
+  Search<int64_t> position_before(Offset offset);
+  Search<std::shared_ptr<const io::File>> log_file();
   // Of the last batch that the offset index speaks of; 0 if it is empty.
   Search<int64_t> last_indexed_position();
   // A position at or before the first batch with a timestamp at or above.

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "log/log.h"
+#include "log/log_examiner.h"
 #include "log/segment.h"
 #include "record/record_reader.h"
 
@@ -16,7 +17,29 @@ std::unexpected<Error> as_error(const Miss& miss) {
   return fail(ErrorCode::kKafkaStorageError, "internal error: a blocking segment search did not finish");
 }
 
+std::unexpected<Error> may_be_in(const SegmentView& view, const DamagedRange& range) {
+  return fail(ErrorCode::kCorruptMessage,
+              view.stem + ".log is damaged at byte " + std::to_string(range.begin_byte));
+}
+
 }  // namespace
+
+void TimestampSearch::enter(const Candidate& candidate) {
+  suspect_ = candidate.view.damaged.empty() ? std::optional(candidate.view.base) : std::nullopt;
+}
+
+// The answer depends on these bytes.
+Status TimestampSearch::verify(const Candidate& candidate, int64_t from, int64_t to) {
+  const SegmentView& view = candidate.view;
+  for (const DamagedRange& range : view.damaged)
+    if (range.end_byte >= from && (range.begin_byte < to || to == view.size)) return may_be_in(view, range);
+  SegmentWalk walk({.base = view.base, .end = view.end, .epochs = candidate.rules.epochs}, from, view.size);
+  walk.limit_to(to);
+  if (auto done = walk.run(view.log.get()); !done) return std::unexpected(std::move(done).error().to_error());
+  for (const DamagedRange& range : walk.judge().ranges())
+    if (range.begin_byte < to) return may_be_in(view, range);
+  return {};
+}
 
 // The first record of the batch that counts: with a timestamp at or after the wanted one, or equal to the batch's largest.
 Result<std::optional<TimestampSearch::Found>> TimestampSearch::in_batch(const SegmentView& view,
@@ -45,6 +68,7 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::in_batch(const Se
 
 Result<std::optional<TimestampSearch::Found>> TimestampSearch::first_at_or_after() {
   for (Candidate& candidate : candidates_) {
+    enter(candidate);
     SegmentView& view = candidate.view;
     SegmentSearch search(files_, view, SegmentSearch::Waiting::kAllowed);
     if (!candidate.max) {
@@ -53,20 +77,25 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::first_at_or_after
       candidate.max = *max;
     }
     if (candidate.max->timestamp < timestamp_) {
+      if (!view.damaged.empty()) return may_be_in(view, view.damaged.front());
       view.close_files();
       continue;
     }
     const auto from = search.position_for_timestamp(timestamp_);
     if (!from) return as_error(from.error());
+    int64_t verified = *from;
     for (int64_t position = *from; position < view.size;) {
       const auto frame = search.frame_at(position);
       if (!frame) return as_error(frame.error());
       if ((*frame)->max_timestamp >= timestamp_ && (*frame)->last_offset >= log_start_) {
+        TRY(verify(candidate, verified, position + (*frame)->size));
+        verified = position + (*frame)->size;
         TRY_ASSIGN(auto found, in_batch(view, **frame, position, false));
         if (found) return found;
       }
       position += (*frame)->size;
     }
+    TRY(verify(candidate, verified, view.size));
     view.close_files();
   }
   return std::nullopt;
@@ -75,6 +104,9 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::first_at_or_after
 Result<std::optional<TimestampSearch::Found>> TimestampSearch::largest() {
   Candidate* best = nullptr;
   for (Candidate& candidate : candidates_) {
+    enter(candidate);
+    if (!candidate.view.damaged.empty() && (!candidate.max || candidate.view.stale_indexes))
+      return may_be_in(candidate.view, candidate.view.damaged.front());
     if (!candidate.max) {
       const auto max =
           SegmentSearch(files_, candidate.view, SegmentSearch::Waiting::kAllowed).max_timestamp();
@@ -86,9 +118,12 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::largest() {
     if (other) other->view.close_files();
   }
   if (!best || best->max->timestamp < 0) return std::nullopt;
+  enter(*best);
   SegmentSearch search(files_, best->view, SegmentSearch::Waiting::kAllowed);
   const auto at = search.locate(best->max->offset);
   if (!at) return as_error(at.error());
+  const bool located = *at && (*at)->base_offset <= best->max->offset;
+  TRY(verify(*best, located ? (*at)->position : 0, *at ? (*at)->position + (*at)->size : best->view.size));
   if (!*at) return std::nullopt;
   const auto frame = search.frame_at((*at)->position);
   if (!frame) return as_error(frame.error());
@@ -97,6 +132,7 @@ Result<std::optional<TimestampSearch::Found>> TimestampSearch::largest() {
 
 void TimestampSearch::run() {
   found_ = timestamp_ == kMaxTimestamp ? largest() : first_at_or_after();
+  if (found_ || found_.error().code != ErrorCode::kCorruptMessage) suspect_.reset();
 }
 
 std::unique_ptr<TimestampSearch> Log::prepare_timestamp_search(WallMs timestamp) const {
@@ -106,9 +142,11 @@ std::unique_ptr<TimestampSearch> Log::prepare_timestamp_search(WallMs timestamp)
   search->log_start_ = local_start();
   for (size_t i = segment_floor(local_start()); i < segments_.size(); ++i) {
     const Segment& segment = *segments_[i];
-    if (segment.max_timestamp_known && timestamp != kMaxTimestamp && segment.max_timestamp < timestamp)
+    if (segment.max_timestamp_known && timestamp != kMaxTimestamp && segment.max_timestamp < timestamp &&
+        !damage_.bad_indexes().contains(segment.base))
       continue;
     TimestampSearch::Candidate& candidate = search->candidates_.emplace_back(view_of(i));
+    candidate.rules = LogExaminer::rules(*this, i);
     candidate.view.stem = segment.path(directory_, "");
     if (segment.max_timestamp_known) candidate.max = {segment.max_timestamp, segment.max_timestamp_offset};
   }

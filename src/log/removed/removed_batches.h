@@ -31,10 +31,10 @@ class RemovedBatches {
 
   // Deletes the directory's file `name` if it holds removed batches and has expired. A failure leaves it for the next call.
   void delete_if_expired(const std::string& name);
+  std::string kept_path(Offset segment, const std::string& byte) const;
 
  private:
   std::string segment_path(Offset segment) const;
-  std::string kept_path(Offset segment, const std::string& byte) const;
   io::IoStatus write(const std::string& path, Bytes content);
   void log_kept(int64_t bytes, const std::string& path);
 

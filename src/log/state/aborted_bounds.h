@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 
+#include "base/crc32c.h"
 #include "log/state/index_entries.h"
 
 namespace moldau {
@@ -15,17 +16,15 @@ class AbortedBounds {
     for (const TxnEntry& entry : entries) bounds.add(entry.txn);
     return bounds;
   }
-  // For an index with unknown entries, to which more may be added.
-  static AbortedBounds unknown() {
-    AbortedBounds bounds;
-    bounds.min_first_offset_ = Offset(0);
-    return bounds;
-  }
 
   void add(const AbortedTransaction& txn) {
     min_first_offset_ = std::min(min_first_offset_.value_or(txn.first_offset), txn.first_offset);
     max_stable_offset_ = std::max(max_stable_offset_, txn.last_stable_offset);
+    uint8_t bytes[TxnEntry::kSize];
+    TxnEntry{txn}.store(bytes);
+    sum_ = crc32c_extend(sum_, bytes);
   }
+  uint32_t sum() const { return sum_; }  // the checksum that the index must have
 
   // False: every aborted transaction of the index begins at or above `offset`.
   bool may_begin_below(Offset offset) const { return !min_first_offset_ || *min_first_offset_ < offset; }
@@ -35,6 +34,7 @@ class AbortedBounds {
  private:
   std::optional<Offset> min_first_offset_;
   Offset max_stable_offset_{-1};
+  uint32_t sum_ = 0;
 };
 
 }  // namespace moldau

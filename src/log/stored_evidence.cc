@@ -1,0 +1,115 @@
+// StoredEvidence: see log_loader.h.
+#include <algorithm>
+
+#include "base/crc32c.h"
+#include "log/damage/checked_rows.h"
+#include "log/log_loader.h"
+
+namespace moldau {
+
+io::IoResult<std::string> StoredEvidence::read_file(std::string_view name) const {
+  if (!names_.contains(std::string(name))) return std::string();
+  return log_.files_.read_whole(how_.directory + "/" + std::string(name));
+}
+
+io::IoStatus StoredEvidence::read() {
+  TRY_ASSIGN(const std::string list, read_file(kSegmentListFile));
+  log_.segment_list_sum_ = crc32c(as_bytes(list));
+  const bool compacted = how_.options.cleanup_compact || how_.cleaned_to;
+  for (const CheckedRow& row : parse_checked_rows(list))
+    listed_[Offset(row[0])] = {Offset(compacted ? -1 : row[1]), row[2], static_cast<uint32_t>(row[3])};
+  TRY_ASSIGN(const std::string damage, read_file(kDamageFile));
+  log_.damage_ = LogDamage::parse(damage);
+  return {};
+}
+
+std::optional<uint32_t> StoredEvidence::txn_sum(Offset segment) const {
+  const auto found = listed_.find(segment);
+  return found == listed_.end() ? std::nullopt : std::optional(found->second.txn_sum);
+}
+
+// Without an offset: before the last one that its time index names.
+io::IoResult<bool> StoredEvidence::ends_before(size_t segment, std::optional<Offset> offset) const {
+  SegmentView view = LogExaminer::view(log_, segment);
+  SegmentSearch search(&log_.files_, view, SegmentSearch::Waiting::kAllowed);
+  if (!offset) {
+    const auto entry = search.last_time_entry();
+    if (!entry) return std::unexpected(*entry.error().error);
+    if (!*entry) return false;
+    offset = view.base + (*entry)->relative_offset;
+  }
+  const auto at = search.locate(*offset);
+  if (!at && !at.error().corrupt) return std::unexpected(*at.error().error);
+  return !at || !*at;
+}
+
+io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
+  const bool is_first = base < log_.segments_.front()->base;
+  const size_t before = log_.segment_floor(base);
+  if ((is_first ? log_.segments_.front()->base : log_.end_of(before)) <= how_.log_start) return false;
+  // Retention leaves the list as it is, and on a full disk it empties the indexes first.
+  TRY_ASSIGN(const std::string times, read_file(offset_file_name(base, kTimeIndexSuffix)));
+  if (is_first) return !times.empty();
+  const auto listed = listed_.find(base);
+  if (times.empty() && (listed == listed_.end() || listed->second.end != log_.end_of(before))) return false;
+  return ends_before(before, base);
+}
+
+io::IoStatus StoredEvidence::restore_segments(Offset durable_end) {
+  auto& segments = log_.segments_;
+  std::set<Offset, std::greater<>> bases;
+  for (const auto& entry : listed_) bases.insert(entry.first);
+  for (const std::string& name : names_)
+    if (const auto base = offset_of_file_name(name); base && name.ends_with(kTimeIndexSuffix))
+      bases.insert(*base);
+  for (const Offset base : bases) {
+    const std::string name = offset_file_name(base, kLogSuffix);
+    if (segments.empty() || base >= std::min(durable_end, log_.active_base()) || names_.contains(name))
+      continue;
+    TRY_ASSIGN(const bool vanished, has_vanished(base));
+    if (!vanished) continue;
+    const auto next =
+        std::ranges::upper_bound(segments, base, {}, [](const auto& segment) { return segment->base; });
+    auto segment = std::make_unique<Segment>(base);
+    segment->touched_ms = (*next)->touched_ms;
+    if (!names_.contains(offset_file_name(base, kTxnIndexSuffix))) segment->txn_entries = 0;
+    TRY(log_.files_.open(how_.directory + "/" + name, io::OpenMode::kCreate));
+    names_.insert(name);
+    log_.names_pending_ = true;
+    const DamagedRange range{base, (*next)->base, base, 0, 0, "the file is missing"};
+    segments.insert(next, std::move(segment));
+    LogExaminer(log_).record(log_.segment_floor(base), std::vector{range});
+  }
+  // What is stored about other segments is from before they were deleted or compacted.
+  const std::vector<DamagedRange> ranges(log_.damage_.ranges().begin(), log_.damage_.ranges().end());
+  for (const DamagedRange& range : ranges)
+    if (!names_.contains(offset_file_name(range.segment, kLogSuffix)))
+      log_.damage_.set_ranges(range.segment, {});
+  return {};
+}
+
+io::IoStatus StoredEvidence::check_segments() {
+  for (size_t i = 0; i + 1 < log_.segments_.size(); ++i) {
+    const Segment& segment = *log_.segments_[i];
+    const Offset end = log_.end_of(i);
+    if (!how_.clean_shutdown && end > how_.recovery_point.value_or(Offset(0))) break;
+    const auto listed = listed_.find(segment.base);
+    const bool shorter = listed != listed_.end() && segment.size < listed->second.size;
+    const bool lost_bytes = shorter && listed->second.end == end;
+    bool suspect = lost_bytes || !log_.damage_.in_segment(segment.base).empty();
+    if (!suspect && (shorter || segment.size == 0)) {
+      TRY_ASSIGN(suspect, ends_before(i, std::nullopt));
+    }
+    if (!suspect) continue;
+    const auto audit = LogExaminer::audit(log_, i);
+    TRY(audit->run(log_.files_));
+    std::vector<DamagedRange> ranges = audit->findings().ranges;
+    const Offset next = audit->findings().next;
+    if (lost_bytes && next < end && (ranges.empty() || ranges.back().end_byte < segment.size))
+      ranges.push_back({next, end, segment.base, segment.size, segment.size, "the file is too short"});
+    LogExaminer(log_).record(i, ranges);
+  }
+  return {};
+}
+
+}  // namespace moldau
