@@ -17,7 +17,7 @@ namespace moldau {
 Status replace_damaged(Log& log, Offset first, Offset end, Bytes batches, WallMs now_ms);
 
 // Gives up the damaged offsets in [first, end). Their bytes are kept as removed batches. Transaction markers among them are written
-// again, and empty batches take the other offsets.
+// again, and an empty batch takes the last offset.
 Status skip_damaged(Log& log, Offset first, Offset end, WallMs now_ms);
 
 // Rebuilds wrong indexes and doubtful producer state, and removes stray bytes. See LogDamage::needs_local_repair().

@@ -17,10 +17,12 @@ class SegmentCheck {
   static std::unique_ptr<SegmentCheck> prepare(const Log& log, Offset offset);
   ~SegmentCheck();
 
-  // Blocking. Reads about `max_bytes`, at least one batch, and returns how many it has read. `files` replaces the log's file
-  // system, for a caller that reads around the page cache.
-  int64_t run(int64_t max_bytes, io::FileSystem* files = nullptr);
+  // Blocking. Reads about `max_bytes`, at least one batch, and returns how many it has read.
+  int64_t run(int64_t max_bytes);
+  // By default it reads around the page cache. This makes it see what readers see.
+  void use_page_cache();
   // After the last slice, records the findings in Log::damage(). An error, such as a lack of descriptors, ends the check.
+  // It may roll the active segment, so nobody may have exclusive access to the log.
   Status advance(Log& log, WallMs now_ms);
 
   bool done() const;

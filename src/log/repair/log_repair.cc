@@ -1,0 +1,423 @@
+#include "log/repair/log_repair.h"
+
+#include <fmt/format.h>
+
+#include "base/assert.h"
+#include "log/damage/lost_markers.h"
+#include "log/log_examiner.h"
+#include "log/removed/removed_batches.h"
+#include "log/repair/segment_splice.h"
+#include "log/segment.h"
+#include "log/state/producer_snapshot.h"
+#include "log/walk/index_build.h"
+#include "record/batch_builder.h"
+#include "record/batch_walk.h"
+
+namespace moldau {
+
+// One call of the functions below. It changes only closed and flushed segments. What a step will make stale is stored in the
+// damage file before that step, and cleared after it has been rebuilt.
+class LogRepair {
+ public:
+  LogRepair(Log& log, WallMs now_ms) : log_(log), damage_(log.damage_), now_ms_(now_ms) {
+    ASSERT(!log.cache_ && log.works_outstanding_ == 0, "a repair needs the log detached and idle");
+  }
+
+  Status replace(Offset first, Offset end, Bytes batches);
+  Status skip(Offset first, Offset end);
+  Status finish();
+
+ private:
+  struct Patch {  // everything that the log will hold in [first, end), which lies in one range
+    Offset first, end;
+    Bytes batches;
+    std::vector<EpochEntry> epochs;
+    bool transactional = false;
+    bool fetched = false;
+  };
+
+  std::optional<DamagedRange> next_range(Offset first, Offset end) const;
+  Result<Patch> select(const DamagedRange& range, Offset first, Offset end, Bytes batches) const;
+  Status prepare();
+  Status flush();
+  Status checked(const io::IoStatus& done);
+  Status apply(const DamagedRange& range, const Patch& patch);
+  void mark_stale(const DamagedRange& range, const Patch& patch, bool exact);
+  void amend_epochs(const Patch& patch);
+  io::IoStatus swap_in(const DamagedRange& range, const Patch& patch, const SegmentSplice& splice);
+  io::IoStatus keep_aside(const DamagedRange& range);
+  io::IoStatus find_markers(const DamagedRange& range, std::map<Offset, LostMarkers::Marker>& markers);
+  io::IoStatus rebuild_lookups(size_t index);
+  io::IoStatus rebuild_transactions(size_t index);
+  io::IoStatus rebuild_state(const StateDoubt& doubt);
+  std::string path(Offset base, std::string_view suffix) const {
+    return log_.directory_ + "/" + offset_file_name(base, suffix);
+  }
+
+  Log& log_;
+  LogDamage& damage_;
+  WallMs now_ms_;
+};
+
+Status LogRepair::checked(const io::IoStatus& done) {
+  if (done) return {};
+  return log_.storage_error("repair the log", done.error(), !may_heal(done.error()));
+}
+
+Status LogRepair::flush() {
+  auto work = log_.prepare_flush(log_.log_end_);
+  if (!work) return log_.usable();
+  work->run();
+  return log_.complete_flush(std::move(work));
+}
+
+Status LogRepair::prepare() {
+  TRY(log_.usable());
+  const Offset active = log_.active().base;
+  const bool affects_active = !damage_.in_segment(active).empty() || damage_.bad_indexes().contains(active) ||
+                              (damage_.can_resolve_doubt() && damage_.doubt()->end > active);
+  if (affects_active && log_.log_end_ > active) TRY(log_.begin_segment(log_.log_end_, now_ms_));
+  return flush();
+}
+
+std::optional<DamagedRange> LogRepair::next_range(Offset first, Offset end) const {
+  for (const DamagedRange& range : damage_.ranges())
+    if (std::max(range.first, first) < std::min(range.end, end)) return range;
+  return std::nullopt;
+}
+
+// ---- replacing
+
+Result<LogRepair::Patch> LogRepair::select(const DamagedRange& range, Offset first, Offset end,
+                                           Bytes batches) const {
+  Patch patch{.first = first <= log_.log_start_ ? range.first : std::max(first, range.first),
+              .end = std::min(end, range.end),
+              .fetched = true};
+  const auto refuse = [&](std::string_view why) {
+    return fail(ErrorCode::kCorruptMessage,
+                fmt::format("{}: the copy of offsets {} to {} cannot be used: {}", log_.name(),
+                            patch.first.value, patch.end.value - 1, why));
+  };
+  LeaderEpoch epoch = log_.epochs_.epoch_for_offset(range.first - 1).value_or(kNoLeaderEpoch);
+  // A history that was computed without the range may lack the last epoch.
+  const bool open_ended = damage_.doubt() && range.end == log_.log_end_;
+  const auto highest = open_ended ? std::nullopt : log_.epochs_.epoch_for_offset(range.end);
+  BatchWalk walk(batches, CrcCheck::kTrust);
+  for (Offset next = range.first; next < patch.end;) {
+    const NextBatch batch = walk.next();
+    if (batch.what == BatchFound::kEnd || batch.what == BatchFound::kTruncated) break;
+    const auto frame = batch.whole() ? parse_batch_frame(batch.bytes) : std::nullopt;
+    if (!frame) return refuse("it has bytes that are no batch");
+    if (frame->base_offset >= patch.end) break;
+    if (!stored_crc_matches(batch.bytes)) return refuse("a checksum is wrong");
+    if (frame->last_offset < patch.first && patch.batches.empty()) continue;
+    if (frame->base_offset < next || frame->last_offset >= range.end ||
+        frame->last_offset - range.segment > INT32_MAX)
+      return refuse("a batch overlaps its neighbour");
+    if (frame->leader_epoch != kNoLeaderEpoch) {
+      if (frame->leader_epoch < epoch || (highest && frame->leader_epoch > *highest))
+        return refuse("a leader epoch contradicts this log");
+      epoch = frame->leader_epoch;
+      patch.epochs.push_back({epoch, frame->base_offset});
+    }
+    next = frame->next_offset();
+    patch.first = std::min(patch.first, frame->base_offset), patch.end = std::max(patch.end, next);
+    patch.batches = Bytes(patch.batches.empty() ? batch.bytes.data() : patch.batches.data(),
+                          patch.batches.size() + batch.size);
+    if (frame->magic == kMagic2 && batch.header().is_transactional()) patch.transactional = true;
+  }
+  return patch;
+}
+
+Status LogRepair::replace(Offset first, Offset end, Bytes batches) {
+  TRY(prepare());
+  while (const auto range = next_range(first, end)) {
+    TRY_ASSIGN(const Patch patch, select(*range, first, end, batches));
+    TRY(apply(*range, patch));
+    first = patch.end;
+  }
+  return finish();
+}
+
+// The history follows the batches: it may have been computed without them, or be damaged itself.
+void LogRepair::amend_epochs(const Patch& patch) {
+  LeaderEpochs& epochs = log_.epochs_;
+  if (std::ranges::all_of(patch.epochs, [&](const EpochEntry& e) {
+        return e.start < log_.log_start_ || epochs.epoch_for_offset(e.start) == e.epoch;
+      }))
+    return;
+  const LeaderEpochs old = epochs;
+  const auto add = [&](LeaderEpoch epoch, Offset start) {
+    if (epochs.empty() || epoch > epochs.latest()->epoch) epochs.assign(epoch, start);
+  };
+  epochs.truncate_from_end(patch.epochs.front().start);
+  for (const EpochEntry& entry : patch.epochs) add(entry.epoch, entry.start);
+  for (const EpochEntry& entry : old.entries()) add(entry.epoch, std::max(entry.start, patch.end));
+  epochs.truncate_from_start(log_.log_start_);
+  ++log_.epochs_version_;
+}
+
+// `exact`: the batches are those that were there before.
+void LogRepair::mark_stale(const DamagedRange& range, const Patch& patch, bool exact) {
+  const bool doubted = damage_.doubt() && damage_.doubt()->covers(range.segment);
+  if (exact && !doubted) return;
+  damage_.set_bad_indexes(range.segment, true);
+  const bool may_differ = !patch.fetched || log_.options_.cleanup_compact || log_.cleaned_to_;
+  if (patch.transactional && (doubted || may_differ))
+    damage_.add_doubt({range.segment, log_.end_of(log_.segment_floor(range.segment)),
+                       patch.fetched ? patch.first : kBeyondAnyOffset});
+  // The other replica may have compacted less. Its old values must go before this log's tombstones do.
+  if (!exact && patch.fetched && log_.cleaned_to_ && patch.first < *log_.cleaned_to_) {
+    log_.cleaned_to_ = std::max(patch.first, log_.log_start_);
+    damage_.set_dirty_from(*log_.cleaned_to_);
+  }
+}
+
+Status LogRepair::apply(const DamagedRange& range, const Patch& patch) {
+  const size_t index = log_.segment_floor(range.segment);
+  SegmentSplice splice{range.begin_byte, range.end_byte, log_.segments_[index]->size, patch.batches};
+  // Damaged bytes stay as room for the rest of the range.
+  if (patch.end < range.end)
+    splice.end = std::min(splice.end, splice.begin + std::ssize(patch.batches));
+  else if (patch.first > range.first)
+    splice.begin = std::max(splice.begin, splice.end - std::ssize(patch.batches));
+  if (splice.size + splice.growth() > INT32_MAX)
+    return fail(ErrorCode::kRecordListTooLarge, log_.name() + ": the repaired segment would exceed 2 GiB");
+  mark_stale(range, patch,
+             patch.fetched && patch.first == range.first && patch.end == range.end && splice.growth() == 0 &&
+                 !patch.batches.empty());
+  amend_epochs(patch);
+  TRY(flush());
+  TRY(checked(swap_in(range, patch, splice)));
+  return splice.in_place() ? Status() : checked(rebuild_lookups(index));
+}
+
+io::IoStatus LogRepair::swap_in(const DamagedRange& range, const Patch& patch, const SegmentSplice& splice) {
+  Segment& segment = *log_.segments_[log_.segment_floor(range.segment)];
+  segment.files.reset();
+  segment.revision = ++log_.layout_;
+  if (!splice.in_place()) {  // Kafka would trust the old positions
+    segment.offset_entries = 0;
+    TRY(log_.files_.remove_all(path(segment.base, kOffsetIndexSuffix)));
+    TRY(log_.files_.sync_dir(log_.directory_));
+  }
+  TRY(splice_segment(log_.files_, path(segment.base, kLogSuffix), splice));
+  (void)log_.files_.set_modified(path(segment.base, kLogSuffix), segment.touched_ms);
+  segment.size += splice.growth(), log_.size_ += splice.growth();
+  segment.unsynced_from = INT64_MAX;
+
+  std::vector<DamagedRange> left;
+  int64_t shift = 0;
+  for (const DamagedRange& old : damage_.in_segment(segment.base)) {
+    const auto keep = [&](Offset first, Offset end, int64_t begin_byte, int64_t end_byte) {
+      left.push_back({first, end, old.segment, begin_byte + shift, end_byte + shift, old.reason});
+    };
+    if (old != range) {
+      keep(old.first, old.end, old.begin_byte, old.end_byte);
+      continue;
+    }
+    if (patch.first > old.first) keep(old.first, patch.first, old.begin_byte, splice.begin);
+    shift = splice.growth();
+    if (patch.end < old.end) keep(patch.end, old.end, splice.end, old.end_byte);
+  }
+  damage_.set_ranges(segment.base, left);
+  return log_.files_.sync_dir(log_.directory_);
+}
+
+// ---- skipping
+
+io::IoStatus LogRepair::keep_aside(const DamagedRange& range) {
+  TRY_ASSIGN(const auto from, open_if_present(log_.files_, path(range.segment, kLogSuffix)));
+  if (!from || range.begin_byte == range.end_byte) return {};
+  const std::string kept = RemovedBatches(log_.files_, log_.logger_, log_.directory_, now_ms_)
+                               .kept_path(range.segment, fmt::format("skipped{}", range.first.value));
+  TRY_ASSIGN(const auto to, log_.files_.open(kept, io::OpenMode::kTruncate));
+  io::IoStatus copied = copy_file_part(*from, range.begin_byte, range.end_byte, *to, 0);
+  if (!copied) (void)log_.files_.remove(kept);
+  TRY(copied);
+  TRY(to->sync());
+  log_.logger_.warn("log",
+                    fmt::format("keeping the damaged bytes in {} for {} days", kept, kRemovedBatchesDays));
+  return log_.files_.sync_dir(log_.directory_);
+}
+
+// Overwrites the log's producer state.
+io::IoStatus LogRepair::find_markers(const DamagedRange& range,
+                                     std::map<Offset, LostMarkers::Marker>& markers) {
+  const size_t index = log_.segment_floor(range.segment);
+  TRY(log_.reload_producers(range.first, now_ms_));
+  LostMarkers lost(range, log_.producers_);
+  if (lost.empty()) return {};
+  TRY(LogExaminer(log_).walk(index, {.on_batch = [&](const ScannedBatch& batch) {
+                               if (batch.frame.base_offset >= range.end) lost.add_later(batch);
+                             }}));
+  LostMarkers::Evidence evidence;
+  TRY_ASSIGN(evidence.aborted, read_txn_index(log_.files_, LogExaminer::view(log_, index)));
+  if (AbortedBounds::of(evidence.aborted).sum() != log_.segments_[index]->aborted.sum()) {
+    evidence.aborted.clear();
+    damage_.add_doubt({range.segment, log_.end_of(index), Offset(0)});
+  }
+  TRY(log_.reload_producers(log_.end_of(index), now_ms_));
+  const auto& doubt = damage_.doubt();
+  if (!doubt || !doubt->covers(range.segment) || doubt->transactions == kBeyondAnyOffset)
+    evidence.at_segment_end = &log_.producers_;
+  std::array<uint8_t, kMarkerBatchBytes> bytes{};
+  TRY_ASSIGN(const auto file, open_if_present(log_.files_, path(range.segment, kLogSuffix)));
+  if (file) TRY(file->read_at(range.begin_byte, bytes));
+  evidence.damaged = bytes;
+  markers = lost.decide(evidence);
+  return {};
+}
+
+Status LogRepair::skip(Offset first, Offset end) {
+  TRY(prepare());
+  while (const auto range = next_range(first, end)) {
+    DamagedRange part = *range;
+    if (first > log_.log_start_) part.first = std::max(first, part.first);
+    part.end = std::min(end, part.end);
+    std::map<Offset, LostMarkers::Marker> markers;
+    ProducerState live = log_.producers_;
+    const io::IoStatus found = find_markers(part, markers);
+    log_.producers_ = std::move(live);
+    TRY(checked(found));
+    if (next_range(first, end) != range) continue;  // the search has found more damage
+
+    const auto epoch_at = [&](Offset offset) {
+      return log_.epochs_.epoch_for_offset(offset).value_or(kNoLeaderEpoch);
+    };
+    const WallMs written_ms = log_.segments_[log_.segment_floor(part.segment)]->touched_ms;
+    std::string batches;
+    for (const auto& [offset, marker] : markers) {
+      batches += build_end_transaction({offset, epoch_at(offset), written_ms, marker.producer, marker.epoch},
+                                       marker.outcome);
+      if (!marker.guessed) continue;
+      damage_.add_doubt({.from = part.segment});
+      log_.logger_.warn(
+          "log",
+          fmt::format("{}: nothing shows how the transaction of producer {} ended; aborting it at offset {}",
+                      log_.name(), marker.producer.value, offset.value));
+    }
+    // Consumers and followers need a batch to move past the range. It has one offset, so that no follower's log ends inside it.
+    const Offset last = std::min(part.end - 1, part.segment + INT32_MAX);
+    if (!markers.contains(last) && last >= part.first)
+      batches += empty_batch({.base_offset = last, .leader_epoch = epoch_at(last)}, last, -1);
+    TRY(checked(keep_aside(part)));
+    TRY(apply(*range, {.first = part.first,
+                       .end = part.end,
+                       .batches = as_bytes(batches),
+                       .transactional = !markers.empty()}));
+    log_.logger_.warn("log", fmt::format("{}: skipped the damaged offsets {} to {}", log_.name(),
+                                         part.first.value, part.end.value - 1));
+    first = part.end;
+  }
+  return finish();
+}
+
+// ---- rebuilding
+
+io::IoStatus LogRepair::rebuild_lookups(size_t index) {
+  Segment& segment = *log_.segments_[index];
+  IndexBuild built;
+  TRY(LogExaminer(log_).walk(index, {.on_batch = [&](const ScannedBatch& batch) {
+                               built.note(batch.frame, batch.position, segment.base,
+                                          log_.options_.index_interval_bytes);
+                             }}));
+  built.note_time(segment.base);
+  segment.files.reset();
+  segment.revision = ++log_.layout_;
+  segment.offset_entries = segment.time_entries = 0;
+  TRY(log_.files_.replace(path(segment.base, kTimeIndexSuffix), as_bytes(bytes_of_entries(built.times))));
+  TRY(log_.files_.replace(path(segment.base, kOffsetIndexSuffix), as_bytes(bytes_of_entries(built.offsets))));
+  segment.offset_entries = static_cast<int32_t>(built.offsets.size());
+  segment.time_entries = static_cast<int32_t>(built.times.size());
+  if (!damage_.in_segment(segment.base).empty()) return {};
+  segment.max_timestamp_known = segment.first_timestamp_known = true;
+  segment.max_timestamp = built.max_timestamp, segment.max_timestamp_offset = built.max_timestamp_offset;
+  segment.first_timestamp = built.first_timestamp;
+  damage_.set_bad_indexes(segment.base, false);
+  return {};
+}
+
+// Replays the segment into the log's producer state. If that finds new damage, the old index stays.
+io::IoStatus LogRepair::rebuild_transactions(size_t index) {
+  Segment& segment = *log_.segments_[index];
+  std::vector<AbortedTransaction> aborted;
+  TRY(LogExaminer(log_).walk(
+      index, {.on_batch = [&](const ScannedBatch& batch) { log_.replay(batch, now_ms_, &aborted); }}));
+  if (!damage_.can_resolve_doubt()) return {};
+  std::vector<TxnEntry> entries;
+  entries.reserve(aborted.size());
+  for (const AbortedTransaction& txn : aborted) entries.push_back({txn});
+  segment.files.reset();
+  segment.revision = ++log_.layout_;
+  if (!entries.empty()) {
+    TRY(log_.files_.replace(path(segment.base, kTxnIndexSuffix), as_bytes(bytes_of_entries(entries))));
+  } else {
+    TRY(log_.files_.remove_all(path(segment.base, kTxnIndexSuffix)));
+  }
+  segment.txn_entries = static_cast<int32_t>(entries.size());
+  segment.aborted = AbortedBounds::of(entries);
+  return {};
+}
+
+// Leaves the log's producer state as of the doubt's end.
+io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
+  size_t index = log_.segment_floor(doubt.from);
+  TRY(log_.reload_producers(log_.segments_[index]->base, now_ms_));
+  for (; index + 1 < log_.segments_.size() && log_.segments_[index]->base < doubt.end; ++index) {
+    TRY(rebuild_transactions(index));
+    if (!damage_.can_resolve_doubt()) return {};
+    if (doubt.end != kBeyondAnyOffset) continue;
+    const Offset base = log_.segments_[index]->base, end = log_.end_of(index);
+    std::vector<Offset>& snapshots = log_.snapshots_;
+    auto at = std::ranges::upper_bound(snapshots, base);
+    for (; at != snapshots.end() && *at < end; at = snapshots.erase(at))
+      TRY(log_.files_.remove_all(path(*at, kSnapshotSuffix)));
+    TRY(log_.files_.replace(path(end, kSnapshotSuffix), as_bytes(format_producer_snapshot(log_.producers_))));
+    if (at == snapshots.end() || *at != end) snapshots.insert(at, end);
+  }
+  TRY(log_.files_.sync_dir(log_.directory_));
+  if (damage_.can_resolve_doubt()) damage_.clear_doubt();
+  return {};
+}
+
+Status LogRepair::finish() {
+  for (;;) {
+    TRY(prepare());
+    const auto ranges = damage_.ranges();
+    const auto stray =
+        std::ranges::find_if(ranges, [&](const DamagedRange& range) { return damage_.hides_nothing(range); });
+    if (stray == ranges.end()) break;
+    const DamagedRange range = *stray;
+    TRY(apply(range, {.first = range.first, .end = range.end}));
+  }
+  for (const Offset base : std::set<Offset>(damage_.bad_indexes())) {
+    const size_t index = log_.segment_floor(base);
+    if (log_.segments_[index]->base != base || index + 1 == log_.segments_.size())
+      damage_.set_bad_indexes(base, false);  // it is gone, or empty
+    else if (damage_.in_segment(base).empty())
+      TRY(checked(rebuild_lookups(index)));
+  }
+  if (damage_.can_resolve_doubt()) {
+    const StateDoubt doubt = *damage_.doubt();
+    ProducerState live = log_.producers_;
+    const io::IoStatus rebuilt = rebuild_state(doubt);
+    if (damage_.doubt() || doubt.end != kBeyondAnyOffset) log_.producers_ = std::move(live);
+    TRY(checked(rebuilt));
+  }
+  return flush();
+}
+
+Status replace_damaged(Log& log, Offset first, Offset end, Bytes batches, WallMs now_ms) {
+  return LogRepair(log, now_ms).replace(first, end, batches);
+}
+
+Status skip_damaged(Log& log, Offset first, Offset end, WallMs now_ms) {
+  return LogRepair(log, now_ms).skip(first, end);
+}
+
+Status repair_locally(Log& log, WallMs now_ms) {
+  return LogRepair(log, now_ms).finish();
+}
+
+}  // namespace moldau

@@ -1,0 +1,325 @@
+#include "log/repair/log_repair.h"
+
+#include "log/repair/segment_check.h"
+#include "log/testdata/log_fixture.h"
+
+namespace moldau {
+namespace {
+
+using OffsetSpans = std::vector<std::pair<int64_t, int64_t>>;
+
+// 40 batches in four segments and three epochs. Producer 4 writes batches 3, 10, ...; 6, 20 and 34 commit, 13 and 27 abort.
+struct HarmedLog : test::Fixture {
+  HarmedLog() {
+    options.segment_bytes = 1 << 20;
+    EXPECT_TRUE(open(Offset(0), true));
+    for (int i = 0; i < 40; ++i) {
+      now += 10;
+      if (i % 10 == 0) EXPECT_TRUE(log->roll(now));
+      places.emplace_back(log->active_base(), log->segments().back().size);
+      const LeaderEpoch epoch(1 + (i / 15));
+      if (i % 7 == 6)
+        EXPECT_TRUE(
+            append_bytes(test::make_marker({.producer_id = 4, .commit = i % 2 == 0, .timestamp = now}),
+                         {.origin = AppendOrigin::kCoordinator, .leader_epoch = epoch}));
+      else if (i % 7 == 3)
+        EXPECT_TRUE(append({.timestamp = now,
+                            .producer_id = 4,
+                            .producer_epoch = 0,
+                            .sequence = i / 7,
+                            .transactional = true},
+                           {.leader_epoch = epoch}));
+      else
+        EXPECT_TRUE(append({.records = 1 + (i % 3), .timestamp = now}, {.leader_epoch = epoch}));
+    }
+    EXPECT_TRUE(flush());
+    batches = test::stored_batches(*disk, *log);
+    end = log->log_end();
+  }
+
+  std::string file(size_t batch, std::string_view suffix = kLogSuffix) const {
+    return std::string(test::kDirectory) + "/" + offset_file_name(places[batch].first, suffix);
+  }
+  void flip(size_t batch, int64_t byte = 65, int bit = 0) {
+    disk->flip_bit(file(batch), places[batch].second + byte, bit);
+  }
+  void shorten(size_t batch, int64_t extra) {
+    EXPECT_TRUE((*disk->open(file(batch), io::OpenMode::kReadWrite))->truncate(places[batch].second + extra));
+  }
+  void scrub() {
+    for (const auto& segment : log->segments())
+      for (const auto work = SegmentCheck::prepare(*log, segment.base); !work->done();) {
+        work->run(200);
+        ASSERT_TRUE(work->advance(*log, now));
+      }
+  }
+  OffsetSpans ranges() const {
+    OffsetSpans out;
+    for (const DamagedRange& range : log->damage().ranges())
+      out.emplace_back(range.first.value, range.end.value);
+    return out;
+  }
+  OffsetSpans span(size_t first, size_t last) const {
+    return {{batches[first].base.value, batches[last].last.value + 1}};
+  }
+  Result<LogRead> read(size_t batch, int64_t max_bytes = 1, bool committed = false) {
+    return test::read_now(*log, {batches[batch].base, max_bytes, true, end, committed});
+  }
+  Status restore(size_t first = 0, size_t last = 39) {
+    std::vector<uint8_t> bytes;
+    for (size_t i = first; i <= last; ++i) test::append_to(bytes, batches[i].bytes);
+    return detached(
+        [&](Log& l) { return replace_damaged(l, batches[first].base, batches[last].last + 1, bytes, now); });
+  }
+  // L6: each batch is served unchanged, or is in a range and refused.
+  void expect_served_or_known() {
+    for (size_t i = 0; i < batches.size(); ++i) {
+      const auto found = read(i);
+      ASSERT_EQ(found.has_value(), !log->damage().contains(batches[i].base)) << i << "\n" << lines.text();
+      if (found) ASSERT_EQ(test::bytes_of(found->range), batches[i].bytes) << i;
+    }
+  }
+  void expect_outcomes() {
+    for (size_t i = 3; i < 35; i += 7) {
+      const auto found = read(i, 1, true);
+      ASSERT_TRUE(found) << found.error().message;
+      EXPECT_EQ(std::ranges::any_of(found->aborted,
+                                    [&](const auto& txn) { return txn.first_offset <= batches[i].base; }),
+                i % 2 == 0)
+          << i;
+    }
+    EXPECT_EQ(log->last_stable_offset(end), batches[38].base);
+  }
+  void expect_whole() {
+    scrub();
+    ASSERT_FALSE(log->damage().any()) << lines.text();
+    ASSERT_EQ(test::stored_batches(*disk, *log), batches);
+    check();
+    expect_outcomes();
+  }
+
+  std::vector<std::pair<Offset, int64_t>> places;
+  std::vector<test::StoredBatch> batches;
+  Offset end;
+};
+
+TEST(LogRepairTest, AFlipInAnyFieldIsRefusedFoundExactlyAndRepaired) {
+  for (const size_t batch : {0, 10, 13, 14, 15, 19, 35, 39})
+    for (int bit = 0; bit < 70 * 8 && !HasFailure(); bit += bit < 17 * 8 ? 1 : 13) {
+      SCOPED_TRACE(testing::Message() << "batch " << batch << " bit " << bit);
+      HarmedLog h;
+      ASSERT_TRUE(h.open(h.end));
+      h.flip(batch, bit / 8, bit % 8);
+      EXPECT_FALSE(h.read(batch));
+      EXPECT_FALSE(h.log->damage().suspects().empty());
+      h.scrub();
+      ASSERT_EQ(h.ranges(), h.span(batch, batch));
+      h.expect_served_or_known();
+      ASSERT_TRUE(h.restore());
+      h.expect_whole();
+    }
+}
+
+TEST(LogRepairTest, ReadersStopBeforeDamage) {
+  HarmedLog h;
+  h.flip(14);
+  for (int known = 0; known < 2; ++known, h.scrub()) {
+    EXPECT_EQ(h.read(10, 1 << 20)->range.length, h.places[14].second);
+    EXPECT_FALSE(h.find(5150));
+    EXPECT_EQ((*h.find(5120))->offset, h.batches[11].base);
+    EXPECT_EQ((*h.find(5260))->offset, h.batches[25].base);
+  }
+}
+
+TEST(LogRepairTest, RecoveryKeepsTheBatchesBehindDurableDamage) {
+  for (const bool flushed : {true, false})
+    for (const size_t batch : {30, 31, 34, 39})
+      for (const int byte : {6, 10, 14, 16, 65}) {
+        if (batch == 39 && byte != 65) continue;
+        SCOPED_TRACE(testing::Message() << flushed << " batch " << batch << " byte " << byte);
+        HarmedLog h;
+        h.flip(batch, byte);
+        h.how.after_process_crash = !flushed;
+        for (int start = 0; start < 2; ++start) {
+          ASSERT_TRUE(h.open(flushed ? h.end : Offset(0)));
+          ASSERT_EQ(h.ranges(), h.span(batch, batch));
+          h.expect_served_or_known();
+          ASSERT_TRUE(h.flush());
+        }
+        EXPECT_EQ(h.read(35, 1, true).has_value(), batch != 34) << "only a marker hides an outcome";
+        ASSERT_TRUE(h.restore());
+        h.expect_whole();
+      }
+}
+
+TEST(LogRepairTest, VanishedAndShortenedFilesAreRefilled) {
+  enum Loss { kLog, kAllFiles, kAtBatch, kInBatch };
+  for (const bool running : {true, false})
+    for (const size_t first : {0, 10, 30})
+      for (const Loss loss : {kLog, kAllFiles, kAtBatch, kInBatch}) {
+        if (!running && (first == 30 || (first == 0 && loss == kAllFiles)))
+          continue;  // see docs/internals/storage.md
+        SCOPED_TRACE(testing::Message() << running << " batch " << first << " loss " << loss);
+        HarmedLog h;
+        if (!running) ASSERT_TRUE(h.close());
+        for (const std::string_view suffix : kSegmentSuffixes)
+          if (loss == kAllFiles || (loss == kLog && suffix == kLogSuffix))
+            ASSERT_TRUE(h.disk->remove_all(h.file(first, suffix)));
+        if (loss >= kAtBatch) h.shorten(first + 2, loss == kAtBatch ? 0 : 30);
+        if (running)
+          h.scrub();
+        else
+          ASSERT_TRUE(h.open(h.end, true));
+        ASSERT_EQ(h.ranges(), h.span(loss >= kAtBatch ? first + 2 : first, first + 9));
+        h.expect_served_or_known();
+        ASSERT_TRUE(h.restore(first + 4, first + 5));
+        ASSERT_EQ(h.ranges().size(), 2U);
+        h.expect_served_or_known();
+        ASSERT_TRUE(h.open(h.end));
+        h.expect_served_or_known();
+        for (size_t i = first; i < first + 10; ++i) ASSERT_TRUE(h.restore(i, i));
+        h.expect_whole();
+      }
+}
+
+TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
+  for (const bool running : {true, false})
+    for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
+      for (const int byte : {-1, 1, 7, 17}) {
+        SCOPED_TRACE(testing::Message() << running << suffix << byte);
+        HarmedLog h;
+        const auto content = h.disk->read_whole(h.file(10, suffix));
+        if (!running) ASSERT_TRUE(h.close());
+        if (byte < 0)
+          ASSERT_TRUE(h.disk->remove(h.file(10, suffix)));
+        else
+          h.disk->flip_bit(h.file(10, suffix), byte);
+        if (!running) ASSERT_TRUE(h.open(h.end, true));
+        if (running && suffix == kTxnIndexSuffix)
+          EXPECT_FALSE(h.read(10, 1, true));
+        else
+          h.expect_outcomes();
+        h.scrub();
+        ASSERT_TRUE(h.detached([&](Log& l) { return repair_locally(l, h.now); }));
+        EXPECT_EQ(h.disk->read_whole(h.file(10, suffix)).value_or(""), *content);
+        h.expect_whole();
+      }
+}
+
+TEST(LogRepairTest, ASkippedMarkerKeepsItsOutcome) {
+  for (const bool recovered : {false, true})
+    for (const size_t batch : {6, 12, 13, 20, 27, 33, 34})
+      for (const int byte : {18, 30, 50, 69}) {
+        SCOPED_TRACE(testing::Message() << recovered << " batch " << batch << " byte " << byte);
+        HarmedLog h;
+        h.flip(batch, byte);
+        h.how.after_process_crash = true;
+        if (recovered) {
+          ASSERT_TRUE(h.disk->remove_all(h.file(batch, kTxnIndexSuffix)));
+          ASSERT_TRUE(h.open(Offset(0)));
+        }
+        h.scrub();
+        ASSERT_TRUE(h.detached([&](Log& l) { return skip_damaged(l, Offset(0), h.end, h.now); }));
+        h.expect_outcomes();
+        EXPECT_TRUE(h.disk->tree().contains(kRemovedBatchesSuffix));
+        ASSERT_TRUE(h.open(Offset(0)));  // as a follower computes it
+        h.scrub();
+        EXPECT_FALSE(h.log->damage().any());
+        h.expect_outcomes();
+      }
+}
+
+TEST(LogRepairTest, ABadCopyIsRefused) {
+  for (const size_t byte : {7, 14, 65}) {
+    HarmedLog h;
+    h.flip(14);
+    h.scrub();
+    ++h.batches[14].bytes[byte];
+    EXPECT_FALSE(h.restore());
+    EXPECT_EQ(h.ranges(), h.span(14, 14));
+  }
+}
+
+TEST(LogRepairTest, ATruncationIntoDamageEndsBeforeItAndOutdatesACheck) {
+  HarmedLog h;
+  h.flip(14, 9);
+  const auto work = SegmentCheck::prepare(*h.log, h.batches[14].base);
+  work->run(1 << 20);
+  ASSERT_TRUE(h.detached([&](Log& l) { return l.truncate_to(h.batches[14].last, h.now); }));
+  ASSERT_TRUE(work->advance(*h.log, h.now));
+  EXPECT_TRUE(work->outdated());
+  EXPECT_EQ(h.log->log_end(), h.batches[14].base);
+  EXPECT_FALSE(h.log->damage().any());
+  h.check();
+}
+
+TEST(LogRepairTest, ACompactedCopyLeavesAGapAndMakesTheLogDirty) {
+  HarmedLog h;
+  h.how.cleaned_to = h.batches[30].base;
+  ASSERT_TRUE(h.open(h.end));
+  const io::FileRange sending = h.read(15)->range;
+  h.flip(14);
+  h.scrub();
+  ASSERT_TRUE(h.detached([&](Log& l) { return replace_damaged(l, Offset(0), h.end, {}, h.now); }));
+  EXPECT_EQ(test::bytes_of(sending), h.batches[15].bytes) << "L5";
+  ASSERT_TRUE(h.open(h.end));
+  h.scrub();
+  EXPECT_FALSE(h.log->damage().any());
+  EXPECT_EQ(h.log->cleaned_to(), h.batches[14].base);
+  EXPECT_EQ(test::bytes_of(h.read(14)->range), h.batches[15].bytes);
+}
+
+// Damage whose repair writes in place, appends, and copies the segment.
+void harm_for_sweep(HarmedLog& h) {
+  h.flip(34);
+  h.shorten(12, 0);
+  ASSERT_TRUE((*h.disk->open(h.file(12), io::OpenMode::kReadWrite))->sync());
+  ASSERT_TRUE(h.open(h.end));
+}
+
+TEST(LogRepairTest, ACrashAtAnyCallLosesNoBatchAndHidesNoDamage) {
+  HarmedLog h;
+  harm_for_sweep(h);
+  std::vector<std::unique_ptr<sim::SimFileSystem>> crashes;
+  h.disk->observe([&](sim::DiskCall, const std::string&) {
+    for (int i = 0; i < 3; ++i) crashes.push_back(h.disk->after_power_loss(crashes.size()));
+    crashes.push_back(h.disk->clone(1));
+  });
+  ASSERT_TRUE(h.restore(15, 16));
+  ASSERT_TRUE(h.restore());
+  ASSERT_GT(crashes.size(), 200U);
+  for (size_t n = 0; n < crashes.size() && !HasFailure(); ++n) {
+    SCOPED_TRACE(n);
+    h.close_cache();
+    h.lines.lines.clear();
+    h.disk = std::move(crashes[n]);
+    ASSERT_TRUE(h.open(h.end));
+    h.expect_served_or_known();
+    ASSERT_TRUE(h.restore(12, 19));
+    ASSERT_TRUE(h.restore(34, 34));
+    h.expect_whole();
+  }
+}
+
+TEST(LogRepairTest, AShortageAtAnyWriteOrOpenLeavesTheLogUsable) {
+  for (const sim::DiskCall call : {sim::DiskCall::kWrite, sim::DiskCall::kOpen})
+    for (int64_t n = 0; !HasFailure(); ++n) {
+      SCOPED_TRACE(n);
+      HarmedLog h;
+      harm_for_sweep(h);
+      h.disk->inject({.call = call,
+                      .skip = n,
+                      .times = sim::kSticky,
+                      .error = call == sim::DiskCall::kWrite ? io::IoError::Kind::kNoSpace
+                                                             : io::IoError::Kind::kTooMany});
+      const bool repaired = h.restore(15, 16) && h.restore();
+      h.disk->clear_faults();
+      h.expect_served_or_known();
+      ASSERT_TRUE(h.restore());
+      h.expect_whole();
+      if (repaired) break;
+    }
+}
+
+}  // namespace
+}  // namespace moldau

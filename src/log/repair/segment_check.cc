@@ -1,0 +1,104 @@
+#include "log/repair/segment_check.h"
+
+#include "log/log_examiner.h"
+#include "log/segment.h"
+
+namespace moldau {
+
+struct SegmentCheck::State {
+  io::FileSystem* files = nullptr;
+  std::unique_ptr<SegmentAudit> audit;
+  uint64_t revision = 0;
+  std::optional<io::IoError> error;
+  bool done = false;
+  bool outdated = false;
+};
+
+SegmentCheck::SegmentCheck(std::unique_ptr<State> state) : state_(std::move(state)) {}
+SegmentCheck::~SegmentCheck() = default;
+
+std::unique_ptr<SegmentCheck> SegmentCheck::prepare(const Log& log, Offset offset) {
+  const size_t index = log.segment_floor(offset);
+  auto state = std::make_unique<State>();
+  state->files = &log.files_;
+  state->audit = LogExaminer::audit(log, index);
+  state->audit->bypass_cache(true);
+  state->revision = log.segments_[index]->revision;
+  return std::unique_ptr<SegmentCheck>(new SegmentCheck(std::move(state)));
+}
+
+void SegmentCheck::use_page_cache() {
+  state_->audit->bypass_cache(false);
+}
+
+int64_t SegmentCheck::run(int64_t max_bytes) {
+  if (state_->error || state_->audit->done()) return 0;
+  const auto read = state_->audit->run(*state_->files, max_bytes);
+  if (!read) state_->error = read.error();
+  return read.value_or(0);
+}
+
+bool SegmentCheck::is_current(const Log& log) const {
+  if (!log.usable()) return false;
+  const SegmentView& view = state_->audit->view();
+  const Segment& segment = *log.segments_[log.segment_floor(base())];
+  return !view.swapping && segment.revision == state_->revision &&
+         segment.path(log.directory_, "") == view.stem && log.damage_.in_segment(base()) == view.damaged;
+}
+
+Status SegmentCheck::advance(Log& log, WallMs now_ms) {
+  if (done()) return {};
+  state_->outdated = !is_current(log);
+  state_->done = state_->outdated || state_->error || state_->audit->done();
+  if (!done() || outdated()) return {};
+  if (state_->error) return log.storage_error("check a segment", *state_->error, false);
+  record(log, now_ms);
+  return {};
+}
+
+void SegmentCheck::record(Log& log, WallMs now_ms) {
+  const size_t index = log.segment_floor(base());
+  Segment& segment = *log.segments_[index];
+  SegmentAudit::Findings findings = state_->audit->findings();
+  if (findings.file_missing) {
+    // An open descriptor may have taken more appends since. An empty file keeps the segment's place.
+    if (segment.size > 0)
+      findings.ranges = {{base(), log.end_of(index), base(), 0, segment.size, "the file is missing"}};
+    segment.files.reset();
+    segment.revision = ++log.layout_;
+    log.names_pending_ = true;
+    (void)log.files_.open(segment.path(log.directory_, kLogSuffix), io::OpenMode::kCreate);
+  }
+  LogExaminer(log).record(index, findings);
+  log.damage_.clear_suspects(index == 0 ? Offset(0) : base(), std::max(end(), base() + 1));
+  if (findings.ranges.empty()) return;
+  if (segment.size > size()) log.damage_.suspect(base());
+  // The next segment's name preserves the log end offset. Without space for it, the repair rolls.
+  if (&segment == &log.active() && !log.pending_open_) (void)log.roll(now_ms);
+}
+
+bool SegmentCheck::found_damage() const {
+  const SegmentAudit::Findings& findings = state_->audit->findings();
+  return !outdated() && (!findings.ranges.empty() || findings.bad_lookups || findings.bad_transactions);
+}
+
+bool SegmentCheck::done() const {
+  return state_->done;
+}
+bool SegmentCheck::outdated() const {
+  return state_->outdated;
+}
+Offset SegmentCheck::base() const {
+  return state_->audit->view().base;
+}
+Offset SegmentCheck::end() const {
+  return state_->audit->view().end;
+}
+int64_t SegmentCheck::size() const {
+  return state_->audit->view().size;
+}
+int64_t SegmentCheck::position() const {
+  return state_->audit->position();
+}
+
+}  // namespace moldau

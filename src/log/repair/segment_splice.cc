@@ -1,0 +1,51 @@
+#include "log/repair/segment_splice.h"
+
+#include <algorithm>
+
+#include "log/state/segment_names.h"
+
+namespace moldau {
+namespace {
+
+io::IoStatus write_spliced_copy(io::FileSystem& files, const io::File& from, const std::string& path,
+                                const SegmentSplice& splice) {
+  TRY_ASSIGN(const auto to, files.open(path, io::OpenMode::kTruncate));
+  TRY(copy_file_part(from, 0, splice.begin, *to, 0));
+  if (!splice.batches.empty()) TRY(to->write_at(splice.begin, splice.batches));
+  TRY(copy_file_part(from, splice.end, splice.size, *to, splice.end + splice.growth()));
+  return to->sync();
+}
+
+}  // namespace
+
+io::IoStatus copy_file_part(const io::File& from, int64_t begin, int64_t end, io::File& to,
+                            int64_t position) {
+  std::vector<uint8_t> block(static_cast<size_t>(std::min<int64_t>(1 << 20, end - begin)));
+  for (int64_t at = begin; at < end; at += std::ssize(block)) {
+    TRY_ASSIGN(
+        const size_t read,
+        from.read_at(at, MutableBytes(block).first(std::min(block.size(), static_cast<size_t>(end - at)))));
+    if (read == 0) break;
+    TRY(to.write_at(position + at - begin, Bytes(block).first(read)));
+  }
+  return {};
+}
+
+io::IoStatus splice_segment(io::FileSystem& files, const std::string& path, const SegmentSplice& splice) {
+  TRY_ASSIGN(const auto file, files.open(path, io::OpenMode::kCreate));
+  if (splice.in_place()) {
+    io::IoStatus written =
+        splice.batches.empty() ? io::IoStatus() : file->write_at(splice.begin, splice.batches);
+    if (written) written = file->sync();
+    if (!written && splice.growth() > 0) TRY(file->truncate(splice.size));
+    return written;
+  }
+  // Every release, and Kafka, removes a file with this suffix at startup.
+  const std::string copy = path + ".new" + std::string(kDeletedSuffix);
+  io::IoStatus done = write_spliced_copy(files, *file, copy, splice);
+  if (done) done = files.rename(copy, path);
+  if (!done) (void)files.remove(copy);
+  return done;
+}
+
+}  // namespace moldau
