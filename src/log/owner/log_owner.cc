@@ -29,6 +29,7 @@ LogOwner::LogOwner(Parts parts, std::unique_ptr<Log> log)
       on_flushed_(std::move(parts.on_flushed)),
       log_(std::move(log)) {
   log_->attach(files_);
+  damage_watch_.attach();
 }
 
 // ---- flushing
@@ -135,6 +136,7 @@ void LogOwner::run_detached(Operation operation, RetryOn retry, Done done) {
   ASSERT(state_ == State::kExclusive, "the log must be acquired first");
   state_ = State::kDetached;
   detached_done_ = std::move(done);
+  log_->damage().set_listener(nullptr);
   log_->detach();
   attempt(std::make_shared<Detached>(Detached{std::move(log_), std::move(operation), retry, {}}));
 }
@@ -157,6 +159,7 @@ void LogOwner::attach(Detached& job) {
   retry_timer_.cancel();
   log_ = std::move(job.log);
   log_->attach(files_);
+  damage_watch_.attach();
   state_ = State::kExclusive;
   std::exchange(detached_done_, {})(std::move(job.status));
 }
@@ -185,6 +188,7 @@ void LogOwner::when_open(io::Task task) {
 void LogOwner::retire(io::Task ready) {
   ASSERT(lane_.inside());
   retiring_ = true;
+  damage_watch_.stop();
   retired_ = std::move(ready);
   flush_timer_.cancel();
   advance();
@@ -192,12 +196,14 @@ void LogOwner::retire(io::Task ready) {
 
 std::unique_ptr<Log> LogOwner::take() {
   ASSERT(state_ == State::kRetired);
+  log_->damage().set_listener(nullptr);
   log_->detach();
   return std::move(log_);
 }
 
 void LogOwner::drop_callbacks() {
   lifetime_.end();
+  damage_watch_.stop();
   flush_timer_.cancel();
   retry_timer_.cancel();
   flush_callers_.clear();

@@ -25,6 +25,7 @@
 #include "io/blocking_pool.h"
 #include "io/lifetime.h"
 #include "log/log.h"
+#include "log/owner/damage_watch.h"
 
 namespace moldau {
 
@@ -57,7 +58,7 @@ class LogOwner {
 
   // `listener` runs in a task of its own, while available(), after Log::damage() has changed, and once for a log that was opened
   // with damage. The owner itself checks suspected segments and stores the ranges.
-  void on_damage(std::function<void()> listener);
+  void on_damage(std::function<void()> listener) { damage_watch_.set_listener(std::move(listener)); }
 
   // ---- flushing
 
@@ -161,6 +162,7 @@ class LogOwner {
   Done detached_done_;
   std::list<io::Task> when_open_;
   io::Task retired_;
+  DamageWatch damage_watch_{*this, lane_, logger_};
   io::Lifetime lifetime_;
 };
 
