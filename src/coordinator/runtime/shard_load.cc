@@ -48,7 +48,9 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
   request.min_one_message = true;
   request.upper_bound = end_;
   auto read = partition_->log().read(request, completed);
-  if (!read && read.error().code == ErrorCode::kKafkaStorageError) return retry_later(read.error());
+  if (!read &&
+      (read.error().code == ErrorCode::kKafkaStorageError || read.error().code == ErrorCode::kCorruptMessage))
+    return retry_later(read.error());
   if (!read) return finish(std::unexpected(read.error()));
   const auto self = shared_from_this();
   if (read->cold) {
@@ -58,10 +60,15 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
   if (read->range.length == 0) return finish({});  // compaction has removed the rest
   pool_.call(
       lane_, [self, range = std::move(read->range)] { return self->replay(range); },
-      [self](const Status& replayed) { replayed ? self->read_next(nullptr) : self->finish(replayed); });
+      [self](const Status& replayed) {
+        if (replayed) return self->read_next(nullptr);
+        if (replayed.error().code == ErrorCode::kCorruptMessage && self->partition_->has_log())
+          self->partition_->log().damage().suspect(self->next_);
+        self->finish(replayed);
+      });
 }
 
-// The node may have run out of file descriptors. After a lasting I/O error, the leadership ends.
+// The node may have run out of file descriptors, or the log waits for a repair. After a lasting I/O error, the leadership ends.
 void ShardLoad::retry_later(const Error& error) {
   logger_.limited(io::Level::kWarn, "coordinator",
                   fmt::format("loading is delayed: {}; will try again", error.message));

@@ -195,9 +195,10 @@ CopyResult<bool> ReplicaCopy::copy_records(const Log::SegmentInfo& segment, int6
     TRY_ASSIGN(from, in_source(std::move(opened)));
     TRY_ASSIGN(found, copy_range(*from, name, copied.size, to));
   }
-  if (std::exchange(copied.was_missing, !found) && !found)  // twice, although the log has not changed it
-    return std::unexpected(
-        CopyError{CopyError::Side::kSource, {io::IoError::Kind::kFailed, path + " is missing or too short"}});
+  if (std::exchange(copied.was_missing, !found) && !found) {  // twice, although the log has not changed it
+    TRY(in_source(files_.list(paths_.source)));               // without the directory, the disk has failed
+    suspect_ = segment.base;
+  }
   if (!found) return false;
   copied.size = to;
   if (to == segment.size) return true;

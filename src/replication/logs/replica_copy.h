@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "io/file_system.h"
@@ -46,6 +47,8 @@ class ReplicaCopy {
   };
 
   ReplicaCopy(io::FileSystem& files, Paths paths) : files_(files), paths_(std::move(paths)) {}
+  // A segment whose file was missing or too short although the log had not changed it. Not blocking.
+  std::optional<Offset> take_suspect() { return std::exchange(suspect_, std::nullopt); }
   const Paths& paths() const { return paths_; }
 
   // Copies about `max_bytes` more, durably.
@@ -78,6 +81,7 @@ class ReplicaCopy {
   const Paths paths_;
   std::map<Offset, Copied> segments_;
   std::set<std::string> final_files_;  // indexes and snapshots that are copied and no longer change
+  std::optional<Offset> suspect_;
   bool emptied_ = false;
   bool names_changed_ = false;  // since the future directory was synced
   int64_t transferred_ = 0;

@@ -196,6 +196,9 @@ void ReplicaMoves::copy(Move& move, int64_t bytes) {
   lane.lane().post([this, &lane, &pool, id = move.id, copy = move.copy, bytes, done] {
     const auto partition = lane.find(id);
     if (!partition || !partition->has_log()) return p_.lane.post([done] { done(std::nullopt); });
+    LogDamage& damage = partition->log().damage();
+    if (const auto segment = copy->take_suspect()) damage.suspect(*segment);
+    if (damage.any()) return p_.lane.post([done] { done(std::nullopt); });  // the move waits for the repair
     pool.call(
         p_.lane, [copy, layout = layout_of(partition->log()), bytes] { return copy->advance(layout, bytes); },
         done);

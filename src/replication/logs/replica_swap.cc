@@ -38,7 +38,8 @@ void ReplicaSwap::pause() {
 
 void ReplicaSwap::copy_rest() {
   const Log& log = paused_.lock()->log();
-  if (log.fenced()) return p_.lane.lane().post([self = shared_from_this()] { self->end(); });
+  if (log.fenced() || log.damage().any())
+    return p_.lane.lane().post([self = shared_from_this()] { self->end(); });
   copying_ = true;
   p_.target_pool.call(
       p_.lane.lane(), [copy = p_.copy, layout = layout_of(log)] { return copy->finish(layout); },

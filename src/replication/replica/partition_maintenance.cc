@@ -189,7 +189,7 @@ bool PartitionMaintenance::complete_cleaning(LogCleaning& cleaning) {
   if (status && !cleaning.stopped())
     role_.compaction().end_round(log(), owner_.name(), cleaning.held_removals());
   if (status) return !cleaning.stopped();
-  uncleanable_ = status.error().code != ErrorCode::kKafkaStorageError;
+  uncleanable_ = status.error().code != ErrorCode::kKafkaStorageError && !log().damage().any();
   host_.logger.limited(
       io::Level::kError, "log",
       status.error().message +

@@ -213,7 +213,8 @@ std::optional<ports::OffsetAnswer> PartitionReader::find_offset(const ports::Off
   auto work = log().prepare_timestamp_search(query.timestamp == ports::kMaxTimestampOffset ? kMaxTimestamp
                                                                                            : query.timestamp);
   owner_.run_work(std::move(work),
-                  [end, unsure, later = later.take()](std::unique_ptr<TimestampSearch> search) mutable {
+                  [this, end, unsure, later = later.take()](std::unique_ptr<TimestampSearch> search) mutable {
+                    if (const auto segment = search->suspect()) log().damage().suspect(*segment);
                     ports::OffsetAnswer found;
                     if (!search->found())
                       found.error = ErrorCode::kKafkaStorageError;
