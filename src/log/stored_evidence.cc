@@ -4,6 +4,7 @@
 #include "base/crc32c.h"
 #include "log/damage/checked_rows.h"
 #include "log/log_loader.h"
+#include "log/state/checkpoint_files.h"
 
 namespace moldau {
 
@@ -49,7 +50,13 @@ io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
   if ((is_first ? log_.segments_.front()->base : log_.end_of(before)) <= how_.log_start) return false;
   // Retention leaves the list as it is, and on a full disk it empties the indexes first.
   TRY_ASSIGN(const std::string times, read_file(offset_file_name(base, kTimeIndexSuffix)));
-  if (is_first) return !times.empty();
+  if (is_first) {
+    if (!times.empty() || !how_.clean_shutdown || !listed_.contains(base)) return !times.empty();
+    // After a clean stop, the epoch history begins at the log start offset.
+    TRY_ASSIGN(const std::string text, read_file(kLeaderEpochFile));
+    const auto epochs = parse_leader_epochs(text);
+    return epochs && !epochs->empty() && epochs->front().start < log_.segments_.front()->base;
+  }
   const auto listed = listed_.find(base);
   if (times.empty() && (listed == listed_.end() || listed->second.end != log_.end_of(before))) return false;
   return ends_before(before, base);

@@ -157,8 +157,7 @@ TEST(LogRepairTest, VanishedAndShortenedFilesAreRefilled) {
   for (const bool running : {true, false})
     for (const size_t first : {0, 10, 30})
       for (const Loss loss : {kLog, kAllFiles, kAtBatch, kInBatch}) {
-        if (!running && (first == 30 || (first == 0 && loss == kAllFiles)))
-          continue;  // see docs/internals/storage.md
+        if (!running && first == 30) continue;  // see docs/internals/storage.md
         SCOPED_TRACE(testing::Message() << running << " batch " << first << " loss " << loss);
         HarmedLog h;
         if (!running) ASSERT_TRUE(h.close());
