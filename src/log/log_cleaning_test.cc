@@ -69,6 +69,28 @@ void prepare(KeyedLog& log) {
   ASSERT_TRUE(log.checkpoint());
 }
 
+TEST(CleaningDamage, ChangesNothingAndSuspectsTheSegment) {
+  for (const int byte : {-1, 6, 10, 14, 65}) {  // the file, base offset, length, leader epoch, records
+    auto disk = fresh_disk(1);
+    KeyedModel model;
+    KeyedLog log(*disk, 1, model);
+    ASSERT_TRUE(log.start());
+    prepare(log);
+    const Offset base = log.log->segments()[1].base;
+    const std::string file = std::string(test::kDirectory) + "/" + offset_file_name(base, kLogSuffix);
+    if (byte < 0)
+      ASSERT_TRUE(disk->remove(file));
+    else
+      disk->flip_bit(file, byte);
+    const int64_t size = log.log->size();
+    EXPECT_FALSE(log.clean()) << byte;
+    EXPECT_EQ(log.log->size(), size);
+    EXPECT_TRUE(log.log->usable());
+    EXPECT_TRUE(log.log->damage().suspects().contains(base));
+    EXPECT_FALSE(log.clean().value_or(true)) << "no new attempt before the check";
+  }
+}
+
 void recover_and_check(std::unique_ptr<SimFileSystem> disk, KeyedModel model, WallMs now) {
   KeyedLog log(*disk, 1, model);
   log.now = now;

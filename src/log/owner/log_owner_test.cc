@@ -226,6 +226,23 @@ size_t run_all_orders(const std::vector<Request>& requests) {
   return orders;
 }
 
+TEST(LogOwnerDamage, ASuspectBecomesAStoredRangeAndIsReportedOnce) {
+  OwnerBench bench;
+  int reports = 0;
+  bench.owner->on_damage([&] { ++reports; });
+  const std::string directory = std::string(test::kDirectory) + "/";
+  bench.files.disk->flip_bit(directory + offset_file_name(Offset(0), kLogSuffix), 65);
+  for (int i = 0; i < 2; ++i) {
+    bench.owner->log().damage().suspect(Offset(0));
+    bench.runtime.finish();
+  }
+  EXPECT_EQ(reports, 1);
+  const LogDamage stored =
+      LogDamage::parse(bench.files.disk->read_whole(directory + std::string(kDamageFile)).value_or(""));
+  EXPECT_TRUE(stored.contains(Offset(0)));
+  EXPECT_FALSE(stored.contains(Offset(1)));
+}
+
 TEST(LogOwner, EveryOrderAroundATruncation) {
   using enum Request;
   EXPECT_GT(run_all_orders({kFlush, kFlush, kTask, kTruncate}), 500u);
