@@ -8,7 +8,6 @@
 #include "base/assert.h"
 #include "base/planted_bug.h"
 #include "metadata/topic_names.h"
-#include "record/batch_builder.h"
 #include "record/fetched_batches.h"
 
 namespace moldau {
@@ -26,20 +25,6 @@ bool has_only_markers(Bytes batches) {
   for (; !batches.empty(); batches = batches.subspan(BatchHeader(batches.data()).size()))
     if (is_legacy(batches) || !BatchHeader(batches.data()).is_control()) return false;
   return true;
-}
-
-// An empty batch stands for offsets that the leader has skipped. A follower that has some of them appends only the rest.
-void trim_skipped_offsets(PartitionFollower::Fetched& fetched) {
-  if (fetched.records.empty() || is_legacy(fetched.records)) return;
-  const BatchHeader first(fetched.records.data());
-  if (first.record_count() > 0 || first.base_offset() >= fetched.offset ||
-      first.last_offset() < fetched.offset)
-    return;
-  const std::string rest = empty_batch({.base_offset = fetched.offset, .leader_epoch = first.leader_epoch()},
-                                       first.last_offset(), first.max_timestamp());
-  fetched.frame = Buffer::allocate(rest.size());
-  std::ranges::copy(as_bytes(rest), fetched.frame.span().begin());
-  fetched.records = Bytes(fetched.frame);
 }
 
 }  // namespace
@@ -125,7 +110,6 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
                  });
     }
   }
-  trim_skipped_offsets(fetched);
   append_batches(std::move(fetched), OpenFiles::kInPool, std::move(done));
 }
 
