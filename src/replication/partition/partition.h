@@ -100,7 +100,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   PartitionAppender appender_{owner_, role_, checkpoint_};
   AppendVerifier verifier_{owner_, role_, appender_};
   PartitionFollower follower_{owner_, role_, maintenance_, checkpoint_};
-  PartitionDamage damage_{owner_, role_, maintenance_, checkpoint_};
+  PartitionDamage damage_{owner_, role_, maintenance_, checkpoint_, follower_};
 };
 
 }  // namespace moldau

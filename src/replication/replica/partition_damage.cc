@@ -28,8 +28,8 @@ std::string damaged_offsets_text(const ports::Damage& range) {
 }  // namespace
 
 PartitionDamage::PartitionDamage(PartitionLog& owner, PartitionRole& role, PartitionMaintenance& maintenance,
-                                 PartitionCheckpoint& checkpoint)
-    : owner_(owner), role_(role), maintenance_(maintenance), checkpoint_(checkpoint) {
+                                 PartitionCheckpoint& checkpoint, PartitionFollower& follower)
+    : owner_(owner), role_(role), maintenance_(maintenance), checkpoint_(checkpoint), follower_(follower) {
   owner_.on_damage([this] {
     list_ranges(Change::kOther);
     role_.watches().note_change();
@@ -212,7 +212,10 @@ void PartitionDamage::release_log() {
     if (owner_.retiring()) return;
     log().on_high_watermark(role_.high_watermark());  // the producer state may have been loaded again
     if (log().flush_due() || owner_.must_flush_first()) owner_.flush();
+    // The repair has flushed the log itself, so a flush that was waiting reports nothing.
+    role_.on_synced();
     role_.show(log().recovery_point());
+    follower_.on_flushed();
   });
   role_.watches().release_fetches();
   role_.watches().tell_listeners();

@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "ports/damage.h"
-#include "replication/replica/partition_checkpoint.h"
+#include "replication/replica/partition_follower.h"
 
 namespace moldau {
 
 class PartitionDamage {
  public:
   PartitionDamage(PartitionLog& owner, PartitionRole& role, PartitionMaintenance& maintenance,
-                  PartitionCheckpoint& checkpoint);
+                  PartitionCheckpoint& checkpoint, PartitionFollower& follower);
 
   // Also while the log is detached.
   const std::vector<ports::Damage>& ranges() const { return ranges_; }
@@ -50,6 +50,7 @@ class PartitionDamage {
   PartitionRole& role_;
   PartitionMaintenance& maintenance_;
   PartitionCheckpoint& checkpoint_;
+  PartitionFollower& follower_;
   std::vector<ports::Damage> ranges_;
   io::Timer rebuild_timer_;  // no rebuild starts while it is set
 };
