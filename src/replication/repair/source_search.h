@@ -16,6 +16,7 @@ struct RepairSource {
   bool serves_repairs = true;  // false: Apache Kafka or an older release, which gets a consumer's fetch
   bool in_sync = true;         // in the ISR or the ELR
   bool coordinated = true;     // its compaction and this replica's wait for each other
+  bool both_in_sync = true;    // no unclean election separates their committed records
 };
 
 class SourceSearch {
