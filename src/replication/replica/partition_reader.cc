@@ -78,13 +78,20 @@ PartitionReader::Read PartitionReader::read_for_repair(const ports::FetchRequest
                         .last_stable_offset = log().last_stable_offset(role_.high_watermark()),
                         .log_start = log().log_start(),
                         .readable_end = log().log_end()}};
+  // Damage may hide which transactions were aborted. The batches are still of use, perhaps to repair that very damage.
+  ports::FetchRequest wanted{.read_committed = request.read_committed};
+  if (const auto& doubt = log().damage().doubt();
+      doubt && part.offset >= doubt->transactions && part.offset < doubt->end) {
+    wanted.read_committed = false;
+    read.outcome.last_stable_offset = std::min(read.outcome.last_stable_offset, doubt->transactions);
+  }
   if (log().damage().contains(part.offset))
     read.outcome = {.error = ErrorCode::kCorruptMessage,
                     .intact_from = log().damage().next_from(part.offset)->end};
   else if (request.repair == ports::RepairFetch::kCheck)
     log().damage().suspect(part.offset);
   else
-    read_log(request, part, limits, answered, read);
+    read_log(wanted, part, limits, answered, read);
   return read;
 }
 
