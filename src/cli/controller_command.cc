@@ -201,9 +201,12 @@ Status show_status(Session& session) {
   if (session.admin.empty()) {
     TRY_ASSIGN(controller, find_through_brokers(session.cluster));
   }
-  const auto told = controller ? get_from_controller(session, *controller, "/controller")
-                               : get_from_admin_ports(session, "/controller");
+  auto told = controller ? get_from_controller(session, *controller, "/controller")
+                         : get_from_admin_ports(session, "/controller");
   if (!told && !controller) return std::unexpected(told.error());
+  if (!told)
+    if (const auto report = request_controller_status(session.cluster))
+      told = Told{*report, json::serialize(*report) + "\n"};
   if (!told) {
     // The controller may have stopped since it was found.
     TRY_ASSIGN(const ActiveController confirmed, find_through_brokers(session.cluster));

@@ -191,7 +191,7 @@ def controller_status_without_an_admin_port_or_a_majority(context):
     others = [node for number, node in cluster.brokers.items() if number != active]
     done = moldau(others[0], "controller", "status", "--format", "json")
     status = json.loads(done.stdout)
-    assert status["node_id"] == active and status["partial"] and "set moldau.admin.listener" in done.stderr, done
+    assert status["node_id"] == active and status["healing"]["state"] == "off" and not done.stderr, done
     cluster.brokers[active].kill9()
     others[1].kill9()
     done = moldau(others[0], "controller", "status", "--timeout", "2", check=False)

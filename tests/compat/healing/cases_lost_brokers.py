@@ -71,7 +71,7 @@ def auto_heal_outlasts_the_controller_and_its_first_target(context):
     cluster.controller.start()
     operations = wait_for_healing(cluster, state="moving")["operations"]
     assert [(o["operation"], o["reason"]) for o in operations] == [("healing", "broker 3 replaces lost broker 2")], operations
-    shown = run([MOLDAU, "controller", "status", "--admin", f"127.0.0.1:{cluster.controller.admin_port}"], check=True).stdout
+    shown = moldau(leader, "controller", "status").stdout
     assert "broker 3 replaces lost broker 2" in shown, shown
 
     cluster.brokers[3].kill9()
