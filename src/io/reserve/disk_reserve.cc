@@ -90,7 +90,7 @@ IoStatus DiskReserve::resize_file(int64_t bytes) {
     const std::lock_guard lock(file_mutex_);  // for one step at a time: a lane may wait for it
     TRY_ASSIGN(const int64_t size, file->size());
     if (size >= bytes) {
-      // A start does not know its logs yet, and on a full disk the space might not come back.
+      // On a full disk the space might not come back.
       if (bytes > 0 && (size <= 2 * bytes || is_full())) return {};
       full_file_bytes_ = bytes;
       return size == bytes ? IoStatus() : file->truncate(bytes);

@@ -87,7 +87,12 @@ void DiskMonitor::check(Watched& disk) {
         TRY(files.status(reserve->directory() + "/" + std::string(kMetaPropertiesFile)));
         TRY(reserve->measure());
         if (probes) TRY(reserve->probe());
-        return reserve->resize_file(io::reserve_file_bytes(reserve->reserve_bytes(), replicas, bytes));
+        int64_t wanted = io::reserve_file_bytes(reserve->reserve_bytes(), replicas, bytes);
+        // It shrinks only with a probe, because a start does not know its logs yet.
+        if (const auto file = files.status(reserve->directory() + "/" + std::string(io::kReserveFile));
+            file && wanted > 0 && !probes)
+          wanted = std::max(wanted, file->size);
+        return reserve->resize_file(wanted);
       },
       lifetime_.guard([this, &disk](const io::IoStatus& status) { on_checked(disk, status); }));
 }
