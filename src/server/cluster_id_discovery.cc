@@ -76,8 +76,7 @@ void ClusterIdDiscovery::check_first_start(std::function<void()> then) {
 void ClusterIdDiscovery::say_later() {
   say_timer_ = home_.after(kSayEvery, [this] { say(); });
   probe_timer_ = home_.after(kSayEvery - kProbeBeforeSaying, [this] {
-    if (has_leader() || !parts_.storage.raft->refused_by().empty() || controllers_to_probe().empty())
-      return probed_.clear();
+    if (!parts_.storage.raft->refused_by().empty() || controllers_to_probe().empty()) return probed_.clear();
     probe(kProbeBeforeSaying * 9 / 10,
           [this](const std::vector<ProbedController>& controllers) { probed_ = controllers; });
   });
@@ -91,6 +90,7 @@ void ClusterIdDiscovery::start() {
 void ClusterIdDiscovery::stop() {
   say_timer_.cancel();
   probe_timer_.cancel();
+  probed_.clear();
   probe_.reset();
 }
 
@@ -206,6 +206,12 @@ bool ClusterIdDiscovery::has_leader() const {
   const RaftDriver& raft = *parts_.storage.raft;
   const Quorum::Role role = raft.quorum().role();
   const bool follows = role == Quorum::Role::kFollower && raft.high_watermark() && raft.refused_by().empty();
+  // An observer remains a follower when its leader resigns and no other is elected.
+  const auto names_leader = [](const ProbedController& one) {
+    return one.quorum && one.quorum->leader != kNoBroker;
+  };
+  const auto is_leader = [&](const ProbedController& one) { return one.at == raft.leader().endpoint; };
+  if (std::ranges::any_of(probed_, is_leader) && std::ranges::none_of(probed_, names_leader)) return false;
   return follows || role == Quorum::Role::kLeader;
 }
 
