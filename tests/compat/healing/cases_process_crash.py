@@ -106,7 +106,7 @@ def a_crash_is_unclean_if_only_recovery_finds_the_loss(context):
 def a_crash_is_clean_in_a_new_mount_namespace_and_unclean_after_a_remount(context):
     """Needs root and a loop device."""
     image, volume = context.folder / "ext4.img", context.folder / "volume"
-    volume.mkdir()
+    volume.mkdir(parents=True)
     run(["mkfs.ext4", "-q", image, "1G"], check=True)
     node = context.new_broker({"log.dirs": str(volume / "data")})
     node.wrapper = ("unshare", "--mount")
@@ -127,7 +127,7 @@ def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
     cluster, topic = Cluster(context, ["moldau"] * 2), context.topic()
     leader = cluster.brokers[1]
     for node in cluster.nodes.values():
-        node.format_arguments = ("--release-version", "4.0")
+        node.format_arguments = ("--feature", "group.version=0", "--feature", "transaction.version=0")
     create(cluster.start(), topic, [1, 2])
     write(leader, topic)
     leader.kill9()
@@ -155,7 +155,7 @@ def an_unclean_election_is_previewed_without_the_admin_port(context):
     wait_until(lambda: checkpoint.exists() and f"{topic} 0 {RECORDS}" in checkpoint.read_text(), 30, "the checkpoint")
     third.kill9()
     cluster.in_sync(topic, 1)
-    first.stop()
+    first.kill9()
     os.truncate(first_segment(third, topic), len(third.log_bytes(topic)) // 2)
     second.start()
     third.start()
