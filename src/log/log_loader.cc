@@ -4,6 +4,7 @@
 
 #include "base/planted_bug.h"
 #include "log/state/checkpoint_files.h"
+#include "log/state/truncation_mark.h"
 
 namespace moldau {
 namespace {
@@ -47,6 +48,12 @@ io::IoStatus LogLoader::load_files() {
   TRY(find_segments());
   durable_end_ = how_.clean_shutdown || how_.after_process_crash ? kBeyondAnyOffset
                                                                  : how_.recovery_point.value_or(Offset(0));
+  std::vector<std::string> marks;
+  for (const std::string& name : names_)
+    if (const auto end = offset_of_truncation_mark(name)) {
+      marks.push_back(name);
+      if (durable_end_ != kBeyondAnyOffset) durable_end_ = std::min(durable_end_, *end);
+    }
   TRY(evidence_.emplace(*log_, how_, names_).read());
   TRY(evidence_->restore_segments(durable_end_));
   TRY(remove_orphans());
@@ -60,6 +67,7 @@ io::IoStatus LogLoader::load_files() {
     contiguous_from_ = std::max(*how_.recovery_point, how_.cleaned_to.value_or(Offset(0)));
   if (log_->segments_.empty()) TRY(start_empty(how_.log_start));
   TRY(how_.clean_shutdown ? load_clean() : recover());
+  TRY(remove_names(marks));
   return finish();
 }
 

@@ -10,6 +10,7 @@
 #include "log/log_examiner.h"
 #include "log/segment.h"
 #include "log/state/checkpoint_files.h"
+#include "log/state/truncation_mark.h"
 
 namespace moldau {
 namespace {
@@ -148,10 +149,18 @@ Status Log::cut_segment(size_t index, Offset to, WallMs now_ms) {
   for (; !ranges.empty() && ranges.back().end_byte >= cut; ranges.pop_back())
     cut = std::min(cut, ranges.back().begin_byte), end = std::min(end, ranges.back().first);
 
+  const std::string mark = directory_ + "/" + truncation_mark(end);
+  const auto marked = [&]() -> io::IoStatus {
+    TRY(files_.open(mark, io::OpenMode::kCreate));
+    return files_.sync_dir(directory_);
+  }();
+  if (!marked && marked.error().kind != io::IoError::Kind::kNoSpace) return truncation_failed(marked.error());
   auto file = files_.open(segment.path(directory_, kLogSuffix), io::OpenMode::kCreate);
   if (!file) return truncation_failed(file.error());
   if (const auto done = (*file)->truncate(cut); !done) return storage_error("truncate", done.error(), true);
   if (const auto done = (*file)->sync(); !done) return storage_error("truncate", done.error(), true);
+  (void)files_.remove(mark);
+  names_pending_ = true;
   log_end_ = end;
   damage_.set_ranges(segment.base, ranges);
   segment.hot_from = cut;
