@@ -300,7 +300,8 @@ io::IoResult<ScanEnd> LogLoader::recover_durable(size_t index, const io::File& f
   judging.epochs = stored_epochs_;
   judging.epochs_end = stored_epochs_.empty() ? Offset(0) : how_.recovery_point.value_or(Offset(0));
   judging.epoch_before = rules.epoch_before;
-  judging.batch_end = how_.recovery_point.value_or(Offset(-1));
+  if (is_last && (how_.clean_shutdown || !judging.compacted))
+    judging.batch_end = how_.recovery_point.value_or(Offset(-1));
 
   LogExaminer examiner(*log_);
   std::vector<DamagedRange> ranges;
