@@ -113,7 +113,7 @@ std::vector<uint8_t> read_all(Log& log, bool sums) {
       read = log.read(request, read->cold);
     }
     if (!read) {  // damage below the recovery point: told, not served
-      ASSERT(!sums, "what was scanned can be read");
+      ASSERT(!sums || log.damage().any(), "what was scanned can be read, or is known to be damaged");
       ASSERT(read.error().code == ErrorCode::kKafkaStorageError ||
              read.error().code == ErrorCode::kCorruptMessage);
       return out;

@@ -107,6 +107,7 @@ Verdict judge(const BatchFrame& frame, const ScanRules& rules, const Neighbours&
   if (skips_offsets(frame, n) &&
       (n.next >= rules.contiguous_from || end_without_jump(frame, n) == rules.next_segment))
     return {offsets + " don't follow " + std::to_string(n.next.value - 1), false};
+  if (frame.leader_epoch < kNoLeaderEpoch) return {"the leader epoch is negative", false};
   const bool both = frame.leader_epoch.value >= 0 && n.epoch.value >= 0;
   if (both && frame.leader_epoch < n.epoch && frame.base_offset >= rules.epochs_from)
     return {"leader epoch " + std::to_string(frame.leader_epoch.value) + " comes after " +
