@@ -122,7 +122,11 @@ Status LogCleaning::audit_some(int64_t bytes) {
     if (!audit.done()) return {};
     if (!audit.findings().ranges.empty() || audit.findings().bad_transactions) {
       suspect_ = audit.view().base;
-      return fail(ErrorCode::kCorruptMessage, path(*suspect_, kLogSuffix, "") + " is damaged");
+      const auto& ranges = audit.findings().ranges;
+      return fail(ErrorCode::kCorruptMessage,
+                  ranges.empty() ? path(*suspect_, kTxnIndexSuffix, "") + " is damaged"
+                                 : path(*suspect_, kLogSuffix, "") + " is damaged at byte " +
+                                       std::to_string(ranges[0].begin_byte) + ": " + ranges[0].reason);
     }
     audits_.pop_front();
     if (moved_ >= bytes && !audits_.empty()) return {};
