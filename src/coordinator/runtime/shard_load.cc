@@ -60,11 +60,13 @@ void ShardLoad::read_next(const std::shared_ptr<ColdRead>& completed) {
   if (read->range.length == 0) return finish({});  // compaction has removed the rest
   pool_.call(
       lane_, [self, range = std::move(read->range)] { return self->replay(range); },
-      [self](const Status& replayed) {
-        if (replayed) return self->read_next(nullptr);
-        if (replayed.error().code == ErrorCode::kCorruptMessage && self->partition_->has_log())
-          self->partition_->log().damage().suspect(self->next_);
-        self->finish(replayed);
+      [self, from = request.offset](const Status& replayed) {
+        if (!replayed) return self->finish(replayed);
+        if (self->next_ != from) return self->read_next(nullptr);
+        if (self->partition_->has_log()) self->partition_->log().damage().suspect(from);
+        self->retry_later(
+            {ErrorCode::kCorruptMessage,
+             fmt::format("{} is damaged at offset {}", self->partition_->identity().text(), from.value)});
       });
 }
 
@@ -95,8 +97,6 @@ Status ShardLoad::replay(const io::FileRange& range) {
     next_ = batch.last_offset() + int64_t{1};
     if (next_ >= end_) break;
   }
-  if (next_ == before)
-    return fail(ErrorCode::kCorruptMessage, fmt::format("no batch can be read at offset {}", before.value));
   return {};
 }
 
