@@ -53,6 +53,7 @@ def metadata_damage_on_a_running_sole_controller_heals_from_memory(context):
             max((node.data / METADATA).glob("*.log")).unlink()
         moldau_json(node, "storage scrub")
         wait_until(lambda n=count: node.process.output().count(REPAIRED) == n, 30, "the repair")
+        node.process.wait_for_line(f"the active controller in epoch {count + 1}", 30)
         create_unreplicated(node, f"after-{count}")
     node.kill9()
     node.start()
@@ -79,7 +80,7 @@ def metadata_damage_that_differs_on_all_voters_heals(context):
 @case(full=True)
 def a_returning_broker_removes_only_proven_replicas_also_after_a_snapshot(context):
     short_log = {"metadata.log.max.record.bytes.between.snapshots": "1", "metadata.max.retention.bytes": "0"}
-    cluster = Cluster(context, ["moldau"] * 2, properties={"log.segment.delete.delay.ms": "0"}, overrides=short_log).start()
+    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_brokers=1, properties={"log.segment.delete.delay.ms": "0"}, overrides=short_log).start()
     one, two = cluster.brokers.values()
     for topic in ("deleted", "moved", "kept"):
         create(cluster, topic, [1, 2])
