@@ -8,7 +8,6 @@ namespace moldau {
 namespace {
 
 constexpr int64_t kIntactWindow = 1 << 20;
-constexpr int64_t kMaxIntactBatch = 64 << 20;  // a leader writes 8 MiB at most
 
 // Cheap, so that a search through invalid bytes computes few checksums.
 bool resembles_metadata_batch(const BatchHeader& header, int64_t bytes_left) {

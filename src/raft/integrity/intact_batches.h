@@ -10,6 +10,8 @@
 
 namespace moldau {
 
+inline constexpr int64_t kMaxIntactBatch = 64 << 20;  // a leader writes 8 MiB at most
+
 enum class PageCache : uint8_t { kUse, kBypass };
 
 // Blocking. Shorter than `length` if the file is.

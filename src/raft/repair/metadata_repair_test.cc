@@ -55,7 +55,7 @@ class DamagedQuorum : public test::QuorumOfDrivers {
   void scrub(int number) {
     node(number).post([this, number] {
       process(number).repair().scrub(500, [this, number](const Result<MetadataRepair::Step>& step) {
-        ASSERT_TRUE(step);
+        ASSERT_TRUE(step) << step.error().message;
         step->finished ? void(++passes_) : scrub(number);
       });
     });
@@ -212,6 +212,19 @@ TEST(MetadataRepairTest, RunningNodesHealFromMemory) {
   }
 }
 
+TEST(MetadataRepairTest, ScrubFindsDamageBeforeTheLogStart) {
+  test::CountingOptions options = with_short_log();
+  options.raft.segment_bytes = 1 << 20;
+  for (uint64_t within = 0; within < 24 && !HasFailure(); ++within) {
+    SCOPED_TRACE(within);
+    DamagedQuorum q(within, 1, options);
+    ASSERT_GT(q.process(1).raft()->log_start(), Offset(30));
+    q.flip(1, q.batches(1)[9], static_cast<int64_t>(within));
+    EXPECT_EQ(q.scrub_all(), 1U);
+    q.expect_healed();
+  }
+}
+
 TEST(MetadataRepairTest, LeaderServesNoDamageToAFollowerThatCatchesUp) {
   for (uint64_t within = 0; within < 24 && !HasFailure(); ++within) {
     SCOPED_TRACE(within);
@@ -233,7 +246,9 @@ TEST(MetadataRepairTest, DamageInRecordsThatAreNotAppliedYetIsFetchedAgain) {
     DamagedQuorum q(seed, 3);
     q.crash_all();
     q.restart_missing();
-    ASSERT_TRUE(q.world().run_until([&] { return q.open(1) && q.open(2) && q.open(3); }, 10s));
+    q.network().set_lost_percent(100);
+    q.world().run_for(1s);
+    q.network().set_lost_percent(0);
     for (int i = 1; i <= 3; ++i) q.flip(i, q.batches(i)[4 * static_cast<size_t>(i)]);
     if (seed > 10) q.scrub_all();
     q.expect_healed();
