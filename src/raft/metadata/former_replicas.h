@@ -3,7 +3,7 @@
 // The broker's own copy of the metadata log shows that the replica was assigned to it. If later metadata of the same history doesn't
 // assign it, the controller has removed it. That holds even if a snapshot has replaced the record that says so.
 #pragma once
-#include "metadata/history_number.h"
+#include "base/history_number.h"
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_listener.h"
 #include "raft/metadata/stored_metadata.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "metadata/history_number.h"
+#include "base/history_number.h"
 #include "replication/driver/assignment_step.h"
 
 namespace moldau {
