@@ -1,6 +1,8 @@
 """docs/operate/recover.md: a lost quorum, the metadata backup, and controllers that lost their metadata logs."""
 import json
+import os
 import shutil
+import socket
 
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.broker import CLUSTER_ID, MOLDAU
@@ -83,6 +85,7 @@ def lost_quorum_dynamic_is_rebuilt_from_its_last_voter(context):
     kill_together(second, third)
     for node in (second, third):
         shutil.rmtree(node.data)
+        node.formatted, node.environment = False, os.environ | {"CLUSTER_ID": CLUSTER_ID}
     second.launch()
     second.process.wait_for_line("see moldau quorum recover", 30)
     assert f"127.0.0.1:{third.controller_port} does not respond" in second.log_tail()
@@ -281,3 +284,16 @@ def a_static_voter_rejoins_without_its_metadata_log_dir(context):
     format_storage(node)
     node.start()
     assert_whole(cluster)
+
+
+@case()
+def a_standalone_voter_stops_while_it_waits_for_a_silent_bootstrap_server(context):
+    node = Cluster(context, ["moldau"], controller=None, dynamic=True).brokers[1]
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        silent.settimeout(30)
+        node.properties["controller.quorum.bootstrap.servers"] += f",127.0.0.1:{silent.getsockname()[1]}"
+        node.launch()
+        with silent.accept()[0]:
+            node.stop(15)
+        node.start()
+    assert "does not respond" in node.log.read_text()

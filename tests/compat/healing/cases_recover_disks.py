@@ -63,3 +63,30 @@ def a_trim_is_repeated_after_its_checkpoint_is_damaged(context):
     (node.data / "log-start-offset-checkpoint").write_text("damaged")
     moldau(node.start(), *trim)
     assert rdkafka.watermarks(node, "orders", 0) == (1, 2)
+
+
+@case()
+def deleted_indexes_are_rebuilt_at_the_start(context):
+    node = context.new_broker().start()
+    create_on(node, "orders", [1], configs={"index.interval.bytes": "1"})
+    for value in (b"a", b"b", b"c"):
+        moldau(node, "produce", "orders", input=value)
+    node.stop()
+    indexes = {path: path.read_bytes() for path in (node.data / "orders-0").glob("*index")}
+    for path in indexes:
+        path.unlink()
+    node.start().stop()
+    assert len(indexes) == 2 and all(content and path.read_bytes() == content for path, content in indexes.items())
+
+
+@case()
+def batches_behind_an_invalid_unflushed_one_stay_readable(context):
+    node = context.new_broker().start()
+    create_on(node, "orders", [1])
+    for value in (b"first", b"second", b"third"):
+        moldau(node, "produce", "orders", input=value)
+    node.kill9()
+    node.make_crash_unclean()
+    (node.data / "orders-0" / f"{0:020}.log").write_bytes(node.log_bytes("orders").replace(b"second", bytes(6)))
+    assert moldau(node.start(), "consume", "orders", "--exit").stdout.split() == ["first"]
+    assert b"third" in b"".join(path.read_bytes() for path in (node.data / "orders-0").glob("removed-*.batches"))
