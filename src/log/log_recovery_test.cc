@@ -569,8 +569,9 @@ TEST_P(TornTail, LeavesTheLongestValidPrefix) {
       ASSERT_EQ(found.size(), whole) << harmed.lines.text();
     }
     harmed.check();
+    // A lower epoch would show that a raised one before it is damaged.
     ASSERT_TRUE(harmed.append({.producer_id = 6, .producer_epoch = 0, .sequence = 0},
-                              {.leader_epoch = LeaderEpoch(9)}));
+                              {.leader_epoch = LeaderEpoch(INT32_MAX)}));
     harmed.check();
   };
   for (int64_t at = begin; at < size; ++at) {
