@@ -61,8 +61,6 @@ void PartitionDamage::list_ranges(Change cause) {
     const ports::Damage* known = overlapping_damage(before, range.first, range.last);
     if (!known) {
       ++host_.damage_counts.found;
-      host_.logger.warn("repair", fmt::format("{} are damaged in {}: {}", damaged_offsets_text(range),
-                                              range.file, range.cause));
     } else if (known->first == range.first && known->last == range.last) {
       ++unchanged;
       range.state = known->state;
@@ -87,7 +85,6 @@ void PartitionDamage::report_gone(const ports::Damage& range, Change cause) {
     host_.logger.warn("repair", offsets + " were skipped on request; their records are lost on this replica");
   } else if (cause == Change::kRepair && range.last >= log().log_start()) {
     ++host_.damage_counts.repaired;
-    host_.logger.info("repair", offsets + " are repaired");
   } else {
     host_.logger.info("repair", offsets + " need no repair any more");
   }

@@ -171,8 +171,8 @@ void PartitionFollower::reject(Offset offset, const std::string& why, Done done)
     next_check_ = now + kBetweenChecks;
     const BrokerId leader = role_.known_leader().id;
     host_.logger.warn("replication",
-                      fmt::format("{}: the records fetched from broker {} at offset {} are damaged: {}",
-                                  owner_.name(), leader.value, offset.value, why));
+                      fmt::format("{}: the records fetched at offset {} are damaged: {} (from broker {})",
+                                  owner_.name(), offset.value, why, leader.value));
     if (host_.on_bad_batch) host_.on_bad_batch(owner_.identity().id, leader, offset);
   }
   done({.error = ErrorCode::kCorruptMessage});

@@ -159,26 +159,31 @@ void RepairRun::on_piece(Partition& partition, RepairPiece piece) {
 
 void RepairRun::replace(Partition& partition, RepairPiece piece) {
   ASSERT(piece.end > next_, "a repair makes progress");
-  partition.damage().replace(next_, piece.end, std::move(piece.batches),
-                             lifetime_.guard([this, &partition, end = piece.end](const Status& replaced) {
-                               if (replaced) {
-                                 if (search_) last_source_ = search_->source()->id;
-                                 next_ = end;
-                                 return then(&RepairRun::begin_search);
-                               }
-                               if (search_ && replaced.error().code == ErrorCode::kCorruptMessage) {
-                                 report(partition, replaced.error().message);
-                                 search_->on_no_copy();
-                                 return then(&RepairRun::fetch);
-                               }
-                               host_.logger.limited(
-                                   io::Level::kWarn, "repair",
-                                   fmt::format("{}: cannot repair offset {}: {}", partition.identity().text(),
-                                               next_.value, replaced.error().message));
-                               // A copy exists, so the range must not count as lost.
-                               misses_.clear();
-                               then(&RepairRun::report_misses);
-                             }));
+  partition.damage().replace(
+      next_, piece.end, std::move(piece.batches),
+      lifetime_.guard([this, &partition, end = piece.end](const Status& replaced) {
+        if (replaced) {
+          if (search_) {
+            last_source_ = search_->source()->id;
+            host_.logger.info("repair", fmt::format("{}: offsets {} to {} are repaired from broker {}",
+                                                    partition.identity().text(), next_.value, end.value - 1,
+                                                    last_source_.value));
+          }
+          next_ = end;
+          return then(&RepairRun::begin_search);
+        }
+        if (search_ && replaced.error().code == ErrorCode::kCorruptMessage) {
+          report(partition, replaced.error().message);
+          search_->on_no_copy();
+          return then(&RepairRun::fetch);
+        }
+        host_.logger.limited(io::Level::kWarn, "repair",
+                             fmt::format("{}: cannot repair offset {}: {}", partition.identity().text(),
+                                         next_.value, replaced.error().message));
+        // A copy exists, so the range must not count as lost.
+        misses_.clear();
+        then(&RepairRun::report_misses);
+      }));
 }
 
 void RepairRun::report(const Partition& partition, const std::string& why) const {
