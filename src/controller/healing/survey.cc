@@ -23,6 +23,7 @@ Space space_of(const Disk& disk, int64_t percent, double more_bytes) {
   const auto reserve = static_cast<double>(disk.reserve_bytes);
   if (free < 1.5 * reserve) return Space::kFull;
   if (free < 2 * reserve) return Space::kScarce;
+  if (percent == 100) return Space::kAmple;  // only the reserve counts
   if (bytes_above(disk, percent) + more_bytes > 0) return Space::kFilling;
   return bytes_above(disk, percent - kAmpleMarginPercent) + more_bytes > 0 ? Space::kEnough : Space::kAmple;
 }

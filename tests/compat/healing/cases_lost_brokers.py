@@ -15,6 +15,7 @@ VALUE = b"x" * 100_000
 
 
 def configure(cluster, **keys):
+    keys.setdefault("disk_percent", 100)  # this machine's disk may be nearly full
     settings = [f"--set=auto.heal.{key.replace('_', '.')}={value}" for key, value in keys.items()]
     moldau(cluster.any_alive(), "config", "alter", "broker", "default", *settings)
 
