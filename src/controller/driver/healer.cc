@@ -17,9 +17,11 @@ constexpr Duration kMinHealingInterval = std::chrono::milliseconds(250);
 constexpr Duration kHealingIntervalPerPartition = std::chrono::microseconds(50);  // a pass visits each
 
 // Smaller changes than 0.1 % of a disk are not worth a pass.
-std::pair<double, size_t> coarse_usage(const healing::Disk& disk) {
+std::pair<double, double> coarse_usage(const healing::Disk& disk) {
   const auto total = static_cast<double>(std::max<int64_t>(disk.total_bytes, 1));
-  return {std::floor(1000 * static_cast<double>(disk.usable_bytes) / total), disk.largest.size()};
+  const auto largest = static_cast<double>(disk.largest.empty() ? 0 : disk.largest.front().size_bytes);
+  return {std::floor(1000 * static_cast<double>(disk.usable_bytes) / total),
+          std::ceil(1000 * largest / total)};
 }
 
 }  // namespace
@@ -51,7 +53,7 @@ void Healer::note_broker(BrokerId id, const BrokerRegistration* before, const Br
 void Healer::note_disks(const protocol::BrokerHeartbeatRequest& heartbeat) {
   const auto known = term_.sessions().disks_of(BrokerId(heartbeat.broker_id));
   const bool same = std::ranges::equal(known, heartbeat.disks, {}, coarse_usage, coarse_usage);
-  if (!same || !status_.moves.empty() || !status_.waits_for.empty()) wake();
+  if (!same || !status_.moves.empty()) wake();
 }
 
 void Healer::run_pass() {
