@@ -54,6 +54,15 @@ enum class PlantedBug : int {
   kForgetsFencedLeader = 95,            // B95
   kDropsDirectoryReport = 96,           // B96
   kRepeatsRefusedProposal = 97,         // B97
+  kAcquiresHeldRecord = 101,            // B101
+  kConfirmsBeforeStateWrite = 102,      // B102
+  kLoadSkipsStateGaps = 103,            // B103
+  kAcceptsStaleShareEpoch = 104,        // B104
+  kArchivesWithoutDeadLetter = 105,     // B105
+  kPrunesNeededSnapshot = 106,          // B106
+  kDeliversAbortedRecord = 107,         // B107
+  kAssignsUnrevokedTask = 111,          // B111
+  kAssignsSecondTaskCopy = 112,         // B112
 };
 
 #ifdef MOLDAU_PLANTED_BUGS
