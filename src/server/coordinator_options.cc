@@ -8,20 +8,24 @@
 namespace moldau::server {
 namespace {
 
+membership::GroupTiming group_timing(const NodeOptions& options, const std::string& prefix) {
+  const auto number = [&](const std::string& key) {
+    return static_cast<int32_t>(options.integer(prefix + key));
+  };
+  const auto bounded = [&](const std::string& key) {
+    return membership::BoundedMs{number(key), number("min." + key), number("max." + key)};
+  };
+  return {options.node_id, bounded("session.timeout.ms"), bounded("heartbeat.interval.ms"),
+          bounded("assignment.interval.ms")};
+}
+
 consumer::Options consumer_options(const NodeOptions& options) {
   const auto number = [&](const std::string& key) {
     return static_cast<int32_t>(options.integer("group.consumer." + key));
   };
-  const auto bounded = [&](const std::string& key) {
-    return consumer::BoundedMs{number(key), number("min." + key), number("max." + key)};
-  };
-  consumer::Options out;
+  consumer::Options out{group_timing(options, "group.consumer.")};
   const std::string protocols = lower_case(options.text("group.coordinator.rebalance.protocols"));
   out.enabled = std::ranges::count(config::split_list(protocols), std::string_view("consumer")) > 0;
-  out.broker = options.node_id;
-  out.session_timeout = bounded("session.timeout.ms");
-  out.heartbeat_interval = bounded("heartbeat.interval.ms");
-  out.assignment_interval = bounded("assignment.interval.ms");
   out.max_size = number("max.size");
   out.regex_refresh_interval_ms = number("regex.refresh.interval.ms");
   const std::string policy = lower_case(config::trim(options.text("group.consumer.migration.policy")));

@@ -2,19 +2,7 @@
 
 #include <utility>
 
-#include "config/value.h"
-
 namespace moldau::consumer {
-namespace {
-
-// The bounds may have changed since the value was set. A broker also starts if they contradict each other, which std::clamp forbids.
-int32_t bounded(const std::string* configured, const BoundedMs& broker) {
-  const auto value = configured ? config::parse_integer(config::trim(*configured)) : std::nullopt;
-  if (!value) return broker.value;
-  return static_cast<int32_t>(std::min<int64_t>(std::max<int64_t>(*value, broker.min), broker.max));
-}
-
-}  // namespace
 
 ClusterView::ClusterView(Options options)
     : options_(std::move(options)), image_(std::make_shared<const ClusterImage>()) {}
@@ -44,21 +32,15 @@ void ClusterView::forget_group(std::string_view group) {
 }
 
 int32_t ClusterView::session_timeout_ms(std::string_view group) const {
-  return bounded(image_->config(ConfigType::kGroup, group, "consumer.session.timeout.ms"),
-                 options_.session_timeout);
+  return options_.session_timeout_ms(*image_, "consumer", group);
 }
 
 int32_t ClusterView::heartbeat_interval_ms(std::string_view group) const {
-  return bounded(image_->config(ConfigType::kGroup, group, "consumer.heartbeat.interval.ms"),
-                 options_.heartbeat_interval);
+  return options_.heartbeat_interval_ms(*image_, "consumer", group);
 }
 
 int32_t ClusterView::assignment_interval_ms(std::string_view group) const {
-  constexpr std::string_view kBrokerKey = "group.consumer.assignment.interval.ms";
-  const std::string* value = image_->config(ConfigType::kGroup, group, "consumer.assignment.interval.ms");
-  if (!value) value = image_->config(ConfigType::kBroker, std::to_string(options_.broker.value), kBrokerKey);
-  if (!value) value = image_->config(ConfigType::kBroker, "", kBrokerKey);
-  return bounded(value, options_.assignment_interval);
+  return options_.assignment_interval_ms(*image_, "consumer", group);
 }
 
 // Members may have chosen an assignor that only their previous coordinator had.

@@ -13,10 +13,7 @@ namespace {
 
 constexpr int16_t kFirstWithClientMemberIds = 1;  // KIP-1082
 
-// As Java's trim().isEmpty(). Null is not blank.
-bool is_blank(std::optional<std::string_view> text) {
-  return text && std::ranges::all_of(*text, [](char c) { return static_cast<unsigned char>(c) <= ' '; });
-}
+using membership::is_blank;
 
 Status check_first_heartbeat(const HeartbeatRequest& request) {
   if (request.rebalance_timeout_ms == -1)

@@ -8,27 +8,20 @@
 
 #include "coordinator/group/assignor/assignor.h"
 #include "coordinator/group/classic/classic_group.h"
+#include "coordinator/group/membership/member_fields.h"
 
 namespace moldau::consumer {
 
 using assignor::Assignment;
-using TopicNames = std::vector<std::string>;  // sorted, each name once
+using membership::by_topic;
+using membership::flattened;
+using membership::sort_unique;
+using membership::topic_names;
+using membership::TopicNames;
 
 inline constexpr int32_t kJoinEpoch = 0;
 inline constexpr int32_t kLeaveEpoch = -1;
 inline constexpr int32_t kStaticLeaveEpoch = -2;  // the member keeps its partitions until its session ends
-
-template <class T>
-void sort_unique(std::vector<T>& values) {
-  std::ranges::sort(values);
-  values.erase(std::unique(values.begin(), values.end()), values.end());
-}
-
-inline TopicNames topic_names(const std::vector<std::string_view>& names) {
-  TopicNames out(names.begin(), names.end());
-  sort_unique(out);
-  return out;
-}
 
 // What a member that uses JoinGroup and SyncGroup has in addition.
 struct ClassicMetadata {
@@ -102,27 +95,5 @@ struct Member {
   std::shared_ptr<const MemberMetadata> metadata = std::make_shared<MemberMetadata>();
   std::shared_ptr<const CurrentAssignment> current = std::make_shared<CurrentAssignment>();
 };
-
-// ---- the lists of topics with partitions that requests, responses and records have
-
-template <class Topic>
-std::vector<Topic> by_topic(const Assignment& partitions) {
-  std::vector<Topic> out;
-  for (const TopicPartition& partition : partitions) {
-    if (out.empty() || out.back().topic_id != partition.topic_id)
-      out.emplace_back().topic_id = partition.topic_id;
-    out.back().partitions.push_back(partition.partition.value);
-  }
-  return out;
-}
-
-template <class Topic>
-Assignment flattened(const std::vector<Topic>& topics) {
-  Assignment out;
-  for (const Topic& topic : topics)
-    for (const int32_t partition : topic.partitions) out.push_back({topic.topic_id, PartitionId(partition)});
-  sort_unique(out);
-  return out;
-}
 
 }  // namespace moldau::consumer

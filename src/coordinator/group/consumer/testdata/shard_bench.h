@@ -25,7 +25,9 @@ struct SyncResult {
 
 class ShardBench {
  public:
-  explicit ShardBench(GroupOptions options = {}) : options_(std::move(options)) {
+  // `add_kinds` registers further kinds of group with each new shard.
+  explicit ShardBench(GroupOptions options = {}, std::function<void(GroupShard&)> add_kinds = nullptr)
+      : options_(std::move(options)), add_kinds_(std::move(add_kinds)) {
     add(protocol::FeatureLevelRecord{.name = "metadata.version", .feature_level = 33}, 0);
     change_ = metadata_.take();
     reload();
@@ -74,6 +76,7 @@ class ShardBench {
     std::map<std::string_view, size_t> last;
     for (size_t i = 0; i < compacted; ++i) last[log[i].key] = i;
     auto shard = std::make_unique<GroupShard>(options_);
+    if (add_kinds_) add_kinds_(*shard);
     for (size_t i = 0; i < log.size(); ++i)
       if (i >= compacted || (last[log[i].key] == i && (keep_tombstones || log[i].value))) replay(*shard, i);
     shard->on_image(change_.image, {});
@@ -191,6 +194,7 @@ class ShardBench {
   }
 
   GroupOptions options_;
+  std::function<void(GroupShard&)> add_kinds_;
   ImageReplay metadata_;
   ImageChange change_;
   int64_t metadata_offset_ = 0;
