@@ -1,7 +1,8 @@
-"""The procedure of docs/operate/migrate.md, there and back, under transactions and both kinds of consumer groups. (--all)"""
+"""The procedure of docs/operate/migrate.md, there and back, under transactions and every kind of group. (--all)"""
 import pathlib
 
-from compat.migration.migrate_check import checks, migrate_check, run_suggested_commands, wait_for_blockers
+from compat.migration.migrate_check import wait_for_blockers
+from compat.migration.queue_load import QueueLoad
 from harness import ROOT, rdkafka
 from harness.broker import MOLDAU
 from harness.cases import case
@@ -26,7 +27,8 @@ def operate(cluster, line):
 class Load:
     """The clients of MigrationLoad.java, and a producer of librdkafka whose transaction stays open while a node is replaced."""
 
-    def __init__(self, context, cluster, groups=GROUPS):
+    def __init__(self, context, cluster, groups, queues):
+        self.queues = QueueLoad(context, cluster, TOPIC, PARTITIONS) if queues else None
         self.cluster, self.groups, self.round = cluster, groups, 0
         self.file = context.folder / "events"
         self.file.touch()
@@ -49,6 +51,8 @@ class Load:
             seen = {fields[0] for fields in events} | {(f[2], int(f[3])) for f in events if f[0] == "read" and f[5] in new}
             return {"committed", "aborted", *((group, p) for group in self.groups for p in range(PARTITIONS))} - seen
         wait_until(lambda: not missing(), 180, lambda: f"round {self.round} lacks {missing()}: {self.java.output()[-2000:]}")
+        if self.queues:
+            self.queues.wait_for([self.events("committed")[-1][2]])
 
     def open_transaction(self):
         self.holder.begin_transaction()
@@ -81,6 +85,8 @@ class Load:
 
     def check(self):
         committed = [fields[2] for fields in self.events("committed")]
+        if self.queues:
+            self.queues.check(committed + self.held_and_committed)
         for partition in range(PARTITIONS):
             log = self._committed_log(partition, committed[-1])
             values = list(log.values())
@@ -117,7 +123,8 @@ class Load:
 def start_kafka(context, version=None):
     cluster = Cluster(context, ["kafka"] * 3, controller=None, properties={
         "transaction.state.log.replication.factor": "3", "transaction.state.log.min.isr": "2", "transaction.state.log.num.partitions": "3",
-        "offsets.topic.num.partitions": "3", "group.initial.rebalance.delay.ms": "0"})
+        "share.coordinator.state.topic.replication.factor": "3", "share.coordinator.state.topic.min.isr": "2",
+        "share.coordinator.state.topic.num.partitions": "3", "offsets.topic.num.partitions": "3", "group.initial.rebalance.delay.ms": "0"})
     for node in cluster.brokers.values():
         node.properties.update({"broker.session.timeout.ms": "9000", "replica.lag.time.max.ms": "30000"})
         node.version = version
@@ -133,20 +140,6 @@ def feature_levels(cluster):
     return {feature["name"]: feature["max_version_level"] for feature in response["finalized_features"]}
 
 
-def raise_features(cluster, levels):
-    operate(cluster, "features upgrade " + " ".join(f"--feature {name}={levels[name]}" for name in ("share.version", "streams.version")))
-    wait_until(lambda: feature_levels(cluster) == levels, 60, lambda: f"the levels {levels}, not {feature_levels(cluster)}")
-
-
-def lower_features(cluster):
-    report = migrate_check(cluster.brokers[1])
-    assert checks(report["blockers"]) == {"features"}
-    assert report["blockers"][0]["commands"][0].endswith(f"{cluster.brokers[1].bootstrap} --feature share.version=0 --feature streams.version=0")
-    run_suggested_commands(report)
-    for node in cluster.brokers.values():
-        wait_for_blockers(node, set())
-
-
 def replace_nodes(context, cluster, load, kind, version=None):
     for number, node in list(cluster.brokers.items()):
         load.open_transaction()
@@ -158,7 +151,8 @@ def replace_nodes(context, cluster, load, kind, version=None):
         operate(cluster, "cluster health --wait")
         load.end_transaction(commit=number != 2)
     operate(cluster, "elect preferred --all")
-    wait_until(lambda: group_types(cluster).items() >= {group: group for group in load.groups}.items(), 60,
+    groups = (*load.groups, "share", "streams") if load.queues else load.groups
+    wait_until(lambda: group_types(cluster).items() >= {group: group for group in groups}.items(), 60,
                lambda: f"the groups to keep their types: {group_types(cluster)}")
 
 
@@ -174,19 +168,6 @@ def check_nothing_is_lost(cluster, load):
         assert txn(cluster, f"find-hanging --broker-id {number} --max-transaction-timeout 0")[0] == []
 
 
-@case(full=True, within=900)
-def kafka_at_default_levels_moves_to_moldau_and_back(context):
-    cluster = start_kafka(context)
-    load = Load(context, cluster)
-    defaults = feature_levels(cluster)
-    assert (defaults["transaction.version"], defaults["group.version"]) == (2, 1)
-    lower_features(cluster)
-    replace_nodes(context, cluster, load, context.options.broker)
-    replace_nodes(context, cluster, load, "kafka")
-    raise_features(cluster, defaults)
-    check_nothing_is_lost(cluster, load)
-
-
 @case(full=True, within=240)
 def kafka_starts_right_after_quorum_acks_are_disabled(context):
     cluster = Cluster(context, ["moldau"], controller=None).start()
@@ -200,10 +181,10 @@ def kafka_starts_right_after_quorum_acks_are_disabled(context):
     cluster.in_sync(TOPIC, 1)
 
 
-def move_older_release(context, version, groups):
-    """No feature has to be lowered. The Java clients are those of the newest release."""
+def move_there_and_back(context, version, groups, queues=False):
+    """The features stay at the release's default levels. The Java clients are those of the newest release."""
     cluster = start_kafka(context, version)
-    load = Load(context, cluster, groups)
+    load = Load(context, cluster, groups, queues)
     defaults = feature_levels(cluster)
     for node in cluster.brokers.values():
         wait_for_blockers(node, set())
@@ -215,14 +196,29 @@ def move_older_release(context, version, groups):
 
 @case(full=True, within=900)
 def kafka_3_9_moves_to_moldau_and_back(context):
-    move_older_release(context, "3.9.2", ("classic",))  # it has no consumer groups of KIP-848 by default
+    move_there_and_back(context, "3.9.2", ("classic",))  # it has no consumer groups of KIP-848 by default
 
 
 @case(full=True, within=900)
 def kafka_4_0_moves_to_moldau_and_back(context):
-    move_older_release(context, "4.0.2", GROUPS)
+    move_there_and_back(context, "4.0.2", GROUPS)
 
 
 @case(full=True, within=900)
 def kafka_4_1_moves_to_moldau_and_back(context):
-    move_older_release(context, "4.1.2", GROUPS)
+    move_there_and_back(context, "4.1.2", GROUPS)
+
+
+@case(full=True, within=900)
+def kafka_4_2_moves_to_moldau_and_back(context):
+    move_there_and_back(context, "4.2.2", GROUPS, queues=True)
+
+
+@case(full=True, within=900)
+def kafka_4_3_moves_to_moldau_and_back(context):
+    move_there_and_back(context, "4.3.1", GROUPS, queues=True)
+
+
+@case(full=True, within=900)
+def kafka_at_default_levels_moves_to_moldau_and_back(context):
+    move_there_and_back(context, None, GROUPS, queues=True)
