@@ -1,4 +1,5 @@
 // The load of app_load.py with Kafka's Java clients and their default settings. Its arguments and output are the same.
+// With a fifth argument, the consumers divide the records as members of that share group, which must start at the earliest offset.
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -78,6 +80,23 @@ public class AppLoad {
         });
     }
 
+    /** Accepts records until the group has had `total`. */
+    static FutureTask<Samples> startWorker(String bootstrap, String topic, String group, AtomicLong delivered, AtomicLong total) {
+        var consumer = new KafkaShareConsumer<>(Map.<String, Object>of("bootstrap.servers", bootstrap, "group.id", group),
+                new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        consumer.subscribe(List.of(topic));
+        return inBackground(() -> {
+            var samples = new Samples();
+            while (delivered.get() < total.get()) {
+                var records = consumer.poll(Duration.ofMillis(100));
+                long now = nowMicros();
+                for (var record : records) samples.add(ByteBuffer.wrap(record.value()).getLong(), now);
+                delivered.addAndGet(records.count());
+            }
+            return samples;
+        });
+    }
+
     static List<byte[]> bodies(Random random) {
         var words = random.ints(200, 0, 1 << 30).mapToObj(word -> '"' + Integer.toHexString(word) + '"').toList();
         return IntStream.range(0, 1000).mapToObj(id -> {
@@ -117,13 +136,20 @@ public class AppLoad {
     }
 
     public static void main(String[] arguments) throws Exception {
-        if (arguments.length != 4) throw new IllegalArgumentException("usage: AppLoad BOOTSTRAP TOPIC RATE CONSUMERS");
+        if (arguments.length < 4) throw new IllegalArgumentException("usage: AppLoad BOOTSTRAP TOPIC RATE CONSUMERS [SHARE_GROUP]");
+        boolean shared = arguments.length > 4;
+        var delivered = new AtomicLong();
         var total = new AtomicLong(Long.MAX_VALUE);
         var consumers = new ArrayList<FutureTask<Samples>>();
-        for (int i = 0; i < Integer.parseInt(arguments[3]); i++) consumers.add(startConsumer(arguments[0], arguments[1], total));
+        for (int i = 0; i < Integer.parseInt(arguments[3]); i++)
+            consumers.add(shared ? startWorker(arguments[0], arguments[1], arguments[4], delivered, total)
+                    : startConsumer(arguments[0], arguments[1], total));
         var acknowledged = consumers.isEmpty() ? new Samples() : null;
         total.set(produce(arguments[0], arguments[1], Integer.parseInt(arguments[2]), acknowledged));
         if (acknowledged != null) acknowledged.print(total.get());
-        for (var consumer : consumers) consumer.get(TIMEOUT_S, TimeUnit.SECONDS).print(total.get());
+        for (var consumer : consumers) {
+            var samples = consumer.get(TIMEOUT_S, TimeUnit.SECONDS);
+            samples.print(shared ? samples.count : total.get());
+        }
     }
 }

@@ -33,8 +33,8 @@ class Sample(NamedTuple):
 class Application:
     """A context manager. The load runs from its entry until finish()."""
 
-    def __init__(self, client: Client, bootstrap: str, topic: str, rate: int, consumers: int) -> None:
-        arguments = [bootstrap, topic, str(rate), str(consumers)]
+    def __init__(self, client: Client, bootstrap: str, topic: str, rate: int, consumers: int, share_group: str | None = None) -> None:
+        arguments = [bootstrap, topic, str(rate), str(consumers), *([share_group] if share_group else [])]
         if client == JAVA:
             self._command = kafka.java(str(HERE / "AppLoad.java"), arguments)
             self._environment = dict(os.environ)

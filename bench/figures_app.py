@@ -26,9 +26,9 @@ class Window:
     cpu_seconds: float
     resident_mb: float  # of the largest node
 
-    def values(self, samples: list[Sample]) -> dict[str, float]:
+    def values(self, samples: list[Sample], readers: int = CONSUMERS) -> dict[str, float]:
         waits = [sample.wait_ms for sample in samples if self.start <= sample.sent < self.end]
-        records = len(waits) / CONSUMERS
+        records = len(waits) / readers
         return {"cpu": self.cpu_seconds / records * 1e6, "p99": statistics.quantiles(waits, n=100)[-1], "memory": self.resident_mb,
                 "rate": records / (self.end - self.start)}
 
