@@ -2,6 +2,7 @@
 #pragma once
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -22,6 +23,8 @@ struct ConnectedClient : ports::Client {
   std::string client_version;
   // The connection has ended: what is under way is answered to nobody. Any lane may look.
   std::shared_ptr<std::atomic<bool>> gone = std::make_shared<std::atomic<bool>>(false);
+  // Runs on the connection's lane after its last request was dispatched. Only that lane may set it.
+  std::function<void()> on_closed;
 };
 
 // An answer: bytes, into which ranges of files are spliced when they are sent (nothing of a fetched batch

@@ -31,6 +31,7 @@
 namespace moldau::api {
 
 class Authorization;
+class ShareDelivery;
 
 struct NodeIdentity {
   BrokerId id;
@@ -93,6 +94,7 @@ struct Services {
   bool unstable_api_versions = false;       // unstable.api.versions.enable
   int32_t max_described_partitions = 2000;  // max.request.partition.size.limit
   quota::NodeQuotas* quotas = nullptr;
+  std::shared_ptr<ShareDelivery> share_delivery = nullptr;  // null: this node is no broker
 
   // Brokers pass on what a controller has to do; a controller does it or isn't the active one.
   ports::ControllerPort& controller_for(protocol::ListenerKind kind) {

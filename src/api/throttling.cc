@@ -100,4 +100,9 @@ bool throttle_fetch(Call& call, int64_t response_bytes, Instant now) {
   return call.is_throttled();
 }
 
+void charge_share_fetch(Call& call, int64_t response_bytes) {
+  charge_call(call, QuotaType::kFetch, static_cast<double>(response_bytes), Charge::kAlways,
+              call.lane().clock().now());
+}
+
 }  // namespace moldau::api

@@ -45,6 +45,7 @@ void Connection::end(std::string_view reason) {
   for (const Slot& slot : slots_) host_.responses().remove(slot.api_key, slot.response.bytes.size());
   slots_.clear();
   unanswered_ = unsent_bytes_ = 0;
+  if (client_->on_closed) client_->on_closed();
   host_.ended(*this, reason);
   // Last, because others go on inside.
   host_.budget().change(std::exchange(charged_, {}), {});
