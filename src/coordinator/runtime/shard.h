@@ -34,6 +34,10 @@ class ShardOperation {
   // Calls `done` after this operation, once everything appended so far is committed. Errors: COORDINATOR_NOT_AVAILABLE after the
   // commit timeout, NOT_COORDINATOR if the shard is unloaded first.
   virtual void when_committed(std::move_only_function<void(ErrorCode)> done) = 0;
+  // Like when_committed(), and then waits until this broker has synced those records.
+  virtual void when_durable(std::move_only_function<void(ErrorCode)> done) = 0;
+  // Deletes the records below `offset` once everything appended so far, which replaces them, is durable.
+  virtual void delete_before(Offset offset, std::move_only_function<void(ErrorCode)> done) = 0;
   // The result may be kept.
   virtual ShardScheduler scheduler() = 0;
 

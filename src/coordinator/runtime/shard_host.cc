@@ -158,6 +158,34 @@ void ShardHost::when_committed(std::move_only_function<void(ErrorCode)> done) {
   commits_->add(appended_end_, std::move(done));
 }
 
+void ShardHost::when_durable(std::move_only_function<void(ErrorCode)> done) {
+  auto finish = [this, watch = lifetime_.watch(), end = appended_end_,
+                 done = std::move(done)](ErrorCode error) mutable {
+    if (!watch.alive() || !partition_->leads() || !partition_->has_log())
+      return done(ErrorCode::kNotCoordinator);
+    // On a full disk, a flush can sync the records and then fail. So its own result does not count.
+    done(partition_->log().synced_end() < end ? ErrorCode::kCoordinatorNotAvailable : error);
+  };
+  when_committed([this, finish = std::move(finish)](ErrorCode error) mutable {
+    if (error != ErrorCode::kNone) return finish(error);
+    partition_->flush([&lane = lane_, finish = std::move(finish)](const Status& /*flushed*/) mutable {
+      lane.post([finish = std::move(finish)]() mutable { finish(ErrorCode::kNone); });
+    });
+  });
+}
+
+// Neither the followers nor the checkpoint are awaited: a log that starts earlier replays to the same state.
+void ShardHost::delete_before(Offset offset, std::move_only_function<void(ErrorCode)> done) {
+  ASSERT(offset <= appended_end_, "a shard deletes only records that it has seen");
+  when_durable([this, offset, done = std::move(done)](ErrorCode error) mutable {
+    if (error != ErrorCode::kNone) return done(error);
+    const auto result = partition_->role().delete_records(
+        {partition_->identity().id, offset},
+        []() -> DeleteWaits::Done { return [](const ports::DeleteAnswer& /*of_followers*/) {}; });
+    done(result ? result->error : ErrorCode::kNone);
+  });
+}
+
 ShardScheduler ShardHost::scheduler() {
   return
       [this, &lane = lane_, watch = lifetime_.watch()](std::move_only_function<void(ShardOperation&)> later) {

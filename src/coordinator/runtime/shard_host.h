@@ -80,6 +80,8 @@ class ShardHost final : private ShardOperation {
   Moment now() const override { return {lane_.clock().now(), lane_.clock().wall_ms()}; }
   ErrorCode append(const ShardWrite& write) override;
   void when_committed(std::move_only_function<void(ErrorCode)> done) override;
+  void when_durable(std::move_only_function<void(ErrorCode)> done) override;
+  void delete_before(Offset offset, std::move_only_function<void(ErrorCode)> done) override;
   ShardScheduler scheduler() override;
 
   void on_loaded(Result<std::unique_ptr<Shard>> loaded);
