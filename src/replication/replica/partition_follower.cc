@@ -149,6 +149,18 @@ void PartitionFollower::follow_offsets(const Fetched& fetched) {
   role_.follow_high_watermark(fetched.high_watermark);
   role_.compaction().on_leader_bound(fetched.removal_bound);
   const Offset start = std::min(fetched.log_start, role_.high_watermark());
+  if (start <= log().log_start() || syncing_for_log_start_) return;
+  if (owner_.identity().topic != kShareGroupStateTopic) return advance_log_start(start);
+  // Later snapshots replace the deleted share state. They must be on this disk first, or a power loss could take both.
+  if (log().log_end() < fetched.high_watermark) return;
+  syncing_for_log_start_ = true;
+  owner_.flush([this, start, epoch = fetched.epoch, end = log().log_end()](const Status& /*flushed*/) {
+    syncing_for_log_start_ = false;
+    if (role_.follows(epoch) && owner_.available() && log().synced_end() >= end) advance_log_start(start);
+  });
+}
+
+void PartitionFollower::advance_log_start(Offset start) {
   if (start > log().log_start() && log().advance_log_start(start, role_.high_watermark()))
     role_.watches().note_change();
 }

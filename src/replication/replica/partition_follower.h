@@ -50,6 +50,7 @@ class PartitionFollower {
   Log& log() const { return owner_.log(); }
   Followed followed() const;
   void follow_offsets(const Fetched& fetched);
+  void advance_log_start(Offset start);
   Followed refuse_for_space(const Fetched& fetched);
   void append_batches(Fetched fetched, OpenFiles open_files, Done done);
   void append_after_open(Fetched fetched, Done done);
@@ -65,6 +66,7 @@ class PartitionFollower {
   io::Task when_flushed_;                          // of durable_position: outlasts flushes that fail
   std::pair<Offset, Offset> starts_at_refusal_{};  // of the log and of the checkpoint
   Instant next_check_{};  // before it, the leader gets no further request to check its log
+  bool syncing_for_log_start_ = false;
   io::Lifetime lifetime_;
 };
 
