@@ -6,6 +6,7 @@
 #include "config/value.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
+#include "metadata/topic_names.h"
 #include "ports/configs.h"
 
 namespace moldau::server {
@@ -92,6 +93,12 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   const TopicValues values(config::topic_values(image.configs(ConfigType::kTopic, topic), broker));
   TopicOptions out;
   out.log = log_options(broker, values);
+  // Only the share coordinator knows which of these records are obsolete. In Kafka, log.retention.bytes can delete live state.
+  if (topic == kShareGroupStateTopic) {
+    out.log.retention_ms = out.log.retention_bytes = -1;
+    out.log.cleanup_delete = true;
+    out.log.cleanup_compact = false;
+  }
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));
   out.quorum_required_acks = quorum_required_acks(image, topic);

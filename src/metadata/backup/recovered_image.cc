@@ -135,7 +135,8 @@ class ImageRecovery {
       write(protocol::RemoveTopicRecord{.topic_id = namesake->id});
     }
     write(protocol::TopicRecord{.name = topic.name, .topic_id = id});
-    configure(topic.name, "cleanup.policy", is_internal_topic(topic.name) ? "compact" : "delete");
+    const bool compacted = is_internal_topic(topic.name) && topic.name != kShareGroupStateTopic;
+    configure(topic.name, "cleanup.policy", compacted ? "compact" : "delete");
     configure(topic.name, "retention.ms", "-1");
     configure(topic.name, "retention.bytes", "-1");
     notes_.push_back(
