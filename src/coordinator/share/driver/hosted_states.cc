@@ -1,0 +1,128 @@
+#include "coordinator/share/driver/hosted_states.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/simulation_hooks.h"
+
+namespace moldau::share_state {
+namespace {
+
+constexpr size_t kColdSnapshotsPerTask = 200;
+constexpr Duration kColdSnapshotPause = std::chrono::milliseconds(1);
+constexpr Duration kStateRemovalRetry = std::chrono::seconds(5);
+
+}  // namespace
+
+void HostedStates::execute(ShardOperation& operation, ShareStateAction action, const SharePartitionKey& key,
+                           const ShareState& given, ShardReply<ShareState> reply) {
+  auto plan =
+      shard_.plan(action, key, given, {operation.now().wall_ms, image_->partition(key.partition) != nullptr});
+  if (!plan) {
+    const ErrorCode error = plan.error().code;
+    if (error == ErrorCode::kFencedLeaderEpoch || error == ErrorCode::kFencedStateEpoch) ++counts_.fenced;
+    return operation.respond<ShareState>(std::move(reply), std::unexpected(std::move(plan).error()));
+  }
+  if (plan->record) {
+    const ErrorCode error = store(operation, {std::move(*plan->record)});
+    if (error != ErrorCode::kNone)
+      return operation.respond<ShareState>(std::move(reply), fail(storing_error(error)));
+    ++counts_.writes;
+    after_change(operation);
+  }
+  if (action != ShareStateAction::kInitialize)
+    return operation.respond<ShareState>(std::move(reply), std::move(plan->result));
+  // The group stores "initialized" next. If only that survived a power loss, no leader could read the state again.
+  operation.when_durable([reply = std::move(reply)](ErrorCode error) mutable {
+    if (error != ErrorCode::kNone) return reply(fail(error));
+    reply(ShareState{});
+  });
+}
+
+// A snapshot that exceeded a lowered max.message.bytes would block its share partition for good.
+ErrorCode HostedStates::store(ShardOperation& operation, std::vector<CoordinatorRecord> records) {
+  return operation.append({.records = std::move(records), .atomic = false, .replay = true, .any_size = true});
+}
+
+Status HostedStates::replay(Bytes key, std::optional<Bytes> value, Offset offset, ProducerId /*producer*/) {
+  if (!log_start_) log_start_ = offset;
+  return shard_.replay(key, value, offset);
+}
+
+void HostedStates::after_change(ShardOperation& operation) {
+  const int64_t partitions = std::ssize(shard_.entries());
+  counts_.partitions += partitions - std::exchange(counted_partitions_, partitions);
+  if (!cold_at_ && !shard_.is_minimal()) {
+    cold_at_ = operation.now().now + options_.cold_interval;
+    cold_before_ = shard_.end();
+  }
+  if (!prune_at_ && !pruning_ && log_start_ && *log_start_ < shard_.first_needed())
+    prune_at_ = operation.now().now + options_.prune_interval;
+}
+
+// The image has this leader's election, and so every topic that an earlier leader knew. A missing topic is deleted.
+void HostedStates::on_loaded(ShardOperation& operation, const ImageChange& change) {
+  image_ = change.image;
+  remove_deleted_topics(operation);
+}
+
+void HostedStates::on_image(ShardOperation& operation, const ImageChange& change) {
+  image_ = change.image;
+  const auto is_deletion = [](const auto& topic) { return topic.second.kind == TopicChange::Kind::kDeleted; };
+  if (std::ranges::any_of(change.delta->topics, is_deletion)) remove_deleted_topics(operation);
+}
+
+void HostedStates::on_unloaded() {
+  counts_.partitions -= std::exchange(counted_partitions_, 0);
+}
+
+std::optional<Instant> HostedStates::next_deadline() const {
+  std::optional<Instant> next;
+  for (const auto& deadline : {removal_at_, cold_at_, prune_at_})
+    if (deadline && (!next || *deadline < *next)) next = deadline;
+  return next;
+}
+
+void HostedStates::on_deadline(ShardOperation& operation) {
+  const auto due = next_deadline();
+  if (due == removal_at_) return remove_deleted_topics(operation);
+  if (due == cold_at_) return write_cold_snapshots(operation);
+  prune(operation);
+}
+
+void HostedStates::remove_deleted_topics(ShardOperation& operation) {
+  removal_at_.reset();
+  auto tombstones = shard_.plan_deleted_topics([this](const Uuid& id) { return !image_->topic(id); });
+  if (store(operation, std::move(tombstones)) != ErrorCode::kNone)
+    removal_at_ = operation.now().now + kStateRemovalRetry;
+  after_change(operation);
+}
+
+void HostedStates::write_cold_snapshots(ShardOperation& operation) {
+  cold_at_.reset();
+  const Moment now = operation.now();
+  const size_t max_records = internal_limit("cold snapshots per task", kColdSnapshotsPerTask);
+  const ErrorCode error =
+      store(operation, shard_.plan_cold_snapshots(cold_before_, max_records, now.wall_ms));
+  if (error == ErrorCode::kNone && shard_.first_needed() < cold_before_)
+    cold_at_ = now.now + kColdSnapshotPause;
+  after_change(operation);
+}
+
+void HostedStates::prune(ShardOperation& operation) {
+  prune_at_.reset();
+  pruning_ = true;
+  const Offset start = shard_.first_needed();
+  operation.delete_before(start, [this, start, schedule = operation.scheduler()](ErrorCode error) {
+    schedule([this, start, error](ShardOperation& later) {
+      pruning_ = false;
+      if (error == ErrorCode::kNone) {
+        log_start_ = start;
+        ++counts_.prunes;
+      }
+      after_change(later);
+    });
+  });
+}
+
+}  // namespace moldau::share_state
