@@ -34,6 +34,7 @@
 #include "api/security/describe_scram.h"
 #include "api/security/sasl.h"
 #include "api/security/tokens.h"
+#include "api/share_state/share_state.h"
 #include "api/transactions/transactions.h"
 
 namespace moldau::api {
@@ -112,6 +113,11 @@ constexpr auto broker_routes() {
       {ApiKey::kDescribeTopicPartitions, handle_describe_topic_partitions, kInHandler},
       {ApiKey::kAddRaftVoter, handle_controller_command, kAltersCluster},
       {ApiKey::kRemoveRaftVoter, handle_controller_command, kAltersCluster},
+      {ApiKey::kInitializeShareGroupState, handle_initialize_share_group_state, kBetweenNodes},
+      {ApiKey::kReadShareGroupState, handle_read_share_group_state, kBetweenNodes},
+      {ApiKey::kWriteShareGroupState, handle_write_share_group_state, kBetweenNodes, true},
+      {ApiKey::kDeleteShareGroupState, handle_delete_share_group_state, kBetweenNodes},
+      {ApiKey::kReadShareGroupStateSummary, handle_read_share_group_state_summary, kBetweenNodes},
       {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
   });
 }

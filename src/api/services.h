@@ -22,6 +22,7 @@
 #include "ports/producer_ids.h"
 #include "ports/quorum.h"
 #include "ports/reports.h"
+#include "ports/share_coordinator.h"
 #include "ports/storage.h"
 #include "ports/traffic.h"
 #include "ports/transactions.h"
@@ -53,6 +54,7 @@ struct BrokerPorts {
   ports::GroupsPort& groups;
   ports::LogDirsPort& log_dirs;
   ports::TransactionsPort& transactions;
+  ports::ShareCoordinatorPort& share_coordinator;
 };
 
 // Requests of a lane that came before the cluster's id was known.

@@ -8,6 +8,7 @@
 
 #include "api/dispatcher.h"
 #include "api/services.h"
+#include "api/share_state/test_share_coordinator.h"
 #include "api/test_groups.h"
 #include "api/test_image.h"
 #include "api/test_ports.h"
@@ -75,7 +76,8 @@ class TestBench {
                  .quorum = quorum,
                  .metadata_log = metadata_log,
                  .voting = voting,
-                 .broker = BrokerPorts{partitions, producer_ids, groups, log_dirs, transactions}},
+                 .broker = BrokerPorts{partitions, producer_ids, groups, log_dirs, transactions,
+                                       share_coordinator}},
         dispatcher(services, kind) {
     services.fetch_counters.resize(static_cast<size_t>(lanes));
     services.being_created.resize(static_cast<size_t>(lanes));
@@ -148,6 +150,7 @@ class TestBench {
   TestVoting voting;
   TestLogDirs log_dirs;
   TestTransactions transactions;
+  TestShareCoordinator share_coordinator;
   Services services;
   Dispatcher dispatcher;
   std::string client_id = "client";

@@ -6,6 +6,7 @@
 
 #include "config/value.h"
 #include "metadata/healing_version.h"
+#include "metadata/topic_names.h"
 #include "ports/configs.h"
 #include "server/coordinator_options.h"
 #include "server/topic_options.h"
@@ -150,6 +151,7 @@ void BrokerSide::build_partitions() {
   }
   disks_ = std::make_unique<BrokerDisks>(
       BrokerDisks::Parts{home_, parts_.disks, *directories_, *partitions_, *assignment_});
+  build_share_state();
   groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, options_.node_id,
                                                coordinator_options(options_));
   group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
@@ -165,6 +167,19 @@ void BrokerSide::build_partitions() {
   }
   log_dirs_ = std::make_unique<LogDirReader>(
       LogDirReader::Parts{home_, *directories_, *partitions_, *assignment_, std::move(dirs)});
+}
+
+void BrokerSide::build_share_state() {
+  const share_state::Options options = share_state_options(options_);
+  share_coordinator_ =
+      std::make_unique<share_state::Coordinator>(runtime_, *partitions_, options_.node_id, options);
+  const auto create_topic = [this](io::Task done) {
+    api::create_missing_topics(parts_.controller, runtime_.logger(), auto_create_options(options_),
+                               {.lane = &home_}, {kShareGroupStateTopic}, std::move(done));
+  };
+  share_state_ = std::make_unique<share_state::Client>(share_state::Client::Parts{
+      runtime_, *share_coordinator_, share_coordinator_->counts(), parts_.peers, options_.node_id,
+      options_.inter_broker_listener_name, options.log.commit_timeout, create_topic});
 }
 
 // The other directories go on; without the metadata log, or without any, the node can't.
@@ -328,6 +343,8 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     report_directories(*change.image, *change.delta);
     if (ready_ && assignment_->log_ends().has_unsent()) lifecycle_->heartbeat_soon();
     drain_->on_image(*change.image);
+    share_coordinator_->apply(change);
+    share_state_->apply(change);
     transactions_->apply(change);
     groups_->apply(change, [this, image = change.image, done = std::move(done)]() mutable {
       done();
@@ -410,6 +427,9 @@ void BrokerSide::stop_upkeep() {
 
 void BrokerSide::close(std::function<void()> done) {
   group_lag_->close();
+  // Each lane runs these before the tasks of the next step.
+  share_state_->close([] {});
+  share_coordinator_->close([] {});
   transactions_->close([this, done = std::move(done)] {
     groups_->close([this, done] {
       assignment_->close(claim_open_ ? -1 : lifecycle_->epoch().value, [this, done](Status closed) {

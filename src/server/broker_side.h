@@ -13,6 +13,8 @@
 #include "api/services.h"
 #include "coordinator/group/driver/group_coordinator.h"
 #include "coordinator/group/lag/group_lag.h"
+#include "coordinator/share/driver/share_coordinator.h"
+#include "coordinator/share/driver/state_client.h"
 #include "coordinator/transaction/driver/transaction_coordinator.h"
 #include "raft/metadata/broker_lifecycle_driver.h"
 #include "raft/metadata/former_replicas.h"
@@ -62,8 +64,11 @@ class BrokerSide final : public ImageSubscriber {
   }
   // From on_running on: what runs beside requests.
   void start_upkeep();
-  api::BrokerPorts ports() { return {*partitions_, producer_ids_, *groups_, *log_dirs_, *transactions_}; }
+  api::BrokerPorts ports() {
+    return {*partitions_, producer_ids_, *groups_, *log_dirs_, *transactions_, *share_coordinator_};
+  }
   const TransactionCoordinator& transactions() const { return *transactions_; }
+  share_state::Coordinator& share_coordinator() { return *share_coordinator_; }
   GroupLag& group_lag() { return *group_lag_; }
   Partitions& partitions() { return *partitions_; }
   const DataDirectories& directories() const { return *directories_; }
@@ -82,6 +87,7 @@ class BrokerSide final : public ImageSubscriber {
 
  private:
   void build_partitions();
+  void build_share_state();
   void on_root_failed(size_t root, const Error& error);
   void build_upkeep();
   void build_lifecycle();
@@ -111,6 +117,8 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<SlackDrain> drain_;
   std::unique_ptr<LogRetention> retention_;
   std::unique_ptr<LogCleaner> cleaner_;
+  std::unique_ptr<share_state::Coordinator> share_coordinator_;
+  std::unique_ptr<share_state::Client> share_state_;
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<GroupLag> group_lag_;
   std::unique_ptr<TransactionCoordinator> transactions_;

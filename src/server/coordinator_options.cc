@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "config/internal_topics.h"
 #include "config/value.h"
 
 namespace moldau::server {
@@ -39,6 +40,12 @@ consumer::Options consumer_options(const NodeOptions& options) {
   return out;
 }
 
+// The keys have no range.
+Codec codec_or_none(int32_t number) {
+  return number >= 0 && number <= static_cast<int32_t>(Codec::kZstd) ? static_cast<Codec>(number)
+                                                                     : Codec::kNone;
+}
+
 }  // namespace
 
 CoordinatorOptions coordinator_options(const NodeOptions& options) {
@@ -54,8 +61,7 @@ CoordinatorOptions coordinator_options(const NodeOptions& options) {
   out.groups.consumer = consumer_options(options);
   out.commit_timeout = from_ms(options.integer("offsets.commit.timeout.ms"));
   out.load_buffer_bytes = number("offsets.load.buffer.size");
-  const int32_t codec = number("offsets.topic.compression.codec");  // the key has no range
-  if (codec >= 0 && codec <= static_cast<int32_t>(Codec::kZstd)) out.codec = static_cast<Codec>(codec);
+  out.codec = codec_or_none(number("offsets.topic.compression.codec"));
   return out;
 }
 
@@ -71,6 +77,31 @@ TransactionOptions transaction_options(const NodeOptions& options) {
   out.add_backoff = {duration("add.partitions.to.txn.retry.backoff.ms"),
                      std::min(duration("add.partitions.to.txn.retry.backoff.max.ms"), out.request_timeout)};
   out.listener = options.inter_broker_listener_name;
+  return out;
+}
+
+share_state::Options share_state_options(const NodeOptions& options) {
+  const auto number = [&](const std::string& key) {
+    return static_cast<int32_t>(options.integer("share.coordinator." + key));
+  };
+  return {.log = {from_ms(number("write.timeout.ms")), number("load.buffer.size"),
+                  codec_or_none(number("state.topic.compression.codec"))},
+          .snapshots = {number("snapshot.update.records.per.snapshot"),
+                        from_ms(number("cold.partition.snapshot.interval.ms")),
+                        from_ms(number("state.topic.prune.interval.ms"))}};
+}
+
+api::AutoCreateOptions auto_create_options(const NodeOptions& options) {
+  api::AutoCreateOptions out;
+  out.enabled = options.boolean("auto.create.topics.enable");
+  out.of_any_topic = {static_cast<int32_t>(options.integer("num.partitions")),
+                      static_cast<int16_t>(options.integer("default.replication.factor")),
+                      {}};
+  for (config::InternalTopic& topic : config::internal_topics({options.given})) {
+    out.of_internal_topics[std::string(topic.name)] = {topic.num_partitions, topic.replication_factor,
+                                                       std::move(topic.configs)};
+  }
+  out.request_timeout_ms = static_cast<int32_t>(options.integer("request.timeout.ms"));
   return out;
 }
 

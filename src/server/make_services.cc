@@ -1,25 +1,11 @@
 #include "server/make_services.h"
 
-#include "config/internal_topics.h"
 #include "controller/status/controller_status.h"
 #include "metadata/backup/node_backup.h"
+#include "server/coordinator_options.h"
 
 namespace moldau::server {
 namespace {
-
-api::AutoCreateOptions auto_create_options(const NodeOptions& options) {
-  api::AutoCreateOptions out;
-  out.enabled = options.boolean("auto.create.topics.enable");
-  out.of_any_topic = {static_cast<int32_t>(options.integer("num.partitions")),
-                      static_cast<int16_t>(options.integer("default.replication.factor")),
-                      {}};
-  for (config::InternalTopic& topic : config::internal_topics({options.given})) {
-    out.of_internal_topics[std::string(topic.name)] = {topic.num_partitions, topic.replication_factor,
-                                                       std::move(topic.configs)};
-  }
-  out.request_timeout_ms = static_cast<int32_t>(options.integer("request.timeout.ms"));
-  return out;
-}
 
 admin::NodeReports::Writer backup_report(const ReportParts& parts) {
   const Quorum& quorum = parts.raft.quorum();

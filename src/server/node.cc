@@ -8,6 +8,7 @@
 #include "api/cluster/metadata.h"
 #include "base/assert.h"
 #include "config/value.h"
+#include "coordinator/share/driver/state_metrics.h"
 #include "coordinator/transaction/driver/transaction_metrics.h"
 #include "io/stall_watch.h"
 #include "log/removed/removed_batches_expiry.h"
@@ -389,6 +390,7 @@ void Node::Core::add_metrics() {
   }
   metrics::add_replica_metrics(metrics_, replicas);
   metrics::add_transaction_metrics(metrics_, broker_ ? &broker_->transactions() : nullptr);
+  if (broker_) share_state::add_state_metrics(metrics_, broker_->share_coordinator());
   if (broker_) broker_->group_lag().add_metrics(metrics_);
 }
 

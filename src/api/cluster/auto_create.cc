@@ -41,6 +41,7 @@ std::string advice_for(std::string_view topic, ErrorCode error) {
                      replication_factor_key(topic),
                      topic == kConsumerOffsetsTopic    ? " Consumer groups do not work until then."
                      : topic == kTransactionStateTopic ? " Transactions do not work until then."
+                     : topic == kShareGroupStateTopic  ? " Share groups do not work until then."
                                                        : "");
 }
 
@@ -67,14 +68,21 @@ void log_outcome(io::Logger& logger, const Result<ports::Kept<CreateTopicsRespon
 
 void create_missing_topics(Services& services, ports::RequestContext context,
                            const std::vector<std::string_view>& names, io::Task done) {
+  create_missing_topics(services.controller, services.runtime.logger(), services.auto_create,
+                        std::move(context), names, std::move(done));
+}
+
+void create_missing_topics(ports::ControllerPort& controller, io::Logger& logger,
+                           const AutoCreateOptions& options, ports::RequestContext context,
+                           const std::vector<std::string_view>& names, io::Task done) {
   ports::Kept<CreateTopicsRequest> request;
-  request.message.timeout_ms = services.auto_create.request_timeout_ms;
-  for (std::string_view name : names) add_topic(request, services.auto_create, name);
+  request.message.timeout_ms = options.request_timeout_ms;
+  for (std::string_view name : names) add_topic(request, options, name);
   context.version = kRequestVersion;
-  services.controller.submit(
+  controller.submit(
       std::move(context), std::move(request),
-      [&services, done = std::move(done)](Result<ports::Kept<CreateTopicsResponse>> answer) mutable {
-        log_outcome(services.runtime.logger(), answer);
+      [&logger, done = std::move(done)](Result<ports::Kept<CreateTopicsResponse>> answer) mutable {
+        log_outcome(logger, answer);
         done();
       });
 }

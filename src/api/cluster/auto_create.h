@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "io/lane.h"
+#include "io/logger.h"
 #include "ports/controller.h"
 
 namespace moldau::api {
@@ -30,6 +31,9 @@ struct AutoCreateOptions {
 // controller is on another node. That another request created one meanwhile is no error; what can't be created goes to the
 // log, as in Kafka.
 void create_missing_topics(Services& services, ports::RequestContext context,
+                           const std::vector<std::string_view>& names, io::Task done);
+void create_missing_topics(ports::ControllerPort& controller, io::Logger& logger,
+                           const AutoCreateOptions& options, ports::RequestContext context,
                            const std::vector<std::string_view>& names, io::Task done);
 
 }  // namespace moldau::api

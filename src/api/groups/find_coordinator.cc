@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/services.h"
+#include "api/share_state/share_state.h"
 #include "api/waiting_call.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/find_coordinator.h"
@@ -44,6 +45,11 @@ constexpr KeyType kKeyTypes[] = {
      [](const Services& s, const io::Lane& lane, const TopicImage& topic, std::string_view key) {
        return s.broker->transactions.partition_for(lane, topic, key);
      }},
+    {kShareKeyType, ResourceType::kCluster, kShareGroupStateTopic,
+     [](const Services&, const io::Lane&) { return true; },
+     [](const Services& s, const io::Lane& lane, const TopicImage& topic, std::string_view key) {
+       return s.broker->share_coordinator.partition_for(lane, topic, *canonical_share_key(key));
+     }},
 };
 
 struct CoordinatorKey {
@@ -54,6 +60,8 @@ struct CoordinatorKey {
 // `type` is null if it is unknown. Then every key is denied.
 CoordinatorKey authorized_key(const Access& access, const KeyType* type, std::string_view key) {
   if (!type) return {std::string(key), ErrorCode::kInvalidRequest};
+  if (type->id == kShareKeyType)  // the request as a whole was authorized
+    return {std::string(key), canonical_share_key(key) ? ErrorCode::kNone : ErrorCode::kInvalidRequest};
   const bool allowed = access.allows(AclOperation::kDescribe, type->resource, key);
   return {std::string(key), allowed ? ErrorCode::kNone : denial(type->resource).code};
 }
@@ -104,7 +112,8 @@ void handle_find_coordinator(Services& services, Call call) {
   const auto request = call.decode<FindCoordinatorRequest>();
   if (!request) return;
   const KeyType* type = std::ranges::find(kKeyTypes, request->key_type, &KeyType::id);
-  if (type == std::end(kKeyTypes)) type = nullptr;
+  if (type == std::end(kKeyTypes) || (type->id == kShareKeyType && call.version() < kFirstWithShareKeys))
+    type = nullptr;
   if (request->key_type == kShareKeyType && call.version() >= kFirstWithShareKeys &&
       !require(services, call, AclOperation::kClusterAction, ResourceType::kCluster, kClusterResource))
     return;

@@ -5,7 +5,7 @@
 namespace moldau::api {
 
 struct Services;
-// Creates __consumer_offsets or __transaction_state if it is missing, and responds when it exists. COORDINATOR_NOT_AVAILABLE if
+// Creates the coordinator's internal topic if it is missing, and responds when it exists. COORDINATOR_NOT_AVAILABLE if
 // that fails or takes too long.
 void handle_find_coordinator(Services& services, Call call);
 
