@@ -615,7 +615,7 @@ TEST_F(Commands, features_are_shown_and_set) {
   refused("features upgrade --release-version 4.4 --feature metadata.version=33", 2, "not both");
   refused("features upgrade --feature group.version", 2, "must be key=value");
   refused("features upgrade", 2, "no feature was given");
-  refused("features upgrade --feature share.version=1", 1, "does not support this feature");
+  refused("features upgrade --feature later.version=1", 1, "does not support this feature");
 }
 
 }  // namespace

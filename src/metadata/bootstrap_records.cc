@@ -13,6 +13,9 @@ namespace {
 constexpr std::string_view kEligibleLeadersFrom = "4.1-IV0";
 constexpr std::string_view kConsumerGroupsFrom = "4.0-IV0";
 constexpr std::string_view kTransactionVersionFrom = "4.0-IV2";
+constexpr std::string_view kShareGroupsFrom = "4.2-IV0";
+constexpr std::string_view kStreamsGroupsFrom = "4.2-IV1";
+constexpr std::string_view kDeadLettersFrom = "4.4-IV0";
 
 Status check(const std::string& name, int16_t level) {
   if (is_supported(name, level) || (level == 0 && is_feature(name) && name != kMetadataVersionFeature))
@@ -21,8 +24,8 @@ Status check(const std::string& name, int16_t level) {
               name + "=" + std::to_string(level) +
                   ": not supported for a new cluster. This release supports metadata.version " +
                   known_metadata_versions() +
-                  ", eligible.leader.replicas.version, group.version and quorum.acks.version at 0 and 1, "
-                  "transaction.version at 0 to 2, and other features at 0");
+                  ", eligible.leader.replicas.version, group.version, quorum.acks.version and "
+                  "streams.version at 0 and 1, and share.version and transaction.version at 0 to 2");
 }
 
 int16_t default_level(const SupportedFeature& feature, const MetadataVersion& version,
@@ -36,6 +39,9 @@ int16_t default_level(const SupportedFeature& feature, const MetadataVersion& ve
   if (feature.name == kGroupFeature && &version < find_metadata_version(kConsumerGroupsFrom)) return 0;
   if (feature.name == kTransactionFeature && &version < find_metadata_version(kTransactionVersionFrom))
     return 0;
+  if (feature.name == kShareFeature && &version < find_metadata_version(kShareGroupsFrom)) return 0;
+  if (feature.name == kShareFeature && &version < find_metadata_version(kDeadLettersFrom)) return 1;
+  if (feature.name == kStreamsFeature && &version < find_metadata_version(kStreamsGroupsFrom)) return 0;
   const bool of_its_time = &version >= find_metadata_version(kEligibleLeadersFrom);
   return feature.name == kEligibleLeaderReplicasFeature && !of_its_time ? int16_t{0} : feature.max_level;
 }

@@ -165,22 +165,27 @@ TEST(BootstrapRecords, S31_S36_the_id_is_among_them_only_where_the_level_has_it)
   using Texts = std::vector<std::string>;
   EXPECT_EQ(texts(*bootstrap_records({{version, 33}}, "a")),
             (Texts{"metadata.version=33", "eligible.leader.replicas.version=1", "group.version=1",
-                   "transaction.version=2"}));
+                   "share.version=2", "streams.version=1", "transaction.version=2"}));
   EXPECT_EQ(texts(*bootstrap_records({{version, 1000}}, "a")),
             (Texts{"metadata.version=1000", "eligible.leader.replicas.version=1", "group.version=1",
-                   "quorum.acks.version=1", "transaction.version=2", "id a"}));
+                   "quorum.acks.version=1", "share.version=2", "streams.version=1", "transaction.version=2",
+                   "id a"}));
   EXPECT_EQ(texts(*bootstrap_records({{version, 1000}, {eligible, 0}}, "a")),
-            (Texts{"metadata.version=1000", "group.version=1", "transaction.version=2", "id a"}));
+            (Texts{"metadata.version=1000", "group.version=1", "share.version=2", "streams.version=1",
+                   "transaction.version=2", "id a"}));
   EXPECT_EQ(texts(*bootstrap_records({{version, 25}}, "a")),
             (Texts{"metadata.version=25", "group.version=1", "transaction.version=2"}))
       << "Kafka's clusters have eligible leader replicas by themselves from 4.1 on";
+  EXPECT_EQ(texts(*bootstrap_records({{version, 28}, {eligible, 0}}, "a")),
+            (Texts{"metadata.version=28", "group.version=1", "share.version=1", "transaction.version=2"}));
   EXPECT_EQ(texts(*bootstrap_records({{version, 21}}, "a")), (Texts{"metadata.version=21"}));
   EXPECT_EQ(texts(default_bootstrap_records()),
             (Texts{"metadata.version=33", "eligible.leader.replicas.version=1", "group.version=1",
-                   "transaction.version=2"}));
-  EXPECT_EQ(texts(unformatted_bootstrap_records()),
-            (Texts{"metadata.version=1000", "eligible.leader.replicas.version=1", "group.version=1",
-                   "quorum.acks.version=1", "transaction.version=2"}));
+                   "share.version=2", "streams.version=1", "transaction.version=2"}));
+  EXPECT_EQ(
+      texts(unformatted_bootstrap_records()),
+      (Texts{"metadata.version=1000", "eligible.leader.replicas.version=1", "group.version=1",
+             "quorum.acks.version=1", "share.version=2", "streams.version=1", "transaction.version=2"}));
 }
 
 TEST(BootstrapRecords, S37_a_level_that_isnt_known_makes_none) {

@@ -50,6 +50,8 @@ constexpr SupportedFeature kSupportedFeatures[] = {
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
     {kQuorumAcksFeature, 0, 1},
+    {kShareFeature, 0, 2},
+    {kStreamsFeature, 0, 1},
     {kTransactionFeature, 0, 2},
 };
 
@@ -60,6 +62,8 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kKraftFeature, 0, 1},
     {kMoldauFeature, 0, kMoldauVersionWithHealing},
     {kQuorumAcksFeature, 0, 1},
+    {kShareFeature, 0, 2},
+    {kStreamsFeature, 0, 1},
     {kTransactionFeature, 0, 2},
 };
 

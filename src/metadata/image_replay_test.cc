@@ -206,14 +206,14 @@ TEST(Features, levels_that_this_release_lacks_are_refused_with_the_way_out) {
   levels.set("metadata.version", 33);
   EXPECT_TRUE(check_supported(levels));
   levels.set("group.version", 2);
-  levels.set("share.version", 2);
+  levels.set("later.version", 2);
   EXPECT_EQ(
       check_supported(levels).error().message,
-      "the cluster's metadata has group.version at level 2, share.version at level 2, which this "
+      "the cluster's metadata has group.version at level 2, later.version at level 2, which this "
       "release doesn't support. Lower "
       "it with an Apache Kafka node: kafka-features downgrade --feature group.version=1 --feature "
-      "share.version=0. If the cluster has never run, empty the directories and format them with --feature "
-      "group.version=1 --feature share.version=0");
+      "later.version=0. If the cluster has never run, empty the directories and format them with --feature "
+      "group.version=1 --feature later.version=0");
   levels.set("metadata.version", 34);
   EXPECT_NE(check_supported(levels).error().message.find("supports levels 7 to 33 and 1000"),
             std::string::npos);

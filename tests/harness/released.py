@@ -8,6 +8,8 @@ from user_cache import install_once
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 COMMIT = "864979a"
+# For a cluster that this release can join.
+FORMAT_ARGUMENTS = tuple(word for name in ("group", "share", "streams", "transaction") for word in ("--feature", f"{name}.version=0"))
 
 
 def _build(folder):

@@ -141,14 +141,8 @@ def tool_command(name, arguments, version=VERSION):
     return java(TOOLS[name], arguments, version=version)
 
 
-# Features that Moldau doesn't have yet: it refuses a cluster that has them. So it is compared with clusters, and given
-# directories, without them.
-ABSENT = ("share.version", "streams.version")
-
-
 def format_storage(properties, cluster_id, *how):
-    features = [word for feature in ABSENT for word in ("--feature", f"{feature}=0")]
-    run(tool_command("storage", ["format", "-t", cluster_id, "-c", properties, *features, *how]), check=True)
+    run(tool_command("storage", ["format", "-t", cluster_id, "-c", properties, *how]), check=True)
 
 
 def main(arguments):

@@ -28,8 +28,11 @@ DUPLICATE_BROKER_REGISTRATION = 101
 FEATURES = [{"name": "metadata.version", "min_supported_version": 7, "max_supported_version": 33},
             {"name": "eligible.leader.replicas.version", "min_supported_version": 0, "max_supported_version": 1}]
 # Scripted brokers register with FEATURES alone, as they did in the recordings. Format their controller with these arguments.
-WITHOUT_OTHER_FEATURES = ("--feature", "group.version=0", "--feature", "transaction.version=0")
+WITHOUT_OTHER_FEATURES = ("--feature", "group.version=0", "--feature", "transaction.version=0",
+                          "--feature", "share.version=0", "--feature", "streams.version=0")
 ALL_FEATURES = [*FEATURES, {"name": "group.version", "min_supported_version": 0, "max_supported_version": 1},
+                {"name": "share.version", "min_supported_version": 0, "max_supported_version": 2},
+                {"name": "streams.version", "min_supported_version": 0, "max_supported_version": 1},
                 {"name": "transaction.version", "min_supported_version": 0, "max_supported_version": 2}]
 
 

@@ -19,7 +19,7 @@ TEST(ControllerDriver, an_empty_directory_becomes_a_running_broker) {
   const Duration took = w.world().now() - begin;
   const ClusterImage& image = *w.process().image();
   EXPECT_EQ(image.metadata_version().level, 33);
-  EXPECT_EQ(image.features().size(), 4u);
+  EXPECT_EQ(image.features().size(), 6u);
   EXPECT_EQ(image.feature_level(kEligibleLeaderReplicasFeature), 1) << "as Kafka's new clusters have it";
   EXPECT_TRUE(image.is_active(BrokerId(1)));
   EXPECT_EQ(image.controllers().size(), 1u);
@@ -390,17 +390,17 @@ TEST(ControllerDriver, a_cluster_with_a_feature_that_this_release_lacks_is_refus
   ASSERT_TRUE(w.until_running());
   w.node().post([&] {
     RecordBuffer records;
-    records.add(protocol::FeatureLevelRecord{.name = "share.version", .feature_level = 1}, 0);
+    records.add(protocol::FeatureLevelRecord{.name = "later.version", .feature_level = 1}, 0);
     const Bytes record = records[0];
     ASSERT_TRUE(w.process().raft().append(LeaderEpoch(1), {&record, 1}));
   });
   ASSERT_TRUE(w.until([&] { return !w.faults.empty(); }));
-  EXPECT_NE(w.faults[0].find("share.version at level 1"), std::string::npos) << w.faults[0];
+  EXPECT_NE(w.faults[0].find("later.version at level 1"), std::string::npos) << w.faults[0];
   w.faults.clear();
   w.world().restart(w.node(), sim::Crash::kProcessKill);
   ASSERT_TRUE(w.until([&] { return !w.faults.empty(); }));
   EXPECT_NE(
-      w.faults[0].find("kafka-features downgrade --feature share.version=0. If the cluster has never run"),
+      w.faults[0].find("kafka-features downgrade --feature later.version=0. If the cluster has never run"),
       std::string::npos)
       << w.faults[0];
 }

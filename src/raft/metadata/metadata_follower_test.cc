@@ -171,7 +171,7 @@ TEST_F(MetadataFollowerTest, a_subscriber_that_finishes_late_is_given_no_levels_
   first_.holds = true;
   create("a");
   commit([](RecordBuffer& r) {
-    r.add(protocol::FeatureLevelRecord{.name = "share.version", .feature_level = 2}, 0);
+    r.add(protocol::FeatureLevelRecord{.name = "later.version", .feature_level = 2}, 0);
   });
   first_.holds = false;
   on_lane([&] { first_.held(); });
@@ -181,10 +181,10 @@ TEST_F(MetadataFollowerTest, a_subscriber_that_finishes_late_is_given_no_levels_
 
 TEST_F(MetadataFollowerTest, feature_levels_that_this_release_lacks_are_a_fault_and_are_not_shown) {
   commit([](RecordBuffer& r) {
-    r.add(protocol::FeatureLevelRecord{.name = "share.version", .feature_level = 2}, 0);
+    r.add(protocol::FeatureLevelRecord{.name = "later.version", .feature_level = 2}, 0);
   });
   ASSERT_FALSE(last_);
-  EXPECT_NE(last_.error().message.find("share.version at level 2"), std::string::npos);
+  EXPECT_NE(last_.error().message.find("later.version at level 2"), std::string::npos);
   EXPECT_EQ(first_.changes.size(), 1u);
 }
 

@@ -12,13 +12,14 @@ using Lines = std::vector<std::string>;
 TEST(ReleaseLevels, S32_a_release_stands_for_levels) {
   EXPECT_EQ(*version_mapping("4.4"),
             (Lines{"metadata.version=33 (4.4-IV2)", "eligible.leader.replicas.version=1", "group.version=1",
-                   "kraft.version=1", "transaction.version=2"}));
+                   "kraft.version=1", "share.version=2", "streams.version=1", "transaction.version=2"}));
   EXPECT_EQ(*version_mapping("4.0-IV3"),
             (Lines{"metadata.version=25 (4.0-IV3)", "eligible.leader.replicas.version=0", "group.version=1",
-                   "kraft.version=1", "transaction.version=2"}));
+                   "kraft.version=1", "share.version=0", "streams.version=0", "transaction.version=2"}));
   EXPECT_EQ(*version_mapping("moldau-1.0-IV0"),
             (Lines{"metadata.version=1000 (moldau-1.0-IV0)", "eligible.leader.replicas.version=1",
-                   "group.version=1", "kraft.version=1", "quorum.acks.version=1", "transaction.version=2"}));
+                   "group.version=1", "kraft.version=1", "quorum.acks.version=1", "share.version=2",
+                   "streams.version=1", "transaction.version=2"}));
   EXPECT_EQ(version_mapping("4.9").error().message,
             "--release-version 4.9: this release supports 3.3-IV3 to 4.4-IV2, and moldau-1.0-IV0");
 }

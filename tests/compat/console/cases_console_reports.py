@@ -279,7 +279,7 @@ def check_older_broker_forwards(context, kind):
     cluster = Cluster(context, [kind])
     make_older(cluster.brokers[1])
     cluster.formatted = False  # each node formats its directory with its own program
-    cluster.controller.format_arguments = ("--feature", "group.version=0", "--feature", "transaction.version=0")
+    cluster.controller.format_arguments = released.FORMAT_ARGUMENTS
     cluster.start()
     assert eventually(cluster.controller, "/controller", lambda status: status["brokers"]["active"] == 1)["node_id"] == CONTROLLER_ID
     refusal(cluster.controller, "/controller/history", 404, topic="t", partition=0)

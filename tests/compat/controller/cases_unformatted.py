@@ -18,11 +18,10 @@ from harness.metadata_log import CONTROL_BATCH, MetadataLog, records_of
 from harness.processes import run
 from harness.topics import create
 from harness.waiting import wait_until
-from kafka.kafka import ABSENT
 
 OWN_LEVEL = 1000
 KILLED = -signal.SIGKILL
-RECORDS = ("BeginTransaction", *["FeatureLevel"] * 5, "ClusterId", "Config", "EndTransaction")
+RECORDS = ("BeginTransaction", *["FeatureLevel"] * 7, "ClusterId", "Config", "EndTransaction")
 
 
 def meta_properties(directory):
@@ -437,6 +436,7 @@ def s31_formatting_without_an_id_leaves_it_to_the_first_leader(context):
     assert told_ids(node) == {meta_properties(node.data)["cluster.id"]}
     levels = [r.fields for r in records(node.controller_port) if r.name == "FeatureLevel"]
     assert levels == [{"name": "metadata.version", "feature_level": OWN_LEVEL}, {"name": "group.version", "feature_level": 1},
+                      {"name": "share.version", "feature_level": 2}, {"name": "streams.version", "feature_level": 1},
                       {"name": "transaction.version", "feature_level": 2}], levels
 
 
@@ -462,4 +462,4 @@ def storage_tells_of_levels_as_kafkas_tool_does(context):
     for asked in (("version-mapping", "--release-version", "3.9-IV0"),
                   ("feature-dependencies", "--feature", "eligible.leader.replicas.version=1", "--feature", "kraft.version=1")):
         ours, kafkas = run([MOLDAU, "storage", *asked], check=True).stdout, tool("storage", *asked)
-        assert sorted(ours.splitlines()) == sorted(line for line in kafkas.splitlines() if not line.startswith(ABSENT)), (ours, kafkas)
+        assert sorted(ours.splitlines()) == sorted(kafkas.splitlines()), (ours, kafkas)

@@ -127,7 +127,7 @@ def a_crash_is_unclean_if_an_older_release_ran_in_between(context):
     cluster, topic = Cluster(context, ["moldau"] * 2), context.topic()
     leader = cluster.brokers[1]
     for node in cluster.nodes.values():
-        node.format_arguments = ("--feature", "group.version=0", "--feature", "transaction.version=0")
+        node.format_arguments = released.FORMAT_ARGUMENTS
     create(cluster.start(), topic, [1, 2])
     write(leader, topic)
     leader.kill9()

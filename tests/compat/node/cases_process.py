@@ -154,9 +154,9 @@ def unsupported_feature_levels_are_refused_before_anything_is_written(context):
     def feature_level(name, level):  # frame version, type, version, then the fields
         return bytes([1, 12, 0, len(name) + 1]) + name.encode() + level.to_bytes(2, "big") + b"\0"
 
-    append(feature_level("streams.version", 1))
-    assert "streams.version at level 1, which this release doesn't support" in refusal(broker)
-    append(feature_level("streams.version", 0))
+    append(feature_level("later.version", 1))
+    assert "later.version at level 1, which this release doesn't support" in refusal(broker)
+    append(feature_level("later.version", 0))
     broker.start().stop()
     append(bytes([1, 120, 0, 0]))
     assert "unknown type 120 of a metadata record" in refusal(broker)

@@ -177,7 +177,7 @@ def users_wait_for_the_last_node_of_the_first_release(context):
     cluster = Cluster(context, ["moldau"] * 2, controller=None, only_brokers=1)
     old = cluster.brokers[2]
     old.program = released.program()
-    cluster.brokers[1].format_arguments = ("--feature", "group.version=0", "--feature", "transaction.version=0")
+    cluster.brokers[1].format_arguments = released.FORMAT_ARGUMENTS
     for node in cluster.brokers.values():
         node.start()
     at = ["-b", cluster.brokers[1].bootstrap]

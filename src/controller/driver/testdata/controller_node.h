@@ -218,10 +218,9 @@ class ControllerWorld {
     request.broker_id = id;
     request.cluster_id = process().identity().cluster_id;
     request.incarnation_id = Uuid{5, 500};
-    request.features = {{"metadata.version", 7, 33},
-                        {"eligible.leader.replicas.version", 0, 1},
-                        {"group.version", 0, 1},
-                        {"transaction.version", 0, 2}};
+    request.features = {{"metadata.version", 7, 33}, {"eligible.leader.replicas.version", 0, 1},
+                        {"group.version", 0, 1},     {"share.version", 0, 2},
+                        {"streams.version", 0, 1},   {"transaction.version", 0, 2}};
     request.log_dirs = {Uuid{6, 600}};
     return request;
   }
