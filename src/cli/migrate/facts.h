@@ -20,10 +20,6 @@ struct BrokerFacts {
   bool verifies_clients = false;          // a listener asks for client certificates
 };
 
-struct GroupFacts {
-  std::string name, type, state;
-};
-
 // From a node's properties file, and the metadata log that it names.
 struct NodeFacts {
   std::string file;
@@ -39,7 +35,6 @@ struct MigrationFacts {
   std::map<std::string, int16_t, std::less<>> features;  // finalized levels
   std::vector<BrokerFacts> brokers;
   std::vector<std::string> tiered_topics;
-  std::vector<GroupFacts> groups;
   std::vector<std::string> telemetry_subscriptions;
   std::vector<std::string> unread;  // one message for each lookup that failed
   std::optional<NodeFacts> node;

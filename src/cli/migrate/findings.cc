@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <span>
 
-#include "base/ascii.h"
 #include "config/keys.h"
 #include "config/resolution.h"
 #include "config/value.h"
@@ -30,15 +29,6 @@ int16_t max_supported_level(std::string_view feature) {
   return found == supported_features().end() ? int16_t{0} : found->max_level;
 }
 
-struct GroupKind {
-  std::string_view type, if_active, if_empty;
-};
-constexpr GroupKind kGroupKinds[] = {
-    {"share", "Stop their consumers, or move them to consumer groups", "Their consumers will not work"},
-    {"streams", "Stop all instances of each application, then start them with group.protocol=classic",
-     "Their applications need group.protocol=classic"},
-};
-
 class Judge {
  public:
   explicit Judge(const MigrationFacts& facts) : facts_(facts) {}
@@ -50,8 +40,6 @@ class Judge {
       return std::move(found_);
     }
     for (const std::string& why : facts_.unread) block("incomplete", "Could not read " + why);
-    // Applications come before the features and settings that they depend on.
-    for (const GroupKind& kind : kGroupKinds) check_groups(kind);
     check_tiered_topics();
     check_metadata_version();
     check_features();
@@ -111,20 +99,6 @@ class Judge {
     if (levels.empty()) return;
     block("features", fmt::format("Moldau does not support these feature levels: {}.", some_of(levels)),
           {command("moldau features downgrade", fmt::format("{}", fmt::join(options, " ")))});
-  }
-
-  void check_groups(const GroupKind& kind) {
-    std::vector<std::string> active, empty;
-    for (const GroupFacts& group : facts_.groups)
-      if (equal_ignoring_case(group.type, kind.type))
-        (group.state == "Empty" || group.state == "Dead" ? empty : active).push_back(group.name);
-    const std::string check = fmt::format("{}_groups", kind.type);
-    if (!active.empty())
-      block(check, fmt::format("Moldau has no groups of type {}, and these have members: {}. {}.", kind.type,
-                               some_of(active), kind.if_active));
-    if (!empty.empty())
-      warn(check, fmt::format("Moldau has no groups of type {}. These have no members now: {}. {}.",
-                              kind.type, some_of(empty), kind.if_empty));
   }
 
   void check_tiered_topics() {

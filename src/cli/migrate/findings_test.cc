@@ -78,17 +78,6 @@ TEST(MigrationFindingsTest, AFailedLookupBlocks) {
   EXPECT_EQ(only_blocker(facts).message, "Could not read the groups: CLUSTER_AUTHORIZATION_FAILED");
 }
 
-TEST(MigrationFindingsTest, GroupsOfMissingTypesBlockOnlyWithMembers) {
-  MigrationFacts facts = ready_cluster();
-  facts.groups = {{"a", "classic", "Stable"},
-                  {"b", "share", "Empty"},
-                  {"c", "Streams", "NotReady"},
-                  {"d", "consumer", "Stable"}};
-  const Findings found = judge_migration(facts);
-  EXPECT_EQ(checks_of(found.blockers), Texts{"streams_groups"});
-  EXPECT_EQ(checks_of(found.warnings), Texts{"share_groups"});
-}
-
 TEST(MigrationFindingsTest, AMessageNamesTenItemsAndTheCommandsCoverAll) {
   MigrationFacts facts = ready_cluster();
   for (int i = 0; i < 25; ++i) facts.tiered_topics.push_back("t" + std::to_string(i));

@@ -7,7 +7,6 @@
 
 #include "base/ascii.h"
 #include "client/admin/configs.h"
-#include "client/groups.h"
 #include "client/topics.h"
 #include "config/keys.h"
 #include "config/value.h"
@@ -37,7 +36,6 @@ class FactReader {
 
     note("the brokers' configurations", read_brokers());
     note("the topics' configurations", read_tiered_topics());
-    note("the groups", read_groups());
     if (apis_.contains(protocol::ApiKey::kListConfigResources))  // without it, there are none
       note("the telemetry subscriptions", read_subscriptions());
     return std::move(facts_);
@@ -109,17 +107,6 @@ class FactReader {
           facts_.tiered_topics.push_back(topics[i].name);
     }
     return {};
-  }
-
-  Status read_groups() {
-    for (Retry retry(cluster_);;) {
-      std::vector<Error> failures;
-      TRY_ASSIGN(const auto groups, list_groups(cluster_, failures));
-      if (!failures.empty() && retry.again(failures.front().code)) continue;
-      for (const ListedGroup& group : groups) facts_.groups.push_back({group.name, group.type, group.state});
-      if (!failures.empty()) return std::unexpected(std::move(failures.front()));
-      return {};
-    }
   }
 
   Status read_subscriptions() {

@@ -107,7 +107,7 @@ def migrate_check_leads_a_kafka_node_to_moldau(context):
     assert call(node.port, "IncrementalAlterConfigs", 1, {"resources": [subscription]})["responses"][0]["error_code"] == 0
     heartbeat_of_both_groups(node, 0)
 
-    in_cluster = {"share_groups", "streams_groups", "tiered_topics", "features", "configuration"}
+    in_cluster = {"tiered_topics", "configuration"}
     report = wait_for_blockers(node, in_cluster)
     without_file = migrate_check(node, with_file=False)
     assert checks(without_file["blockers"]) == in_cluster
@@ -117,7 +117,7 @@ def migrate_check_leads_a_kafka_node_to_moldau(context):
     heartbeat_of_both_groups(node, -1)
     run_suggested_commands(report)
     report = wait_for_blockers(node, {"configuration"})
-    assert checks(report["warnings"]) == {"configuration", "share_groups", "streams_groups", "client_telemetry"}
+    assert checks(report["warnings"]) == {"configuration", "client_telemetry"}
     node.stop()
 
     for key in refused:
