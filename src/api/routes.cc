@@ -21,6 +21,7 @@
 #include "api/data/init_producer_id.h"
 #include "api/data/offsets.h"
 #include "api/data/produce.h"
+#include "api/delivery/share_fetch.h"
 #include "api/dispatcher.h"
 #include "api/forward.h"
 #include "api/groups/consumer_groups.h"
@@ -111,6 +112,8 @@ constexpr auto broker_routes() {
       {ApiKey::kConsumerGroupDescribe, handle_consumer_group_describe, kInHandler},
       {ApiKey::kListConfigResources, handle_list_config_resources, AccessRule::cluster(kDescribeConfigs)},
       {ApiKey::kDescribeTopicPartitions, handle_describe_topic_partitions, kInHandler},
+      {ApiKey::kShareFetch, handle_share_fetch, kInHandler},
+      {ApiKey::kShareAcknowledge, handle_share_acknowledge, kInHandler},
       {ApiKey::kAddRaftVoter, handle_controller_command, kAltersCluster},
       {ApiKey::kRemoveRaftVoter, handle_controller_command, kAltersCluster},
       {ApiKey::kInitializeShareGroupState, handle_initialize_share_group_state, kBetweenNodes},
