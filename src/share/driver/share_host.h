@@ -1,0 +1,52 @@
+// ShareHost: what the share partitions of one lane use. Owner: that lane.
+#pragma once
+#include <algorithm>
+#include <functional>
+#include <string>
+
+#include "io/logger.h"
+#include "ports/dead_letters.h"
+#include "ports/images.h"
+#include "ports/share_state.h"
+#include "share/driver/settings.h"
+
+namespace moldau {
+class PartitionLane;
+}
+
+namespace moldau::delivery {
+
+struct ShareHost {
+  io::Lane& lane;
+  io::Logger& logger;
+  PartitionLane& partitions;
+  const ports::ImagesPort& images;
+  const SettingsSource& settings;
+  ports::ShareStatePort& state;
+  ports::DeadLettersPort& dead_letters;
+  // Reports why a share partition's dead letters are stuck. Empty: they no longer are.
+  std::function<void(const SharePartitionKey&, std::string)> report_stuck;
+
+  RecordCounts counts = {};
+  int64_t state_failures = 0;
+  int64_t dead_letter_failures = 0;
+  int timestamp_reads = 0;  // in progress
+
+  Instant now() const { return lane.clock().now(); }
+  const ClusterImage& image() const { return images.current(lane); }
+  std::string describe(const SharePartitionKey& key) const;
+};
+
+// The pause after a failed request, which doubles with each further failure.
+class RetryPause {
+ public:
+  bool is_waiting() const { return static_cast<bool>(timer_); }
+  void begin(io::Lane& lane, io::Task then);
+  void reset();
+
+ private:
+  io::Timer timer_;
+  Duration delay_{};
+};
+
+}  // namespace moldau::delivery
