@@ -66,6 +66,7 @@ struct StorageReport {
   ReportedScrub scrub;
   std::vector<int32_t> controllers;  // voters that are no brokers; the node forwards requests to them
   std::vector<ReportedDisk> full_disks = {};
+  std::vector<std::string> stuck_dead_letters = {};  // messages
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;

@@ -173,6 +173,9 @@ Verdict judge_health(const ClusterState& state) {
   add_partitions(verdict, state, kHealthFaults, health_fault);
   add_damage(verdict, state);
   add_full_disks(verdict, state);
+  for (const auto& [node, report] : state.storage)
+    for (const std::string& message : report.stuck_dead_letters)
+      verdict.reasons.push_back({"stuck_dead_letters", fmt::format("broker {}: {}", node, message)});
   return verdict;
 }
 

@@ -181,6 +181,7 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
     const auto image = parts_.image();
     for (const auto& [id, target] : peers_.targets(*image))
       if (!image->broker(id)) report.controllers.push_back(id.value);
+    if (stuck_dead_letters_) report.stuck_dead_letters = stuck_dead_letters_();
     if (disks_)
       for (const io::DiskReserve* disk : disks_())
         if (disk->is_full())

@@ -38,6 +38,8 @@ class StorageService final : public ports::StoragePort {
   void stop();
   using Disks = std::function<std::vector<const io::DiskReserve*>()>;
   void report_disks(Disks disks) { disks_ = std::move(disks); }
+  using Messages = std::function<std::vector<std::string>()>;
+  void report_dead_letters(Messages stuck) { stuck_dead_letters_ = std::move(stuck); }
   void reconfigure(const config::BrokerValues& values);
   void add_metrics(metrics::Registry& registry);
 
@@ -63,6 +65,7 @@ class StorageService final : public ports::StoragePort {
   Scrubber scrubber_;
   StoragePeers peers_;
   Disks disks_;
+  Messages stuck_dead_letters_;
   std::optional<Error> unavailable_;
   std::map<uint64_t, Done> requests_;
   uint64_t next_request_ = 0;
