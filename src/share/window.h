@@ -34,8 +34,7 @@ struct Rules {
 };
 
 struct RecordCounts {
-  int64_t acquired = 0, accepted = 0, released = 0, rejected = 0, renewed = 0, expired = 0, exhausted = 0,
-          dead_lettered = 0;
+  int64_t acquired = 0, accepted = 0, released = 0, rejected = 0, renewed = 0, expired = 0, exhausted = 0;
 };
 
 struct LogBatch {

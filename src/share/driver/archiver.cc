@@ -38,12 +38,10 @@ void Archiver::on_sent(const Window::Undeliverable& records, const Status& statu
   --in_flight_;
   wake_();
   if (status) {
-    host_.counts.dead_lettered += records.end - records.first;
     window_.archive(records.first, records.end);
     if (!pause_.is_waiting()) clear_failure();
     return;
   }
-  ++host_.dead_letter_failures;
   if (!pause_.is_waiting()) pause_.begin(host_.lane, wake_);
   if (!failing_since_) failing_since_ = host_.now();
   if (host_.now() - *failing_since_ < kStuckAfter) return;

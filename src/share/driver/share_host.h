@@ -29,7 +29,6 @@ struct ShareHost {
 
   RecordCounts counts = {};
   int64_t state_failures = 0;
-  int64_t dead_letter_failures = 0;
   int timestamp_reads = 0;  // in progress
 
   Instant now() const { return lane.clock().now(); }

@@ -306,7 +306,7 @@ void ShareLane::sweep() {
 }
 
 LaneSample ShareLane::sample() {
-  LaneSample sample{host_.counts, host_.state_failures, host_.dead_letter_failures};
+  LaneSample sample{host_.counts, host_.state_failures};
   if (!by_log_.empty()) poll_logs();
   for (const auto& [id, partition] : by_log_) {
     std::optional<WindowSample> window = partition->sample();

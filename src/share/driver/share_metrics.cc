@@ -9,7 +9,7 @@ namespace moldau::delivery {
 namespace {
 
 void write_share_counters(metrics::PrometheusText& out, const std::vector<LaneSample>& lanes) {
-  constexpr std::array<std::pair<std::string_view, int64_t RecordCounts::*>, 8> kEvents{{
+  constexpr std::array<std::pair<std::string_view, int64_t RecordCounts::*>, 7> kEvents{{
       {"acquired", &RecordCounts::acquired},
       {"accepted", &RecordCounts::accepted},
       {"released", &RecordCounts::released},
@@ -17,20 +17,16 @@ void write_share_counters(metrics::PrometheusText& out, const std::vector<LaneSa
       {"renewed", &RecordCounts::renewed},
       {"expired", &RecordCounts::expired},
       {"exhausted", &RecordCounts::exhausted},
-      {"dead_lettered", &RecordCounts::dead_lettered},
   }};
   LaneSample sum;
   for (const LaneSample& lane : lanes) {
     for (const auto& [name, count] : kEvents) sum.counts.*count += lane.counts.*count;
     sum.state_failures += lane.state_failures;
-    sum.dead_letter_failures += lane.dead_letter_failures;
   }
   out.family("moldau_share_records_total", "counter", "records of share groups, by what happened to them");
   for (const auto& [name, count] : kEvents) out.sample().label("event", name).value(sum.counts.*count);
   out.counter("moldau_share_state_retries_total", "failed attempts to load or store a share partition",
               sum.state_failures);
-  out.counter("moldau_share_dead_letter_retries_total", "failed attempts to write dead letters",
-              sum.dead_letter_failures);
 }
 
 void write_share_windows(metrics::PrometheusText& out, const ClusterImage& image,

@@ -16,7 +16,6 @@ struct WindowSample {
 struct LaneSample {
   RecordCounts counts;
   int64_t state_failures = 0;
-  int64_t dead_letter_failures = 0;
   std::vector<WindowSample> windows = {};
 };
 
