@@ -152,6 +152,7 @@ void BrokerSide::build_partitions() {
   disks_ = std::make_unique<BrokerDisks>(
       BrokerDisks::Parts{home_, parts_.disks, *directories_, *partitions_, *assignment_});
   build_share_state();
+  build_share_delivery();
   groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, options_.node_id,
                                                coordinator_options(options_));
   group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
@@ -180,6 +181,14 @@ void BrokerSide::build_share_state() {
   share_state_ = std::make_unique<share_state::Client>(share_state::Client::Parts{
       runtime_, *share_coordinator_, share_coordinator_->counts(), parts_.peers, options_.node_id,
       options_.inter_broker_listener_name, options.log.commit_timeout, create_topic});
+}
+
+void BrokerSide::build_share_delivery() {
+  dead_letters_ = std::make_unique<share::DeadLetterSender>(share::DeadLetterSender::Parts{
+      runtime_, *partitions_, parts_.controller, parts_.follower.images(), parts_.peers, options_.given,
+      options_.node_id, options_.inter_broker_listener_name});
+  shares_ = std::make_unique<delivery::Shares>(delivery::Shares::Parts{
+      runtime_, *partitions_, parts_.follower.images(), *share_state_, *dead_letters_, options_.given});
 }
 
 // The other directories go on; without the metadata log, or without any, the node can't.
@@ -428,6 +437,8 @@ void BrokerSide::stop_upkeep() {
 void BrokerSide::close(std::function<void()> done) {
   group_lag_->close();
   // Each lane runs these before the tasks of the next step.
+  shares_->close();
+  dead_letters_->close();
   share_state_->close([] {});
   share_coordinator_->close([] {});
   transactions_->close([this, done = std::move(done)] {

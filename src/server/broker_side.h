@@ -31,6 +31,8 @@
 #include "server/disks/broker_disks.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
+#include "share/driver/shares.h"
+#include "share/letters/dead_letter_sender.h"
 
 namespace moldau::server {
 
@@ -69,6 +71,8 @@ class BrokerSide final : public ImageSubscriber {
   }
   const TransactionCoordinator& transactions() const { return *transactions_; }
   share_state::Coordinator& share_coordinator() { return *share_coordinator_; }
+  delivery::Shares& shares() { return *shares_; }
+  const share::DeadLetterSender& dead_letters() const { return *dead_letters_; }
   GroupLag& group_lag() { return *group_lag_; }
   Partitions& partitions() { return *partitions_; }
   const DataDirectories& directories() const { return *directories_; }
@@ -88,6 +92,7 @@ class BrokerSide final : public ImageSubscriber {
  private:
   void build_partitions();
   void build_share_state();
+  void build_share_delivery();
   void on_root_failed(size_t root, const Error& error);
   void build_upkeep();
   void build_lifecycle();
@@ -119,6 +124,8 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<share_state::Coordinator> share_coordinator_;
   std::unique_ptr<share_state::Client> share_state_;
+  std::unique_ptr<share::DeadLetterSender> dead_letters_;
+  std::unique_ptr<delivery::Shares> shares_;
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<GroupLag> group_lag_;
   std::unique_ptr<TransactionCoordinator> transactions_;

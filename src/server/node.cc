@@ -345,6 +345,8 @@ void Node::Core::serve_controllers() {
   storage_service_ =
       make_storage_service(parts, options_, *metadata_repair_, broker_peers_ ? &*broker_peers_ : nullptr);
   storage_service_->report_disks([this] { return disks_.online(); });
+  if (broker_)
+    storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
   services_->storage = storage_service_.get();
   reports_ = make_reports(parts, options_, *storage_service_);
   services_->reports = reports_.get();
@@ -390,6 +392,8 @@ void Node::Core::add_metrics() {
   }
   metrics::add_replica_metrics(metrics_, replicas);
   metrics::add_transaction_metrics(metrics_, broker_ ? &broker_->transactions() : nullptr);
+  if (broker_) broker_->shares().add_metrics(metrics_);
+  if (broker_) broker_->dead_letters().add_metrics(metrics_);
   if (broker_) share_state::add_state_metrics(metrics_, broker_->share_coordinator());
   if (broker_) broker_->group_lag().add_metrics(metrics_);
 }
