@@ -121,6 +121,7 @@ protocol::DeleteGroupsResponse::DeletableGroupResult GroupShard::remove_group(
   const Group* found = groups_.find(group);
   if (!found) return {group, static_cast<int16_t>(ErrorCode::kGroupIdNotFound)};
   if (!found->is_empty()) return {group, static_cast<int16_t>(ErrorCode::kNonEmptyGroup)};
+  if (found->has_remote_state()) return {group, static_cast<int16_t>(ErrorCode::kCoordinatorNotAvailable)};
   const size_t before = out.records.size();
   out.replay = true;
   out.atomic = false;  // they may exceed one batch; a group's own tombstone follows those of its offsets

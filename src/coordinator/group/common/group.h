@@ -43,6 +43,10 @@ class Group {
   virtual size_t size() const = 0;  // members
   // Only an empty group is deleted.
   virtual bool is_empty() const { return size() == 0; }
+  // Whether it is removed once it has neither members nor offsets.
+  virtual bool expires() const { return true; }
+  // Whether other coordinators have state of it. It is not deleted before that state is.
+  virtual bool has_remote_state() const { return false; }
   // Adds the records that remove the group, without its offsets.
   virtual void add_tombstones(std::vector<CoordinatorRecord>& records) const = 0;
 

@@ -257,6 +257,7 @@ Effects OffsetManager::expire(Moment now) {
   const int max_groups = internal_limit("groups per offset expiry", kGroupsPerExpiry);
   for (int looked_at = 0; at != groups.end() && looked_at < max_groups; ++at, ++looked_at) {
     const Group& group = *at->second;
+    if (!group.expires()) continue;
     const size_t before = out.records.size();
     const bool removed = expire_group_offsets(group, now.wall_ms, out.records) && group.is_empty();
     if (const size_t expired = out.records.size() - before; expired > 0 || removed)
