@@ -153,8 +153,10 @@ void BrokerSide::build_partitions() {
       BrokerDisks::Parts{home_, parts_.disks, *directories_, *partitions_, *assignment_});
   build_share_state();
   build_share_delivery();
-  groups_ = std::make_unique<GroupCoordinator>(runtime_, *partitions_, options_.node_id,
-                                               coordinator_options(options_));
+  groups_ = std::make_unique<GroupCoordinator>(
+      GroupCoordinator::Parts{runtime_, *partitions_, parts_.peers, *share_state_, options_.node_id,
+                              options_.inter_broker_listener_name},
+      coordinator_options(options_));
   group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
       runtime_, *groups_, *partitions_, parts_.peers, options_.node_id, options_.inter_broker_listener_name});
   transactions_ = std::make_unique<TransactionCoordinator>(

@@ -59,6 +59,9 @@ CoordinatorOptions coordinator_options(const NodeOptions& options) {
   out.groups.offsets.retention_ms = options.integer("offsets.retention.minutes") * 60'000;
   out.groups.offsets.check_interval = from_ms(options.integer("offsets.retention.check.interval.ms"));
   out.groups.consumer = consumer_options(options);
+  out.shares = {
+      group_timing(options, "group.share."), number("group.share.max.size"),
+      std::max(number("group.share.initialize.retry.interval.ms"), number("offsets.commit.timeout.ms"))};
   out.commit_timeout = from_ms(options.integer("offsets.commit.timeout.ms"));
   out.load_buffer_bytes = number("offsets.load.buffer.size");
   out.codec = codec_or_none(number("offsets.topic.compression.codec"));

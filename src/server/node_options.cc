@@ -16,6 +16,7 @@
 #include "config/secrets.h"
 #include "config/value.h"
 #include "coordinator/group/assignor/assignor.h"
+#include "coordinator/group/assignor/simple_assignor.h"
 #include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 
@@ -442,6 +443,9 @@ void warn_of_default_replication_factor(NodeOptions& options) {
 }
 
 void warn_of_custom_assignors(NodeOptions& options) {
+  for (const std::string& name : strings(options.text("group.share.assignors")))
+    if (name != assignor::kSimpleName && name != assignor::kSimpleJavaClass)
+      options.warnings.push_back(name + " in group.share.assignors has no effect: Moldau has only simple");
   for (const std::string& name : strings(options.text("group.consumer.assignors")))
     if (!assignor::find_assignor(name))
       options.warnings.push_back(fmt::format(

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "replication/partition/partitions.h"
 
 namespace moldau {
 namespace {
@@ -62,19 +63,34 @@ Result<ports::KeptAny> perform_outcome(HostedGroups& groups, ShardOperation& ope
   return perform_outcome(groups, operation, std::move(*outcome));
 }
 
+// As in Kafka, whichever broker gets the request refuses the empty id, and lists it first.
+template <class Response>
+Response described_groups(std::vector<typename Response::DescribedGroup> groups) {
+  for (auto& group : groups)
+    if (group.group_id.empty()) group = {.error_code = code(ErrorCode::kInvalidGroupId)};
+  std::ranges::stable_partition(groups, [](const auto& group) { return group.group_id.empty(); });
+  return {.groups = std::move(groups)};
+}
+
 }  // namespace
 
-GroupCoordinator::GroupCoordinator(io::Runtime& runtime, Partitions& partitions, BrokerId self,
-                                   const CoordinatorOptions& options)
-    : runtime_(runtime),
+GroupCoordinator::GroupCoordinator(const Parts& parts, const CoordinatorOptions& options)
+    : runtime_(parts.runtime),
       consumer_options_(options.groups.consumer),
-      shards_({runtime, partitions, self, std::string(kOffsetsTopic),
+      shards_({parts.runtime, parts.partitions, parts.self, std::string(kOffsetsTopic),
                "After the restart most groups map to another partition and lose their committed offsets: "
                "save the offsets first, and restart all brokers together",
                static_cast<const ShardOptions&>(options)},
-              [groups = options.groups, &logger = runtime.logger()](const ShardIdentity& identity) {
-                return std::make_unique<HostedGroups>(identity, groups, logger);
-              }) {}
+              [parts, options](const ShardIdentity& identity) {
+                const HostedGroups::ShareParts share{options.shares, *parts.runtime.lanes()[identity.lane],
+                                                     parts.share_state};
+                return std::make_unique<HostedGroups>(identity, options.groups, share,
+                                                      parts.runtime.logger());
+              }),
+      share_offsets_({shards_,
+                      parts.share_state,
+                      {runtime_.control_lane(), parts.partitions, parts.peers, parts.self, parts.listener},
+                      image_}) {}
 
 GroupCoordinator::~GroupCoordinator() = default;
 
@@ -91,9 +107,14 @@ void GroupCoordinator::apply(ImageChange change, io::Task done) {
 
 void GroupCoordinator::execute(Command command) {
   using namespace protocol;
+  const MessageInfo* type = &command.request.message.info();
+  if (type == &DescribeShareGroupOffsetsRequest::kInfo) return share_offsets_.describe(std::move(command));
+  if (type == &AlterShareGroupOffsetsRequest::kInfo) return share_offsets_.alter(std::move(command));
+  if (type == &DeleteShareGroupOffsetsRequest::kInfo) return share_offsets_.remove(std::move(command));
   dispatch<HeartbeatRequest, ConsumerGroupHeartbeatRequest, OffsetCommitRequest, OffsetFetchRequest,
            JoinGroupRequest, SyncGroupRequest, LeaveGroupRequest, OffsetDeleteRequest, DescribeGroupsRequest,
-           ConsumerGroupDescribeRequest, DeleteGroupsRequest, ListGroupsRequest>(command);
+           ConsumerGroupDescribeRequest, ShareGroupHeartbeatRequest, ShareGroupDescribeRequest,
+           DeleteGroupsRequest, ListGroupsRequest>(command);
 }
 
 template <class Request, class... Others>
@@ -167,6 +188,14 @@ void GroupCoordinator::serve(const protocol::ConsumerGroupHeartbeatRequest& requ
   operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
     const Uuid fresh = request.member_id.empty() ? runtime_.random().uuid() : Uuid();
     return groups.shard().consumers().heartbeat(request, client, fresh, now);
+  });
+}
+
+void GroupCoordinator::serve(const protocol::ShareGroupHeartbeatRequest& request, Command command) {
+  if (const Status valid = share_group::check_heartbeat(request); !valid)
+    return command.answer(std::unexpected(valid.error()));
+  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto& client, Moment now) {
+    return groups.shares().heartbeat(request, client, now);
   });
 }
 
@@ -248,21 +277,28 @@ void GroupCoordinator::serve(const protocol::ConsumerGroupDescribeRequest& reque
   const auto plan = [&](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
     return hosted.shard().consumers().describe(request.group_ids[i], arena);
   };
-  each_group(request.group_ids, std::move(command), plan, [](auto pieces) {
-    // As in Kafka, whichever broker gets the request refuses the empty id, and lists it first.
-    for (auto& piece : pieces)
-      if (piece.group_id.empty()) piece = {.error_code = code(ErrorCode::kInvalidGroupId)};
-    std::ranges::stable_partition(pieces, [](const auto& piece) { return piece.group_id.empty(); });
-    return protocol::ConsumerGroupDescribeResponse{.groups = std::move(pieces)};
-  });
+  each_group(request.group_ids, std::move(command), plan,
+             described_groups<protocol::ConsumerGroupDescribeResponse>);
+}
+
+void GroupCoordinator::serve(const protocol::ShareGroupDescribeRequest& request, Command command) {
+  const auto plan = [&](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
+    return hosted.shares().describe(request.group_ids[i], arena);
+  };
+  each_group(request.group_ids, std::move(command), plan,
+             described_groups<protocol::ShareGroupDescribeResponse>);
 }
 
 void GroupCoordinator::serve(const protocol::DeleteGroupsRequest& request, Command command) {
   const auto plan = [&, caller = command.context](HostedGroups& hosted, size_t i, Arena&, Effects& effects) {
     return hosted.shard().remove_group(request.groups_names[i], effects, client_of(caller));
   };
-  each_group(request.groups_names, std::move(command), plan,
-             [](auto pieces) { return protocol::DeleteGroupsResponse{.results = std::move(pieces)}; });
+  io::Lane& from = *command.context.lane;
+  share_offsets_.delete_state(
+      from, request.groups_names, [this, &request, plan, command = std::move(command)]() mutable {
+        each_group(request.groups_names, std::move(command), plan,
+                   [](auto pieces) { return protocol::DeleteGroupsResponse{.results = std::move(pieces)}; });
+      });
 }
 
 void GroupCoordinator::serve(const protocol::ListGroupsRequest& request, Command command) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "coordinator/group/driver/hosted_groups.h"
+#include "coordinator/group/driver/share_offsets.h"
 #include "coordinator/runtime/coordinator_runtime.h"
 #include "io/runtime.h"
 #include "ports/groups.h"
@@ -15,17 +16,29 @@ namespace moldau {
 
 struct CoordinatorOptions : ShardOptions {
   GroupOptions groups;
+  share_group::Options shares;
 };
 
 class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber {
  public:
+  struct Parts {
+    io::Runtime& runtime;
+    Partitions& partitions;
+    ports::PeersPort& peers;
+    ports::ShareStatePort& share_state;
+    BrokerId self;
+    std::string listener;  // inter.broker.listener.name
+  };
+
   // Add it to the follower behind those who open the partitions' logs.
-  GroupCoordinator(io::Runtime& runtime, Partitions& partitions, BrokerId self,
-                   const CoordinatorOptions& options);
+  GroupCoordinator(const Parts& parts, const CoordinatorOptions& options);
   ~GroupCoordinator() override;
 
   // No request is served after that; `done` on the control lane.
-  void close(io::Task done) { shards_.close(std::move(done)); }
+  void close(io::Task done) {
+    share_offsets_.close();
+    shards_.close(std::move(done));
+  }
 
   // Copies the groups of all loaded shards, a slice for each task. `take` gets each slice once its offsets are committed, and
   // `done` follows the last. All on the control lane.
@@ -61,6 +74,8 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   void serve(const protocol::OffsetFetchRequest&, Command);
   void serve(const protocol::DescribeGroupsRequest&, Command);
   void serve(const protocol::ConsumerGroupDescribeRequest&, Command);
+  void serve(const protocol::ShareGroupHeartbeatRequest&, Command);
+  void serve(const protocol::ShareGroupDescribeRequest&, Command);
   void serve(const protocol::DeleteGroupsRequest&, Command);
   void serve(const protocol::ListGroupsRequest&, Command);
 
@@ -78,6 +93,7 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   const consumer::Options consumer_options_;
   CoordinatorRuntime<HostedGroups> shards_;
   std::shared_ptr<const ClusterImage> image_;
+  ShareOffsets share_offsets_;
 };
 
 }  // namespace moldau

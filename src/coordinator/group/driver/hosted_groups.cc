@@ -128,11 +128,18 @@ void HostedGroups::remove_offsets(ShardOperation& operation, const IsTopicDelete
   }
 }
 
+std::optional<Instant> HostedGroups::next_deadline() const {
+  const std::optional<Instant> groups = shard_.next_deadline(), changes = share_changes_.next_deadline();
+  return !groups || (changes && *changes < *groups) ? changes : groups;
+}
+
 void HostedGroups::on_deadline(ShardOperation& operation) {
+  if (share_changes_.resume_due(operation)) return;
   (void)perform(operation, shard_.expire(operation.now()));
 }
 
 void HostedGroups::on_unloaded() {
+  share_changes_.on_unloaded();
   for (auto& [call, callback] : std::exchange(joins_, {})) callback(fail(ErrorCode::kNotCoordinator));
   for (auto& [call, callback] : std::exchange(syncs_, {})) callback(fail(ErrorCode::kNotCoordinator));
 }

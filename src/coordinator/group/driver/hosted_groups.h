@@ -6,9 +6,11 @@
 
 #include <algorithm>
 
+#include "coordinator/group/driver/share_state_changes.h"
 #include "coordinator/group/group_sample.h"
 #include "coordinator/group/group_shard.h"
 #include "coordinator/group/rebalance_history.h"
+#include "coordinator/group/share/share_kind.h"
 #include "coordinator/runtime/shard.h"
 #include "io/logger.h"
 #include "ports/kept_any.h"
@@ -27,13 +29,25 @@ class HostedGroups final : public Shard {
 
   static constexpr size_t kMaxRebalanceBytes = 16 << 20;  // of all shards together
 
-  HostedGroups(ShardIdentity identity, const GroupOptions& options, io::Logger& logger)
+  struct ShareParts {
+    const share_group::Options& options;
+    io::Lane& lane;  // of the shard
+    ports::ShareStatePort& state;
+  };
+
+  HostedGroups(ShardIdentity identity, const GroupOptions& options, const ShareParts& share,
+               io::Logger& logger)
       : identity_(std::move(identity)),
         logger_(logger),
         shard_(options),
+        shares_(shard_.add_kind<share_group::ShareKind>(share.options)),
+        share_changes_({share.lane, logger, share.state, shares_.states(),
+                        std::bind_front(&HostedGroups::perform, this)}),
         rebalances_(kMaxRebalanceBytes / static_cast<size_t>(std::max(identity_.partitions, 1))) {}
 
   GroupShard& shard() { return shard_; }
+  share_group::ShareKind& shares() { return shares_; }
+  ShareStateChanges& share_changes() { return share_changes_; }
   // Fails with the code for the client if the records could not be appended.
   Status perform(ShardOperation& operation, Effects effects);
   // Keeps a callback until an effect has the reply for the returned id.
@@ -54,7 +68,7 @@ class HostedGroups final : public Shard {
   }
   void on_loaded(ShardOperation& operation, const ImageChange& change) override;
   void on_image(ShardOperation& operation, const ImageChange& change) override;
-  std::optional<Instant> next_deadline() const override { return shard_.next_deadline(); }
+  std::optional<Instant> next_deadline() const override;
   void on_deadline(ShardOperation& operation) override;
   void on_unloaded() override;
 
@@ -66,6 +80,8 @@ class HostedGroups final : public Shard {
   const ShardIdentity identity_;
   io::Logger& logger_;
   GroupShard shard_;
+  share_group::ShareKind& shares_;
+  ShareStateChanges share_changes_;
   RebalanceHistory rebalances_;
   std::vector<Uuid> deleted_topics_;
   CallId last_call_ = 0;

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "coordinator/group/driver/group_coordinator.h"
-#include "coordinator/group/lag/high_watermark_lookup.h"
+#include "coordinator/group/driver/high_watermark_lookup.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
 #include "ports/metrics.h"

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/group/driver/high_watermark_lookup.h"
 #include "coordinator/group/group_sample.h"
-#include "coordinator/group/lag/high_watermark_lookup.h"
 
 namespace moldau {
 

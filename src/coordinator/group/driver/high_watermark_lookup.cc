@@ -1,4 +1,4 @@
-#include "coordinator/group/lag/high_watermark_lookup.h"
+#include "coordinator/group/driver/high_watermark_lookup.h"
 
 #include <utility>
 
