@@ -31,6 +31,7 @@
 #include "api/groups/offset_commit.h"
 #include "api/groups/offset_delete.h"
 #include "api/groups/offset_fetch.h"
+#include "api/groups/share_groups.h"
 #include "api/security/acls.h"
 #include "api/security/describe_scram.h"
 #include "api/security/sasl.h"
@@ -112,6 +113,8 @@ constexpr auto broker_routes() {
       {ApiKey::kConsumerGroupDescribe, handle_consumer_group_describe, kInHandler},
       {ApiKey::kListConfigResources, handle_list_config_resources, AccessRule::cluster(kDescribeConfigs)},
       {ApiKey::kDescribeTopicPartitions, handle_describe_topic_partitions, kInHandler},
+      {ApiKey::kShareGroupHeartbeat, handle_share_group_heartbeat, kInHandler},
+      {ApiKey::kShareGroupDescribe, handle_share_group_describe, kInHandler},
       {ApiKey::kShareFetch, handle_share_fetch, kInHandler},
       {ApiKey::kShareAcknowledge, handle_share_acknowledge, kInHandler},
       {ApiKey::kAddRaftVoter, handle_controller_command, kAltersCluster},
@@ -121,6 +124,9 @@ constexpr auto broker_routes() {
       {ApiKey::kWriteShareGroupState, handle_write_share_group_state, kBetweenNodes, true},
       {ApiKey::kDeleteShareGroupState, handle_delete_share_group_state, kBetweenNodes},
       {ApiKey::kReadShareGroupStateSummary, handle_read_share_group_state_summary, kBetweenNodes},
+      {ApiKey::kDescribeShareGroupOffsets, handle_describe_share_group_offsets, kInHandler},
+      {ApiKey::kAlterShareGroupOffsets, handle_alter_share_group_offsets, kInHandler},
+      {ApiKey::kDeleteShareGroupOffsets, handle_delete_share_group_offsets, kInHandler},
       {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
   });
 }
