@@ -1,5 +1,6 @@
 #include "config/value.h"
 #include "base/ascii.h"
+#include "config/reset_duration.h"
 
 #include <fmt/format.h>
 
@@ -111,8 +112,7 @@ Status check_addresses(const Key& key, std::string_view text) {
 }
 
 Status check_offset_reset(const Key& key, std::string_view text) {
-  if (text == "latest" || text == "earliest" || (text.starts_with("by_duration:P") && text.size() > 13))
-    return {};
+  if (text == "latest" || text == "earliest" || parse_reset_duration(text)) return {};
   return invalid(key, text, "must be latest, earliest or by_duration:PnDTnHnMn.nS");
 }
 

@@ -58,6 +58,8 @@ Status check_group_value(const config::Key& key, const std::string& value, const
   TRY(config::validate(key, value));
   if (const auto number = config::parse_integer(value); number && key.type == config::Type::kInt)
     TRY(check_bounds(std::string(key.name), *number, options));
+  if (key.name == "errors.deadletterqueue.topic.name" && config::trim(value).starts_with("__"))
+    return invalid_config("errors.deadletterqueue.topic.name must not start with '__'.");
   const auto list = config::split_list(value);
   if (key.name == "streams.rack.aware.assignment.tags" &&
       std::set(list.begin(), list.end()).size() != list.size())
