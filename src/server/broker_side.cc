@@ -157,8 +157,9 @@ void BrokerSide::build_partitions() {
       GroupCoordinator::Parts{runtime_, *partitions_, parts_.peers, *share_state_, options_.node_id,
                               options_.inter_broker_listener_name},
       coordinator_options(options_));
-  group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{
-      runtime_, *groups_, *partitions_, parts_.peers, options_.node_id, options_.inter_broker_listener_name});
+  group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{runtime_, *groups_, *partitions_, parts_.peers,
+                                                          *share_state_, options_.node_id,
+                                                          options_.inter_broker_listener_name});
   transactions_ = std::make_unique<TransactionCoordinator>(
       TransactionCoordinator::Parts{runtime_, *partitions_, groups_->shards(), parts_.peers, producer_ids_,
                                     options_.node_id, transaction_options(options_)});

@@ -1,6 +1,7 @@
 #include "coordinator/group/group_sample.h"
 
 #include "coordinator/group/group_shard.h"
+#include "coordinator/group/share/share_group.h"
 
 namespace moldau {
 
@@ -13,8 +14,10 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
     GroupSample& group = out.groups.emplace_back();
     group.id = at->first;
     group.members = static_cast<int64_t>(at->second->size());
+    if (const auto* share = dynamic_cast<const share_group::ShareGroup*>(at->second.get()))
+      group.share = share->state;
     const OffsetStore::Topics* topics = shard.offsets().of_group(at->first);
-    if (!topics) continue;
+    if (!topics || group.share) continue;
     for (const auto& [name, partitions] : *topics) {
       GroupSample::Topic& topic = group.topics.emplace_back();
       topic.name = name;

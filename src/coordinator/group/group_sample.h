@@ -1,6 +1,7 @@
 // GroupSample: a copy of what /metrics reports about one group.
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,11 +11,15 @@
 namespace moldau {
 
 class GroupShard;
+namespace share_group {
+struct StatePartitions;
+}
 
 struct GroupSample {
   struct Committed {
     PartitionId partition;
-    Offset offset;  // not negative
+    Offset offset;         // a share group's start offset; negative if that could not be read
+    int32_t finished = 0;  // a share group's finished records from that offset on; negative: unknown
   };
   struct Topic {
     std::string name;
@@ -24,6 +29,8 @@ struct GroupSample {
   std::string id;
   int64_t members = 0;
   std::vector<Topic> topics;
+  // Only a share group has this. Its topics are filled in later, from the share coordinators.
+  std::shared_ptr<const share_group::StatePartitions> share = nullptr;
 };
 
 struct GroupSamples {

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "coordinator/group/lag/lag_text.h"
+#include "metadata/features.h"
 
 namespace moldau {
 
@@ -13,6 +14,7 @@ GroupLag::GroupLag(Parts parts)
     : runtime_(parts.runtime),
       home_(runtime_.control_lane()),
       groups_(parts.groups),
+      share_state_(parts.share_state),
       lookup_parts_{home_, parts.partitions, parts.peers, parts.self, std::move(parts.listener)} {}
 
 void GroupLag::add_metrics(metrics::Registry& registry) {
@@ -32,20 +34,30 @@ void GroupLag::close() {
 
 void GroupLag::sample() {
   collection_ = std::make_unique<Collection>();
-  collection_->sampling_timer = home_.after(kStepTimeout, [this] { resolve(); });
+  collection_->sampling_timer = home_.after(kStepTimeout, [this] { read_share_state(); });
   groups_.sample(collection_->sampling.guard([this](std::vector<GroupSample> groups) {
     std::ranges::move(groups, std::back_inserter(collection_->groups));
   }),
-                 collection_->sampling.guard([this] { resolve(); }));
+                 collection_->sampling.guard([this] { read_share_state(); }));
 }
 
-void GroupLag::resolve() {
+void GroupLag::read_share_state() {
   collection_->sampling.end();
   collection_->sampling_timer.cancel();
+  std::vector<ShareStateCalls::Target> targets = share_partitions(collection_->groups);
+  if (targets.empty() || groups_.image()->feature_level(kShareFeature) < 1) return resolve({});
+  collection_->share_summaries.emplace(home_, std::move(targets),
+                                       ShareStateCalls::read_summaries(home_, share_state_), kStepTimeout,
+                                       [this](auto summaries) { resolve(std::move(summaries)); });
+}
+
+void GroupLag::resolve(std::vector<ShareStateCalls::Summary> summaries) {
   using Resolved = std::pair<std::vector<GroupSample>, QueriesByLeader>;
   runtime_.pool().call(
       home_,
-      [groups = std::move(collection_->groups), image = groups_.image()]() mutable {
+      [groups = std::move(collection_->groups), summaries = std::move(summaries),
+       image = groups_.image()]() mutable {
+        add_share_offsets(groups, summaries, *image);
         QueriesByLeader queries = resolve_partitions(groups, *image);
         return Resolved(std::move(groups), std::move(queries));
       },

@@ -1,11 +1,11 @@
-// GroupLag: collects the consumer group metrics of the groups that this broker coordinates. It works only during a scrape:
+// GroupLag: collects the metrics of the groups that this broker coordinates. It works only during a scrape:
 //
-//   1  The shards copy their groups and committed offsets.
+//   1  The shards copy their groups and committed offsets. The share coordinators then add the start offsets of share groups.
 //   2  The pool lists the partitions by leader.
 //   3  The leaders return their high watermarks. They are read after the offsets, so a fast consumer has no negative lag.
 //   4  The pool writes the text.
 //
-// Steps 1 and 3 have a timeout each. Whatever is missing then is left out; no value of an earlier scrape is used.
+// Both parts of step 1, and step 3, have a timeout each. Whatever is missing then is left out; no value of an earlier scrape is used.
 // Owner: the control lane.
 #pragma once
 #include <memory>
@@ -31,6 +31,7 @@ class GroupLag {
     GroupCoordinator& groups;
     ports::PartitionsPort& partitions;
     ports::PeersPort& peers;
+    ports::ShareStatePort& share_state;
     BrokerId self;
     std::string listener;  // inter.broker.listener.name
   };
@@ -46,18 +47,21 @@ class GroupLag {
     std::vector<GroupSample> groups;
     io::Timer sampling_timer;
     io::Lifetime sampling;  // ends with step 1
+    std::optional<ShareStateCalls> share_summaries;
     std::optional<HighWatermarkLookup> lookup;
     io::Lifetime lifetime;
   };
 
   void sample();
-  void resolve();
+  void read_share_state();
+  void resolve(std::vector<ShareStateCalls::Summary> summaries);
   void render(HighWatermarks high_watermarks);
   void finish(std::string text);
 
   io::Runtime& runtime_;
   io::Lane& home_;
   GroupCoordinator& groups_;
+  ports::ShareStatePort& share_state_;
   const HighWatermarkLookup::Parts lookup_parts_;
   metrics::Reply reply_;  // null between scrapes
   std::unique_ptr<Collection> collection_;

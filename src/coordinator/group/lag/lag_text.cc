@@ -8,6 +8,7 @@
 
 #include "base/escape.h"
 #include "base/metrics/prometheus_text.h"
+#include "coordinator/group/share/share_group.h"
 
 namespace moldau {
 namespace {
@@ -23,14 +24,16 @@ struct GroupRow {
   std::string label;
   bool with_sums = false;
   bool with_partitions = false;
+  std::string_view label_name() const { return group->share ? "group" : "consumergroup"; }
 };
 
 // Prometheus rejects a whole scrape for invalid UTF-8, so such ids are escaped. If that makes two labels equal, the group that
 // really has this id keeps it.
-std::vector<GroupRow> rows_by_label(const std::vector<GroupSample>& groups) {
+std::vector<GroupRow> rows_by_label(const std::vector<GroupSample>& groups, bool of_share_groups) {
   std::vector<GroupRow> rows;
   rows.reserve(groups.size());
-  for (const GroupSample& group : groups) rows.push_back({&group, escape_controls(group.id)});
+  for (const GroupSample& group : groups)
+    if ((group.share != nullptr) == of_share_groups) rows.push_back({&group, escape_controls(group.id)});
   std::ranges::sort(rows, {}, [](const GroupRow& row) {
     return std::tuple(std::string_view(row.label), row.label != row.group->id,
                       std::string_view(row.group->id));
@@ -57,7 +60,8 @@ int64_t fit_rows(std::vector<GroupRow>& rows, size_t max_bytes) {
   for (GroupRow& row : rows) {
     const auto escapes = std::ranges::count_if(row.label, [](char c) { return c == '"' || c == '\\'; });
     const size_t line = kMaxFixedBytesPerSeries + row.label.size() + static_cast<size_t>(escapes);
-    Size sums{1, line}, partitions;
+    const size_t counts = row.group->share ? 3 : 1;
+    Size sums{counts, counts * line}, partitions;
     for (const GroupSample::Topic& topic : row.group->topics) {
       sums.series += 2;
       sums.bytes += 2 * (line + topic.name.size());
@@ -82,7 +86,7 @@ int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, co
       for (const GroupSample::Committed& committed : topic.offsets) {
         if (const Figure figure = figure_of(topic, committed))
           out.sample()
-              .label("consumergroup", row.label)
+              .label(row.label_name(), row.label)
               .label("partition", int64_t{committed.partition.value})
               .label("topic", topic.name)
               .value(*figure);
@@ -101,7 +105,7 @@ int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, co
         return figure && !__builtin_add_overflow(sum, *figure, &sum);  // a client may commit any number
       });
       if (known)
-        out.sample().label("consumergroup", row.label).label("topic", topic.name).value(sum);
+        out.sample().label(row.label_name(), row.label).label("topic", topic.name).value(sum);
       else
         ++unknown;
     }
@@ -109,7 +113,65 @@ int64_t write_figures(PrometheusText& out, const std::vector<GroupRow>& rows, co
   return unknown;
 }
 
+void write_share_groups(PrometheusText& out, std::vector<GroupRow> rows, const HighWatermarks& ends,
+                        size_t max_bytes) {
+  if (rows.empty()) return;
+  const int64_t too_large = fit_rows(rows, max_bytes);
+  const auto write_count = [&](std::string_view name, std::string_view help, auto count_of) {
+    out.family(name, "gauge", help);
+    for (const GroupRow& row : rows)
+      if (row.with_sums) out.sample().label(row.label_name(), row.label).value(int64_t{count_of(*row.group)});
+  };
+  write_count("moldau_share_members", "Members of a share group",
+              [](const auto& group) { return group.members; });
+  write_count("moldau_share_initializing_partitions", "Partitions that wait for their share coordinator",
+              [](const auto& group) { return std::ssize(group.share->initializing); });
+  write_count("moldau_share_deleting_topics", "Topics whose share state is being deleted",
+              [](const auto& group) { return std::ssize(group.share->deleting); });
+  int64_t unknown =
+      write_figures(out, rows, "moldau_share_start_offset", "First unfinished offset of a share group",
+                    [](const auto& /*topic*/, const GroupSample::Committed& start) {
+                      return start.offset.value < 0 ? Figure() : start.offset.value;
+                    });
+  unknown += write_figures(
+      out, rows, "moldau_share_lag", "Unfinished offsets below the high watermark",
+      [&](const GroupSample::Topic& topic, const GroupSample::Committed& start) -> Figure {
+        const auto end = ends.find(TopicPartition{topic.id, start.partition});
+        if (end == ends.end() || start.finished < 0) return std::nullopt;
+        return std::max<int64_t>(end->second.value - start.offset.value, start.finished) - start.finished;
+      });
+  out.family("moldau_share_omitted_lag_series", "gauge", "Share group series that this scrape leaves out");
+  out.sample().label("reason", "size_limit").value(too_large);
+  out.sample().label("reason", "unknown_value").value(unknown);
+}
+
 }  // namespace
+
+std::vector<ShareStateCalls::Target> share_partitions(const std::vector<GroupSample>& groups) {
+  std::vector<ShareStateCalls::Target> out;
+  for (const GroupSample& group : groups)
+    if (group.share)
+      for (const TopicPartition& id : group.share->initialized) out.push_back({group.id, id});
+  return out;
+}
+
+void add_share_offsets(std::vector<GroupSample>& groups,
+                       const std::vector<ShareStateCalls::Summary>& summaries, const ClusterImage& image) {
+  auto next = summaries.begin();
+  for (GroupSample& group : groups) {
+    if (!group.share || summaries.empty()) continue;
+    for (const TopicPartition& id : group.share->initialized) {
+      const ShareStateCalls::Summary& summary = *next++;
+      const TopicImage* topic = image.topic(id.topic_id);
+      // The first fetch chooses the start offset.
+      if (!topic || (summary.error == ErrorCode::kNone && summary.start_offset.value < 0)) continue;
+      if (group.topics.empty() || group.topics.back().id != topic->id)
+        group.topics.push_back({topic->name, topic->id, {}});
+      group.topics.back().offsets.push_back(
+          {id.partition, summary.start_offset, summary.delivery_complete_count});
+    }
+  }
+}
 
 QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const ClusterImage& image) {
   absl::flat_hash_set<TopicPartition> existing;
@@ -140,12 +202,12 @@ QueriesByLeader resolve_partitions(std::vector<GroupSample>& groups, const Clust
 
 std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermarks& high_watermarks,
                      size_t max_bytes) {
-  std::vector<GroupRow> rows = rows_by_label(groups);
+  std::vector<GroupRow> rows = rows_by_label(groups, false);
   const int64_t too_large = fit_rows(rows, max_bytes);
   PrometheusText out(4 << 10);
   out.family("kafka_consumergroup_members", "gauge", "Members of a consumer group");
   for (const GroupRow& row : rows)
-    if (row.with_sums) out.sample().label("consumergroup", row.label).value(row.group->members);
+    if (row.with_sums) out.sample().label(row.label_name(), row.label).value(row.group->members);
   int64_t unknown =
       write_figures(out, rows, "kafka_consumergroup_current_offset", "Committed offset of a consumer group",
                     [](const GroupSample::Topic& /*topic*/, const GroupSample::Committed& committed) {
@@ -162,6 +224,7 @@ std::string lag_text(const std::vector<GroupSample>& groups, const HighWatermark
              "Consumer group series that this scrape leaves out");
   out.sample().label("reason", "size_limit").value(too_large);
   out.sample().label("reason", "unknown_value").value(unknown);
+  write_share_groups(out, rows_by_label(groups, true), high_watermarks, max_bytes);
   return out.take();
 }
 

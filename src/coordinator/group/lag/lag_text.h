@@ -1,12 +1,19 @@
-// The consumer group metrics of /metrics, under kafka_exporter's names and labels. Functions of values, for the pool.
+// The group metrics of /metrics. Consumer groups have kafka_exporter's names and labels. Functions of values, for the pool.
 #pragma once
 #include <string>
 #include <vector>
 
 #include "coordinator/group/driver/high_watermark_lookup.h"
+#include "coordinator/group/driver/share_state_calls.h"
 #include "coordinator/group/group_sample.h"
 
 namespace moldau {
+
+// The initialized partitions of the share groups. The result points into `groups`.
+std::vector<ShareStateCalls::Target> share_partitions(const std::vector<GroupSample>& groups);
+// Fills in the topics of the share groups. `summaries` is empty, or has one entry for each of share_partitions().
+void add_share_offsets(std::vector<GroupSample>& groups,
+                       const std::vector<ShareStateCalls::Summary>& summaries, const ClusterImage& image);
 
 // Removes the offsets of partitions that `image` does not have, and sets the ids of the remaining topics. Returns one query for
 // each remaining partition that has a leader, however many groups consume it.
