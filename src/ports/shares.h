@@ -66,8 +66,8 @@ class SharesPort {
   // share.renew.acknowledge.enable is false.
   virtual void acknowledge(io::Lane& from, ShareMember member, std::vector<ShareAcknowledgements> parts,
                            AcknowledgeDone done) = 0;
-  // The member's session has ended: releases its records in these partitions, and ends its fetches that wait for them.
-  virtual void release(io::Lane& from, ShareMember member, std::vector<TopicPartition> partitions) = 0;
+  // The member's session has ended: releases its records, and ends its fetches.
+  virtual void release(io::Lane& from, ShareMember member) = 0;
   // For acquisition_lock_timeout_ms in responses. Call it on `lane`.
   virtual int32_t lock_duration_ms(const io::Lane& lane, std::string_view group) const = 0;
 };

@@ -10,16 +10,10 @@ Result<ShareSessions::View> ShareDelivery::open_session(Call& call, const ports:
   call.client().on_closed = [weak = weak_from_this(), &lane = call.lane(), connection] {
     const auto self = weak.lock();
     if (!self) return;
-    for (auto& session : self->sessions_.close_all_of(connection)) self->release(lane, std::move(session));
+    for (auto& owner : self->sessions_.close_all_of(connection))
+      self->shares_.release(lane, std::move(owner));
   };
   return sessions_.open(member, connection, std::move(partitions));
-}
-
-void ShareDelivery::release(io::Lane& lane, ShareSessions::Closed session) {
-  const ClusterImage& image = images_.current(lane);
-  std::erase_if(session.partitions, [&](const TopicPartition& id) { return !image.partition(id); });
-  if (!session.partitions.empty())
-    shares_.release(lane, std::move(session.member), std::move(session.partitions));
 }
 
 void ShareDelivery::refuse_after(Duration delay, Call call, ErrorCode error) {

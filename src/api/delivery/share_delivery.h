@@ -6,15 +6,14 @@
 
 #include "api/call.h"
 #include "api/delivery/share_sessions.h"
-#include "ports/images.h"
 #include "ports/metrics.h"
 
 namespace moldau::api {
 
 class ShareDelivery : public std::enable_shared_from_this<ShareDelivery> {
  public:
-  ShareDelivery(ports::SharesPort& shares, const ports::ImagesPort& images, size_t lanes, size_t max_sessions)
-      : shares_(shares), images_(images), sessions_(max_sessions), delayed_(lanes) {}
+  ShareDelivery(ports::SharesPort& shares, size_t lanes, size_t max_sessions)
+      : shares_(shares), sessions_(max_sessions), delayed_(lanes) {}
 
   ports::SharesPort& shares() const { return shares_; }
   ShareSessions& sessions() { return sessions_; }
@@ -22,7 +21,6 @@ class ShareDelivery : public std::enable_shared_from_this<ShareDelivery> {
   // When the call's connection closes, the session ends and its records are released.
   Result<ShareSessions::View> open_session(Call& call, const ports::ShareMember& member,
                                            ShareSessions::Partitions partitions);
-  void release(io::Lane& lane, ShareSessions::Closed session);
   // For an error after which clients retry without a pause.
   void refuse_after(Duration delay, Call call, ErrorCode error);
 
@@ -30,7 +28,6 @@ class ShareDelivery : public std::enable_shared_from_this<ShareDelivery> {
 
  private:
   ports::SharesPort& shares_;
-  const ports::ImagesPort& images_;
   ShareSessions sessions_;
   std::vector<std::list<io::Timer>> delayed_;  // by lane
 };

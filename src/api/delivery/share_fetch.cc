@@ -113,9 +113,9 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
   }
 
   void close_session() {
-    auto closed = delivery_.sessions().close(member_);
+    const Status closed = delivery_.sessions().close(member_);
     if (!closed) return call_.refuse_whole(closed.error());
-    closed_ = std::move(*closed);
+    closed_ = true;
     acknowledge();
     finish_step();
   }
@@ -188,7 +188,6 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
                              });
   }
 
-  // The partition that was served first goes last. Busy partitions take equal turns, however many idle ones lie between them.
   void rotate() {
     if (!preferred_) return;
     const auto has_records = [](const auto& entry) { return !entry.second.fetched.acquired.empty(); };
@@ -200,7 +199,7 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
   void finish_step() {
     if (--open_steps_ > 0) return;
     // Not earlier: the member still holds the records of an acknowledgement that has failed.
-    if (closed_) delivery_.release(call_.lane(), std::move(*closed_));
+    if (closed_) delivery_.shares().release(call_.lane(), member_);
     const int32_t lock_duration_ms = delivery_.shares().lock_duration_ms(call_.lane(), member_.group);
     if (is_fetch())
       reply_to_share_fetch(services_, call_, std::move(results_), lock_duration_ms);
@@ -214,7 +213,7 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
   const ports::ShareMember member_;
   std::vector<ports::ShareAcknowledgements> named_;
   const AcknowledgeType highest_type_;
-  std::optional<ShareSessions::Closed> closed_;
+  bool closed_ = false;
   std::optional<TopicPartition> preferred_;  // the first of several fetched partitions
   SharePartitionResults results_;
   int open_steps_ = 1;  // run(), and each call of the port
@@ -223,7 +222,7 @@ class DeliveryCall : public std::enable_shared_from_this<DeliveryCall> {
 template <class Request>
 Status check_delivery_request(const Services& services, const Call& call, const Request& request) {
   const ClusterImage& image = services.image(call.lane());
-  if (!services.share_delivery || image.feature_level("share.version") < 1)
+  if (!services.share_delivery || image.feature_level(kShareFeature) < 1)
     return fail(ErrorCode::kUnsupportedVersion,
                 "Share groups need share.version 1 or higher. Run `moldau features upgrade`.");
   if (!request.group_id) return invalid_request("The group id is null.");

@@ -9,10 +9,13 @@
 namespace moldau::api::testing {
 namespace {
 
-// Partitions in `busy` always have one record. A fetch gets the record of the first one that it lists.
+// Partitions in `busy` always have one record. A fetch gets the record of the first one, lane by lane.
 class BusyShares final : public ports::SharesPort {
  public:
   void fetch(io::Lane&, ports::ShareFetch request, FetchDone done) override {
+    const int32_t lane = request.partitions.front().partition.value % 2;
+    std::ranges::stable_partition(request.partitions,
+                                  [&](const TopicPartition& id) { return id.partition.value % 2 == lane; });
     const auto first = std::ranges::find_if(
         request.partitions, [&](const TopicPartition& id) { return busy.contains(id.partition.value); });
     if (first == request.partitions.end()) return done({});
@@ -23,15 +26,13 @@ class BusyShares final : public ports::SharesPort {
     acknowledged = std::move(parts);
     store = std::move(done);
   }
-  void release(io::Lane&, ports::ShareMember, std::vector<TopicPartition> partitions) override {
-    for (const TopicPartition& id : partitions) released.push_back(id.partition.value);
-  }
+  void release(io::Lane&, ports::ShareMember member) override { released += member.id; }
   int32_t lock_duration_ms(const io::Lane&, std::string_view) const override { return 1234; }
 
   std::set<int32_t> busy;
   std::vector<ports::ShareAcknowledgements> acknowledged;
   AcknowledgeDone store;
-  std::vector<int32_t> released;
+  std::string released;
 };
 
 class ShareFetchTest : public ::testing::Test {
@@ -43,7 +44,7 @@ class ShareFetchTest : public ::testing::Test {
     const std::vector<TestPartition> partitions(8, {.replicas = {2}, .isr = {2}, .leader = 2, .epoch = 0});
     bench_.images.image =
         TestImage().feature("share.version", 1).broker(2).topic("jobs", 1, partitions).take();
-    bench_.services.share_delivery = std::make_shared<ShareDelivery>(shares_, bench_.images, 2, 1);
+    bench_.services.share_delivery = std::make_shared<ShareDelivery>(shares_, 2, 1);
   }
 
   static Wanted request(int32_t epoch, const std::vector<int32_t>& partitions = {},
@@ -79,13 +80,16 @@ TEST_F(ShareFetchTest, EpochsContinueOnAnyLane) {
   EXPECT_EQ(error_of(request(2)), ErrorCode::kShareSessionNotFound);
 }
 
-TEST_F(ShareFetchTest, BusyPartitionsTakeEqualTurns) {
+TEST_F(ShareFetchTest, NoBusyPartitionStarvesAnother) {
   bench_.ask(request(0, {0, 1, 2, 3, 4, 5, 6, 7}), 2);
-  shares_.busy = {2, 3};
-  std::vector<int32_t> served;
-  for (int32_t epoch = 1; epoch <= 4; ++epoch)
-    served.push_back(bench_.ask(request(epoch), 2).responses.at(0).partitions.at(0).partition_index);
-  EXPECT_EQ(served, (std::vector{2, 3, 2, 3}));
+  int32_t epoch = 0;
+  for (int32_t pair = 0; pair < 64; ++pair) {
+    shares_.busy = {pair / 8, pair % 8};
+    std::map<int32_t, int> turns;
+    for (int i = 0; i < 16; ++i)
+      ++turns[bench_.ask(request(++epoch), 2).responses.at(0).partitions.at(0).partition_index];
+    for (const int32_t index : shares_.busy) EXPECT_GE(turns[index], 2) << pair;
+  }
 }
 
 TEST_F(ShareFetchTest, ResponseWaitsUntilAcknowledgementsAreStored) {
@@ -136,17 +140,17 @@ TEST_F(ShareFetchTest, ClosingReleasesAfterTheLastAcknowledgements) {
   bench_.send(request(-1, {0}, {{0, 2, {1}}}), 2);
   EXPECT_TRUE(shares_.released.empty());
   store({});
-  EXPECT_EQ(shares_.released, (std::vector{0, 1}));
+  EXPECT_EQ(shares_.released, "a");
 }
 
 TEST_F(ShareFetchTest, OnlyTheConnectionThatOpenedTheSessionLastEndsIt) {
-  bench_.ask(request(0, {0, 99}), 2);
+  bench_.ask(request(0, {0}), 2);
   const auto former = std::exchange(bench_.client, std::make_shared<ConnectedClient>());
   bench_.ask(request(0, {1}), 2);
   bench_.runtime.run_on(0, former->on_closed);
   EXPECT_TRUE(shares_.released.empty());
   bench_.runtime.run_on(0, bench_.client->on_closed);
-  EXPECT_EQ(shares_.released, (std::vector{0, 1}));
+  EXPECT_EQ(shares_.released, "a");
   EXPECT_EQ(error_of(request(1)), ErrorCode::kShareSessionNotFound);
 }
 

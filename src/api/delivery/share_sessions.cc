@@ -6,29 +6,12 @@
 #include <utility>
 
 namespace moldau::api {
-namespace {
-
-// In further partitions that have left a session, records return when their locks expire.
-constexpr size_t kMaxFormerSharePartitions = 1000;
-
-}  // namespace
-
-void ShareSessions::Session::assign(Partitions next) {
-  for (const TopicPartition& id : *partitions)
-    if (former.size() < kMaxFormerSharePartitions && !std::ranges::binary_search(next, id)) former.insert(id);
-  partitions = std::make_shared<Partitions>(std::move(next));
-}
 
 ShareSessions::View ShareSessions::Session::view() const {
-  if (!last_served) return {partitions};
+  if (!last_served || partitions->empty()) return {partitions};
+  if (deliveries % 2 == 1) return {partitions, (deliveries / 2 + 1) % partitions->size()};
   const auto next = std::ranges::upper_bound(*partitions, *last_served);
   return {partitions, next == partitions->end() ? 0 : static_cast<size_t>(next - partitions->begin())};
-}
-
-ShareSessions::Partitions ShareSessions::Session::ever_fetched() const {
-  Partitions all;
-  std::ranges::set_union(*partitions, former, std::back_inserter(all));
-  return all;
 }
 
 Result<ShareSessions::View> ShareSessions::open(const ports::ShareMember& member, Connection connection,
@@ -39,7 +22,7 @@ Result<ShareSessions::View> ShareSessions::open(const ports::ShareMember& member
   Session& session = sessions_[member];
   session.connection = connection;
   session.next_epoch = 1;
-  session.assign(std::move(partitions));
+  session.partitions = std::make_shared<Partitions>(std::move(partitions));
   return session.view();
 }
 
@@ -59,32 +42,31 @@ Result<ShareSessions::View> ShareSessions::advance(const ports::ShareMember& mem
                   [&](const TopicPartition& id) { return std::ranges::binary_search(change.forgotten, id); });
     if (next.size() > std::max(current.size(), change.max_partitions))
       return invalid_request("The share session would have more partitions than the cluster.");
-    session.assign(std::move(next));
+    session.partitions = std::make_shared<Partitions>(std::move(next));
   }
   session.next_epoch = epoch == std::numeric_limits<int32_t>::max() ? 1 : epoch + 1;
   return session.view();
 }
 
-Result<ShareSessions::Closed> ShareSessions::close(const ports::ShareMember& member) {
+Status ShareSessions::close(const ports::ShareMember& member) {
   const std::lock_guard lock(mutex_);
-  const auto removed = sessions_.extract(member);
-  if (removed.empty()) return fail(ErrorCode::kShareSessionNotFound);
-  return Closed{member, removed.mapped().ever_fetched()};
+  if (sessions_.erase(member) == 0) return fail(ErrorCode::kShareSessionNotFound);
+  return {};
 }
 
-std::vector<ShareSessions::Closed> ShareSessions::close_all_of(Connection connection) {
+std::vector<ports::ShareMember> ShareSessions::close_all_of(Connection connection) {
   const std::lock_guard lock(mutex_);
-  std::vector<Closed> closed;
+  std::vector<ports::ShareMember> closed;
   for (const auto& [member, session] : sessions_)
-    if (session.connection == connection) closed.push_back({member, session.ever_fetched()});
-  for (const Closed& each : closed) sessions_.erase(each.member);
+    if (session.connection == connection) closed.push_back(member);
+  for (const ports::ShareMember& member : closed) sessions_.erase(member);
   return closed;
 }
 
 void ShareSessions::rotate_past(const ports::ShareMember& member, const TopicPartition& partition) {
   const std::lock_guard lock(mutex_);
-  if (const auto found = sessions_.find(member); found != sessions_.end())
-    found->second.last_served = partition;
+  const auto found = sessions_.find(member);
+  if (found != sessions_.end() && found->second.deliveries++ % 2 == 0) found->second.last_served = partition;
 }
 
 size_t ShareSessions::size() const {

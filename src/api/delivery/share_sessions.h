@@ -8,7 +8,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <span>
 #include <tuple>
 #include <vector>
@@ -33,20 +32,18 @@ class ShareSessions {
     std::span<const TopicPartition> forgotten;  // ascending
     size_t max_partitions = 0;                  // the session may not grow beyond this
   };
-  struct Closed {
-    ports::ShareMember member;
-    Partitions partitions;  // in which the member may hold records
-  };
 
   explicit ShareSessions(size_t max_sessions) : max_sessions_(max_sessions) {}
 
   // An error leaves the session as it was. open() replaces the member's session; the member keeps its records.
   Result<View> open(const ports::ShareMember& member, Connection connection, Partitions partitions);
   Result<View> advance(const ports::ShareMember& member, int32_t epoch, const Change& change);
-  Result<Closed> close(const ports::ShareMember& member);
-  std::vector<Closed> close_all_of(Connection connection);
+  Status close(const ports::ShareMember& member);
+  std::vector<ports::ShareMember> close_all_of(Connection connection);
 
-  // The member's next fetch prefers the partitions after this one.
+  // A fetch got records, first from this partition. Two cursors alternate in choosing where the next one starts. One moves past
+  // the partition that was served, so busy partitions take turns however many idle ones lie between them. The other moves by
+  // one, so each partition comes first at some time: SharesPort keeps the order of the rest only within a lane.
   void rotate_past(const ports::ShareMember& member, const TopicPartition& partition);
   size_t size() const;
 
@@ -54,13 +51,11 @@ class ShareSessions {
   struct Session {
     Connection connection = nullptr;
     int32_t next_epoch = 1;
-    std::shared_ptr<const Partitions> partitions = std::make_shared<Partitions>();
-    std::set<TopicPartition> former;  // the member may still hold records there
+    std::shared_ptr<const Partitions> partitions;
+    size_t deliveries = 0;  // fetches that got records
     std::optional<TopicPartition> last_served;
 
-    void assign(Partitions next);
     View view() const;
-    Partitions ever_fetched() const;
   };
   struct ByMember {
     bool operator()(const ports::ShareMember& a, const ports::ShareMember& b) const {

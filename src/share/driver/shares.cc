@@ -120,7 +120,7 @@ void Shares::acknowledge(io::Lane& from, ports::ShareMember member,
       });
 }
 
-void Shares::release(io::Lane& from, ports::ShareMember member, std::vector<TopicPartition> /*partitions*/) {
+void Shares::release(io::Lane& from, ports::ShareMember member) {
   // A fetch that is between two lanes must not acquire records after the release.
   for (const auto& [number, caller] : lanes_.at(static_cast<size_t>(from.index()))->callers) {
     const ports::ShareMember& fetching = caller.fetch->request().member;

@@ -40,7 +40,7 @@ class Shares final : public ports::SharesPort {
   void fetch(io::Lane& from, ports::ShareFetch request, FetchDone done) override;
   void acknowledge(io::Lane& from, ports::ShareMember member, std::vector<ports::ShareAcknowledgements> parts,
                    AcknowledgeDone done) override;
-  void release(io::Lane& from, ports::ShareMember member, std::vector<TopicPartition> partitions) override;
+  void release(io::Lane& from, ports::ShareMember member) override;
   int32_t lock_duration_ms(const io::Lane& lane, std::string_view group) const override;
 
   LaneSample sample(size_t lane);  // on that lane

@@ -121,8 +121,7 @@ class SharesTest : public testing::TestWithParam<uint64_t> {
     return await(begin_ack(member, first, last, type));
   }
   void leave(const std::string& member) {
-    bench_.node().post(
-        [this, name = ports::ShareMember{"g", member}] { shares_->release(lane(), name, {}); });
+    bench_.node().post([this, name = ports::ShareMember{"g", member}] { shares_->release(lane(), name); });
     bench_.world().run_for(100ms);
   }
   // Member a acquires that many new records.
