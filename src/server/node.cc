@@ -6,6 +6,7 @@
 
 #include "api/authorization.h"
 #include "api/cluster/metadata.h"
+#include "api/delivery/share_delivery.h"
 #include "base/assert.h"
 #include "config/value.h"
 #include "coordinator/share/driver/state_metrics.h"
@@ -340,6 +341,9 @@ void Node::Core::serve_controllers() {
                             options_, cluster_id());
   services_->fetch_limits.files = std::make_shared<ports::ResponseFiles>(descriptors_.response_files);
   services_->authorization = authorization_.get();
+  if (broker_)
+    services_->share_delivery = std::make_shared<api::ShareDelivery>(
+        broker_->shares(), runtime_.lanes().size(), options_.integer("group.share.max.share.sessions"));
   const ReportParts parts{*services_,          clients_,        broker_.get(),     controllers_->own(),
                           follower_->images(), *storage_->raft, *controller_peers_};
   storage_service_ =
@@ -393,6 +397,7 @@ void Node::Core::add_metrics() {
   metrics::add_replica_metrics(metrics_, replicas);
   metrics::add_transaction_metrics(metrics_, broker_ ? &broker_->transactions() : nullptr);
   if (broker_) broker_->shares().add_metrics(metrics_);
+  if (broker_) services_->share_delivery->add_metrics(metrics_);
   if (broker_) broker_->dead_letters().add_metrics(metrics_);
   if (broker_) share_state::add_state_metrics(metrics_, broker_->share_coordinator());
   if (broker_) broker_->group_lag().add_metrics(metrics_);
