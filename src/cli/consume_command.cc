@@ -11,6 +11,7 @@
 #include "cli/record_format.h"
 #include "cli/times.h"
 #include "client/consumer/group_consumer.h"
+#include "client/consumer/share_consumer.h"
 #include "client/reader.h"
 #include "client/record_text.h"
 #include "config/suggestion.h"
@@ -22,7 +23,7 @@ struct ConsumeOptions {
   std::vector<std::string> topics;
   std::vector<int32_t> partitions;
   std::string from = "beginning", fields = "value", separator = "\t", isolation = "read_uncommitted";
-  std::optional<std::string> group, format_string;
+  std::optional<std::string> group, share_group, format_string;
   int64_t max_messages = -1;
   bool exit_at_end = false;
 };
@@ -126,14 +127,16 @@ Result<client::Reader::Each> record_printer(Session& session, const ConsumeOptio
 // ---- reading
 
 Status check_group_options(const ConsumeOptions& options, const StartPoint& from) {
-  if (options.group->empty()) return invalid_request("--group must not be empty");
+  const std::string_view option = options.group ? "--group" : "--share-group";
+  if (options.group == "" || options.share_group == "")
+    return invalid_request(fmt::format("{} must not be empty", option));
   if (from.kind == StartPoint::Kind::kOffset)
     return invalid_request(
         "--group excludes --from OFFSET; `moldau group reset-offsets` sets a group's offsets");
   for (const std::string& topic : options.topics)
     if (topic.contains(':'))
       return invalid_request(
-          fmt::format("{}: with --group, name whole topics; the group assigns the partitions", topic));
+          fmt::format("{}: with {}, name whole topics; the group assigns the partitions", topic, option));
   return {};
 }
 
@@ -156,7 +159,7 @@ Status consume(Session& session, const ConsumeOptions& options) {
   // An idle fetch must return before the client's own timeout.
   range.reader.max_wait_ms = std::min(range.reader.max_wait_ms, cluster.timeout_ms() / 2);
   TRY_ASSIGN(range.from, parse_from(options.from, session.wall_ms()));
-  if (options.group) TRY(check_group_options(options, range.from));
+  if (options.group || options.share_group) TRY(check_group_options(options, range.from));
   TRY_ASSIGN(const auto selected, selected_partitions(options));
   TRY_ASSIGN(const auto named, named_partitions(cluster, selected));
   if (options.max_messages == 0) return {};
@@ -167,6 +170,10 @@ Status consume(Session& session, const ConsumeOptions& options) {
   if (options.group)
     return consume_in_group(cluster, *options.group, options.topics, range,
                             {print_record, flush, warn, session.catch_stop_signals()});
+  if (options.share_group)
+    return consume_in_share_group(
+        cluster, {*options.share_group, options.topics, options.max_messages, options.exit_at_end},
+        {print_record, flush, warn, session.catch_stop_signals()});
 
   std::set<TopicPartitionName> partitions;
   for (const auto& [name, info] : named) partitions.insert(name);
@@ -219,6 +226,13 @@ void add_consume_action(CommandLine& line) {
   app.add_option("--isolation", options->isolation, "read_committed omits open and aborted transactions")
       ->check(CLI::IsMember({"read_uncommitted", "read_committed"}))
       ->capture_default_str();
+  app.add_option_function<std::string>(
+         "--share-group", [options](const std::string& name) { options->share_group = name; },
+         "read as a member of this share group, and accept the printed records. The group's "
+         "share.auto.offset.reset "
+         "(default: latest) and share.isolation.level apply. --exit stops after 2 s without a record")
+      ->type_name("NAME")
+      ->excludes("--group", "--partition", "--from", "--from-beginning", "--isolation");
 }
 
 }  // namespace moldau::cli

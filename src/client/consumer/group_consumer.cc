@@ -10,18 +10,6 @@ namespace {
 constexpr Duration kHeartbeatInterval = std::chrono::seconds(1);  // also the interval of commits
 constexpr Duration kIdlePause = std::chrono::milliseconds(100);
 
-// "orders:0,1 payments:2", as the command line names partitions.
-std::string partitions_text(const std::set<TopicPartitionName>& partitions) {
-  std::string text;
-  const std::string* topic = nullptr;
-  for (const TopicPartitionName& name : partitions) {
-    text += topic && *topic == name.topic ? "," : fmt::format("{}{}:", topic ? " " : "", name.topic);
-    text += std::to_string(name.partition);
-    topic = &name.topic;
-  }
-  return text.empty() ? "no partitions" : text;
-}
-
 class GroupConsumer {
  public:
   GroupConsumer(Cluster& cluster, const std::string& group, const std::vector<std::string>& topics,
@@ -134,6 +122,17 @@ class GroupConsumer {
 };
 
 }  // namespace
+
+std::string partitions_text(const std::set<TopicPartitionName>& partitions) {
+  std::string text;
+  const std::string* topic = nullptr;
+  for (const TopicPartitionName& name : partitions) {
+    text += topic && *topic == name.topic ? "," : fmt::format("{}{}:", topic ? " " : "", name.topic);
+    text += std::to_string(name.partition);
+    topic = &name.topic;
+  }
+  return text.empty() ? "no partitions" : text;
+}
 
 Status consume_in_group(Cluster& cluster, const std::string& group, const std::vector<std::string>& topics,
                         const ReadRange& range, const RecordSink& sink) {

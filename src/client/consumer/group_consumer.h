@@ -18,6 +18,9 @@ struct RecordSink {
   std::function<bool()> stop_requested;
 };
 
+// "orders:0,1 payments:2", as the command line names partitions.
+std::string partitions_text(const std::set<TopicPartitionName>& partitions);
+
 // Returns, after leaving the group, when the sink ends it or the range is read. `range.from` applies only to partitions
 // without a committed offset.
 Status consume_in_group(Cluster& cluster, const std::string& group, const std::vector<std::string>& topics,
