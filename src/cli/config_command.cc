@@ -40,7 +40,8 @@ void add_resource_options(CLI::App& app, ResourceOptions& options) {
   std::vector<std::string> names;
   for (const KindName& known : kKindNames) names.emplace_back(known.name);
   app.add_option("KIND", options.kind, "the kind of resource")->required()->check(CLI::IsMember(names));
-  app.add_option("NAME", options.names, "topic names, group ids or broker ids; `default` means all brokers")
+  app.add_option("NAME", options.names,
+                 "topic names, group ids, subscription names or broker ids; `default` means all brokers")
       ->required();
 }
 

@@ -7,6 +7,7 @@
 #include "cli/commands.h"
 #include "cli/group_reset.h"
 #include "client/groups.h"
+#include "client/share_offsets.h"
 #include "client/topics.h"
 #include "config/suggestion.h"
 #include "protocol/messages/delete_groups.h"
@@ -63,20 +64,36 @@ Table members_table(const GroupInfo& group) {
   return table;
 }
 
+Table tasks_table(const GroupInfo& group) {
+  Table table{"tasks", {"member", "process", "active", "standby", "warmup"}, {}};
+  for (const GroupMember& member : group.members)
+    if (const auto& tasks = member.tasks)
+      table.rows.push_back({member.id, tasks->process, tasks->active, tasks->standby, tasks->warmup});
+  return table;
+}
+
 // What is committed or read, where the partitions end, and how much lies between. `total`: of the known lags.
-Result<Table> offsets_table(Cluster& cluster, const GroupInfo& group, int64_t& total) {
-  TRY_ASSIGN(const auto committed, committed_offsets(cluster, group.name));
-  const auto all = partitions_of_group(group, committed);
+Result<Table> offsets_table(Session& session, const GroupInfo& group, int64_t& total) {
+  TRY_ASSIGN(const GroupOffsets offsets, group_offsets(session.cluster, group));
+  for (const auto& [name, error] : offsets.errors) session.warn(error.message);
+  const auto all = partitions_of_group(group, offsets);
   std::vector<OffsetQuery> queries;
   for (const auto& [name, partition] : all) queries.push_back({name.topic, name.partition, kLatest});
-  TRY_ASSIGN(const auto ends, find_offsets(cluster, queries));
+  TRY_ASSIGN(const auto ends, find_offsets(session.cluster, queries));
   Table table{
       "offsets", {"topic", "partition", "committed_offset", "end_offset", "lag", "member", "host"}, {}};
+  if (group.is_share())
+    table.columns = {"topic", "partition", "start_offset", "end_offset", "lag", "members"};
   size_t next = 0;
   for (const auto& [name, partition] : all) {
     const std::optional<int64_t> end = ends[next++].known();
-    const std::optional<int64_t> lag = consumer_lag(partition.committed, end);
+    const std::optional<int64_t> lag = offsets.lag(name, end);
     total += lag.value_or(0);
+    if (group.is_share()) {
+      table.rows.push_back({name.topic, name.partition, Cell(partition.committed), Cell(end), Cell(lag),
+                            partition.member_count});
+      continue;
+    }
     const GroupMember* member = partition.member ? &group.members[*partition.member] : nullptr;
     table.rows.push_back({name.topic, name.partition, Cell(partition.committed), Cell(end), Cell(lag),
                           member ? Cell(member->id) : Cell(), member ? Cell(member->host) : Cell()});
@@ -84,10 +101,10 @@ Result<Table> offsets_table(Cluster& cluster, const GroupInfo& group, int64_t& t
   return table;
 }
 
-Result<Description> describe_one(Cluster& cluster, const std::string& name) {
-  TRY_ASSIGN(const GroupInfo group, describe_group(cluster, name));
+Result<Description> describe_one(Session& session, const std::string& name) {
+  TRY_ASSIGN(const GroupInfo group, describe_group(session.cluster, name));
   int64_t lag = 0;
-  TRY_ASSIGN(auto offsets, offsets_table(cluster, group, lag));
+  TRY_ASSIGN(auto offsets, offsets_table(session, group, lag));
   Description d;
   d.fields = {{"group", group.name},
               {"type", group.type},
@@ -97,6 +114,7 @@ Result<Description> describe_one(Cluster& cluster, const std::string& name) {
               {"lag", lag}};
   d.tables.push_back(std::move(offsets));
   d.tables.push_back(members_table(group));
+  if (group.type == "streams") d.tables.push_back(tasks_table(group));
   return d;
 }
 
@@ -105,14 +123,11 @@ Status describe(Session& session, std::vector<std::string> names) {
     std::vector<Error> failures;
     TRY_ASSIGN(const auto groups, list_groups(session.cluster, failures));
     for (const Error& error : failures) session.failed(error);
-    for (const ListedGroup& group : groups)  // share and streams groups have no such offsets
-      if (group.type.empty() || equal_ignoring_case(group.type, "classic") ||
-          equal_ignoring_case(group.type, "consumer"))
-        names.push_back(group.name);
+    for (const ListedGroup& group : groups) names.push_back(group.name);
   }
   std::vector<Description> out;
   for (const std::string& name : names) {
-    auto described = describe_one(session.cluster, name);
+    auto described = describe_one(session, name);
     if (described)
       out.push_back(std::move(*described));
     else
@@ -154,8 +169,31 @@ struct DeleteOffsetsOptions {
   std::vector<std::string> topics;
 };
 
+Status delete_share_topics(Session& session, const DeleteOffsetsOptions& options,
+                           const std::map<TopicPartitionName, PartitionInfo>& partitions) {
+  for (const std::string& topic : options.topics)
+    if (topic.contains(':'))
+      return invalid_request(
+          fmt::format("{}: a share group's offsets can be deleted only for whole topics", topic));
+  std::set<std::string> deleted;
+  for (const std::string& topic : std::set(options.topics.begin(), options.topics.end())) {
+    if (const Status status = delete_share_offsets(session.cluster, options.group, topic))
+      deleted.insert(topic);
+    else
+      session.failed(status.error());
+  }
+  Table table{"offsets", {"topic", "partition"}, {}};
+  for (const auto& [name, info] : partitions)
+    if (deleted.contains(name.topic)) table.rows.push_back({name.topic, name.partition});
+  if (!table.rows.empty() || session.format == Format::kJson) print(session.out, session.format, table);
+  return {};
+}
+
 Status delete_offsets(Session& session, const DeleteOffsetsOptions& options) {
   TRY_ASSIGN(const auto partitions, named_partitions(session.cluster, options.topics));
+  const auto group = describe_group(session.cluster, options.group);
+  if (group && group->is_share()) return delete_share_topics(session, options, partitions);
+  if (!group && is_retriable(group.error().code)) return std::unexpected(group.error());
   protocol::OffsetDeleteRequest request;
   request.group_id = options.group;
   for (const auto& [name, part] : partitions) {
@@ -195,7 +233,7 @@ void add_group_actions(CommandLine& line) {
   auto shown = std::make_shared<std::vector<std::string>>();
   line.add("describe", "show the state, members, offsets and lag of groups",
            [shown](Session& s) { return describe(s, *shown); })
-      .add_option("GROUP", *shown, "group ids; default: all consumer groups");
+      .add_option("GROUP", *shown, "group ids; default: all groups");
 
   auto gone = std::make_shared<std::vector<std::string>>();
   line.add("delete", "delete groups that have no members", [gone](Session& s) { return remove(s, *gone); })

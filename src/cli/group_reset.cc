@@ -7,6 +7,7 @@
 
 #include "cli/times.h"
 #include "client/admin/offset_reset.h"
+#include "client/share_offsets.h"
 
 namespace moldau::cli {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 struct ResetOptions {
   std::string group;
   std::vector<std::string> topics;
-  bool all_topics = false, execute = false;
+  bool all_topics = false, execute = false, share = false;
   bool to_earliest = false, to_latest = false, to_current = false;
   int64_t to_offset = -1, shift_by = 0;
   std::string to_datetime, by_duration;
@@ -45,11 +46,11 @@ ResetTarget target_of(const ResetOptions& options, std::optional<WallMs> time) {
   return {ResetTo::kShift, options.shift_by};  // 0 with --to-current
 }
 
-Result<std::vector<TopicPartitionName>> chosen_partitions(
-    Cluster& cluster, const ResetOptions& options, const std::map<TopicPartitionName, int64_t>& committed) {
+Result<std::vector<TopicPartitionName>> chosen_partitions(Cluster& cluster, const ResetOptions& options,
+                                                          const GroupOffsets& offsets) {
   std::vector<TopicPartitionName> names;
   if (options.all_topics) {
-    for (const auto& [name, offset] : committed) names.push_back(name);
+    for (const TopicPartitionName& name : offsets.partitions()) names.push_back(name);
     return names;
   }
   TRY_ASSIGN(const auto partitions, named_partitions(cluster, options.topics));
@@ -71,13 +72,17 @@ Status check(const ResetOptions& options) {
 }
 
 // A group that isn't there is made by the commit, as with Kafka's tool.
-Status refuse_active(Cluster& cluster, const std::string& name) {
-  const auto group = describe_group(cluster, name);
+Result<GroupInfo> inactive_group(Cluster& cluster, const ResetOptions& options) {
+  const std::string& name = options.group;
+  auto group = describe_group(cluster, name);
   if (!group) {
-    if (group.error().code == ErrorCode::kGroupIdNotFound) return {};
+    if (group.error().code == ErrorCode::kGroupIdNotFound)
+      return GroupInfo{name, options.share ? "share" : "classic"};
     return std::unexpected(group.error());
   }
-  if (!group->is_active()) return {};
+  if (options.share && !group->is_share())
+    return invalid_request(fmt::format("--share: group {} is a {} group", name, group->type));
+  if (!group->is_active()) return group;
   return fail(ErrorCode::kNonEmptyGroup, fmt::format("group {} is {} with {} members; stop them first", name,
                                                      group->state, group->members.size()));
 }
@@ -85,19 +90,21 @@ Status refuse_active(Cluster& cluster, const std::string& name) {
 Status reset(Session& session, const ResetOptions& options) {
   TRY(check(options));
   TRY_ASSIGN(const auto time, wanted_time(session, options));
-  TRY(refuse_active(session.cluster, options.group));
-  TRY_ASSIGN(const auto committed, committed_offsets(session.cluster, options.group));
-  TRY_ASSIGN(const auto names, chosen_partitions(session.cluster, options, committed));
+  TRY_ASSIGN(const GroupInfo group, inactive_group(session.cluster, options));
+  TRY_ASSIGN(const GroupOffsets offsets, group_offsets(session.cluster, group));
+  TRY_ASSIGN(const auto names, chosen_partitions(session.cluster, options, offsets));
+  TRY(offsets.check_known(names));
   const ResetTarget target = target_of(options, time);
   TRY_ASSIGN(const auto found, find_offsets(session.cluster, reset_queries(names, target)));
-  TRY_ASSIGN(const auto plans, plan_reset(names, target, committed, found));
+  TRY_ASSIGN(const auto plans, plan_reset(names, target, offsets.committed, found));
   std::map<TopicPartitionName, int64_t> wanted;
   Table table{"offsets", {"topic", "partition", "before", "after"}, {}};
   for (const PlannedOffset& plan : plans) {
     wanted[plan.name] = plan.after;
     table.rows.push_back({plan.name.topic, plan.name.partition, Cell(plan.before), wanted[plan.name]});
   }
-  if (options.execute && !wanted.empty()) TRY(commit_offsets(session.cluster, options.group, wanted));
+  const auto store = group.is_share() ? alter_share_offsets : commit_offsets;
+  if (options.execute && !wanted.empty()) TRY(store(session.cluster, options.group, wanted));
   print(session.out, session.format, table);
   if (!options.execute) session.warn("dry run: nothing was changed; add --execute to commit these offsets");
   return {};
@@ -156,6 +163,7 @@ void add_reset_offsets(CommandLine& line) {
   app.add_option("--by-duration", options->by_duration,
                  "reset to the first record within a duration before now, such as 2d, 1h30m or PT1H30M")
       ->type_name("DURATION");
+  app.add_flag("--share", options->share, "if the group does not exist, create a share group");
   app.add_flag("--execute", options->execute, "commit the new offsets");
 }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/share_offsets.h"
 #include "protocol/data/consumer_protocol_assignment.h"
 #include "protocol/frame.h"
 #include "protocol/messages/list_groups.h"
@@ -15,12 +16,6 @@ namespace {
 
 std::optional<std::string> text(const std::optional<std::string_view>& from) {
   return from ? std::optional<std::string>(*from) : std::nullopt;
-}
-
-template <class Response>
-ErrorCode first_error(const Response& response) {
-  return response.groups.empty() ? ErrorCode::kNone
-                                 : static_cast<ErrorCode>(response.groups.front().error_code);
 }
 
 // What a consumer was assigned. Other kinds of groups have bytes of their own; nothing is shown of them.
@@ -43,26 +38,69 @@ Result<GroupInfo> describe_with(Cluster& cluster, const std::string& name, const
   return read_group(reply->groups.front());
 }
 
-}  // namespace
-
-// ---- the consumer protocol (KIP-848)
-
-Result<GroupInfo> read_group(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group) {
+// What consumer, share and streams groups have in common. `complete(from, member)` adds the rest of a member.
+Result<GroupInfo> read_members(const auto& group, const char* type, std::string_view assignor,
+                               const auto& complete) {
   const std::string name(group.group_id);
   if (group.error_code != 0)
     return std::unexpected(answer_error(name, group.error_code, group.error_message));
-  GroupInfo out{name, "consumer", std::string(group.group_state), std::string(group.assignor_name), {}, {}};
+  GroupInfo out{name, type, std::string(group.group_state), std::string(assignor), {}, {}};
   for (const auto& from : group.members) {
-    GroupMember member{std::string(from.member_id),
-                       std::string(from.client_id),
-                       std::string(from.client_host),
-                       text(from.instance_id),
-                       {}};
-    for (const auto& topic : from.assignment.topic_partitions)
-      member.assignment[std::string(topic.topic_name)] = topic.partitions;
-    out.members.push_back(std::move(member));
+    out.members.push_back(
+        {std::string(from.member_id), std::string(from.client_id), std::string(from.client_host)});
+    complete(from, out.members.back());
   }
   return out;
+}
+
+void add_assigned_partitions(const auto& from, GroupMember& member) {
+  for (const auto& topic : from.assignment.topic_partitions)
+    member.assignment[std::string(topic.topic_name)] = topic.partitions;
+}
+
+std::vector<std::string> task_names(
+    const std::vector<protocol::StreamsGroupDescribeResponse::TaskIds>& tasks) {
+  std::vector<std::string> names;
+  for (const auto& ids : tasks)
+    for (const int32_t partition : ids.partitions)
+      names.push_back(fmt::format("{}_{}", ids.subtopology_id, partition));
+  return names;
+}
+
+}  // namespace
+
+// ---- consumer groups (KIP-848), share groups (KIP-932) and streams groups (KIP-1071)
+
+Result<GroupInfo> read_group(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group) {
+  return read_members(group, "consumer", group.assignor_name, [](const auto& from, GroupMember& member) {
+    member.instance_id = text(from.instance_id);
+    add_assigned_partitions(from, member);
+  });
+}
+
+Result<GroupInfo> read_group(const protocol::ShareGroupDescribeResponse::DescribedGroup& group) {
+  return read_members(group, "share", group.assignor_name,
+                      [](const auto& from, GroupMember& member) { add_assigned_partitions(from, member); });
+}
+
+Result<GroupInfo> read_group(const protocol::StreamsGroupDescribeResponse::DescribedGroup& group) {
+  std::map<std::string_view, std::vector<std::string_view>> inputs;  // topics by subtopology
+  if (group.topology && group.topology->subtopologies) {
+    for (const auto& subtopology : *group.topology->subtopologies) {
+      auto& topics = inputs[subtopology.subtopology_id] = subtopology.source_topics;
+      for (const auto& topic : subtopology.repartition_source_topics) topics.push_back(topic.name);
+    }
+  }
+  return read_members(
+      group, "streams", group.assignor_name.value_or(""), [&](const auto& from, GroupMember& member) {
+        member.instance_id = text(from.instance_id);
+        member.tasks =
+            StreamsTasks{std::string(from.process_id), task_names(from.assignment.active_tasks),
+                         task_names(from.assignment.standby_tasks), task_names(from.assignment.warmup_tasks)};
+        for (const auto& tasks : from.assignment.active_tasks)
+          for (const std::string_view topic : inputs[tasks.subtopology_id])
+            member.assignment[std::string(topic)] = tasks.partitions;
+      });
 }
 
 // ---- the classic protocol
@@ -175,13 +213,46 @@ Result<std::map<TopicPartitionName, int64_t>> read_committed_offsets(
   return out;
 }
 
-std::map<TopicPartitionName, GroupPartition> partitions_of_group(
-    const GroupInfo& group, const std::map<TopicPartitionName, int64_t>& committed) {
+Result<GroupOffsets> group_offsets(Cluster& cluster, const GroupInfo& group) {
+  if (group.is_share()) return share_offsets(cluster, group.name);
+  TRY_ASSIGN(auto committed, committed_offsets(cluster, group.name));
+  return GroupOffsets{std::move(committed)};
+}
+
+std::optional<int64_t> GroupOffsets::lag(const TopicPartitionName& name, std::optional<int64_t> end) const {
+  if (const auto reported = share_lags.find(name); reported != share_lags.end()) return reported->second;
+  const auto at = committed.find(name);
+  return at == committed.end() ? std::nullopt : consumer_lag(at->second, end);
+}
+
+std::set<TopicPartitionName> GroupOffsets::partitions() const {
+  std::set<TopicPartitionName> names;
+  for (const auto& [name, offset] : committed) names.insert(names.end(), name);
+  for (const auto& [name, reported] : share_lags) names.insert(name);
+  return names;
+}
+
+Status GroupOffsets::check_known(std::span<const TopicPartitionName> names) const {
+  for (const TopicPartitionName& name : names)
+    if (const auto at = errors.find(name); at != errors.end()) return std::unexpected(at->second);
+  return {};
+}
+
+std::map<TopicPartitionName, GroupPartition> partitions_of_group(const GroupInfo& group,
+                                                                 const GroupOffsets& offsets) {
   std::map<TopicPartitionName, GroupPartition> all;
-  for (const auto& [name, offset] : committed) all.emplace_hint(all.end(), name, GroupPartition{offset, {}});
-  for (size_t i = 0; i < group.members.size(); ++i)
-    for (const auto& [topic, partitions] : group.members[i].assignment)
-      for (const int32_t partition : partitions) all[{topic, partition}].member = i;
+  for (const auto& [name, offset] : offsets.committed)
+    all.emplace_hint(all.end(), name, GroupPartition{offset, {}});
+  for (const auto& [name, lag] : offsets.share_lags) all.try_emplace(name);
+  for (size_t i = 0; i < group.members.size(); ++i) {
+    for (const auto& [topic, partitions] : group.members[i].assignment) {
+      for (const int32_t index : partitions) {
+        GroupPartition& partition = all[{topic, index}];
+        ++partition.member_count;
+        if (!group.is_share()) partition.member = i;
+      }
+    }
+  }
   return all;
 }
 

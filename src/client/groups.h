@@ -1,13 +1,16 @@
-// Consumer groups: what their coordinators know.
+// Groups of all kinds: what their coordinators know.
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "client/cluster.h"
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/describe_groups.h"
+#include "protocol/messages/share_group_describe.h"
+#include "protocol/messages/streams_group_describe.h"
 
 namespace moldau::protocol {
 struct ListGroupsResponse;
@@ -19,10 +22,16 @@ struct OffsetFetchResponse;
 
 namespace moldau::client {
 
+struct StreamsTasks {
+  std::string process;
+  std::vector<std::string> active, standby, warmup;  // as Kafka Streams names them: SUBTOPOLOGY_PARTITION
+};
+
 struct GroupMember {
   std::string id, client_id, host;
   std::optional<std::string> instance_id;
   std::map<std::string, std::vector<int32_t>> assignment;  // partitions by topic
+  std::optional<StreamsTasks> tasks;  // in a streams group; `assignment` has the input of the active ones
 };
 
 struct GroupInfo {
@@ -30,27 +39,37 @@ struct GroupInfo {
   BrokerId coordinator = kNoBroker;
   std::vector<GroupMember> members;
 
+  bool is_share() const { return type == "share"; }
   bool is_active() const { return !members.empty() || (state != "Empty" && state != "Dead"); }
 };
 
-// Groups of both protocols. A group that isn't there: GROUP_ID_NOT_FOUND.
+// Groups of all kinds. A group that isn't there: GROUP_ID_NOT_FOUND.
 Result<GroupInfo> describe_group(Cluster& cluster, const std::string& name);
 
 // Each kind of group has its own request, and a coordinator does not report which one applies. This tries them in turn.
 // `describe(request)` sends one to the coordinator, and returns read_group() of the response's group.
 Result<GroupInfo> describe_any_kind(std::string_view id, const auto& describe) {
+  const auto is_other_kind = [](const Result<GroupInfo>& found) {
+    const ErrorCode code = found ? ErrorCode::kNone : found.error().code;
+    // Only a classic group can have the empty id.
+    return code == ErrorCode::kGroupIdNotFound || code == ErrorCode::kInvalidGroupId ||
+           code == ErrorCode::kUnsupportedVersion;
+  };
   Result<GroupInfo> group = describe(protocol::ConsumerGroupDescribeRequest{.group_ids = {id}});
-  switch (group ? ErrorCode::kNone : group.error().code) {
-    case ErrorCode::kGroupIdNotFound:
-    case ErrorCode::kInvalidGroupId:  // only a classic group can have the empty id
-    case ErrorCode::kUnsupportedVersion: return describe(protocol::DescribeGroupsRequest{.groups = {id}});
-    default: return group;
-  }
+  if (!is_other_kind(group)) return group;
+  Result<GroupInfo> classic = describe(protocol::DescribeGroupsRequest{.groups = {id}});
+  if (!is_other_kind(classic)) return classic;
+  group = describe(protocol::ShareGroupDescribeRequest{.group_ids = {id}});
+  if (is_other_kind(group)) group = describe(protocol::StreamsGroupDescribeRequest{.group_ids = {id}});
+  if (is_other_kind(group)) return classic;  // the error that every broker can give
+  return group;
 }
 
 // The result lacks the coordinator.
 Result<GroupInfo> read_group(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group);
 Result<GroupInfo> read_group(const protocol::DescribeGroupsResponse::DescribedGroup& group);
+Result<GroupInfo> read_group(const protocol::ShareGroupDescribeResponse::DescribedGroup& group);
+Result<GroupInfo> read_group(const protocol::StreamsGroupDescribeResponse::DescribedGroup& group);
 
 struct ListedGroup {
   std::string name, type, protocol, state;
@@ -75,13 +94,28 @@ protocol::OffsetFetchRequest offset_fetch_request(const std::string& group);
 Result<std::map<TopicPartitionName, int64_t>> read_committed_offsets(
     const std::string& group, const protocol::OffsetFetchResponse& response);
 
+// The progress of a group of any kind.
+struct GroupOffsets {
+  std::map<TopicPartitionName, int64_t> committed;  // of a share group: the start offsets
+  // Every partition of a share group. The coordinator computes the lag, because records after the start offset may be finished.
+  std::map<TopicPartitionName, std::optional<int64_t>> share_lags;
+  std::map<TopicPartitionName, Error> errors;  // share partitions whose state could not be read
+
+  std::optional<int64_t> lag(const TopicPartitionName& name, std::optional<int64_t> end) const;
+  std::set<TopicPartitionName> partitions() const;
+  // A reset must not mistake an unreadable offset for a missing one.
+  Status check_known(std::span<const TopicPartitionName> names) const;
+};
+Result<GroupOffsets> group_offsets(Cluster& cluster, const GroupInfo& group);
+
 // A partition that is assigned to a member of a group, or for which the group has committed.
 struct GroupPartition {
   std::optional<int64_t> committed;
-  std::optional<size_t> member;  // an index into GroupInfo::members
+  std::optional<size_t> member;  // an index into GroupInfo::members; none in a share group
+  int32_t member_count = 0;
 };
-std::map<TopicPartitionName, GroupPartition> partitions_of_group(
-    const GroupInfo& group, const std::map<TopicPartitionName, int64_t>& committed);
+std::map<TopicPartitionName, GroupPartition> partitions_of_group(const GroupInfo& group,
+                                                                 const GroupOffsets& offsets);
 // Never negative, although a group can commit an offset beyond the end.
 std::optional<int64_t> consumer_lag(std::optional<int64_t> committed, std::optional<int64_t> end);
 
@@ -101,6 +135,12 @@ bool decode_consumer_protocol(Bytes bytes, Message& message) {
   protocol::Decoder in(bytes);
   const int16_t version = in.i16();
   return in.ok() && version >= 0 && protocol::decode(in, std::min(version, Message::kVersions.last), message);
+}
+
+template <class Response>
+ErrorCode first_error(const Response& response) {
+  return response.groups.empty() ? ErrorCode::kNone
+                                 : static_cast<ErrorCode>(response.groups.front().error_code);
 }
 
 // Asks a group's coordinator, also while it moves or loads. `error_of(response)` is the answer's code.

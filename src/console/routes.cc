@@ -25,6 +25,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/topics/{topic}/records/read", read_records, kRestricted},
     {"GET", "/groups", list_groups},
     {"GET", "/group", get_group},
+    {"DELETE", "/group", delete_group, kRestricted},
     {"GET", "/group/rebalances", get_rebalances},
     {"POST", "/group/offsets/preview", preview_offsets},
     {"PUT", "/group/offsets", commit_offsets, kRestricted},

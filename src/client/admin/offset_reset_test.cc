@@ -43,7 +43,7 @@ TEST(GroupReset, FailedLookupNamesThePartition) {
 
 TEST(GroupLag, CoversAssignedAndCommittedPartitionsAndIsNeverNegative) {
   const GroupInfo group{.members = {{}, {.assignment = {{"t", {1, 2}}}}}};
-  const auto partitions = partitions_of_group(group, {{{"t", 0}, 7}, {{"t", 1}, 8}});
+  const auto partitions = partitions_of_group(group, {{{{"t", 0}, 7}, {{"t", 1}, 8}}});
   ASSERT_EQ(partitions.size(), 3U);
   EXPECT_FALSE(partitions.at({"t", 0}).member);
   EXPECT_EQ(partitions.at({"t", 1}).member, 1U);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/admin/offset_reset.h"
+#include "client/share_offsets.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/partition_changes.h"
@@ -30,12 +31,12 @@ Result<client::ResetTarget> parse_reset_target(const Fields& body) {
 // All partitions of `topic`, or else those of `committed` that still exist.
 Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
     client::Cluster& cluster, const std::optional<std::string>& topic,
-    const std::map<client::TopicPartitionName, int64_t>& committed) {
+    const std::set<client::TopicPartitionName>& committed) {
   std::vector<std::string> topic_names;
   if (topic)
     topic_names.push_back(*topic);
   else
-    for (const auto& [name, offset] : committed)
+    for (const auto& name : committed)
       if (topic_names.empty() || topic_names.back() != name.topic) topic_names.push_back(name.topic);
   TRY_ASSIGN(const auto topics, client::named_topics(cluster, topic_names));
   std::vector<client::TopicPartitionName> names;
@@ -56,6 +57,46 @@ Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
   return names;
 }
 
+using NewOffsets = std::map<client::TopicPartitionName, int64_t>;
+using ResetResults = std::map<client::TopicPartitionName, ErrorCode>;
+
+std::unexpected<Error> unconfirmed_reset(const client::GroupInfo& group, const Error& error) {
+  return fail(
+      error.code,
+      fmt::format("Broker {}, the group's coordinator, did not respond. The offsets may have been changed.",
+                  group.coordinator.value));
+}
+
+Result<ResetResults> store_committed_offsets(client::Cluster& cluster, const client::GroupInfo& group,
+                                             const NewOffsets& offsets) {
+  const auto reply = cluster.ask_broker(group.coordinator, client::commit_request(group.name, offsets),
+                                        std::nullopt, client::kOffsetCommitVersions);
+  if (!reply) return unconfirmed_reset(group, reply.error());
+  ResetResults results;
+  for (const auto& topic : (*reply)->topics)
+    for (const auto& partition : topic.partitions)
+      results[{std::string(topic.name), partition.partition_index}] =
+          static_cast<ErrorCode>(partition.error_code);
+  return results;
+}
+
+Result<ResetResults> store_start_offsets(client::Cluster& cluster, const client::GroupInfo& group,
+                                         const NewOffsets& offsets) {
+  const auto reply =
+      cluster.ask_broker(group.coordinator, client::alter_share_offsets_request(group.name, offsets));
+  if (!reply) return unconfirmed_reset(group, reply.error());
+  const auto of_group = static_cast<ErrorCode>((*reply)->error_code);
+  if (of_group == ErrorCode::kNonEmptyGroup) return group_has_members();
+  ResetResults results;
+  for (const auto& [name, offset] : offsets) results[name] = of_group;
+  for (const auto& topic : (*reply)->responses)
+    for (const auto& partition : topic.partitions)
+      if (partition.error_code != 0)
+        results[{std::string(topic.topic_name), partition.partition_index}] =
+            static_cast<ErrorCode>(partition.error_code);
+  return results;
+}
+
 }  // namespace
 
 Result<json::Object> preview_offsets(const Call& call) {
@@ -67,8 +108,9 @@ Result<json::Object> preview_offsets(const Call& call) {
   Warnings about_members;
   BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
-  TRY_ASSIGN(const auto committed, read_group_offsets(brokers, group));
-  TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, committed));
+  TRY_ASSIGN(const auto current, read_group_offsets(brokers, group));
+  TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, current.partitions()));
+  TRY(current.check_known(names));
   std::set<BrokerId> unresponsive;
   TRY_ASSIGN(const auto found,
              client::find_offsets_once(call.cluster, client::reset_queries(names, target), unresponsive));
@@ -76,7 +118,7 @@ Result<json::Object> preview_offsets(const Call& call) {
     return fail(ErrorCode::kBrokerNotAvailable,
                 fmt::format("Broker {} did not respond, so the new offsets cannot be computed.",
                             unresponsive.begin()->value));
-  TRY_ASSIGN(const auto plans, client::plan_reset(names, target, committed, found));
+  TRY_ASSIGN(const auto plans, client::plan_reset(names, target, current.committed, found));
   json::Array offsets;
   for (const client::PlannedOffset& plan : plans)
     offsets.push_back(json::Object{{"topic", plan.name.topic},
@@ -97,18 +139,8 @@ Result<json::Object> commit_offsets(const Call& call) {
   TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   if (group.is_active()) return group_has_members();
 
-  const auto reply = call.cluster.ask_broker(group.coordinator, client::commit_request(id, offsets),
-                                             std::nullopt, client::kOffsetCommitVersions);
-  if (!reply)
-    return fail(
-        reply.error().code,
-        fmt::format("Broker {}, the group's coordinator, did not respond. The offsets may have been changed.",
-                    group.coordinator.value));
-  std::map<client::TopicPartitionName, ErrorCode> results;
-  for (const auto& topic : (*reply)->topics)
-    for (const auto& partition : topic.partitions)
-      results[{std::string(topic.name), partition.partition_index}] =
-          static_cast<ErrorCode>(partition.error_code);
+  TRY_ASSIGN(const ResetResults results, (group.is_share() ? store_start_offsets : store_committed_offsets)(
+                                             call.cluster, group, offsets));
   TRY(commit_outcome(results));
   return Warnings().done();
 }

@@ -1,9 +1,11 @@
 #include "console/api/group_reader.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "client/share_offsets.h"
 #include "metadata/cluster_image.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/find_coordinator.h"
@@ -41,11 +43,17 @@ Result<client::GroupInfo> describe_one_group(BrokerRequests& brokers, BrokerId c
 Result<client::GroupInfo> group_without_members(BrokerRequests& brokers, BrokerId coordinator,
                                                 const std::string& id) {
   TRY_ASSIGN(const auto reply,
-             send_to_group_coordinator(brokers, coordinator,
-                                       protocol::ListGroupsRequest{.types_filter = {"consumer"}}));
+             send_to_group_coordinator(
+                 brokers, coordinator,
+                 protocol::ListGroupsRequest{.types_filter = {"consumer", "share", "streams"}}));
   for (const auto& group : reply->groups)
     if (group.group_id == id)
-      return client::GroupInfo{id, "consumer", std::string(group.group_state), {}, coordinator, {}};
+      return client::GroupInfo{id,
+                               absl::AsciiStrToLower(std::string(group.group_type)),
+                               std::string(group.group_state),
+                               {},
+                               coordinator,
+                               {}};
   return group_failure(id, ErrorCode::kNotCoordinator);
 }
 
@@ -101,12 +109,17 @@ Result<client::GroupInfo> read_existing_group(const Call& call, BrokerRequests& 
   }
 }
 
-Result<std::map<client::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
-                                                                         const client::GroupInfo& group) {
+Result<client::GroupOffsets> read_group_offsets(BrokerRequests& brokers, const client::GroupInfo& group) {
+  if (group.is_share()) {
+    TRY_ASSIGN(const auto reply, send_to_group_coordinator(brokers, group.coordinator,
+                                                           client::share_offsets_request(group.name)));
+    return client::read_share_offsets(reply.message);
+  }
   TRY_ASSIGN(const auto reply,
              send_to_group_coordinator(brokers, group.coordinator, client::offset_fetch_request(group.name),
                                        client::kOffsetFetchVersions));
-  return client::read_committed_offsets(group.name, reply.message);
+  TRY_ASSIGN(auto committed, client::read_committed_offsets(group.name, reply.message));
+  return client::GroupOffsets{std::move(committed)};
 }
 
 void read_end_offsets(BrokerRequests& brokers, EndOffsets& ends, Warnings& warnings) {

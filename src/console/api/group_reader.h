@@ -16,13 +16,12 @@ std::unexpected<Error> group_failure(const std::string& id, ErrorCode code);
 Result<BrokerId> find_group_coordinator(const Call& call, const std::string& id);
 
 // Waits for a coordinator that moves or loads. GROUP_ID_NOT_FOUND if there is no such group.
-// Without the right to describe all topics of a group of the consumer protocol, the result has no members, and a warning.
+// Without the right to describe all topics of a group that is not classic, the result has no members, and a warning.
 Result<client::GroupInfo> read_existing_group(const Call& call, BrokerRequests& brokers,
                                               const std::string& id, Warnings& warnings);
 
 // Those of the topics that the user may describe.
-Result<std::map<client::TopicPartitionName, int64_t>> read_group_offsets(BrokerRequests& brokers,
-                                                                         const client::GroupInfo& group);
+Result<client::GroupOffsets> read_group_offsets(BrokerRequests& brokers, const client::GroupInfo& group);
 
 // High watermarks by topic and partition.
 using EndOffsets = std::map<std::string, std::map<int32_t, std::optional<int64_t>>, std::less<>>;

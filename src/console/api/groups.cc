@@ -3,11 +3,14 @@
 
 #include <algorithm>
 
+#include "client/share_offsets.h"
 #include "console/api/group_reader.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
+#include "console/api/partition_changes.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/consumer_group_describe.h"
+#include "protocol/messages/delete_groups.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/list_groups.h"
 #include "protocol/messages/offset_fetch.h"
@@ -20,6 +23,8 @@ constexpr size_t kMaxOffsetsPerPage = 200'000;   // no further groups are fetche
 constexpr size_t kMaxAssignmentBytes = 8 << 20;  // of one group's rows of assigned partitions
 constexpr size_t kAssignmentRowBytes = 100;      // without the topic's name
 constexpr protocol::VersionRange kBatchedOffsetFetch{8, client::kOffsetFetchVersions.last};
+constexpr const char* kShareOffsetsMissing =
+    "Some share partitions are not available, so their lag is missing.";
 
 void add_known_lag(std::optional<int64_t>& sum, std::optional<int64_t> lag) {
   if (lag) sum = sum.value_or(0) + *lag;
@@ -54,6 +59,8 @@ class GroupPage {
   void count_members() {
     std::map<BrokerId, protocol::DescribeGroupsRequest> classic;
     std::map<BrokerId, protocol::ConsumerGroupDescribeRequest> consumer;
+    std::map<BrokerId, protocol::ShareGroupDescribeRequest> share;
+    std::map<BrokerId, protocol::StreamsGroupDescribeRequest> streams;
     for (const client::ListedGroup& group : groups_) {
       if (group.state == "Empty")
         members_[group.name] = 0;
@@ -61,9 +68,15 @@ class GroupPage {
         classic[group.coordinator].groups.push_back(group.name);
       else if (type_of(group) == "consumer")
         consumer[group.coordinator].group_ids.push_back(group.name);
+      else if (type_of(group) == "share")
+        share[group.coordinator].group_ids.push_back(group.name);
+      else if (type_of(group) == "streams")
+        streams[group.coordinator].group_ids.push_back(group.name);
     }
     take_members(brokers_.send(std::move(classic)));
     take_members(brokers_.send(std::move(consumer)));
+    take_members(brokers_.send(std::move(share)));
+    take_members(brokers_.send(std::move(streams)));
   }
 
   void take_members(const auto& replies) {
@@ -95,13 +108,35 @@ class GroupPage {
       rest = rest.subspan(batch.size());
       std::map<BrokerId, protocol::OffsetFetchRequest> requests;
       for (const client::ListedGroup& group : batch)
-        requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
+        if (type_of(group) != "share")
+          requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
       for (auto& [broker, reply] : brokers_.send(std::move(requests), kBatchedOffsetFetch)) {
         offsets += name_partitions(reply.message, ends);
         all.push_back(std::move(reply));
       }
+      offsets += sum_share_lags(batch);
     }
     return all;
+  }
+
+  // Returns the number of partitions.
+  size_t sum_share_lags(std::span<const client::ListedGroup> groups) {
+    std::map<BrokerId, protocol::DescribeShareGroupOffsetsRequest> requests;
+    for (const client::ListedGroup& group : groups)
+      if (type_of(group) == "share")
+        requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
+    size_t count = 0;
+    for (const auto& [broker, reply] : brokers_.send(std::move(requests))) {
+      for (const auto& group : reply->groups) {
+        if (!accepts(group.error_code)) continue;
+        const client::GroupOffsets offsets = *client::read_share_offsets(group);
+        if (!offsets.errors.empty()) warnings_.add(kShareOffsetsMissing);
+        for (const auto& [name, lag] : offsets.share_lags)
+          add_known_lag(lags_[std::string(group.group_id)], lag);
+        count += offsets.share_lags.size();
+      }
+    }
+    return count;
   }
 
   size_t name_partitions(const protocol::OffsetFetchResponse& response, EndOffsets& ends) {
@@ -168,6 +203,11 @@ json::Array group_members_json(const client::GroupInfo& group) {
                                    {"client_id", member.client_id},
                                    {"host", member.host},
                                    {"assignment", std::move(assignment)}});
+    if (const auto& tasks = member.tasks)
+      members.back().as_object()["tasks"] = json::Object{{"process", tasks->process},
+                                                         {"active", json::array_of(tasks->active)},
+                                                         {"standby", json::array_of(tasks->standby)},
+                                                         {"warmup", json::array_of(tasks->warmup)}};
   }
   return members;
 }
@@ -206,8 +246,9 @@ Result<json::Object> get_group(const Call& call) {
   TRY_ASSIGN(client::GroupInfo group, read_existing_group(call, brokers, id, warnings));
   std::ranges::sort(group.members, {}, &client::GroupMember::id);  // the same order in each response
   drop_excess_assignments(group, warnings);
-  TRY_ASSIGN(const auto committed, read_group_offsets(brokers, group));
-  const auto partitions = client::partitions_of_group(group, committed);
+  TRY_ASSIGN(const auto progress, read_group_offsets(brokers, group));
+  if (!progress.errors.empty()) warnings.add(kShareOffsetsMissing);
+  const auto partitions = client::partitions_of_group(group, progress);
   EndOffsets ends;
   for (const auto& [name, partition] : partitions) ends[name.topic].try_emplace(name.partition);
   read_end_offsets(brokers, ends, warnings);
@@ -216,7 +257,7 @@ Result<json::Object> get_group(const Call& call) {
   std::optional<int64_t> total;
   for (const auto& [name, partition] : partitions) {
     const std::optional<int64_t> end = ends[name.topic][name.partition];
-    const std::optional<int64_t> lag = client::consumer_lag(partition.committed, end);
+    const std::optional<int64_t> lag = progress.lag(name, end);
     add_known_lag(total, lag);
     offsets.push_back(json::Object{{"topic", name.topic},
                                    {"partition", name.partition},
@@ -234,6 +275,26 @@ Result<json::Object> get_group(const Call& call) {
                       {"offsets", std::move(offsets)},
                       {"lag", json::or_null(total)},
                       {"warnings", warnings.to_json()}};
+}
+
+Result<json::Object> delete_group(const Call& call) {
+  TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
+  TRY_ASSIGN(const BrokerId coordinator, find_group_coordinator(call, id));
+  const auto reply =
+      call.cluster.ask_broker(coordinator, protocol::DeleteGroupsRequest{.groups_names = {id}});
+  if (!reply || (*reply)->results.empty())
+    return fail(
+        ErrorCode::kBrokerNotAvailable,
+        fmt::format("Broker {}, the group's coordinator, did not respond. The group may have been deleted.",
+                    coordinator.value));
+  switch (const auto error = static_cast<ErrorCode>((*reply)->results.front().error_code)) {
+    case ErrorCode::kNone: return Warnings().done();
+    case ErrorCode::kNonEmptyGroup: return group_has_members();
+    case ErrorCode::kGroupIdNotFound: return group_failure(id, error);
+    case ErrorCode::kGroupAuthorizationFailed:
+      return fail(error, fmt::format("You may not delete the group \"{}\".", id));
+    default: return fail(error, fmt::format("Deleting the group \"{}\" failed: {}.", id, error_name(error)));
+  }
 }
 
 }  // namespace moldau::console

@@ -35,6 +35,7 @@ Result<json::Object> produce_record(const Call& call);
 // groups.cc
 Result<json::Object> list_groups(const Call& call);
 Result<json::Object> get_group(const Call& call);
+Result<json::Object> delete_group(const Call& call);
 
 // group_offsets.cc
 Result<json::Object> preview_offsets(const Call& call);
