@@ -19,6 +19,7 @@ set(EXTERNAL_security_sasl_mechanisms ${STATIC_cjose} ${STATIC_jansson} ${STATIC
 set(EXTERNAL_security_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded when it is needed
 set(EXTERNAL_coordinator_group_consumer ${STATIC_re2})  # xxHash is used as a header
 set(EXTERNAL_coordinator_transaction_driver ${STATIC_re2})
+set(EXTERNAL_telemetry ${STATIC_re2})  # protozero has only headers
 set(EXTERNAL_http ${STATIC_boost_url})
 
 function(moldau_target_name folder out)
@@ -27,11 +28,11 @@ function(moldau_target_name folder out)
 endfunction()
 
 # With their subfolders.
-set(COLD_FOLDERS http security/sasl/mechanisms security/sasl/driver net/login admin/health server client cli console cmd)
+set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver net/login admin/health server client cli console cmd)
 list(JOIN COLD_FOLDERS "|" cold_pattern)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS http security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
+set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 # Most tests link sim, and its subfolders need the whole server. The console's assets change with every edit of a page.
 set(UNMERGED_FOLDERS sim console/assets cmd)
