@@ -16,6 +16,7 @@
 #include "api/cluster/envelope.h"
 #include "api/cluster/metadata.h"
 #include "api/cluster/metadata_fetch.h"
+#include "api/cluster/telemetry.h"
 #include "api/cluster/voting.h"
 #include "api/data/fetch.h"
 #include "api/data/init_producer_id.h"
@@ -111,6 +112,8 @@ constexpr auto broker_routes() {
       {ApiKey::kListTransactions, handle_list_transactions, kInHandler},
       {ApiKey::kConsumerGroupHeartbeat, handle_consumer_group_heartbeat, kInHandler},
       {ApiKey::kConsumerGroupDescribe, handle_consumer_group_describe, kInHandler},
+      {ApiKey::kGetTelemetrySubscriptions, handle_get_telemetry_subscriptions, kInHandler},
+      {ApiKey::kPushTelemetry, handle_push_telemetry, kInHandler},
       {ApiKey::kListConfigResources, handle_list_config_resources, AccessRule::cluster(kDescribeConfigs)},
       {ApiKey::kDescribeTopicPartitions, handle_describe_topic_partitions, kInHandler},
       {ApiKey::kShareGroupHeartbeat, handle_share_group_heartbeat, kInHandler},

@@ -29,6 +29,10 @@
 #include "ports/voting.h"
 #include "protocol/api_info.h"
 
+namespace moldau::telemetry {
+class Collector;
+}
+
 namespace moldau::api {
 
 class Authorization;
@@ -96,6 +100,7 @@ struct Services {
   bool unstable_api_versions = false;       // unstable.api.versions.enable
   int32_t max_described_partitions = 2000;  // max.request.partition.size.limit
   quota::NodeQuotas* quotas = nullptr;
+  std::shared_ptr<telemetry::Collector> telemetry;          // null: telemetry.enable is false
   std::shared_ptr<ShareDelivery> share_delivery = nullptr;  // null: this node is no broker
 
   // Brokers pass on what a controller has to do; a controller does it or isn't the active one.

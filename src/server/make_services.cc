@@ -3,6 +3,7 @@
 #include "controller/status/controller_status.h"
 #include "metadata/backup/node_backup.h"
 #include "server/coordinator_options.h"
+#include "telemetry/driver/collector.h"
 
 namespace moldau::server {
 namespace {
@@ -63,6 +64,11 @@ std::unique_ptr<api::Services> make_services(const ServiceParts& parts, const No
   services->unstable_api_versions = options.boolean("unstable.api.versions.enable");
   services->max_described_partitions =
       static_cast<int32_t>(options.integer("max.request.partition.size.limit"));
+  if (parts.broker && options.boolean("telemetry.enable"))
+    services->telemetry = std::make_shared<telemetry::Collector>(
+        parts.runtime, parts.images,
+        telemetry::TelemetryLimits{static_cast<int32_t>(options.integer("telemetry.max.bytes")),
+                                   static_cast<size_t>(options.integer("telemetry.max.series"))});
   const auto lanes = parts.runtime.lanes().size();
   const auto slots = static_cast<size_t>(options.integer("max.incremental.fetch.session.cache.slots"));
   services->fetch_counters.resize(lanes);

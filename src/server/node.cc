@@ -33,6 +33,7 @@
 #include "server/node_configs.h"
 #include "server/own_quorum.h"
 #include "server/storage.h"
+#include "telemetry/driver/collector.h"
 
 namespace moldau::server {
 namespace {
@@ -386,6 +387,7 @@ void Node::Core::add_metrics() {
   storage_->raft->add_metrics(metrics_);
   storage_service_->add_metrics(metrics_);
   clients_.quotas().add_metrics(metrics_);
+  if (services_->telemetry) services_->telemetry->add_metrics(metrics_);
   metrics::ReplicaParts replicas{services_->fetch_counters,
                                  static_cast<int32_t>(options_.integer("min.insync.replicas")),
                                  options_.integer("transaction.max.timeout.ms")};

@@ -1,5 +1,6 @@
 #include "api/cluster/api_versions.h"
 
+#include "api/cluster/telemetry.h"
 #include "api/dispatcher.h"
 #include "api/services.h"
 #include "protocol/messages/api_versions.h"
@@ -42,9 +43,11 @@ ErrorCode check(const Services& services, const io::Lane& lane, const ApiVersion
              : ErrorCode::kNone;
 }
 
-void add_apis(ApiVersionsResponse& response, protocol::ListenerKind kind, bool unstable) {
+void add_apis(ApiVersionsResponse& response, protocol::ListenerKind kind, const Services& services) {
   for (const Route& route : routes(kind)) {
-    const auto range = protocol::advertised_versions(protocol::api_info(route.key), kind, unstable);
+    if (is_telemetry(route.key) && !services.telemetry) continue;
+    const auto range =
+        protocol::advertised_versions(protocol::api_info(route.key), kind, services.unstable_api_versions);
     if (!range.empty())
       response.api_keys.push_back({static_cast<int16_t>(route.key), range.first, range.last});
   }
@@ -75,7 +78,7 @@ void answer(Services& services, Call call, protocol::ListenerKind kind) {
     call.client().client_software = request->client_software_name;
     call.client().client_version = request->client_software_version;
   }
-  add_apis(response, kind, services.unstable_api_versions);
+  add_apis(response, kind, services);
   add_features(response, services.image(call.lane()), services.quorum.kraft_version(call.lane()),
                call.version());
   call.reply(response);

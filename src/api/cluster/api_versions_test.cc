@@ -34,7 +34,7 @@ TEST_F(ApiVersionsTest, TellsWhatIsServedHereInEveryVersion) {
   for (int16_t version = 0; version <= 5; ++version) {
     const auto response = bench.ask(from(), version);
     EXPECT_EQ(response.error_code, 0);
-    ASSERT_EQ(response.api_keys.size(), routes(protocol::ListenerKind::kBroker).size());
+    ASSERT_EQ(response.api_keys.size(), routes(protocol::ListenerKind::kBroker).size() - 2);  // no telemetry
     const auto& produce = response.api_keys[0];
     EXPECT_EQ(produce.api_key, 0);
     EXPECT_EQ(produce.min_version, 0);  // for librdkafka (KAFKA-18659)

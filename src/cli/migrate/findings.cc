@@ -53,7 +53,8 @@ class Judge {
            "signed with SHA-1, that depend on an expired trusted certificate, or whose authority has an "
            "extended key usage without clientAuth.");
     if (!facts_.telemetry_subscriptions.empty())
-      warn("client_telemetry", fmt::format("Moldau collects no client telemetry for these subscriptions: {}.",
+      warn("client_telemetry", fmt::format("These subscriptions need telemetry.enable=true on Moldau, which "
+                                           "shows the metrics in /metrics and runs no plugin: {}.",
                                            some_of(facts_.telemetry_subscriptions)));
     return std::move(found_);
   }
