@@ -96,6 +96,7 @@ bool is_expression(std::string_view text) {
       if (c == ']') open.pop_back(), repeatable = true;
     } else if (c == '[' || c == '(') {
       open += c, repeatable = false;
+      if (text.substr(i).starts_with("(?:") || text.substr(i).starts_with("(?i")) ++i;
     } else if (c == ')') {
       if (open.empty()) return false;
       open.pop_back(), repeatable = true;
