@@ -25,8 +25,8 @@ void write_share_counters(metrics::PrometheusText& out, const std::vector<LaneSa
   }
   out.family("moldau_share_records_total", "counter", "records of share groups, by what happened to them");
   for (const auto& [name, count] : kEvents) out.sample().label("event", name).value(sum.counts.*count);
-  out.counter("moldau_share_state_retries_total", "failed attempts to load or store a share partition",
-              sum.state_failures);
+  out.counter("moldau_share_partition_state_failures_total",
+              "failed attempts to load or store a share partition", sum.state_failures);
 }
 
 void write_share_windows(metrics::PrometheusText& out, const ClusterImage& image,
