@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 #include "io/lane.h"
 
 namespace moldau::ports {

@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "base/result.h"
-#include "base/share_state_request.h"
+#include "base/share/share_state_request.h"
 #include "io/lane.h"
 #include "metadata/cluster_image.h"
 

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "base/result.h"
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 #include "io/lane.h"
 
 namespace moldau::ports {

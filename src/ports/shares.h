@@ -13,7 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 #include "io/file_system.h"
 #include "io/lane.h"
 #include "ports/response_files.h"

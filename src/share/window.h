@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 #include "base/time.h"
 
 namespace moldau::delivery {

@@ -3,7 +3,7 @@
 #include <span>
 #include <vector>
 
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 
 namespace moldau::share_state {
 

@@ -1,6 +1,6 @@
 #include "coordinator/share/state_records.h"
 
-#include "base/share_state_request.h"
+#include "base/share/share_state_request.h"
 #include "protocol/coordinator/share_snapshot.h"
 #include "protocol/coordinator/share_update.h"
 #include "protocol/frame.h"

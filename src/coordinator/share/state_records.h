@@ -1,7 +1,7 @@
 // The records of __share_group_state, in Kafka's encoding.
 #pragma once
 #include "base/result.h"
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 #include "coordinator/common/shard_write.h"
 
 namespace moldau::share_state {

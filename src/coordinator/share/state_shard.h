@@ -9,7 +9,7 @@
 #include <functional>
 #include <map>
 
-#include "base/share_state_request.h"
+#include "base/share/share_state_request.h"
 #include "coordinator/share/state_records.h"
 
 namespace moldau::share_state {

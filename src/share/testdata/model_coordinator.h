@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 
 namespace moldau::test {
 

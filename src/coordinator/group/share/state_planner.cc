@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 #include "metadata/features.h"
 
 namespace moldau::share_group {

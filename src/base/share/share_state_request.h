@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/share_state.h"
+#include "base/share/share_state.h"
 
 namespace moldau {
 
