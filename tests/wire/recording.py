@@ -197,10 +197,10 @@ class Scenario:
                    ["topics"][0]["error_code"] == 3, 30, f"{name} to be gone")
 
 
-def scenario(within=120, alone=False):
+def scenario(within=120, alone=False, properties=None):
     def register(function):
         def run(context):
-            s = Scenario(context.broker)
+            s = Scenario(context.new_broker(properties).start() if properties else context.broker)
             function(s)
             notes = json.loads(json.dumps(s.notes))
             if context.options.record:
