@@ -27,7 +27,7 @@ struct Committer {
 };
 
 // Checks each partition of a commit; an error fails the whole request. Empty: all are allowed. Valid until the group changes.
-using CommitPermit = std::function<ErrorCode(const TopicPartition&)>;
+using CommitPermit = std::function<ErrorCode(std::string_view topic, const TopicPartition&)>;
 
 class Group {
  public:

@@ -92,7 +92,7 @@ Result<CommitPermit> ConsumerGroup::permit_commit(const Committer& committer) co
   if (committer.epoch == member->current->epoch) return CommitPermit();
   if (committer.epoch > member->current->epoch) return fail(wrong_epoch(*member));
   // A member that sends an older epoch may commit the partitions that it has owned since then (KIP-1251).
-  return [member, epoch = committer.epoch](const TopicPartition& partition) {
+  return [member, epoch = committer.epoch](std::string_view /*topic*/, const TopicPartition& partition) {
     const OwnedPartition* owned = member->current->owned(partition);
     return owned && owned->epoch <= epoch ? ErrorCode::kNone : wrong_epoch(*member);
   };

@@ -74,7 +74,7 @@ Outcome<protocol::OffsetCommitResponse> OffsetManager::commit(const protocol::Of
       answered.partitions.push_back({p.partition_index, static_cast<int16_t>(error)});
       if (too_long) continue;
       const TopicPartition partition{topic.topic_id, PartitionId(p.partition_index)};
-      if (const ErrorCode stale = *permit ? (*permit)(partition) : ErrorCode::kNone;
+      if (const ErrorCode stale = *permit ? (*permit)(topic.name, partition) : ErrorCode::kNone;
           stale != ErrorCode::kNone)
         return refuse(stale);
       if (std::ranges::binary_search(deleted_topics, topic.topic_id)) continue;
