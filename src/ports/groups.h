@@ -11,6 +11,7 @@
 #include "ports/kept_any.h"
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/consumer_group_heartbeat.h"
+#include "protocol/messages/create_topics.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/describe_groups.h"
 #include "protocol/messages/heartbeat.h"
@@ -20,6 +21,9 @@
 #include "protocol/messages/offset_commit.h"
 #include "protocol/messages/offset_delete.h"
 #include "protocol/messages/offset_fetch.h"
+#include "protocol/messages/streams_group_describe.h"
+#include "protocol/messages/streams_group_heartbeat.h"
+#include "protocol/messages/streams_group_topology_description_update.h"
 #include "protocol/messages/sync_group.h"
 
 namespace moldau::ports {
@@ -29,6 +33,7 @@ namespace moldau::ports {
 //   OffsetFetch     `groups` is filled in, and topics have names.
 //   OffsetCommit    Topics are known to exist, and have names and ids.
 //   ConsumerGroup*  group.version allows them. They fail with UNSUPPORTED_VERSION if the broker's configuration does not.
+//   StreamsGroup*   streams.version allows them, and the topics of a topology have legal names.
 // If a request names several groups, each has its own error in the response.
 struct GroupCommand {
   RequestContext context;
@@ -36,6 +41,8 @@ struct GroupCommand {
   Answer<protocol::AnyMessage> answer;
   // Makes an OffsetCommit a TxnOffsetCommit. The context has the OffsetCommit version with the same error codes.
   std::optional<TransactionalWriter> writer;
+  // For a StreamsGroupHeartbeat. Before a successful response, it receives the internal topics that the caller should create.
+  std::shared_ptr<Kept<protocol::CreateTopicsRequest>> missing_topics = nullptr;
 };
 
 class GroupsPort {

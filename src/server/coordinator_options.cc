@@ -40,6 +40,24 @@ consumer::Options consumer_options(const NodeOptions& options) {
   return out;
 }
 
+streams::Options streams_options(const NodeOptions& options) {
+  const auto number = [&](const std::string& key) {
+    return static_cast<int32_t>(options.integer("group.streams." + key));
+  };
+  streams::Options out{group_timing(options, "group.streams.")};
+  const std::string protocols = lower_case(options.text("group.coordinator.rebalance.protocols"));
+  out.enabled = std::ranges::count(config::split_list(protocols), std::string_view("streams")) > 0;
+  out.max_size = number("max.size");
+  out.initial_delay_ms = number("initial.rebalance.delay.ms");
+  out.standby_replicas = number("num.standby.replicas");
+  out.max_standby_replicas = number("max.standby.replicas");
+  out.task_offset_interval_ms = number("task.offset.interval.ms");
+  out.min_task_offset_interval_ms = number("min.task.offset.interval.ms");
+  out.acceptable_recovery_lag = options.integer("group.streams.acceptable.recovery.lag");
+  out.rack_tags = options.text("group.streams.rack.aware.assignment.tags");
+  return out;
+}
+
 // The keys have no range.
 Codec codec_or_none(int32_t number) {
   return number >= 0 && number <= static_cast<int32_t>(Codec::kZstd) ? static_cast<Codec>(number)
@@ -59,6 +77,7 @@ CoordinatorOptions coordinator_options(const NodeOptions& options) {
   out.groups.offsets.retention_ms = options.integer("offsets.retention.minutes") * 60'000;
   out.groups.offsets.check_interval = from_ms(options.integer("offsets.retention.check.interval.ms"));
   out.groups.consumer = consumer_options(options);
+  out.groups.streams = streams_options(options);
   out.shares = {
       group_timing(options, "group.share."), number("group.share.max.size"),
       std::max(number("group.share.initialize.retry.interval.ms"), number("offsets.commit.timeout.ms"))};

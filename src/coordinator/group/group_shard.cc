@@ -6,13 +6,15 @@
 #include "base/ascii.h"
 #include "base/assert.h"
 #include "coordinator/group/classic/group_replies.h"
+#include "coordinator/group/streams/streams_kind.h"
 
 namespace moldau {
 
 GroupShard::GroupShard(const GroupOptions& options)
     : offset_manager_(groups_, offsets_, options.offsets),
       classic_(add_kind<ClassicKind>(options.classic)),
-      consumers_(add_kind<consumer::ConsumerKind>(classic_, options.consumer)) {}
+      consumers_(add_kind<consumer::ConsumerKind>(classic_, options.consumer)),
+      streams_(add_kind<streams::StreamsKind>(options.streams)) {}
 
 GroupKind& GroupShard::adopt(std::unique_ptr<GroupKind> kind) {
   for (const protocol::GroupRecordType type : kind->record_types()) {
@@ -67,7 +69,8 @@ Effects GroupShard::join(const protocol::JoinGroupRequest& request, const GroupC
   const Group* any = groups_.find(request.group_id);
   const auto* group = dynamic_cast<const consumer::ConsumerGroup*>(any);
   if (group && !group->is_empty()) return consumers_.join(*group, request, client, call, fresh, now);
-  if (any && !group && !dynamic_cast<const ClassicGroup*>(any))
+  const bool converts = group || (dynamic_cast<const streams::StreamsGroup*>(any) && any->is_empty());
+  if (any && !converts && !dynamic_cast<const ClassicGroup*>(any))
     return refused_join(call, request.member_id, ErrorCode::kInconsistentGroupProtocol);
   return classic_.join(request, client, call, fresh, now);
 }

@@ -18,16 +18,21 @@
 #include "coordinator/group/classic/classic_kind.h"
 #include "coordinator/group/consumer/consumer_kind.h"
 #include "coordinator/group/offsets/offset_manager.h"
+#include "coordinator/group/streams/streams_options.h"
 #include "protocol/messages/delete_groups.h"
 #include "protocol/messages/list_groups.h"
 
 namespace moldau {
+namespace streams {
+class StreamsKind;
+}
 
 // The broker's configuration. The defaults are Kafka's.
 struct GroupOptions {
   ClassicOptions classic;
   OffsetOptions offsets;
   consumer::Options consumer;
+  streams::Options streams;
 };
 
 class GroupShard {
@@ -85,6 +90,7 @@ class GroupShard {
   const OffsetManager& offset_manager() const { return offset_manager_; }
   const ClassicKind& classic() const { return classic_; }
   consumer::ConsumerKind& consumers() { return consumers_; }
+  streams::StreamsKind& streams_groups() { return streams_; }
 
  private:
   GroupKind& adopt(std::unique_ptr<GroupKind> kind);
@@ -97,6 +103,7 @@ class GroupShard {
   std::map<protocol::GroupRecordType, GroupKind*> kind_by_record_;
   ClassicKind& classic_;
   consumer::ConsumerKind& consumers_;
+  streams::StreamsKind& streams_;
   // The group of the last replayed offset. It exists until a record of another type is replayed (GS1).
   std::optional<std::string> ensured_group_;
 };

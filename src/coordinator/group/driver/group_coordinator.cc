@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "coordinator/group/streams/streams_kind.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {
@@ -41,6 +42,7 @@ GroupShard::Filter list_filter(const auto& names) {
   GroupShard::Filter out;
   for (const std::string_view name : names) {
     std::string text = lower_case(name);
+    if (text == "not_ready") text = "notready";  // Kafka's filter has this spelling
     out.insert(std::ranges::count(kFilterNames, text) > 0 ? std::move(text) : "");
   }
   return out;
@@ -77,6 +79,7 @@ Response described_groups(std::vector<typename Response::DescribedGroup> groups)
 GroupCoordinator::GroupCoordinator(const Parts& parts, const CoordinatorOptions& options)
     : runtime_(parts.runtime),
       consumer_options_(options.groups.consumer),
+      serves_streams_(options.groups.streams.enabled),
       shards_({parts.runtime, parts.partitions, parts.self, std::string(kOffsetsTopic),
                "After the restart most groups map to another partition and lose their committed offsets: "
                "save the offsets first, and restart all brokers together",
@@ -114,7 +117,8 @@ void GroupCoordinator::execute(Command command) {
   dispatch<HeartbeatRequest, ConsumerGroupHeartbeatRequest, OffsetCommitRequest, OffsetFetchRequest,
            JoinGroupRequest, SyncGroupRequest, LeaveGroupRequest, OffsetDeleteRequest, DescribeGroupsRequest,
            ConsumerGroupDescribeRequest, ShareGroupHeartbeatRequest, ShareGroupDescribeRequest,
-           DeleteGroupsRequest, ListGroupsRequest>(command);
+           DeleteGroupsRequest, ListGroupsRequest, StreamsGroupHeartbeatRequest, StreamsGroupDescribeRequest,
+           StreamsGroupTopologyDescriptionUpdateRequest>(command);
 }
 
 template <class Request, class... Others>
@@ -319,6 +323,45 @@ void GroupCoordinator::serve(const protocol::ListGroupsRequest& request, Command
         }
         answer(kept_response(std::move(response)));
       });
+}
+
+// ---- streams groups
+
+void GroupCoordinator::serve(const protocol::StreamsGroupHeartbeatRequest& request, Command command) {
+  if (!serves_streams_) return command.answer(fail(ErrorCode::kUnsupportedVersion));
+  if (const Status valid = streams::check_heartbeat(request); !valid)
+    return command.answer(std::unexpected(valid.error()));
+  const auto plan = [&request, missing = command.missing_topics](
+                        HostedGroups& groups, const GroupClient& client,
+                        Moment now) -> Result<Outcome<streams::HeartbeatResponse>> {
+    auto outcome = groups.shard().streams_groups().heartbeat(request, client, now);
+    if (outcome && missing && !outcome->missing_topics.topics.empty())
+      *missing = ports::self_contained(std::move(outcome->missing_topics));
+    return outcome;
+  };
+  operate(request.group_id, std::move(command), plan);
+}
+
+void GroupCoordinator::serve(const protocol::StreamsGroupDescribeRequest& request, Command command) {
+  if (!serves_streams_) return command.answer(fail(ErrorCode::kUnsupportedVersion));
+  const auto plan = [&](HostedGroups& hosted, size_t i, Arena& arena, Effects&) {
+    return hosted.shard().streams_groups().describe(request.group_ids[i],
+                                                    request.include_topology_description, arena);
+  };
+  each_group(request.group_ids, std::move(command), plan,
+             described_groups<protocol::StreamsGroupDescribeResponse>);
+}
+
+void GroupCoordinator::serve(const protocol::StreamsGroupTopologyDescriptionUpdateRequest& request,
+                             Command command) {
+  if (!serves_streams_) return command.answer(fail(ErrorCode::kUnsupportedVersion));
+  if (const Status valid = streams::check_ids(request.group_id, request.member_id); !valid)
+    return command.answer(std::unexpected(valid.error()));
+  using Updated = Result<Outcome<streams::DescriptionUpdate::Response>>;
+  operate(request.group_id, std::move(command), [&](HostedGroups& groups, const auto&, Moment) -> Updated {
+    TRY(groups.shard().streams_groups().update_description(request));
+    return {};
+  });
 }
 
 // ---- metrics

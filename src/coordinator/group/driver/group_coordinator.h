@@ -78,6 +78,9 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
   void serve(const protocol::ShareGroupDescribeRequest&, Command);
   void serve(const protocol::DeleteGroupsRequest&, Command);
   void serve(const protocol::ListGroupsRequest&, Command);
+  void serve(const protocol::StreamsGroupHeartbeatRequest&, Command);
+  void serve(const protocol::StreamsGroupDescribeRequest&, Command);
+  void serve(const protocol::StreamsGroupTopologyDescriptionUpdateRequest&, Command);
 
   template <class Request, class... Others>
   void dispatch(Command& command);
@@ -91,6 +94,7 @@ class GroupCoordinator final : public ports::GroupsPort, public ImageSubscriber 
 
   io::Runtime& runtime_;
   const consumer::Options consumer_options_;
+  const bool serves_streams_;
   CoordinatorRuntime<HostedGroups> shards_;
   std::shared_ptr<const ClusterImage> image_;
   ShareOffsets share_offsets_;
