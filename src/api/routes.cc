@@ -33,6 +33,7 @@
 #include "api/groups/offset_delete.h"
 #include "api/groups/offset_fetch.h"
 #include "api/groups/share_groups.h"
+#include "api/groups/streams_groups.h"
 #include "api/security/acls.h"
 #include "api/security/describe_scram.h"
 #include "api/security/sasl.h"
@@ -127,9 +128,12 @@ constexpr auto broker_routes() {
       {ApiKey::kWriteShareGroupState, handle_write_share_group_state, kBetweenNodes, true},
       {ApiKey::kDeleteShareGroupState, handle_delete_share_group_state, kBetweenNodes},
       {ApiKey::kReadShareGroupStateSummary, handle_read_share_group_state_summary, kBetweenNodes},
+      {ApiKey::kStreamsGroupHeartbeat, handle_streams_group_heartbeat, kInHandler},
+      {ApiKey::kStreamsGroupDescribe, handle_streams_group_describe, kInHandler},
       {ApiKey::kDescribeShareGroupOffsets, handle_describe_share_group_offsets, kInHandler},
       {ApiKey::kAlterShareGroupOffsets, handle_alter_share_group_offsets, kInHandler},
       {ApiKey::kDeleteShareGroupOffsets, handle_delete_share_group_offsets, kInHandler},
+      {ApiKey::kStreamsGroupTopologyDescriptionUpdate, handle_streams_description_update, kInHandler},
       {ApiKey::kUnregisterController, handle_controller_command, kAltersCluster},
   });
 }
