@@ -2,8 +2,21 @@
 
 #include "coordinator/group/group_shard.h"
 #include "coordinator/group/share/share_group.h"
+#include "coordinator/group/streams/streams_group.h"
 
 namespace moldau {
+namespace {
+
+GroupSample::Streams sample_tasks(const streams::StreamsGroup& group) {
+  GroupSample::Streams out{group.listing().state};
+  group.members().for_each([&](const std::string& /*id*/, const streams::Member& member) {
+    for (const auto& [task, copy] : member.current->assigned)
+      ++(copy.role == streams::Role::kActive ? out.active_tasks : out.standby_tasks);
+  });
+  return out;
+}
+
+}  // namespace
 
 GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_t max_items) {
   GroupSamples out;
@@ -14,6 +27,10 @@ GroupSamples sample_groups(const GroupShard& shard, std::string_view from, size_
     GroupSample& group = out.groups.emplace_back();
     group.id = at->first;
     group.members = static_cast<int64_t>(at->second->size());
+    if (const auto* with_tasks = dynamic_cast<const streams::StreamsGroup*>(at->second.get())) {
+      group.streams = sample_tasks(*with_tasks);
+      items += static_cast<size_t>(group.streams->active_tasks + group.streams->standby_tasks);
+    }
     if (const auto* share = dynamic_cast<const share_group::ShareGroup*>(at->second.get()))
       group.share = share->state;
     const OffsetStore::Topics* topics = shard.offsets().of_group(at->first);

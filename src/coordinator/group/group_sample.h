@@ -26,11 +26,16 @@ struct GroupSample {
     Uuid id;  // zero if no record has it
     std::vector<Committed> offsets;
   };
+  struct Streams {
+    std::string_view state;  // a string literal
+    int64_t active_tasks = 0, standby_tasks = 0;
+  };
   std::string id;
   int64_t members = 0;
   std::vector<Topic> topics;
   // Only a share group has this. Its topics are filled in later, from the share coordinators.
   std::shared_ptr<const share_group::StatePartitions> share = nullptr;
+  std::optional<Streams> streams = std::nullopt;
 };
 
 struct GroupSamples {

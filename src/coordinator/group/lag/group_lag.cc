@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "coordinator/group/lag/lag_text.h"
+#include "coordinator/group/lag/streams_text.h"
 #include "metadata/features.h"
 
 namespace moldau {
@@ -75,7 +76,7 @@ void GroupLag::render(HighWatermarks high_watermarks) {
        image = groups_.image()]() mutable {
         // ListOffsets uses names. If a topic was deleted meanwhile, the result may be that of a new topic.
         absl::erase_if(found, [&](const auto& entry) { return !image->topic(entry.first.topic_id); });
-        return lag_text(groups, found, kMaxTextBytes);
+        return lag_text(groups, found, kMaxTextBytes) + streams_text(groups);
       },
       collection_->lifetime.guard([this](std::string text) { finish(std::move(text)); }));
 }
