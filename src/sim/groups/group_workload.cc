@@ -40,6 +40,10 @@ void GroupWorkload::start() {
   });
 }
 
+std::vector<ProgressGoal> GroupWorkload::progress_goals() const {
+  return {{"the group", 4, [this] { return group_.accepted_commits; }}};
+}
+
 void GroupWorkload::describe() {
   const protocol::ConsumerGroupDescribeRequest request{{group_.id}};
   observer_.send(group_.coordinator, request, 1,

@@ -4,12 +4,13 @@
 #pragma once
 #include <list>
 
+#include "sim/clients/workload.h"
 #include "sim/groups/group_consumer.h"
 #include "sim/groups/group_topics.h"
 
 namespace moldau::sim {
 
-class GroupWorkload {
+class GroupWorkload final : public Workload {
  public:
   struct Options {
     std::map<std::string, std::string> topic_configs;
@@ -21,10 +22,10 @@ class GroupWorkload {
 
   GroupWorkload(const ClientWorld& clients, Options options);
 
-  void start();
-  int64_t accepted_commits() const { return group_.accepted_commits; }
+  void start() override;
+  std::vector<ProgressGoal> progress_goals() const override;
   // After all faults have healed. Waits until the group is stable, and reports the ledger's faults.
-  void finish(const RunUntil& run_until);
+  void finish(const RunUntil& run_until) override;
 
  private:
   void describe();

@@ -73,7 +73,19 @@ void TransactionWorkload::watch_offsets() {
               });
 }
 
-void TransactionWorkload::finish(const RunUntil& run_until, InvariantReport& report) {
+std::vector<ProgressGoal> TransactionWorkload::progress_goals() const {
+  std::vector<ProgressGoal> goals;
+  goals.reserve(producers_.size());
+  for (const TransactionalProducer& producer : producers_)
+    goals.push_back({.client = "a transactional producer",
+                     .increase = 2,
+                     .count = [&producer] { return producer.committed(); },
+                     .needs_broker_links = true});
+  return goals;
+}
+
+void TransactionWorkload::finish(const RunUntil& run_until) {
+  InvariantReport& report = clients_.report;
   const auto await = [&](const std::string& problem, const std::function<bool()>& condition) {
     if (run_until(condition)) return true;
     if (report.clean()) report.violate("hanging transaction", "all has healed, and " + problem);

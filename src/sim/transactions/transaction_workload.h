@@ -7,12 +7,12 @@
 
 #include "protocol/messages/fetch.h"
 #include "record/record_reader.h"
-#include "sim/invariants/invariant_report.h"
+#include "sim/clients/workload.h"
 #include "sim/transactions/transactional_producer.h"
 
 namespace moldau::sim {
 
-class TransactionWorkload {
+class TransactionWorkload final : public Workload {
  public:
   struct Options {
     int16_t replicas = 3;
@@ -23,10 +23,10 @@ class TransactionWorkload {
 
   TransactionWorkload(const ClientWorld& clients, Options options);
 
-  void start() { create_topic(); }
-  const std::list<TransactionalProducer>& producers() const { return producers_; }
+  void start() override { create_topic(); }
+  std::vector<ProgressGoal> progress_goals() const override;
   // After all faults have healed. Stops the producers and waits until no transaction is open, then checks the outcome.
-  void finish(const RunUntil& run_until, InvariantReport& report);
+  void finish(const RunUntil& run_until) override;
 
  private:
   struct Reader {

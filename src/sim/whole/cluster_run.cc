@@ -8,13 +8,12 @@
 #include "protocol/messages/create_topics.h"
 #include "sim/clients/record_workload.h"
 #include "sim/compaction/compaction_workload.h"
-#include "sim/groups/group_workload.h"
 #include "sim/groups/steady_group.h"
 #include "sim/history/history_checker.h"
-#include "sim/transactions/transaction_workload.h"
 #include "sim/whole/checked_fetcher.h"
 #include "sim/whole/cluster_admin.h"
 #include "sim/whole/cluster_faults.h"
+#include "sim/whole/cluster_workloads.h"
 #include "sim/whole/stalled_disks.h"
 
 namespace moldau::sim {
@@ -69,8 +68,7 @@ class ClusterRun {
     records_.end();
     for (const auto& fetcher : fetchers_) fetcher->end();
     steady_group_.reset();
-    transactions_.reset();
-    groups_.reset();
+    workloads_.clear();
     compaction_.reset();
     cluster_.world().crash(cluster_.client(), Crash::kProcessKill);
   }
@@ -91,8 +89,7 @@ class ClusterRun {
   void add_producers(const PartitionTarget& target);
   void start_clients();
   void start_fetchers();
-  void start_transactions();
-  void start_groups();
+  void start_workloads();
   void start_compaction();
   void finish_compaction();
   void restart_brokers();
@@ -115,8 +112,7 @@ class ClusterRun {
   RecordWorkload records_{clients_};
   std::vector<std::shared_ptr<CheckedFetcher>> fetchers_;
   std::optional<SteadyGroup> steady_group_;
-  std::optional<TransactionWorkload> transactions_;
-  std::optional<GroupWorkload> groups_;
+  std::vector<std::unique_ptr<Workload>> workloads_;
   std::optional<CompactionWorkload> compaction_;
 };
 
@@ -194,19 +190,12 @@ void ClusterRun::start_fetchers() {
   });
 }
 
-void ClusterRun::start_transactions() {
-  TransactionWorkload::Options options{static_cast<int16_t>(plan().replicas), plan().topic_configs,
-                                       !plan().clock_faults};
-  if (plan().quorum_acks) options.topic_configs["quorum.required.acks"] = std::to_string(plan().k);
-  transactions_.emplace(clients_, std::move(options));
-  cluster_.client().post([this] { transactions_->start(); });
-  cluster_.world().run_for(1s);  // for the coordinators' topics
-}
-
-void ClusterRun::start_groups() {
-  groups_.emplace(clients_, GroupWorkload::Options{plan().topic_configs, plan().transactions});
-  cluster_.client().post([this] { groups_->start(); });
-  cluster_.world().run_for(1s);  // for the topics and the first members
+void ClusterRun::start_workloads() {
+  workloads_ = make_workloads(cluster_, clients_);
+  for (const auto& workload : workloads_) {
+    cluster_.client().post([&workload] { workload->start(); });
+    cluster_.world().run_for(1s);  // for its topics, its coordinators and its first members
+  }
 }
 
 void ClusterRun::start_compaction() {
@@ -331,12 +320,11 @@ std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
         [&consumer] { return consumer->answers(); });
   add("the administrator", 1, [this] { return admin_->topics_created(); });
   if (plan().members > 0) add("the classic group", 4, [this] { return steady_group_->commits(); });
-  if (groups_) add("the group", 4, [this] { return groups_->accepted_commits(); });
   // A transaction needs a connection between its coordinator and each of its leaders.
   const bool can_commit = !faults_.separates_live_nodes();
-  if (transactions_ && can_commit)
-    for (const auto& producer : transactions_->producers())
-      add("a transactional producer", 2, [&producer] { return producer.committed(); });
+  for (const auto& workload : workloads_)
+    for (const ProgressGoal& goal : workload->progress_goals())
+      if (can_commit || !goal.needs_broker_links) add(goal.client, goal.increase, goal.count);
   if (compaction_)
     for (const auto& producer : compaction_->producers())
       if (can_commit || !producer.is_transactional())
@@ -443,8 +431,7 @@ void ClusterRun::check_history_of_clients() {
 ClusterRunResult ClusterRun::run(const ClusterScript& script) {
   if (begin()) {
     start_clients();
-    if (plan().transactions) start_transactions();
-    if (plan().groups) start_groups();
+    start_workloads();
     if (plan().compaction) start_compaction();
     if (script) {
       script(cluster_, records_.producers());
@@ -457,8 +444,8 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (cluster_.report().clean()) settle();
     if (cluster_.report().clean() && compaction_) restart_brokers();
     if (cluster_.report().clean() && compaction_) finish_compaction();
-    if (cluster_.report().clean() && transactions_) transactions_->finish(run_until_, cluster_.report());
-    if (cluster_.report().clean() && groups_) groups_->finish(run_until_);
+    for (const auto& workload : workloads_)
+      if (cluster_.report().clean()) workload->finish(run_until_);
     if (cluster_.report().clean()) read_all();
     if (cluster_.report().clean()) check_history_of_clients();
   }
