@@ -8,6 +8,10 @@
 namespace moldau::sim {
 
 RoutingClient::~RoutingClient() {
+  disconnect();
+}
+
+void RoutingClient::disconnect() {
   end_attempt();
   for (const auto& [host, connection] : connections_) connection->close();
 }
@@ -94,11 +98,13 @@ void RoutingClient::find_leader(const Destination& to, const Located& found) {
 void RoutingClient::find_coordinator(const Destination& to, const Located& found) {
   const auto key = std::make_shared<std::string>(to.name);
   protocol::FindCoordinatorRequest request;
-  request.key = *key;
-  request.key_type = to.kind == Destination::Kind::kGroup ? 0 : 1;
-  send_to(any_broker(), request, 3, [key, found](const protocol::FindCoordinatorResponse* response) {
-    if (!response || response->error_code != 0) return found(nullptr);
-    const io::Endpoint at{std::string(response->host), static_cast<uint16_t>(response->port)};
+  request.coordinator_keys = {*key};
+  if (to.kind != Destination::Kind::kGroup)
+    request.key_type = to.kind == Destination::Kind::kTransaction ? 1 : 2;
+  send_to(any_broker(), request, 6, [key, found](const protocol::FindCoordinatorResponse* response) {
+    if (!response || response->coordinators.at(0).error_code != 0) return found(nullptr);
+    const auto& coordinator = response->coordinators[0];
+    const io::Endpoint at{std::string(coordinator.host), static_cast<uint16_t>(coordinator.port)};
     found(&at);
   });
 }

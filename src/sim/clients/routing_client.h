@@ -8,21 +8,29 @@
 #include <optional>
 #include <string>
 
+#include "base/error_code.h"
 #include "sim/clients/client_world.h"
 #include "sim/clients/kafka_connection.h"
 
 namespace moldau::sim {
 
 struct Destination {
-  enum class Kind : uint8_t { kAnyBroker, kBroker, kGroup, kTransaction, kPartition };
+  enum class Kind : uint8_t { kAnyBroker, kBroker, kGroup, kTransaction, kShareState, kPartition };
   Kind kind = Kind::kAnyBroker;
-  std::string name = {};  // of the broker, the group, the transactional id or the topic
+  std::string name = {};  // of the broker, the group, the transactional id, the share partition or the topic
   int32_t partition = 0;
   auto operator<=>(const Destination&) const = default;
 };
 
+// A request without a response counts as a network error.
+template <class Response>
+ErrorCode error_in(const Response* response) {
+  return response ? static_cast<ErrorCode>(response->error_code) : ErrorCode::kNetworkException;
+}
+
 class RoutingClient {
  public:
+  using Located = std::function<void(const io::Endpoint*)>;
   static constexpr Duration kAttemptTimeout = std::chrono::milliseconds(1500);
 
   explicit RoutingClient(const ClientWorld& world) : world_(world) {}
@@ -44,10 +52,14 @@ class RoutingClient {
   void pause(int64_t max_ms, std::function<void()> next);
   // After an error: looks up all destinations again, then pauses.
   void back_off(std::function<void()> next);
+  // `located` gets null if the lookup fails.
+  void locate(const Destination& to, const Located& located);
+  // Closes all connections, as the end of a process does.
+  void disconnect();
+  // A request that failed without raising this count has reached no broker.
+  int64_t requests_written() const { return requests_written_; }
 
  private:
-  using Located = std::function<void(const io::Endpoint*)>;
-
   template <class Request>
   void send_to(const io::Endpoint& at, const Request& request, int16_t version,
                const std::function<void(const typename Request::Response*)>& done,
@@ -55,6 +67,7 @@ class RoutingClient {
     connect(
         at, timeout, [done] { done(nullptr); },
         [this, request, version, done](KafkaConnection& connection) {
+          ++requests_written_;
           connection.call(request, version, [this, attempt = std::weak_ptr(attempt_), done](auto reply) {
             if (attempt.expired()) return;
             end_attempt();
@@ -66,7 +79,6 @@ class RoutingClient {
   void connect(const io::Endpoint& at, Duration timeout, const std::function<void()>& failed,
                const std::function<void(KafkaConnection&)>& connected);
   void end_attempt();
-  void locate(const Destination& to, const Located& located);
   void find_leader(const Destination& to, const Located& found);
   void find_coordinator(const Destination& to, const Located& found);
   const io::Endpoint& any_broker() const;
@@ -78,6 +90,7 @@ class RoutingClient {
   std::string
       silent_host_;  // the last one that timed out or refused; lookups avoid it, as those of stock clients do
   io::Timer timer_;
+  int64_t requests_written_ = 0;
 };
 
 }  // namespace moldau::sim

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "protocol/messages/create_topics.h"
+#include "protocol/messages/update_features.h"
 #include "record/batch_walk.h"
 
 namespace moldau::sim {
@@ -21,6 +22,18 @@ void ensure_topic(RoutingClient& client, const TopicToCreate& topic, const std::
     if (error == ErrorCode::kNone || error == ErrorCode::kTopicAlreadyExists) return done();
     client.back_off([&client, topic, done] { ensure_topic(client, topic, done); });
   });
+}
+
+void ensure_feature(RoutingClient& client, std::string_view feature, int16_t level,
+                    const std::function<void()>& done) {
+  protocol::UpdateFeaturesRequest request;
+  request.timeout_ms = 1000;
+  request.feature_updates.push_back({.feature = feature, .max_version_level = level});
+  client.send(
+      {}, request, 2, [&client, feature, level, done](const protocol::UpdateFeaturesResponse* response) {
+        if (error_in(response) == ErrorCode::kNone) return done();
+        client.back_off([&client, feature, level, done] { ensure_feature(client, feature, level, done); });
+      });
 }
 
 protocol::FetchRequest read_committed_request(std::string_view topic, int32_t partition, int64_t offset,

@@ -1,4 +1,4 @@
-// Requests that several workloads send: creating a topic, and reading it with read_committed.
+// Requests that several workloads send: turning on a feature, creating a topic, and reading it with read_committed.
 #pragma once
 #include "protocol/messages/fetch.h"
 #include "record/record_reader.h"
@@ -15,6 +15,10 @@ struct TopicToCreate {
 
 // Repeats the request until the topic exists. The name and the configs must stay valid until then.
 void ensure_topic(RoutingClient& client, const TopicToCreate& topic, const std::function<void()>& done);
+
+// Repeats the request until the feature has the level.
+void ensure_feature(RoutingClient& client, std::string_view feature, int16_t level,
+                    const std::function<void()>& done);
 
 // For version 12.
 protocol::FetchRequest read_committed_request(std::string_view topic, int32_t partition, int64_t offset,

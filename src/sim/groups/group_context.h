@@ -47,10 +47,4 @@ struct GroupContext {
   void report_ledger_faults() const;
 };
 
-// A request without a response counts as a network error.
-template <class Response>
-ErrorCode error_in(const Response* response) {
-  return response ? static_cast<ErrorCode>(response->error_code) : ErrorCode::kNetworkException;
-}
-
 }  // namespace moldau::sim

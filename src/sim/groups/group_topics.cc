@@ -5,7 +5,7 @@
 #include "protocol/messages/create_partitions.h"
 #include "protocol/messages/create_topics.h"
 #include "protocol/messages/metadata.h"
-#include "protocol/messages/update_features.h"
+#include "sim/clients/topic_requests.h"
 
 namespace moldau::sim {
 
@@ -16,17 +16,7 @@ GroupTopics::GroupTopics(GroupContext& group, std::map<std::string, std::string>
 
 void GroupTopics::start(std::function<void()> created) {
   created_ = std::move(created);
-  enable_feature();
-}
-
-void GroupTopics::enable_feature() {
-  protocol::UpdateFeaturesRequest request;
-  request.timeout_ms = 1000;
-  request.feature_updates.push_back({.feature = "group.version", .max_version_level = 1});
-  client_.send({}, request, 2, [this](const protocol::UpdateFeaturesResponse* response) {
-    if (error_in(response) == ErrorCode::kNone) return request_change();
-    client_.back_off([this] { enable_feature(); });
-  });
+  ensure_feature(client_, "group.version", 1, [this] { request_change(); });
 }
 
 // The metadata shows whether it worked.

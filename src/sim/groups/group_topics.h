@@ -22,7 +22,6 @@ class GroupTopics {
     int32_t partitions;
   };
 
-  void enable_feature();
   void request_change();
   void look_at_topic();
 

@@ -1,0 +1,29 @@
+// PartitionTail: a consumer that visits each record of one partition once, from offset 0 on.
+// Owner: one lane of a client node.
+#pragma once
+#include "sim/clients/topic_requests.h"
+
+namespace moldau::sim {
+
+class PartitionTail {
+ public:
+  using Visitor = std::function<void(const RecordView&)>;
+
+  // Starts at once.
+  PartitionTail(const ClientWorld& machine, Destination partition, bool committed_only, Visitor visit);
+
+  const Destination& partition() const { return partition_; }
+  int64_t position() const { return position_; }
+
+ private:
+  void poll();
+
+  const Destination partition_;
+  const bool committed_only_;
+  const Visitor visit_;
+  RoutingClient client_;
+  RecordReader records_;
+  int64_t position_ = 0;
+};
+
+}  // namespace moldau::sim
