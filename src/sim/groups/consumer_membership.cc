@@ -93,20 +93,10 @@ void ConsumerMembership::poll(const Done& done) {
 void ConsumerMembership::on_error(ErrorCode error) {
   sends_all_ = true;
   group_.machine.rare.met("group heartbeat: " + std::string(error_name(error)));
-  switch (error) {
-    case ErrorCode::kUnknownMemberId:
-    case ErrorCode::kFencedMemberEpoch:
-    case ErrorCode::kFencedInstanceId:  // by a late request of its predecessor
-    case ErrorCode::kGroupIdNotFound:   // the group has become a classic one without it
-      claim_.epoch = 0;
-      claim_.holdings.clear();
-      assigned_.clear();
-      return;
-    case ErrorCode::kUnreleasedInstanceId:  // until the session of its predecessor ends
-    case ErrorCode::kUnsupportedVersion:    // until the broker has seen group.version 1
-      return;
-    default: return group_.expect_retriable("ConsumerGroupHeartbeat", error);
-  }
+  if (!group_.must_rejoin_after("ConsumerGroupHeartbeat", error)) return;
+  claim_.epoch = 0;
+  claim_.holdings.clear();
+  assigned_.clear();
 }
 
 void ConsumerMembership::leave(const Done& done) {

@@ -17,11 +17,13 @@ GroupConsumer::GroupConsumer(GroupContext& group, GroupConsumerOptions options)
 
 void GroupConsumer::start() {
   const auto instance_id = options_.is_static ? std::optional(options_.name) : std::nullopt;
-  if (group_.machine.prng.chance(options_.classic_percent))
+  const std::string id = fmt::format("{}-run-{}", options_.name, ++runs_);
+  if (options_.make_membership)
+    membership_ = options_.make_membership(client_, {id, instance_id});
+  else if (group_.machine.prng.chance(options_.classic_percent))
     membership_ = std::make_unique<ClassicMembership>(group_, client_, instance_id, options_.cooperative);
   else
-    membership_ = std::make_unique<ConsumerMembership>(
-        group_, client_, fmt::format("{}-run-{}", options_.name, ++runs_), instance_id);
+    membership_ = std::make_unique<ConsumerMembership>(group_, client_, id, instance_id);
   step_later();
 }
 
@@ -55,6 +57,28 @@ void GroupConsumer::restart_later() {
   if (!membership_->claim().holdings.empty()) zombie_ = membership_->claim();
   membership_.reset();
   client_.pause(1000, [this] { start(); });
+}
+
+std::string find_instability(const GroupContext& group, const std::list<GroupConsumer>& consumers,
+                             std::string_view state, const std::set<std::string_view>& member_ids) {
+  if (state != "Stable") return fmt::format("the group is {}", state);
+  if (member_ids.size() != consumers.size())
+    return fmt::format("the group has {} members for {} consumers", member_ids.size(), consumers.size());
+  std::set<GroupPartition> subscribed, owned;
+  for (const GroupConsumer& consumer : consumers) {
+    const Membership* member = consumer.membership();
+    if (!member || !member_ids.contains(member->claim().id)) return "a consumer is not a member";
+    const MemberClaim& claim = member->claim();
+    if (!member->is_reconciled()) return claim.id + " is still rebalancing";
+    if (!group.ledger.is_proved(claim.holdings)) return claim.id + " cannot commit";
+    subscribed.merge(group.partitions_of(member->subscription()));
+    for (const auto& [partition, ownership] : claim.holdings) {
+      if (!member->subscription().contains(partition.topic)) return claim.id + " owns an unsubscribed topic";
+      if (!owned.insert(partition).second) return claim.id + " shares a partition";
+    }
+  }
+  if (owned == subscribed) return "";
+  return fmt::format("{} of {} partitions have an owner", owned.size(), subscribed.size());
 }
 
 }  // namespace moldau::sim

@@ -37,6 +37,20 @@ void GroupContext::expect_retriable(std::string_view request, ErrorCode error) {
     machine.report.violate("group error", fmt::format("{} got {}", request, error_name(error)));
 }
 
+bool GroupContext::must_rejoin_after(std::string_view heartbeat, ErrorCode error) {
+  switch (error) {
+    case ErrorCode::kUnknownMemberId:
+    case ErrorCode::kFencedMemberEpoch:
+    case ErrorCode::kFencedInstanceId:  // by a late request of its predecessor
+    case ErrorCode::kGroupIdNotFound:   // the group has become a classic one without it
+      return true;
+    case ErrorCode::kUnreleasedInstanceId:  // until the session of its predecessor ends
+    case ErrorCode::kUnsupportedVersion:    // until the broker has seen the feature level
+      return false;
+    default: expect_retriable(heartbeat, error); return false;
+  }
+}
+
 void GroupContext::report_ledger_faults() const {
   for (const auto& [rule, text] : ledger.faults()) machine.report.violate(rule, text);
 }

@@ -44,6 +44,8 @@ struct GroupContext {
   std::set<GroupPartition> partitions_of(const GroupTopicSet& subscription) const;
   // For an error that the caller does not handle. It is a violation unless a retry may help.
   void expect_retriable(std::string_view request, ErrorCode error);
+  // Whether the error of a heartbeat says that the member has lost its epoch and its assignment.
+  bool must_rejoin_after(std::string_view heartbeat, ErrorCode error);
   void report_ledger_faults() const;
 };
 

@@ -68,31 +68,9 @@ void GroupWorkload::on_described(const Group& described) {
   if (described.error_code != 0) return observer_.back_off([this] { describe(); });
   std::set<std::string_view> member_ids;
   for (const auto& member : described.members) member_ids.insert(member.member_id);
-  instability_ = find_instability(described.group_state, member_ids);
+  instability_ = topics_.is_done() ? find_instability(group_, consumers_, described.group_state, member_ids)
+                                   : "its topics cannot be created or grown";
   if (!instability_.empty()) observer_.pause(400, [this] { describe(); });
-}
-
-std::string GroupWorkload::find_instability(std::string_view state,
-                                            const std::set<std::string_view>& member_ids) const {
-  if (!topics_.is_done()) return "its topics cannot be created or grown";
-  if (state != "Stable") return fmt::format("the group is {}", state);
-  if (member_ids.size() != consumers_.size())
-    return fmt::format("the group has {} members for {} consumers", member_ids.size(), consumers_.size());
-  std::set<GroupPartition> subscribed, owned;
-  for (const GroupConsumer& consumer : consumers_) {
-    const Membership* member = consumer.membership();
-    if (!member || !member_ids.contains(member->claim().id)) return "a consumer is not a member";
-    const MemberClaim& claim = member->claim();
-    if (!member->is_reconciled()) return claim.id + " is still rebalancing";
-    if (!group_.ledger.is_proved(claim.holdings)) return claim.id + " cannot commit";
-    subscribed.merge(group_.partitions_of(member->subscription()));
-    for (const auto& [partition, ownership] : claim.holdings) {
-      if (!member->subscription().contains(partition.topic)) return claim.id + " owns an unsubscribed topic";
-      if (!owned.insert(partition).second) return claim.id + " shares a partition";
-    }
-  }
-  if (owned == subscribed) return "";
-  return fmt::format("{} of {} partitions have an owner", owned.size(), subscribed.size());
 }
 
 void GroupWorkload::finish(const RunUntil& run_until) {

@@ -32,8 +32,6 @@ class GroupWorkload final : public Workload {
   void describe_classic_group();
   template <class Group>
   void on_described(const Group& described);
-  // Empty if the members agree with the coordinator, and each subscribed partition has one owner that has committed for it.
-  std::string find_instability(std::string_view state, const std::set<std::string_view>& member_ids) const;
 
   GroupContext group_;
   GroupTopics topics_;

@@ -89,6 +89,13 @@ bool GroupLedger::is_proved(const Holdings& holdings) const {
       holdings, [this](const auto& held) { return ownerships_.at(held.second).until.has_value(); });
 }
 
+int64_t GroupLedger::proved_until(const Holdings& holdings) const {
+  int64_t until = 0;
+  for (const auto& [partition, ownership] : holdings)
+    until = std::max(until, ownerships_.at(ownership).until.value_or(0));
+  return until;
+}
+
 std::vector<GroupPartition> GroupLedger::committed_partitions() const {
   std::vector<GroupPartition> partitions;
   partitions.reserve(accepted_.size());

@@ -59,6 +59,8 @@ class GroupLedger {
 
   // Whether an accepted commit has proved the ownership of each of these.
   bool is_proved(const Holdings& holdings) const;
+  // When the last accepted commit for any of these was sent, or 0.
+  int64_t proved_until(const Holdings& holdings) const;
   std::vector<GroupPartition> committed_partitions() const;
   const std::vector<Fault>& faults() const { return faults_; }
 
