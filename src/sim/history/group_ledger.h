@@ -18,6 +18,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/history/ledger_fault.h"
+
 namespace moldau::sim {
 
 struct GroupPartition {
@@ -28,10 +30,7 @@ struct GroupPartition {
 
 class GroupLedger {
  public:
-  struct Fault {
-    std::string rule;
-    std::string text;
-  };
+  using Fault = LedgerFault;
   // A member's partitions, each with the result of on_assigned(). It drops one before it tells the coordinator.
   using Holdings = std::map<GroupPartition, size_t>;
 

@@ -12,14 +12,13 @@
 #include <string>
 #include <vector>
 
+#include "sim/history/ledger_fault.h"
+
 namespace moldau::sim {
 
 class KeyLedger {
  public:
-  struct Fault {
-    std::string rule;
-    std::string text;
-  };
+  using Fault = LedgerFault;
   // For each key that has a record, the number of its last write; nullopt for a tombstone.
   using Table = std::map<std::string, std::optional<size_t>>;
 

@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/history/ledger_fault.h"
+
 namespace moldau::sim {
 
 inline constexpr int32_t kTransactionPartitions = 2;
@@ -25,10 +27,7 @@ struct TransactionNumber {
 
 class TransactionLedger {
  public:
-  struct Fault {
-    std::string rule;
-    std::string text;
-  };
+  using Fault = LedgerFault;
 
   void on_commit_requested(TransactionNumber transaction) { requested_.insert(transaction); }
   void on_commit_acknowledged(TransactionNumber transaction) { acknowledged_.insert(transaction); }
