@@ -107,6 +107,18 @@ constexpr std::string_view kRequiredEvents[] = {
     "keyed: a transaction was aborted",
     "keyed: a tombstone was removed",
     "keyed: retention removed records",
+    "share: a dead letter at the limit",
+    "share: a dead letter of a rejection",
+    "share: a lock was renewed",
+    "share: a member left",
+    "share: a record waited for its dead letter",
+    "share: a redelivery",
+    "share: offsets were reset",
+    "share acknowledgement: INVALID_RECORD_STATE",
+    "share heartbeat: UNKNOWN_MEMBER_ID",
+    "share session: SHARE_SESSION_NOT_FOUND",
+    "share state write: FENCED_LEADER_EPOCH",
+    "share state write: FENCED_STATE_EPOCH",
 };
 
 }  // namespace

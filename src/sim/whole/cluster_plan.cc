@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sim/groups/group_workload.h"
+#include "sim/shares/share_workload.h"
 
 namespace moldau::sim {
 namespace {
@@ -39,6 +40,21 @@ void allow_any_loss(Prng& prng, ClusterPlan& plan) {
   plan.node_configs["unclean.recovery.timeout.ms"] = std::to_string(prng.between(1000, 2000));
   plan.unclean_elections = prng.chance(40);
   if (prng.chance(30)) plan.topic_configs["unclean.leader.election.enable"] = "true";
+}
+
+void draw_group_kinds(Prng& prng, ClusterPlan& plan) {
+  plan.shares = prng.chance(20);
+  if (plan.shares) {
+    plan.node_configs.merge(ShareWorkload::draw_broker_configs(prng));
+    plan.node_configs["share.coordinator.state.topic.min.isr"] = std::to_string(plan.min_isr);
+  }
+  if (!plan.shares || prng.chance(65)) return;
+  // New coordinators replay compacted records, and pruning deletes segments.
+  plan.node_configs.insert({{"log.initial.task.delay.ms", "100"},
+                            {"log.retention.check.interval.ms", "2000"},
+                            {"log.cleaner.backoff.ms", "500"},
+                            {"log.roll.ms", std::to_string(prng.between(1000, 3000))},
+                            {"log.cleaner.delete.retention.ms", std::to_string(prng.between(0, 1000))}});
 }
 
 }  // namespace
@@ -108,6 +124,7 @@ ClusterPlan draw_cluster_plan(Prng& prng) {
     plan.brokers = std::max(plan.brokers, 4);
     plan.racks = prng.chance(50);
   }
+  if (plan.peril != DiskPeril::kAnyLoss) draw_group_kinds(prng, plan);
   return plan;
 }
 

@@ -43,6 +43,7 @@ struct ClusterPlan {
   int members = 0;                  // of the SteadyGroup
   bool transactions = false;
   bool groups = false;  // another group, whose members use both protocols (sim/groups)
+  bool shares = false;  // a share group (sim/shares)
   int byte_rate_quota =
       0;  // of all producers together on each broker, and half as much again for consumers; 0: no quotas
   bool compaction = false;          // a compacted topic (sim/compaction)

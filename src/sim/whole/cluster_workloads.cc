@@ -1,9 +1,42 @@
 #include "sim/whole/cluster_workloads.h"
 
 #include "sim/groups/group_workload.h"
+#include "sim/shares/share_workload.h"
 #include "sim/transactions/transaction_workload.h"
 
 namespace moldau::sim {
+namespace {
+
+LeaderEpochRange epochs_led_since(const ReplicaTimeline& timeline, Instant since) {
+  LeaderEpochRange epochs;
+  for (const ReplicaTimeline::Entry& entry : timeline.since(since)) {
+    if (entry.state.role == ReplicaState::Role::kUnreadable) return {};
+    if (entry.state.role != ReplicaState::Role::kLeader) continue;
+    if (epochs.lowest < 0) epochs.lowest = entry.state.leader_epoch;
+    epochs.highest = entry.state.leader_epoch;
+  }
+  return epochs;
+}
+
+ReplicaOracle replica_oracle_of(ClusterWorld& cluster) {
+  ReplicaOracle oracle;
+  oracle.leader_epochs = [&cluster](const std::string& host, int32_t partition, Duration elapsed) {
+    const BrokerId broker(cluster.by_host(host)->id);
+    return epochs_led_since(
+        cluster.invariants().timelines().of(broker, {std::string(kQueueTopic), partition}),
+        cluster.world().now() - elapsed);
+  };
+  oracle.committed_end = [&cluster](std::string_view name, int32_t partition) -> int64_t {
+    const ClusterInvariants& invariants = cluster.invariants();
+    const auto* topic = invariants.image()->topic(name);
+    if (!topic) return 0;
+    const auto ledger = invariants.partitions().find({topic->id, PartitionId(partition)});
+    return ledger == invariants.partitions().end() ? 0 : ledger->second.committed_end();
+  };
+  return oracle;
+}
+
+}  // namespace
 
 std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, const ClientWorld& clients) {
   const ClusterPlan& plan = cluster.plan();
@@ -18,6 +51,9 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
   if (plan.groups)
     workloads.push_back(std::make_unique<GroupWorkload>(
         clients, GroupWorkload::Options{plan.topic_configs, plan.transactions}));
+  if (plan.shares)
+    workloads.push_back(std::make_unique<ShareWorkload>(
+        clients, ShareWorkload::Options{replicas, configs, replica_oracle_of(cluster)}));
   return workloads;
 }
 
