@@ -119,6 +119,10 @@ constexpr std::string_view kRequiredEvents[] = {
     "share session: SHARE_SESSION_NOT_FOUND",
     "share state write: FENCED_LEADER_EPOCH",
     "share state write: FENCED_STATE_EPOCH",
+    "streams: a member left",
+    "streams: a member revoked tasks",
+    "streams: a standby task",
+    "streams heartbeat: UNKNOWN_MEMBER_ID",
 };
 
 }  // namespace

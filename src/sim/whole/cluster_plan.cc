@@ -4,6 +4,7 @@
 
 #include "sim/groups/group_workload.h"
 #include "sim/shares/share_workload.h"
+#include "sim/streams/streams_workload.h"
 
 namespace moldau::sim {
 namespace {
@@ -48,7 +49,9 @@ void draw_group_kinds(Prng& prng, ClusterPlan& plan) {
     plan.node_configs.merge(ShareWorkload::draw_broker_configs(prng));
     plan.node_configs["share.coordinator.state.topic.min.isr"] = std::to_string(plan.min_isr);
   }
-  if (!plan.shares || prng.chance(65)) return;
+  plan.streams = prng.chance(12);
+  if (plan.streams) plan.node_configs.merge(StreamsWorkload::draw_broker_configs(prng));
+  if ((!plan.shares && !plan.streams) || prng.chance(65)) return;
   // New coordinators replay compacted records, and pruning deletes segments.
   plan.node_configs.insert({{"log.initial.task.delay.ms", "100"},
                             {"log.retention.check.interval.ms", "2000"},

@@ -42,8 +42,9 @@ struct ClusterPlan {
   bool fragmented_writes = true;    // without them, a fault that looks for a request always finds it
   int members = 0;                  // of the SteadyGroup
   bool transactions = false;
-  bool groups = false;  // another group, whose members use both protocols (sim/groups)
-  bool shares = false;  // a share group (sim/shares)
+  bool groups = false;   // another group, whose members use both protocols (sim/groups)
+  bool shares = false;   // a share group (sim/shares)
+  bool streams = false;  // a streams group (sim/streams)
   int byte_rate_quota =
       0;  // of all producers together on each broker, and half as much again for consumers; 0: no quotas
   bool compaction = false;          // a compacted topic (sim/compaction)

@@ -23,12 +23,13 @@ using namespace std::chrono_literals;
 
 std::string text_of(const ClusterPlan& plan) {
   const char* perils[] = {"kills", "flushed", "one-at-a-time", "one-lossy", "one-copy-left", "any-loss"};
-  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}{}{}{}{}{}{}",
+  return fmt::format("{} nodes, {}, {} topics x {} partitions, min ISR {}{}{}{}{}{}{}{}{}{}{}{}{}",
                      plan.first_broker() + plan.brokers - 1, perils[static_cast<size_t>(plan.peril)],
                      plan.topics, plan.partitions, plan.min_isr, plan.eligible_leaders ? ", ELR" : "",
                      plan.administration ? ", administration" : "", plan.clock_faults ? ", clocks" : "",
                      plan.transactions ? ", transactions" : "", plan.groups ? ", groups" : "",
-                     plan.shares ? ", shares" : "", plan.compaction ? ", compaction" : "",
+                     plan.shares ? ", shares" : "", plan.streams ? ", streams" : "",
+                     plan.compaction ? ", compaction" : "",
                      plan.tiny_limit_percent > 0 ? ", tiny limits" : "",
                      plan.byte_rate_quota > 0 ? ", quotas" : "", plan.heal_delay_ms > 0 ? ", healing" : "",
                      plan.quorum_acks ? fmt::format(", quorum acks {} of {}", plan.k, plan.replicas) : "");

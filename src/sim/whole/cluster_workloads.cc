@@ -2,6 +2,7 @@
 
 #include "sim/groups/group_workload.h"
 #include "sim/shares/share_workload.h"
+#include "sim/streams/streams_workload.h"
 #include "sim/transactions/transaction_workload.h"
 
 namespace moldau::sim {
@@ -54,6 +55,9 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
   if (plan.shares)
     workloads.push_back(std::make_unique<ShareWorkload>(
         clients, ShareWorkload::Options{replicas, configs, replica_oracle_of(cluster)}));
+  if (plan.streams)
+    workloads.push_back(std::make_unique<StreamsWorkload>(
+        clients, StreamsWorkload::Options{replicas, configs, plan.transactions}));
   return workloads;
 }
 
