@@ -470,6 +470,11 @@ ClusterRunResult run_cluster(const ClusterRunOptions& options) {
   return ClusterRun(options, draw_cluster_plan(prng)).run(nullptr);
 }
 
+std::string describe_cluster_seed(uint64_t seed) {
+  Prng prng(seed, "plan");
+  return text_of(draw_cluster_plan(prng));
+}
+
 ClusterRunResult run_script(const ClusterRunOptions& options, const ClusterPlan& plan,
                             const ClusterScript& script) {
   return ClusterRun(options, plan).run(script);

@@ -30,6 +30,8 @@ struct ClusterRunResult {
 };
 
 ClusterRunResult run_cluster(const ClusterRunOptions& options);
+// ClusterRunResult::plan of that seed, without running it.
+std::string describe_cluster_seed(uint64_t seed);
 
 struct ClusterPlan;
 class ClusterProducer;

@@ -1,6 +1,7 @@
-// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage] [LOG=1] [TRACE=1] [BUG=n]:
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage] [WITH=text] [LOG=1] [TRACE=1] [BUG=n]:
 // simulates a range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
+// WITH skips the seeds of WORLD=cluster whose plan does not mention the text, such as "shares".
 // moldau_sim_run HISTORY=file: checks the histories in that file (sim/history/history_text.h).
 #include <chrono>
 #include <csignal>
@@ -37,6 +38,7 @@ struct Command {
   int jobs = 1;
   std::string world = "cluster";
   std::string history;
+  std::string with;
   bool print_log = false;
   bool print_trace = false;
   int bug = 0;
@@ -83,6 +85,8 @@ Command parse(int argc, char** argv) {
       command.world = value;
     else if (key == "HISTORY" && !value.empty())
       command.history = value;
+    else if (key == "WITH" && !value.empty())
+      command.with = value;
     else if (key == "LOG")
       command.print_log = number != 0;
     else if (key == "TRACE")
@@ -92,8 +96,11 @@ Command parse(int argc, char** argv) {
     else if (key != "MINUTES" || !command.time_limit)
       command.valid = false;
   }
+  if (!command.with.empty() && command.world != "cluster") command.valid = false;
   return command;
 }
+
+constexpr const char* kSkippedSeeds = "seeds skipped by WITH";
 
 uint64_t running_seed = 0;
 
@@ -139,6 +146,8 @@ Outcome run(const Command& command, uint64_t seed) {
 }
 
 SeedReport run_and_tell(const Command& command, uint64_t seed) {
+  if (!command.with.empty() && describe_cluster_seed(seed).find(command.with) == std::string::npos)
+    return {.counters = {{kSkippedSeeds, 1}}};
   running_seed = seed;
   Outcome outcome = run(command, seed);
   SeedReport report{.counters = std::move(outcome.counters)};
@@ -197,7 +206,7 @@ int main(int argc, char** argv) {
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
                         "[WORLD=cluster|start|node|search|scenario|damage] "
-                        "[LOG=1] [TRACE=1] | HISTORY=file\n"),
+                        "[WITH=text] [LOG=1] [TRACE=1] | HISTORY=file\n"),
            2;
   if (!command.history.empty()) return check_history_file(command.history);
 #ifdef MOLDAU_PLANTED_BUGS
@@ -216,8 +225,10 @@ int main(int argc, char** argv) {
     by_name += (by_name.empty() ? " (" : ", ") + name + ": " + std::to_string(count);
   if (!by_name.empty()) by_name += ")";
   const unsigned long long first = command.from, seeds = command.time_limit ? all.seeds : command.seeds;
+  if (const auto skipped = all.counters.find(kSkippedSeeds); skipped != all.counters.end())
+    by_name += ", " + std::to_string(skipped->second) + " skipped";
   std::vector<std::string> missed;
-  if (command.world == "cluster" && command.bug == 0 && seeds >= kSeedsOfLongRun)
+  if (command.world == "cluster" && command.bug == 0 && command.with.empty() && seeds >= kSeedsOfLongRun)
     missed = never_reached(all.counters);
   for (const std::string& name : missed) std::printf("never reached: %s\n", name.c_str());
   if (!missed.empty()) by_name += ", " + std::to_string(missed.size()) + " rare paths never reached";
