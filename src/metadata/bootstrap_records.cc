@@ -1,8 +1,10 @@
 #include "metadata/bootstrap_records.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "metadata/features.h"
+#include "protocol/frame.h"
 #include "protocol/metadata/cluster_id_record.h"
 #include "protocol/metadata/feature_level_record.h"
 
@@ -83,6 +85,16 @@ RecordBuffer default_bootstrap_records() {
 
 RecordBuffer unformatted_bootstrap_records() {
   return *bootstrap_records({{std::string(kMetadataVersionFeature), kMoldauMetadataVersion}});
+}
+
+bool remove_feature_level(RecordBuffer& records, std::string_view feature) {
+  const RecordBuffer all = std::exchange(records, {});
+  for (size_t i = 0; i < all.size(); ++i) {
+    protocol::Decoder in(all[i]);
+    protocol::FeatureLevelRecord level;
+    if (!protocol::decode_framed(in, level) || level.name != feature) records.add_framed(all[i]);
+  }
+  return records.size() < all.size();
 }
 
 }  // namespace moldau

@@ -21,4 +21,7 @@ using ChosenLevels = std::map<std::string, int16_t, std::less<>>;
 // quorum's own records.
 Result<RecordBuffer> bootstrap_records(const ChosenLevels& chosen, std::string_view cluster_id = {});
 
+// Returns whether `records` had a level for the feature.
+bool remove_feature_level(RecordBuffer& records, std::string_view feature);
+
 }  // namespace moldau

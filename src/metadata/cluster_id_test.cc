@@ -179,6 +179,11 @@ TEST(BootstrapRecords, S31_S36_the_id_is_among_them_only_where_the_level_has_it)
   EXPECT_EQ(texts(*bootstrap_records({{version, 28}, {eligible, 0}}, "a")),
             (Texts{"metadata.version=28", "group.version=1", "share.version=1", "transaction.version=2"}));
   EXPECT_EQ(texts(*bootstrap_records({{version, 21}}, "a")), (Texts{"metadata.version=21"}));
+  RecordBuffer mixed = *bootstrap_records({{version, 1000}, {eligible, 0}}, "share.version");
+  EXPECT_TRUE(remove_feature_level(mixed, kShareFeature));
+  EXPECT_FALSE(remove_feature_level(mixed, kShareFeature));
+  EXPECT_EQ(texts(mixed), (Texts{"metadata.version=1000", "group.version=1", "streams.version=1",
+                                 "transaction.version=2", "id share.version"}));
   EXPECT_EQ(texts(default_bootstrap_records()),
             (Texts{"metadata.version=33", "eligible.leader.replicas.version=1", "group.version=1",
                    "share.version=2", "streams.version=1", "transaction.version=2"}));

@@ -13,6 +13,7 @@
 #include "coordinator/transaction/driver/transaction_metrics.h"
 #include "io/stall_watch.h"
 #include "log/removed/removed_batches_expiry.h"
+#include "protocol/messages/api_versions.h"
 #include "raft/driver/metadata_log_server.h"
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/voting_server.h"
@@ -101,6 +102,7 @@ class Node::Core : public ImageSubscriber,
   void running();
   void add_early_metrics();
   void add_metrics();
+  void on_controller_handshake(const protocol::ApiVersionsResponse& response);
   void shut_down();
   void close_clients();
   void close_logs();
@@ -152,6 +154,8 @@ void Node::Core::start() {
   for (const std::string& warning : options_.warnings) runtime_.logger().warn("server", warning);
   if (auto loaded = security_.load(); !loaded) return fail(loaded.error());
   controller_peers_.emplace(runtime_, security_.to_controllers(), options_.version);
+  controller_peers_->on_handshake(
+      [this](const protocol::ApiVersionsResponse& response) { on_controller_handshake(response); });
   if (options_.is_broker) broker_peers_.emplace(runtime_, security_.to_brokers(), options_.version);
   if (auto bound = clients_.listen(security_); !bound) return fail(bound.error());
   add_early_metrics();
@@ -192,6 +196,15 @@ void Node::Core::open() {
   runtime_.metadata_pool().call(
       home_, [this, own] { return open_storage(runtime_, options_, own, &*controller_peers_); },
       [self = shared_from_this()](Result<Storage> opened) { self->on_storage(std::move(opened)); });
+}
+
+// A new leader has connected to the voters that elected it, so these can follow its first records.
+void Node::Core::on_controller_handshake(const protocol::ApiVersionsResponse& response) {
+  if (!home_.inside() || !controllers_ || !controllers_->own()) return;
+  for (const std::string_view feature : {kShareFeature, kStreamsFeature})
+    if (std::ranges::none_of(response.supported_features,
+                             [&](const auto& its) { return its.name == feature; }))
+      controllers_->own()->omit_from_bootstrap(feature);
 }
 
 void Node::Core::limit_start() {

@@ -8,6 +8,7 @@
 #include "controller/driver/controller_term.h"
 #include "controller/driver/crash_watch.h"
 #include "controller/election_planner.h"
+#include "metadata/bootstrap_records.h"
 #include "protocol/api_info.h"
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/remove_raft_voter.h"
@@ -258,6 +259,13 @@ void Controller::change_voters(ports::ControllerCommand command) {
   } else {
     raft_.remove_voter(key, done);
   }
+}
+
+void Controller::omit_from_bootstrap(std::string_view feature) {
+  if (term_ || !begins_cluster(follower_.replay()) || !remove_feature_level(bootstrap_, feature)) return;
+  runtime_.logger().info("controller", "another controller does not support " + std::string(feature) +
+                                           ", so a new cluster starts without it. Raise it with moldau "
+                                           "features upgrade once all nodes are upgraded");
 }
 
 }  // namespace moldau

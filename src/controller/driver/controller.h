@@ -52,6 +52,8 @@ class Controller final : public RaftListener, public ports::ControllerPort {
   // Before the node stops: refuses what comes from now on, as if it were active no more. `done` runs on the control lane once what came
   // before is committed and answered, or after a second: who is told NOT_CONTROLLER asks again, and would find it done already.
   void retire(io::Task done);
+  // Another controller lacks the feature, and would stop at its record. No effect once the cluster has begun.
+  void omit_from_bootstrap(std::string_view feature);
 
   bool is_active() const {
     return term_ != nullptr;

@@ -194,6 +194,7 @@ void PeerLink::on_versions(io::IoResult<Buffer> frame, int16_t asked) {
   if (const auto code = static_cast<ErrorCode>((*served)->error_code); code != ErrorCode::kNone)
     return lose(fmt::format("{} responded to ApiVersions with {}", at_.text(), error_name(code)));
   served_ = *std::move(served);
+  if (on_handshake) on_handshake(served_->message);
   state_ = State::kReady;
   failures_ = 0;
   turn();

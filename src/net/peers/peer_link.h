@@ -33,6 +33,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void close();  // what waits is never answered
   const io::Endpoint& at() const { return at_; }
 
+  std::function<void(const protocol::ApiVersionsResponse&)> on_handshake;  // may be empty
+
  private:
   enum class State { kIdle, kConnecting, kNegotiating, kReady, kClosed };
   struct Waiting {

@@ -20,8 +20,10 @@ class OpenPeer final : public ports::Peer {
 }  // namespace
 
 std::unique_ptr<ports::Peer> Peers::open(io::Lane& lane, const io::Endpoint& at, ports::PeerOptions options) {
-  return std::make_unique<OpenPeer>(
-      std::make_shared<PeerLink>(runtime_, transport_, lane, at, std::move(options), software_version_));
+  auto link =
+      std::make_shared<PeerLink>(runtime_, transport_, lane, at, std::move(options), software_version_);
+  link->on_handshake = on_handshake_;
+  return std::make_unique<OpenPeer>(std::move(link));
 }
 
 }  // namespace moldau::net
