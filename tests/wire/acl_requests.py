@@ -13,6 +13,7 @@ from harness import bodies_groups as groups
 from harness.acls import EVERY_ACL, acl
 from harness.batches import batch
 from harness.bodies_groups import owning
+from harness.share_state import state_request
 
 TOPICS = ("t-real", "t-missing", "x-real")
 MISSING_ID = uuid.UUID(int=0x4000 << 64 | 7)
@@ -170,9 +171,11 @@ ROWS = [
     cluster_row("DescribeClientQuotas", 1, {"components": []}),
     cluster_row("AlterClientQuotas", 1, {"validate_only": True, "entries": [{
         "entity": [{"entity_type": "user", "entity_name": "u"}], "ops": [{"key": "producer_byte_rate", "value": 1000.0}]}]}),
-    cluster_row("DescribeUserScramCredentials", 0, {"users": [{"name": "u"}]}),
+    cluster_row("DescribeUserScramCredentials", 0, {"users": [{"name": "u"}]}, "broker"),
     cluster_row("AlterUserScramCredentials", 0, {"deletions": [{"name": "u", "mechanism": 1}]}),
     cluster_row("ListConfigResources", 1, {"resource_types": [16]}),
+    *(cluster_row(api, 0, state_request("g-real", MISSING_ID)) for api in (
+        "InitializeShareGroupState", "ReadShareGroupState", "WriteShareGroupState", "DeleteShareGroupState", "ReadShareGroupStateSummary")),
     cluster_row("DescribeQuorum", 2, {"topics": QUORUM}),
     cluster_row("UpdateFeatures", 2, requests_controller.update(("no.such.version", 1, 1))),
     cluster_row("UnregisterBroker", 0, {"broker_id": 99}),

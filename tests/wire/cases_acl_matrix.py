@@ -30,6 +30,7 @@ RESOURCES = {
     ("User", "User:", True): ("CreateTokens", "DescribeTokens"),
 }
 LOGIN_APIS = {17, 36}  # SaslHandshake and SaslAuthenticate: each user begins with them
+NOT_ON_KAFKA_CONTROLLERS = {41, 50}  # compat/security/cases_controller_lookups.py tests them
 DENIALS = {29, 30, 31, 53, 65}
 NAMES = {"name", "topic", "topic_name", "group_id", "transactional_id", "key", "resource_name", "principal_name"}
 PROPERTIES = {"offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1", "delegation.token.secret.key": "matrix",
@@ -161,6 +162,8 @@ class Matrix:
 def check_rows_are_complete(matrix):
     for kind, keys in matrix.apis.items():
         covered = {Apis.get(row.api).key for row in ROWS if kind in matrix.listeners_of(row)}
+        if kind == "controller":
+            covered |= NOT_ON_KAFKA_CONTROLLERS
         assert not keys - covered - LOGIN_APIS, f"acl_requests.py lacks these API keys of the {kind} listener: {keys - covered - LOGIN_APIS}"
 
 

@@ -182,4 +182,5 @@ def damage_is_repaired_from_apache_kafka(context):
 def damage_is_repaired_from_an_older_release(context):
     cluster = Cluster(context, ["moldau"] * 2)
     cluster.brokers[2].program = released.program()
+    cluster.controller.format_arguments = released.FORMAT_ARGUMENTS
     repair_from_follower(cluster)
