@@ -43,6 +43,7 @@ default_to_single_node() {
   voters=$(setting controller.quorum.voters || echo "${KAFKA_INITIAL_CONTROLLERS:-}")
   [[ -z $file && $roles == *broker* && $roles == *controller* && -n $voters && $voters != *,* ]] || return 0
   set_default offsets.topic.replication.factor 1
+  set_default share.coordinator.state.topic.replication.factor 1
   if [ "$(setting transaction.state.log.min.isr || echo 1)" = 1 ]; then set_default transaction.state.log.replication.factor 1; fi
   if [ "$(setting transaction.state.log.replication.factor)" = 1 ]; then set_default transaction.state.log.min.isr 1; fi
 }

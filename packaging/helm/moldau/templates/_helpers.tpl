@@ -114,6 +114,8 @@ listener.security.protocol.map: CLIENT:{{ $protocol }},INTERNAL:{{ $protocol }},
     "offsets.topic.replication.factor" $factor
     "transaction.state.log.replication.factor" $factor
     "transaction.state.log.min.isr" (max 1 (sub $factor 1))
+    "share.coordinator.state.topic.replication.factor" $factor
+    "share.coordinator.state.topic.min.isr" (max 1 (sub $factor 1))
     "min.insync.replicas" (max 1 (sub $factor 1)) }}
 {{- $keys = merge $keys (include "moldau.securityKeys" . | fromYaml) }}
 {{- if (.Values.rack).enabled }}
