@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/reader.h"
 #include "coordinator/group/group_shard.h"
+#include "coordinator/group/share/share_kind.h"
 
 namespace {
 
@@ -24,12 +25,25 @@ void check(const GroupShard& shard) {
   }
 }
 
+void use_share_groups(GroupShard& shard, share_group::ShareKind& kind, Moment now) {
+  for (const auto& listed = shard.list({}, {"share"}); const auto& group : listed.response) {
+    const auto joined =
+        kind.heartbeat({group.group_id, "m", 0, std::nullopt, std::vector<std::string_view>{"t"}}, {}, now);
+    ASSERT(joined, "a share group that is not full can be joined");
+    for (const GroupRecord& r : joined->effects.records)
+      ASSERT(shard.replay(as_bytes(r.key), r.value_bytes(), Offset(100)), "a join can be replayed");
+    Arena arena;
+    ASSERT(!kind.describe(group.group_id, arena).members.empty(), "and adds its member");
+  }
+}
+
 }  // namespace
 
 // Records as uint8 kind, uint16 length and key, uint16 length and value.
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Reader in({data, size});
   GroupShard shard({});
+  auto& shares = shard.add_kind<share_group::ShareKind>(share_group::Options());
   for (int64_t offset = 0; in.remaining() > 3 && offset < 100; ++offset) {
     const uint8_t kind = in.u8();
     const Bytes key = in.bytes(std::min<size_t>(in.u16(), in.remaining()));
@@ -42,6 +56,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   check(shard);
   Moment now{Instant(std::chrono::hours(1)), 1'000'000'000};
   (void)shard.loaded(now);
+  use_share_groups(shard, shares, now);
   for (int i = 0; i < 200 && shard.next_deadline(); ++i) {
     now.now = std::max(now.now, *shard.next_deadline());
     now.wall_ms += 60'000;

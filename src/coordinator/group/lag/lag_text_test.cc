@@ -1,4 +1,5 @@
 #include "coordinator/group/lag/lag_text.h"
+#include "coordinator/group/share/share_group.h"
 
 #include <gtest/gtest.h>
 
@@ -30,6 +31,18 @@ size_t occurrences(const std::string& text, std::string_view part) {
   size_t count = 0;
   for (size_t at = text.find(part); at != std::string::npos; at = text.find(part, at + 1)) ++count;
   return count;
+}
+
+TEST(LagText, ShareLagLeavesOutFinishedRecordsAndUnknownOffsets) {
+  GroupSample group = group_at("g", {3, 20, -1});
+  group.share = std::make_shared<share_group::StatePartitions>();
+  group.topics[0].offsets[0].finished = 2;
+  group.topics[0].offsets[2].finished = -1;
+  const std::string text = lag_text({group}, ends_at({10, 10, 10}), kLimit);
+  EXPECT_TRUE(text.contains("\nmoldau_share_lag{group=\"g\",partition=\"0\",topic=\"t\"} 5\n"));
+  EXPECT_TRUE(text.contains("\nmoldau_share_lag{group=\"g\",partition=\"1\",topic=\"t\"} 0\n"));
+  EXPECT_EQ(occurrences(text, "\nmoldau_share_lag"), 2U);
+  EXPECT_EQ(occurrences(text, "\nkafka_consumergroup"), 0U);
 }
 
 TEST(LagText, AnUnknownHighWatermarkOmitsItsLagAndTheSum) {
