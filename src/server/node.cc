@@ -55,7 +55,8 @@ class Node::Core : public ImageSubscriber,
                    public std::enable_shared_from_this<Node::Core> {
  public:
   Core(io::Runtime& runtime, NodeOptions options, size_t open_files, NodeEvents events)
-      : runtime_(runtime, directories_with_reserve(options), options.integer(kDiskReserveKey), write_rule_of),
+      : process_runtime_(runtime),
+        runtime_(runtime, directories_with_reserve(options), options.integer(kDiskReserveKey), write_rule_of),
         home_(runtime.control_lane()),
         options_(std::move(options)),
         open_files_(open_files),
@@ -108,6 +109,7 @@ class Node::Core : public ImageSubscriber,
   void close_logs();
   void fail(const Error& error);
 
+  io::Runtime& process_runtime_;  // for connections, which a dropped task may close after the node is gone
   io::ReservingRuntime runtime_;
   DiskMonitor disks_{runtime_};
   io::Lane& home_;
@@ -153,10 +155,10 @@ void Node::Core::start() {
   for (const auto& [logger, level] : options_.log_levels) configs_->set_logger(logger, level);
   for (const std::string& warning : options_.warnings) runtime_.logger().warn("server", warning);
   if (auto loaded = security_.load(); !loaded) return fail(loaded.error());
-  controller_peers_.emplace(runtime_, security_.to_controllers(), options_.version);
+  controller_peers_.emplace(process_runtime_, security_.to_controllers(), options_.version);
   controller_peers_->on_handshake(
       [this](const protocol::ApiVersionsResponse& response) { on_controller_handshake(response); });
-  if (options_.is_broker) broker_peers_.emplace(runtime_, security_.to_brokers(), options_.version);
+  if (options_.is_broker) broker_peers_.emplace(process_runtime_, security_.to_brokers(), options_.version);
   if (auto bound = clients_.listen(security_); !bound) return fail(bound.error());
   add_early_metrics();
   admin_.listen([this](const Status& bound) { bound ? check() : fail(bound.error()); });
