@@ -393,7 +393,16 @@ void ClusterRun::settle() {
 }
 
 void ClusterRun::read_all() {
-  if (!records_.read_to_end(run_until_, [this] { return cluster_.is_settled(); })) {
+  // A broker whose replicas were moved while it was cut off may still serve its old log end.
+  const auto has_read_committed = [this](const auto& consumer) {
+    const PartitionTarget& target = consumer->options().target;
+    const ClusterInvariants& invariants = cluster_.invariants();
+    const TopicPartition id{invariants.image()->topic(target.topic)->id, PartitionId(target.partition)};
+    return consumer->position() >= invariants.partitions().at(id).committed_end();
+  };
+  if (!records_.read_to_end(run_until_, [&] {
+        return cluster_.is_settled() && std::ranges::all_of(records_.consumers(), has_read_committed);
+      })) {
     if (cluster_.report().clean())
       violate("liveness", "all has healed, and producers or consumers don't finish");
     return;
