@@ -282,6 +282,7 @@ def a_partition_that_cannot_be_followed_holds_up_no_other(context):
     assert len(set(replica_logs(cluster, intact, 0).values())) == 1
     assert replica_logs(cluster, damaged, 0)[2] == b"" and cluster.partitions(damaged)[0]["isr_nodes"] == [1]
     follower.process.wait_for_line(f"{damaged}-0: the records fetched at offset 0 are damaged", 30)
+    leader.process.wait_for_line(f"{damaged}-0: offsets 0 to 0 are damaged, and no replica has an intact copy", 10)
 
 
 @case()
