@@ -218,6 +218,8 @@ TEST(MetadataRepairTest, ScrubFindsDamageBeforeTheLogStart) {
   for (uint64_t within = 0; within < 24 && !HasFailure(); ++within) {
     SCOPED_TRACE(within);
     DamagedQuorum q(within, 1, options);
+    q.node(1).post([&] { q.process(1).set_goal(100); });  // a second snapshot moves the start
+    q.world().run_for(3s);
     ASSERT_GT(q.process(1).raft()->log_start(), Offset(30));
     q.flip(1, q.batches(1)[9], static_cast<int64_t>(within));
     EXPECT_EQ(q.scrub_all(), 1U);
