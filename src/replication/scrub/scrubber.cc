@@ -147,18 +147,19 @@ void Scrubber::on_listed(Pass& pass, ScrubbedLogs::Listing listing) {
 
 void Scrubber::check_metadata(const PassPtr& pass, int64_t max_bytes) {
   if (std::exchange(metadata_pass_, pass->progress.id) != pass->progress.id) parts_.metadata.rewind_scrub();
-  parts_.metadata.scrub(max_bytes,
-                        lifetime_.guard([this, pass](const Result<ports::MetadataScrubPort::Step>& done) {
-                          if (!done) note_failure(*pass, "the metadata log", done.error().message);
-                          if (!done || done->finished) {
-                            pass->metadata_due = false;
-                            pass->metadata_checked = home_.clock().now();
-                            ++pass->progress.logs;
-                          }
-                          const int64_t bytes = done ? done->bytes : 0;
-                          pass->progress.total_bytes += bytes;
-                          end_step(*pass, bytes);
-                        }));
+  parts_.metadata.scrub(max_bytes, lifetime_.guard([this, pass, found = parts_.metadata.damage().found](
+                                                       const Result<ports::MetadataScrubPort::Step>& done) {
+    if (parts_.metadata.damage().found > found) ++pass->progress.damaged_segments;
+    if (!done) note_failure(*pass, "the metadata log", done.error().message);
+    if (!done || done->finished) {
+      pass->metadata_due = false;
+      pass->metadata_checked = home_.clock().now();
+      ++pass->progress.logs;
+    }
+    const int64_t bytes = done ? done->bytes : 0;
+    pass->progress.total_bytes += bytes;
+    end_step(*pass, bytes);
+  }));
 }
 
 void Scrubber::check_partition(const PassPtr& pass, int64_t max_bytes) {
