@@ -223,7 +223,7 @@ TEST(LogCleaner, ADamagedLogIsLeftAloneAndOthersGoOn) {
   broker.world.run_for(10s);
   EXPECT_EQ(broker.size(bad), before);
   EXPECT_LT(broker.size(good), 6000);
-  EXPECT_TRUE(broker.said("compaction of this partition stops until the next restart"));
+  EXPECT_TRUE(broker.said("cannot be compacted"));
   EXPECT_TRUE(broker.failures.empty());
 }
 
