@@ -74,8 +74,9 @@ Status LogRepair::flush() {
 Status LogRepair::prepare() {
   TRY(log_.usable());
   const Offset active = log_.active().base;
-  const bool affects_active = !damage_.in_segment(active).empty() || damage_.bad_indexes().contains(active) ||
-                              (damage_.can_resolve_doubt() && damage_.doubt()->end > active);
+  const bool affects_active =
+      !damage_.in_segment(active).empty() || damage_.bad_indexes().contains(active) ||
+      (damage_.can_resolve_doubt() && (damage_.doubt()->end > active || !log_.cleaned_to_));
   if (affects_active && log_.log_end_ > active) TRY(log_.begin_segment(log_.log_end_, now_ms_));
   return flush();
 }
@@ -166,6 +167,10 @@ void LogRepair::mark_stale(const DamagedRange& range, const Patch& patch, bool e
   if (patch.transactional && (doubted || may_differ))
     damage_.add_doubt({range.segment, log_.end_of(log_.segment_floor(range.segment)),
                        patch.fetched ? patch.first : kBeyondAnyOffset});
+  // Without ever compacting, this log may have copied compacted batches, and now get aborted ones back.
+  if (!exact && patch.fetched && !log_.cleaned_to_ && patch.first == range.first && patch.end == range.end)
+    damage_.add_doubt({range.segment, log_.end_of(log_.segment_floor(range.segment)),
+                       patch.transactional ? patch.first : kBeyondAnyOffset});
   // The other replica may have compacted less. Its old values must go before this log's tombstones do.
   if (!exact && patch.fetched && log_.cleaned_to_ && patch.first < *log_.cleaned_to_) {
     log_.cleaned_to_ = std::max(patch.first, log_.log_start_);
@@ -360,11 +365,16 @@ io::IoStatus LogRepair::rebuild_transactions(size_t index) {
   return {};
 }
 
-// Leaves the log's producer state as of the doubt's end.
+// Leaves the log's producer state as of the last segment that it has replayed.
 io::IoStatus LogRepair::rebuild_state(const StateDoubt& doubt) {
   size_t index = log_.segment_floor(doubt.from);
   TRY(log_.reload_producers(log_.segments_[index]->base, now_ms_));
-  for (; index + 1 < log_.segments_.size() && log_.segments_[index]->base < doubt.end; ++index) {
+  for (; index + 1 < log_.segments_.size(); ++index) {
+    if (log_.segments_[index]->base >= doubt.end) {
+      // An aborted transaction is listed in the segment of its marker. A log that has compacted takes no aborted records.
+      if (log_.cleaned_to_ || log_.producers_.first_undecided().value_or(doubt.end) >= doubt.end) break;
+      damage_.add_doubt({doubt.from, log_.end_of(index)});
+    }
     TRY(rebuild_transactions(index));
     if (!damage_.can_resolve_doubt()) return {};
     if (doubt.end != kBeyondAnyOffset) continue;

@@ -4,7 +4,7 @@ import time
 
 from harness import bodies, released
 from harness.admin_port import metrics
-from harness.batches import batch, read_batches
+from harness.batches import TRANSACTIONAL, batch, read_batches
 from harness.cases import case
 from harness.cluster import Cluster, long_timeouts, stalled
 from harness.commands import moldau, receive
@@ -184,3 +184,29 @@ def damage_is_repaired_from_an_older_release(context):
     cluster.brokers[2].program = released.program()
     cluster.controller.format_arguments = released.FORMAT_ARGUMENTS
     repair_from_follower(cluster)
+
+
+@case(full=True)
+def a_repair_of_a_formerly_compacted_topic_exposes_no_aborted_record(context):
+    """Broker 3 has copied a compacted log, so its transaction index lacks the transaction that broker 2 still has."""
+    cluster = Cluster(context, ["moldau"] * 3, properties={"log.cleaner.backoff.ms": "100", "transaction.partition.verification.enable": "false"})
+    first, second, added = cluster.brokers.values()
+    second.properties["log.cleaner.enable"] = "false"
+    create(cluster.start(), "t", [1, 2], configs={"internal.segment.bytes": "2000", **COMPACTED})
+    write(first, b"before")
+    aborted = batch([b"x"], int(time.time() * 1000), key=b"aborted", producer_id=7, producer_epoch=0, base_sequence=0, attributes=TRANSACTIONAL)
+    first.call("Produce", 9, bodies.produce("t", aborted, transactional_id="writer"))
+    assert b"aborted" in stored(second)
+    for number in range(RECORDS):
+        write(first, b"%02d" % number)
+    first.call("WriteTxnMarkers", 1, {"markers": [
+        {"producer_id": 7, "producer_epoch": 1, "transaction_result": False, "topics": [{"name": "t", "partition_indexes": [0]}]}]})
+    wait_until(lambda: write(first, b"filler") or (b"before" in (log := stored(first)) and b"aborted" not in log), 30, "the compaction")
+    moldau(first, "config", "alter", "topic", "t", "--set", "cleanup.policy=delete")
+    reassigned(cluster, "t", [1, 2, 3])
+    reassigned(cluster, "t", [3, 2])
+    spoil(added, 0, 2)
+    scrub(added)
+    wait_for_line(added, "to 2 are repaired")
+    reassigned(cluster, "t", [3])
+    assert receive(added, "t", form="%k\\n")[:2] == ["before", "00"]
