@@ -120,7 +120,12 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
   auto done = remove_snapshots_above(log_end_);
   if (done && resumed) done = files_.sync_dir(directory_);  // that may be what failed
   if (done) done = reload_producers(log_end_, now_ms);
+  // The next segment's name preserves the log end offset. The range is stored first, or it would pass for a gap.
+  const bool ends_in_damage = log_end_ > active().base && damage_.contains(log_end_ - 1);
+  if (done && ends_in_damage)
+    done = files_.replace(directory_ + "/" + std::string(kDamageFile), as_bytes(damage_.format()));
   if (!done) return truncation_failed(done.error());
+  if (ends_in_damage) TRY(begin_segment(log_end_, now_ms));
   truncation_ = Truncation::kNone;
   return write_epochs();
 }
@@ -143,11 +148,15 @@ Status Log::cut_segment(size_t index, Offset to, WallMs now_ms) {
   }
   if (!at) return truncation_failed(at.error().error.value_or(io::IoError{}));
   int64_t cut = *at ? (*at)->position : segment.size;
-  Offset end = *at ? std::min(to, (*at)->base_offset) : to;
-  // The log does not end with a damaged range: the follower fetches it again.
+  const Offset end = *at ? std::min(to, (*at)->base_offset) : to;
+  // Damaged offsets below the cut stay in the log. They may be committed, and a leader without them would truncate their copies.
   std::vector<DamagedRange>& ranges = view.damaged;
-  for (; !ranges.empty() && ranges.back().end_byte >= cut; ranges.pop_back())
-    cut = std::min(cut, ranges.back().begin_byte), end = std::min(end, ranges.back().first);
+  for (; !ranges.empty() && ranges.back().first >= end; ranges.pop_back())
+    cut = std::min(cut, ranges.back().begin_byte);
+  if (!ranges.empty() && ranges.back().end > end) {
+    ranges.back().end = end;
+    cut = ranges.back().end_byte = ranges.back().begin_byte;
+  }
 
   const std::string mark = directory_ + "/" + truncation_mark(end);
   const auto marked = [&]() -> io::IoStatus {

@@ -239,17 +239,37 @@ TEST(LogRepairTest, ABadCopyIsRefused) {
   }
 }
 
-TEST(LogRepairTest, ATruncationIntoDamageEndsBeforeItAndOutdatesACheck) {
+TEST(LogRepairTest, ATruncationRemovesLaterDamageAndOutdatesACheck) {
   HarmedLog h;
   h.flip(14, 9);
   const auto work = SegmentCheck::prepare(*h.log, h.batches[14].base);
   work->run(1 << 20);
-  ASSERT_TRUE(h.detached([&](Log& l) { return l.truncate_to(h.batches[14].last, h.now); }));
+  ASSERT_TRUE(h.detached([&](Log& l) { return l.truncate_to(h.batches[14].base, h.now); }));
   ASSERT_TRUE(work->advance(*h.log, h.now));
   EXPECT_TRUE(work->outdated());
   EXPECT_EQ(h.log->log_end(), h.batches[14].base);
   EXPECT_FALSE(h.log->damage().any());
   h.check();
+}
+
+TEST(LogRepairTest, ATruncationKeepsTheDamagedOffsetsBelowIt) {
+  for (const size_t first : {10, 14})
+    for (const size_t last : {15, 16})
+      for (const bool crashes : {false, true}) {
+        SCOPED_TRACE(testing::Message() << first << " to " << last << ", crashes: " << crashes);
+        HarmedLog h;
+        for (size_t batch = first; batch <= last; ++batch) h.flip(batch);
+        h.scrub();
+        const Offset to = h.batches[16].base;
+        ASSERT_TRUE(h.detached([&](Log& l) { return l.truncate_to(to, h.now); }));
+        if (crashes) ASSERT_TRUE(h.open(h.log->recovery_point()));
+        EXPECT_EQ(h.log->log_end(), to);
+        EXPECT_EQ(h.ranges(), h.span(first, 15));
+        ASSERT_TRUE(h.restore(first, 15));
+        h.batches.resize(16);
+        EXPECT_EQ(test::stored_batches(*h.disk, *h.log), h.batches);
+        EXPECT_FALSE(h.log->damage().any());
+      }
 }
 
 TEST(LogRepairTest, ACompactedCopyLeavesAGapAndMakesTheLogDirty) {
