@@ -192,6 +192,7 @@ Keys, types, defaults and valid values are those of Apache Kafka 4.4. Moldau add
 | `broker.crash.detection.enable` | `true` | [Fence a crashed broker at once](../operate/recover.md#crash-detection). |
 | `enable.under.replicated.topic.creation` | `false` | [Create topics while brokers are missing](../operate/under-replicated-topics.md). |
 | `group.share.delivery.backoff.ms` | `0` (off) | [Pause between the deliveries of a record](../operate/queues.md). It doubles up to `group.share.delivery.backoff.max.ms`. |
+| `log.cleanup.paused` | `false` | Pause retention and compaction, as [after a lost quorum](../operate/recover.md#lost-quorum). |
 | `log.scrub.enable` | `true` | [Check the logs for damage in the background](../operate/damage.md#the-scrubber). That page has the other `log.scrub.*` keys. |
 | `quorum.acks.opt.in` | `false` | [Only producers that request it](../operate/quorum-acks.md) get quorum acknowledgements. |
 | `quorum.required.acks` | `-1` (off) | [Acknowledge a record when this many replicas have it](../operate/quorum-acks.md). |

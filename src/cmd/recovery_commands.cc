@@ -128,6 +128,10 @@ cli::Description describe_recovery(const server::RecoveryRequest& request, const
   notes.rows.push_back(
       {fmt::format("configurations, ACLs, users and quotas return to {}: any later change is lost",
                    cli::time_text(image.last_timestamp()))});
+  notes.rows.push_back(
+      {std::string("retention and compaction are paused, except on brokers of Apache Kafka or older "
+                   "releases. Check their settings, "
+                   "then run moldau config alter broker default --set log.cleanup.paused=false")});
   if (!request.without.empty())
     notes.rows.push_back(
         {fmt::format("newer metadata on nodes {} is lost, and so are topics that only they know",

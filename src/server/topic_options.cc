@@ -4,6 +4,7 @@
 
 #include "config/resolution.h"
 #include "config/value.h"
+#include "metadata/backup/cleanup_pause.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
 #include "metadata/topic_names.h"
@@ -98,6 +99,12 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
     out.log.retention_ms = out.log.retention_bytes = -1;
     out.log.cleanup_delete = true;
     out.log.cleanup_compact = false;
+  }
+  // The policy stays, because replicas of a compacted topic must go on coordinating.
+  if (!is_internal_topic(topic) &&
+      config::broker_value(*config::find_broker_key(kCleanupPaused), broker) == "true") {
+    out.log.retention_ms = out.log.retention_bytes = -1;
+    out.log.min_compaction_lag_ms = out.log.max_compaction_lag_ms = INT64_MAX;
   }
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));

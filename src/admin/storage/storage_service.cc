@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "config/value.h"
+#include "metadata/backup/cleanup_pause.h"
 #include "replication/logs/lane_survey.h"
 #include "replication/partition/lane_damage.h"
 
@@ -182,6 +183,8 @@ void StorageService::describe(const ports::StorageRequest& request, OnReport don
     for (const auto& [id, target] : peers_.targets(*image))
       if (!image->broker(id)) report.controllers.push_back(id.value);
     if (stuck_dead_letters_) report.stuck_dead_letters = stuck_dead_letters_();
+    const std::string* paused = image->config(ConfigType::kBroker, "", kCleanupPaused);
+    report.cleanup_paused = paused && *paused == "true";
     if (disks_)
       for (const io::DiskReserve* disk : disks_())
         if (disk->is_full())

@@ -6,6 +6,7 @@
 #include <map>
 #include <tuple>
 
+#include "metadata/backup/cleanup_pause.h"
 #include "metadata/image_replay.h"
 #include "metadata/safety_version.h"
 #include "metadata/topic_names.h"
@@ -66,6 +67,7 @@ class ImageRecovery {
 
   Result<RecoveredImage> run(WallMs now) {
     fence_brokers();
+    pause_cleanup();
     for (const auto& [id, topic] : listed_)
       if (!source_.topic(id)) add_topic(id, topic);
     const auto topics = replay_.image().topics();
@@ -102,6 +104,19 @@ class ImageRecovery {
         broker.features[std::string(feature.name)] = {feature.min_level, feature.max_level};
       write(broker.to_record(version_), version_.register_broker_record);
     }
+  }
+
+  // The lost metadata may have relaxed retention or ended compaction.
+  void pause_cleanup() {
+    protocol::ConfigRecord record{
+        .resource_type = static_cast<int8_t>(ConfigType::kBroker), .name = kCleanupPaused, .value = "true"};
+    write(record);
+    record.value = std::nullopt;
+    source_.configs().for_each([&](const ConfigResource& resource, const ConfigValues&) {
+      record.resource_name = resource.name;
+      if (!resource.name.empty() && source_.config(ConfigType::kBroker, resource.name, kCleanupPaused))
+        write(record);
+    });
   }
 
   void configure(std::string_view topic, std::string_view key, std::string_view value) {

@@ -5,12 +5,13 @@ import shutil
 import socket
 
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
+from harness.batches import batch
 from harness.broker import CLUSTER_ID, MOLDAU
 from harness.cases import case
 from harness.cluster import Cluster, format_storage, kill_together
-from harness.commands import answer, moldau
+from harness.commands import answer, moldau, moldau_json, reasons
 from harness.processes import run
-from harness.topics import create, create_on, folders, reassigned, topic_metadata
+from harness.topics import append, create, create_on, folders, reassigned, topic_metadata
 from harness.waiting import wait_until
 
 METADATA = "__cluster_metadata-0"
@@ -61,10 +62,15 @@ def three_voters(context, **options):
     return cluster, *cluster.brokers.values()
 
 
+def resume_cleanup(at):
+    moldau(at, "config", "alter", "broker", "default", "--set", "log.cleanup.paused=false")
+
+
 def assert_whole(cluster):
     cluster.in_sync("orders", 3)
     write(cluster, "orders", "c")
     assert read(cluster, "orders") == ["a", "b", "c"]
+    resume_cleanup(cluster)
     eventually(cluster, "cluster", "health")
 
 
@@ -224,8 +230,27 @@ def metadata_restore_brings_back_a_single_node_and_refuses_bad_files(context):
     run([MOLDAU, "storage", "format", "-t", "another", "-c", stranger.write_properties()], check=True)
     assert "belongs to cluster another" in on_node(stranger, "metadata", "restore", backup, code=1)
     on_node(node, "metadata", "restore", backup)
-    node.properties |= {"log.initial.task.delay.ms": "86400000", "log.cleaner.enable": "false", "log.retention.check.interval.ms": "1"}
     assert read(node.start(), "orders") == ["a"]
+
+
+@case()
+def metadata_restore_pauses_outdated_retention_and_compaction(context):
+    node = context.new_broker({"log.initial.task.delay.ms": "0", "log.retention.check.interval.ms": "1", "log.cleaner.backoff.ms": "1"}).start()
+    outdated = {"aged": {"retention.ms": "1"}, "sized": {"retention.bytes": "1"}, "keyed": {"cleanup.policy": "compact"}}
+    for topic, configs in outdated.items():
+        create_on(node, topic, [1], configs={"internal.segment.bytes": "100", **configs})
+    moldau(node, "metadata", "backup", node.folder / "backup")
+    for topic in outdated:
+        moldau(node, "config", "alter", "topic", topic, "--set", "retention.ms=-1", "--set", "retention.bytes=-1", "--set", "cleanup.policy=delete")
+        for value in (b"a", b"b", b"c"):
+            append(node, topic, batch([value], 1000, key=b"k"))
+    node.stop()
+    assert "log.cleanup.paused=false" in str(on_node(node, "metadata", "restore", node.folder / "backup")["notes"])
+    node.start()
+    assert [read(node, topic) for topic in outdated] == [["a", "b", "c"]] * 3
+    assert reasons(moldau_json(node, "cluster health", code=1)) == {"cleanup_paused"}
+    resume_cleanup(node)
+    wait_until(lambda: not any("a" in read(node, topic) for topic in outdated), 30, "retention and compaction")
 
 
 @case()
