@@ -162,6 +162,27 @@ def lost_quorum_dynamic_turns_a_returning_majority_into_observers(context):
 
 
 @case(full=True, within=180)
+def lost_quorum_keeps_its_brokers_from_an_old_majority(context):
+    cluster = Cluster(context, ["moldau"], controller=None, only_brokers=1, only_controllers=dict.fromkeys((7, 8, 9), "moldau")).start()
+    chosen, *old, broker = cluster.nodes.values()
+    kill_together(*cluster.nodes.values())
+    on_node(chosen, "quorum", "recover", *node_files(broker), "--without", "8,9", "--dynamic")
+    del broker.properties["controller.quorum.voters"]
+    broker.properties["controller.quorum.bootstrap.servers"] = ",".join(node.bootstrap for node in (*old, chosen))
+    chosen.launch()
+    create_on(broker.start(), "late", [1])
+    write(broker, "late", "a")
+    chosen.kill9()
+    for node in old:
+        node.launch()
+    wait_until(lambda: any("broker 1 sent no heartbeat" in node.log_tail() for node in old), 60, "the old quorum to miss the broker")
+    assert topic_metadata(broker, "late")["error_code"] == 0
+    chosen.launch()
+    eventually(broker, "topic", "create", "later")
+    assert read(broker, "late") == ["a"]
+
+
+@case(full=True, within=180)
 def lost_quorum_goes_on_without_hosts_that_never_return(context):
     _, first, second, third = three_voters(context)
     kill_together(first, second, third)
