@@ -110,29 +110,29 @@ IoResult<SimFileSystem::Place> SimFileSystem::place_of(const std::string& path) 
 // --- names
 // ---------------------------------------------------------------------------------------------------------
 
-void SimFileSystem::apply(const NameChange& change, bool durable) const {
+void SimFileSystem::NameChange::apply(bool durable) const {
   const auto view = [&](const Place& place) -> SimInode::Entries& {
     return durable ? place.directory->durable_entries : place.directory->entries;
   };
-  if (change.from.directory) {
-    const auto entry = view(change.from).find(change.from.name);
-    if (entry != view(change.from).end() && entry->second == change.node) view(change.from).erase(entry);
-    if (!durable) change.node->set_linked(false);
+  if (from.directory) {
+    const auto entry = view(from).find(from.name);
+    if (entry != view(from).end() && entry->second == node) view(from).erase(entry);
+    if (!durable) node->set_linked(false);
   }
-  if (change.to.directory) {
-    Node& entry = view(change.to)[change.to.name];
+  if (to.directory) {
+    Node& entry = view(to)[to.name];
     if (entry && !durable) entry->set_linked(false);
-    entry = change.node;
+    entry = node;
     if (!durable) entry->set_linked(true);
   }
 }
 
 void SimFileSystem::change_name(NameChange change) {
-  apply(change, false);
+  change.apply(false);
   names_.push_back(std::move(change));
   if (names_.size() > kMostPendingNames) {
     const auto half = names_.begin() + static_cast<ptrdiff_t>(names_.size() / 2);
-    std::for_each(names_.begin(), half, [&](const NameChange& oldest) { apply(oldest, true); });
+    std::for_each(names_.begin(), half, [&](const NameChange& oldest) { oldest.apply(true); });
     names_.erase(names_.begin(), half);
   }
 }
@@ -159,7 +159,7 @@ void SimFileSystem::commit_names(const SimInode* directory) {
   size_t kept = 0;
   for (size_t i = 0; i < names_.size(); ++i) {
     if (commit[i])
-      apply(names_[i], true);
+      names_[i].apply(true);
     else if (kept++ != i)
       names_[kept - 1] = std::move(names_[i]);
   }
@@ -179,7 +179,7 @@ void SimFileSystem::lose_names(Loss loss) {
       if (place->directory && dropped.contains({place->directory->id(), place->name})) drop = true;
     }
     if (!drop) {
-      apply(change, true);
+      change.apply(true);
       continue;
     }
     for (const Place* place : {&change.from, &change.to}) {

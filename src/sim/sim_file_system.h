@@ -113,6 +113,7 @@ class SimFileSystem final : public io::FileSystem {
     Node node;
     Place from;  // no directory: created
     Place to;    // no directory: removed
+    void apply(bool durable) const;
   };
   enum class Verdict { kGo, kPretend };
 
@@ -121,7 +122,6 @@ class SimFileSystem final : public io::FileSystem {
   io::IoResult<Place> place_of(const std::string& path) const;  // kNotFound if the parent isn't there
   Node make_node(bool is_directory);
   void touch(SimInode& node) const { node.modified_ms = clock_ ? clock_() : 0; }
-  void apply(const NameChange& change, bool durable) const;
   void change_name(NameChange change);
   void commit_names(const SimInode* directory);
   void lose_names(Loss loss);
