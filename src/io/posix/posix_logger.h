@@ -5,7 +5,7 @@
 
 #include "io/line_limiter.h"
 #include "io/logger.h"
-#include "io/posix/log_line.h"
+#include "io/process/log_line.h"
 #include "io/process/output_queue.h"
 
 namespace moldau::io {

@@ -8,7 +8,7 @@
 #include <functional>
 #include <memory>
 
-#include "io/posix/log_line.h"
+#include "io/process/log_line.h"
 #include "io/process/output_queue.h"
 #include "io/runtime.h"
 

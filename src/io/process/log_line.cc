@@ -1,4 +1,4 @@
-#include "io/posix/log_line.h"
+#include "io/process/log_line.h"
 
 #include <fmt/format.h>
 
