@@ -69,6 +69,11 @@ io::IoStatus StoredEvidence::restore_segments(Offset durable_end) {
   for (const std::string& name : names_)
     if (const auto base = offset_of_file_name(name); base && name.ends_with(kTimeIndexSuffix))
       bases.insert(*base);
+  // The checkpoint lags. A snapshot or a compaction also shows that the segments before it were flushed.
+  for (const std::string& name : names_)
+    if (const auto offset = offset_of_file_name(name); offset && name.ends_with(kSnapshotSuffix))
+      durable_end = std::max(durable_end, *offset);
+  durable_end = std::max(durable_end, how_.cleaned_to.value_or(Offset(0)));
   for (const Offset base : bases) {
     const std::string name = offset_file_name(base, kLogSuffix);
     if (segments.empty() || base >= std::min(durable_end, log_.active_base()) || names_.contains(name))

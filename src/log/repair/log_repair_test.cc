@@ -181,6 +181,13 @@ TEST(LogRepairTest, VanishedAndShortenedFilesAreRefilled) {
       }
 }
 
+TEST(LogRepairTest, ASegmentThatVanishesAboveTheCheckpointIsNoGap) {
+  HarmedLog h;
+  ASSERT_TRUE(h.disk->remove(h.file(10)));
+  ASSERT_TRUE(h.open(Offset(0)));
+  EXPECT_EQ(h.ranges(), h.span(10, 19));
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
