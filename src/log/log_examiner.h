@@ -13,6 +13,8 @@ namespace moldau {
 // Compaction, Kafka and older releases leave it stale, so a difference is only a reason to look at the segment. The end
 // offset is -1 if the segment may still grow or be compacted.
 inline constexpr std::string_view kSegmentListFile = "segment-list";
+// The offset below which retention has deleted the listed segments.
+inline constexpr std::string_view kSegmentListStartFile = "segment-list-start";
 
 class SegmentAudit {
  public:

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "base/simulation_hooks.h"
+#include "log/damage/checked_rows.h"
 #include "log/log.h"
+#include "log/log_examiner.h"
 #include "log/segment.h"
 #include "log/state/producer_snapshot.h"
 
@@ -12,6 +14,14 @@ namespace {
 
 // Each costs a sync, and a stop or a truncation waits for the removal that is under way.
 constexpr size_t kMaxSegmentsInRemoval = 256;
+
+// Lets the next start tell deleted segments from lost ones. Without space for that, the list goes.
+io::IoStatus note_deleted_below(io::FileSystem& files, const std::string& directory, Offset start) {
+  const std::string list = directory + "/" + std::string(kSegmentListFile);
+  const auto noted = files.replace(directory + "/" + std::string(kSegmentListStartFile),
+                                   as_bytes(format_checked_rows({{start.value, 0, 0, 0}})));
+  return !noted && noted.error().kind == io::IoError::Kind::kNoSpace ? files.remove_all(list) : noted;
+}
 
 bool is_gone(const io::IoStatus& status) {
   return !status && status.error().kind == io::IoError::Kind::kNotFound;
@@ -267,8 +277,11 @@ io::IoStatus SegmentRemoval::check_producers_survive(size_t segment) const {
 }
 
 void SegmentRemoval::rename() {
+  // A snapshot that waits needs the space more than the list does.
+  outcome_ = snapshot_.empty() ? note_deleted_below(*files_, directory_, snapshot_offset_)
+                               : files_->remove_all(directory_ + "/" + std::string(kSegmentListFile));
   // The segment that the log goes on with may be new: its name has to be there before the old ones go.
-  outcome_ = sync();
+  if (outcome_ || is_gone(outcome_)) outcome_ = sync();
   if (outcome_ && !snapshot_.empty()) outcome_ = free_space_for_snapshot();
   if (outcome_ && !snapshot_.empty()) outcome_ = write_snapshot();
   size_t done = 0;

@@ -188,6 +188,20 @@ TEST(LogRepairTest, ASegmentThatVanishesAboveTheCheckpointIsNoGap) {
   EXPECT_EQ(h.ranges(), h.span(10, 19));
 }
 
+TEST(LogRepairTest, AfterACrashALostFirstSegmentDiffersFromADeletedOne) {
+  HarmedLog lost;
+  for (const std::string_view suffix : kSegmentSuffixes)
+    ASSERT_TRUE(lost.disk->remove_all(lost.file(0, suffix)));
+  ASSERT_TRUE(lost.open(lost.end));
+  EXPECT_EQ(lost.ranges(), lost.span(0, 9));
+
+  HarmedLog deleted;
+  ASSERT_TRUE(deleted.log->advance_log_start(deleted.batches[10].base, deleted.end));
+  ASSERT_EQ(deleted.retain_once(deleted.end), true);
+  ASSERT_TRUE(deleted.open(deleted.end));
+  EXPECT_TRUE(deleted.ranges().empty());
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
