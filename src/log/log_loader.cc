@@ -226,6 +226,17 @@ io::IoStatus LogLoader::read_epochs() {
 }
 
 void LogLoader::take_epoch(const BatchFrame& frame) {
+  // One batch with an epoch above both neighbours' is damaged. In the history, it would hide all later epochs.
+  const Offset before = std::exchange(previous_batch_, frame.base_offset);
+  if (const auto entries = log_->epochs_.entries();
+      frame.leader_epoch.value >= 0 && !entries.empty() && entries.back().start == before &&
+      frame.leader_epoch < entries.back().epoch &&
+      (entries.size() == 1 || frame.leader_epoch >= entries[entries.size() - 2].epoch)) {
+    log_->epochs_.truncate_from_end(before);
+    log_->assign_epoch(frame.leader_epoch, before);
+    ++log_->epochs_version_;
+    log_->damage_.suspect(before);
+  }
   const auto latest = log_->epochs_.latest();
   if (!latest || frame.leader_epoch > latest->epoch)
     log_->assign_epoch(frame.leader_epoch, frame.base_offset);

@@ -107,6 +107,7 @@ class LogLoader {
   std::set<std::string> names_;  // of the files in the directory
   Offset durable_end_{0};        // bad bytes below it are damage, not a torn write
   LeaderEpochs stored_epochs_;
+  Offset previous_batch_{-1};  // of take_epoch()
   std::optional<StoredEvidence> evidence_;
   bool names_changed_ = false;
   RecoveryProgress progress_;

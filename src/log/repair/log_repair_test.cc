@@ -202,6 +202,17 @@ TEST(LogRepairTest, AfterACrashALostFirstSegmentDiffersFromADeletedOne) {
   EXPECT_TRUE(deleted.ranges().empty());
 }
 
+TEST(LogRepairTest, RecoveryKeepsARaisedEpochOutOfTheHistory) {
+  for (const size_t batch : {5, 9}) {
+    HarmedLog h;
+    h.flip(batch, 13);
+    ASSERT_TRUE(h.open());
+    EXPECT_EQ(h.log->leader_epochs().latest()->epoch, LeaderEpoch(3));
+    h.scrub();
+    EXPECT_EQ(h.ranges(), h.span(batch, batch));
+  }
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
