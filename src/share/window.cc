@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 
 namespace moldau::delivery {
 namespace {
@@ -156,7 +157,8 @@ Window::Window(const Rules& rules, RecordCounts& counts, const ShareState& store
   for (const StateBatch& batch : batches) {
     if (batch.last < std::max(batch.first, end_) || batch.last.value == std::numeric_limits<int64_t>::max())
       continue;
-    extend_to(batch.first);  // acquisitions are not stored, so a gap is available
+    if (!is_planted(PlantedBug::kLoadSkipsStateGaps))
+      extend_to(batch.first);  // acquisitions are not stored, so a gap is available
     extend_to(batch.last + 1);
     Delivery& delivery = ranges_.back().delivery;
     delivery.count = saturated<int16_t>(batch.delivery_count);

@@ -14,6 +14,7 @@
 #include <span>
 #include <vector>
 
+#include "base/planted_bug.h"
 #include "base/result.h"
 #include "base/share/share_state.h"
 #include "base/time.h"
@@ -121,6 +122,8 @@ class Window {
       return state == DeliveryState::kAcknowledged || state == DeliveryState::kArchived;
     }
     bool acquirable() const {
+      if (is_planted(PlantedBug::kAcquiresHeldRecord) && state == DeliveryState::kAcquired && count == 1)
+        return true;
       return state == DeliveryState::kAvailable && storage == Storage::kStored && deadline == Instant();
     }
     void change_to(DeliveryState next);

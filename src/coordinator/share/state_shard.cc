@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 #include "coordinator/share/state_batches.h"
 
 namespace moldau::share_state {
@@ -28,7 +29,8 @@ Status check_state_request(ShareStateAction action, const SharePartitionKey& key
   if (!stored) return from_leader ? invalid_request("The share partition is not initialized.") : Status();
   if (from_leader && given.leader_epoch < stored->leader_epoch)
     return fail(ErrorCode::kFencedLeaderEpoch, "A later leader has read the state of the share partition.");
-  if (has_state_epoch && given.state_epoch < stored->state_epoch)
+  if (has_state_epoch && given.state_epoch < stored->state_epoch &&
+      !is_planted(PlantedBug::kAcceptsStaleShareEpoch))
     return fail(ErrorCode::kFencedStateEpoch,
                 "The share partition was initialized with a later state epoch.");
   return {};

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 
+#include "base/planted_bug.h"
 #include "base/share/share_state_request.h"
 #include "coordinator/share/state_records.h"
 
@@ -55,7 +56,11 @@ class StateShard {
 
   const std::map<SharePartitionKey, Entry>& entries() const { return entries_; }
   Offset end() const { return end_; }
-  Offset first_needed() const { return snapshots_.empty() ? end_ : snapshots_.begin()->first; }
+  Offset first_needed() const {
+    if (is_planted(PlantedBug::kPrunesNeededSnapshot) && !snapshots_.empty())
+      return snapshots_.rbegin()->first;
+    return snapshots_.empty() ? end_ : snapshots_.begin()->first;
+  }
   // Whether the log from first_needed() on has only one snapshot for each share partition.
   bool is_minimal() const { return end_ - first_needed() == std::ssize(entries_); }
 

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "base/planted_bug.h"
+
 namespace moldau::delivery {
 
 bool Archiver::advance(const Settings& settings) {
@@ -37,7 +39,7 @@ bool Archiver::advance(const Settings& settings) {
 void Archiver::on_sent(const Window::Undeliverable& records, const Status& status) {
   --in_flight_;
   wake_();
-  if (status) {
+  if (status || is_planted(PlantedBug::kArchivesWithoutDeadLetter)) {
     window_.archive(records.first, records.end);
     if (!pause_.is_waiting()) clear_failure();
     return;

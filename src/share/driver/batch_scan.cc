@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/planted_bug.h"
 #include "record/legacy_message.h"
 #include "replication/partition/lane_fetch.h"
 
@@ -47,6 +48,7 @@ class AbortFilter {
     for (; !ahead_.empty() && ahead_.back().first_offset <= batch.last_offset(); ahead_.pop_back())
       open_.insert(ahead_.back().producer_id);
     if (batch.is_control()) open_.erase(batch.producer_id());
+    if (is_planted(PlantedBug::kDeliversAbortedRecord)) return false;
     return batch.is_transactional() && open_.contains(batch.producer_id());
   }
 

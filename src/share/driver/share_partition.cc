@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "replication/partition/partition_lane.h"
 #include "share/driver/batch_scan.h"
 
@@ -148,7 +149,10 @@ void SharePartition::acknowledge(Holder holder, std::span<const Acknowledgement>
   const Result<bool> changed = stored_.window()->acknowledge(holder, batches, host_.now());
   if (!changed) return done(std::unexpected(changed.error()));
   if (!*changed) return done({});
-  stored_.after_next_write(std::move(done));
+  if (is_planted(PlantedBug::kConfirmsBeforeStateWrite))
+    done({});
+  else
+    stored_.after_next_write(std::move(done));
   listener_.schedule(*this);
 }
 
