@@ -9,6 +9,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "coordinator/group/streams/streams_records.h"
 
 namespace moldau::streams {
@@ -99,6 +100,10 @@ bool StreamsGroup::is_taken(const TaskId& task, Role role, const Member& by) con
   const std::vector<Holder>* holders = holders_.find(task);
   return holders && std::ranges::any_of(*holders, [&](const Holder& holder) {
            if (holder.member == by.id) return false;
+           if (is_planted(role == Role::kActive && holder.role == Role::kActive
+                              ? PlantedBug::kAssignsUnrevokedTask
+                              : PlantedBug::kAssignsSecondTaskCopy))
+             return false;
            return (role == Role::kActive && holder.role == Role::kActive) ||
                   member(*holder.member)->metadata->process_id == by.metadata->process_id;
          });
