@@ -58,7 +58,7 @@ class Normaliser:
 
     def value(self, v, key=""):
         if isinstance(v, dict):
-            return {k: self.value(x, k) for k, x in v.items()}
+            return {k: self.value(x, str(k)) for k, x in v.items()}
         if isinstance(v, list):
             out = [self.value(x, key) for x in v if not (isinstance(x, dict) and x.get("name") in OURS)]
             return sorted(out, key=lambda row: row[UNORDERED[key]]) if key in UNORDERED and out and UNORDERED[key] in out[0] else out
