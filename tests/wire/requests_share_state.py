@@ -7,8 +7,8 @@ from pair import Row
 PROPERTIES = {"share.coordinator.state.topic.num.partitions": "1", "share.coordinator.snapshot.update.records.per.snapshot": "5"}
 # A fixed group id would carry state from one variation to the next.
 GROUP_IDS = {"group_id": ("", None)}
-# No leader writes other values; docs/reference/differences.md says what Moldau does with them.
-BATCH_VALUES = {"first_offset": (-1, 0, 6, 11), "last_offset": (9, 30, 1 << 62), "delivery_state": range(5)}
+# docs/reference/differences.md says what Moldau does with other values.
+WRITE_VALUES = {"state_epoch": (-2, -1, 0, 1), "first_offset": (-1, 0, 6, 11), "last_offset": (9, 30, 1 << 62), "delivery_state": range(5)}
 
 
 def prepare(side):
@@ -40,11 +40,11 @@ def after_random_writes(side, name):
 THEN = (("ReadShareGroupStateSummary", 1, request), ("ReadShareGroupState", 0, lambda side, name: request(side, name, leader_epoch=1)))
 
 
-def rows(api, fence=1, **fields):
+def rows(api, fence=1, values=None, **fields):
     def used(side, name):
         in_use(side, name, fence)
         return request(side, name, **fields)
-    return [Row(api, used, GROUP_IDS | BATCH_VALUES, again=True, then=THEN, label="in use"),
+    return [Row(api, used, GROUP_IDS | (values or {}), again=True, then=THEN, label="in use"),
             Row(api, lambda side, name: request(side, name, **fields), GROUP_IDS, again=True, then=THEN, label="not initialized")]
 
 
@@ -57,7 +57,7 @@ ROWS = [
     Row("FindCoordinator", keys, only=(4, 5, 6), plain=True, unequal={"key"}),
     *rows("InitializeShareGroupState", fence=0, state_epoch=2, start_offset=5),
     *rows("ReadShareGroupState", leader_epoch=2),
-    *rows("WriteShareGroupState", state_epoch=1, leader_epoch=1, start_offset=1, delivery_complete_count=4,
+    *rows("WriteShareGroupState", values=WRITE_VALUES, state_epoch=1, leader_epoch=1, start_offset=1, delivery_complete_count=4,
           state_batches=state_batches((8, 11, ACKNOWLEDGED, 1))),
     *rows("DeleteShareGroupState"),
     *rows("ReadShareGroupStateSummary"),

@@ -33,6 +33,9 @@ Status check_state_request(ShareStateAction action, const SharePartitionKey& key
       !is_planted(PlantedBug::kAcceptsStaleShareEpoch))
     return fail(ErrorCode::kFencedStateEpoch,
                 "The share partition was initialized with a later state epoch.");
+  // Epochs start again when a group is deleted. A leader of the former group would skip records of the new one.
+  if (action == ShareStateAction::kWrite && given.state_epoch > stored->state_epoch)
+    return fail(ErrorCode::kFencedStateEpoch, "The share partition was deleted and initialized again.");
   return {};
 }
 

@@ -91,6 +91,7 @@ TEST(ShareStateShard, StaleEpochsChangeNothing) {
   s.run(Action::kInitialize, at_epochs(2, 0));
   EXPECT_EQ(s.run(Action::kRead, at_epochs(0, 4)), ErrorCode::kFencedLeaderEpoch);
   EXPECT_EQ(s.run(Action::kWrite, at_epochs(2, 4)), ErrorCode::kFencedLeaderEpoch);
+  EXPECT_EQ(s.run(Action::kWrite, at_epochs(3, 5)), ErrorCode::kFencedStateEpoch);
   EXPECT_EQ(s.run(Action::kWrite, at_epochs(1, 5)), ErrorCode::kFencedStateEpoch);
   EXPECT_EQ(s.run(Action::kInitialize, at_epochs(1, 0)), ErrorCode::kFencedStateEpoch);
   EXPECT_EQ(s.run(Action::kRead, at_epochs(0, 5)), ErrorCode::kNone);
@@ -137,8 +138,8 @@ TEST(ShareStateShard, EachPrunedLogReplaysToTheSameStates) {
     for (int32_t step = 0; step < 150; ++step) {
       s.key.partition = {Uuid{1, static_cast<uint64_t>(dice.below(2))}, PartitionId(dice.below(2))};
       const int32_t choice = dice.below(12);
-      const ShareState given{step / 20 + dice.below(2), LeaderEpoch(step / 10 + dice.below(2)),
-                             Offset(dice.below(20) - 1), dice.below(5), dice.batches()};
+      const ShareState given{step / 75, LeaderEpoch(step / 10 + dice.below(2)), Offset(dice.below(20) - 1),
+                             dice.below(5), dice.batches()};
       s.run(choice < 4 ? static_cast<Action>(choice) : Action::kWrite, given);
       if (dice.below(10) == 0) s.append(s.shard.plan_cold_snapshots(s.shard.end(), 2, 0));
       if (dice.below(50) == 0)
