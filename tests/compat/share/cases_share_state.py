@@ -15,7 +15,8 @@ BATCHES = state_batches((7, 9, ACKNOWLEDGED, 1))
 def store(node, topic_id, start=5):
     for group in GROUPS:
         assert call_state(node, "InitializeShareGroupState", group, topic_id, state_epoch=start, start_offset=0)["error_code"] == 0
-        assert call_state(node, "WriteShareGroupState", group, topic_id, state_epoch=start, start_offset=start, state_batches=BATCHES)["error_code"] == 0
+        written = call_state(node, "WriteShareGroupState", group, topic_id, state_epoch=start, start_offset=start, state_batches=BATCHES)
+        assert written["error_code"] == 0
 
 
 def check_stored(node, topic_id, start=5):
