@@ -72,7 +72,7 @@ def metadata_damage_that_differs_on_all_voters_heals(context):
         node.launch()
     for node in nodes:
         node.start_waiting().process.wait_for_line(REPAIRED, 30)
-        assert all(knows(node, topic) for topic in TOPICS)
+        wait_until(lambda n=node: all(knows(n, topic) for topic in TOPICS), 30, "a leader for each topic")
         assert not list(node.data.glob("*-stray"))
     assert not moldau_json(cluster, "storage scrub")["damage"]
 
