@@ -46,7 +46,7 @@ void LetterProducer::create_topic(const std::string& topic, Done done) {
   wanted.name = request.arena.keep(topic);
   wanted.num_partitions = -1;
   wanted.replication_factor = -1;
-  wanted.configs = {{kDeadLetterOptInKey, "true"}, {"message.timestamp.type", "LogAppendTime"}};
+  wanted.configs = {{kDeadLetterOptInKey, "true"}, {"message.timestamp.type", "CreateTime"}};
   parts_.controller.submit(
       {.lane = &lane_, .version = protocol::CreateTopicsRequest::kVersions.last}, std::move(request),
       [done = std::move(done)](const auto& reply) mutable { done(letter_status(reply)); });
