@@ -63,6 +63,12 @@ def old_add_partitions(topics):
         **PRODUCER, "topics": [{"name": name, "partitions": [0]} for name, _ in topics]}.items()}
 
 
+def share_session(epoch, *batches):
+    """A member opens a session with epoch 0, and closes it with -1."""
+    return with_topics(lambda _, topic_id: {"topic_id": topic_id, "partitions": [{"partition_index": 7, "acknowledgement_batches": batches}]},
+                       group_id="g-none", member_id="m", share_session_epoch=epoch)
+
+
 def configs_of(make):
     """Rows for each type of resource."""
     others = ((admin.GROUP, "g-real", "consumer.session.timeout.ms", "50000"), (admin.GROUP, "x-real", "consumer.session.timeout.ms", "50000"),
@@ -126,6 +132,8 @@ ROWS = [
     Row("DeleteGroups", (2,), {"groups_names": ["g-none", "x-none"]}),
     Row("ConsumerGroupHeartbeat", (1,), lambda topics: owning("g-none", "m", 5, subscribed_topic_names=[name for name, _ in topics]),
         topics=("t-real",)),
+    Row("ShareFetch", (1, 2), share_session(0)),
+    Row("ShareAcknowledge", (2,), share_session(-1, {"acknowledge_types": [1]})),
     Row("ConsumerGroupDescribe", (1,), {"group_ids": ["g-consumer", "x-none"], **ON_GROUPS}),
 
     Row("InitProducerId", (5,), NEW_PRODUCER),

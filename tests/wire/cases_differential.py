@@ -13,6 +13,7 @@ import requests_controller
 import requests_data
 import requests_groups
 import requests_security
+import requests_share_delivery
 import requests_share_state
 import requests_transactions
 
@@ -37,6 +38,12 @@ def share_coordinators(context):
     properties = PROPERTIES | requests_share_state.PROPERTIES
     kafka = context.new_broker(properties, "kafka", "kafka").start()
     return Pair(context.new_broker(properties).start(), kafka)
+
+
+def share_leaders(context):
+    properties = PROPERTIES | requests_share_delivery.PROPERTIES
+    kafka = context.new_broker(properties, "kafka", "kafka").start()
+    return Pair(context.new_broker(properties).start(), kafka, requests_share_delivery.ALLOWED)
 
 
 def secured_brokers(context):
@@ -72,6 +79,7 @@ differential("differential_data", requests_data.prepare, requests_data.ROWS, 900
 differential("differential_groups", requests_groups.prepare, requests_groups.ROWS, 900)
 differential("differential_consumer_groups", requests_consumer_groups.prepare, requests_consumer_groups.ROWS, 900, coordinators)
 differential("differential_transactions", requests_transactions.prepare, requests_transactions.ROWS, 900, coordinators)
+differential("differential_share_delivery", requests_share_delivery.prepare, requests_share_delivery.ROWS, 900, share_leaders)
 differential("differential_share_state", requests_share_state.prepare, requests_share_state.ROWS, 900, share_coordinators)
 differential("differential_security", requests_security.prepare, requests_security.ROWS, 900, secured_brokers)
 differential("differential_admin", requests_admin.prepare, requests_admin.ROWS, 900)
