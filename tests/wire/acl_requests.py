@@ -13,6 +13,7 @@ from harness import bodies_groups as groups
 from harness.acls import EVERY_ACL, acl
 from harness.batches import batch
 from harness.bodies_groups import owning
+from harness.share_groups import heartbeat_body, reset_body
 from harness.share_state import state_request
 
 TOPICS = ("t-real", "t-missing", "x-real")
@@ -135,6 +136,14 @@ ROWS = [
     Row("ShareFetch", (1, 2), share_session(0)),
     Row("ShareAcknowledge", (2,), share_session(-1, {"acknowledge_types": [1]})),
     Row("ConsumerGroupDescribe", (1,), {"group_ids": ["g-consumer", "x-none"], **ON_GROUPS}),
+    Row("ShareGroupHeartbeat", (1,), lambda topics: heartbeat_body("g-none", 5, [name for name, _ in topics]), topics=("t-real",)),
+    Row("ShareGroupDescribe", (1,), {"group_ids": ["g-members", "x-none"], **ON_GROUPS}),
+    Row("DescribeShareGroupOffsets", (1,), {"groups": [{"group_id": group, "topics": None} for group in ("g-members", "x-none")]}, "all"),
+    Row("DescribeShareGroupOffsets", (1,), lambda topics: {"groups": [
+        {"group_id": "g-members", "topics": [{"topic_name": name, "partitions": [0]} for name, _ in topics]}]}),
+    Row("AlterShareGroupOffsets", (0,), joined("topics", lambda name, _: reset_body("g-reset", name, {0: 0}))),
+    Row("DeleteShareGroupOffsets", (0,), joined("topics", lambda name, _: {"group_id": "g-reset", "topics": [{"topic_name": name}]}),
+        topics=("t-missing", "x-none")),
 
     Row("InitProducerId", (5,), NEW_PRODUCER),
     Row("InitProducerId", (5,), {**NEW_PRODUCER, "transactional_id": "i-idle"}, "transactional"),

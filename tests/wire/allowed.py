@@ -69,3 +69,9 @@ OF_COORDINATORS = ALLOWED | {
         (r"init, ongoing: producer_epoch = (-32768|-2|0|2|32767): ", "docs/reference/differences.md: another epoch aborts no open transaction"),
     ],
 }
+
+OF_SHARE_GROUPS = {
+    "AlterShareGroupOffsets": [
+        (r"(partition_index = -\d+|start_offset = -2): ", "docs/reference/differences.md: a reset needs a partition and an offset that can exist"),
+    ],
+}

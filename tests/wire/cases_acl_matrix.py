@@ -11,6 +11,7 @@ import recording
 from acl_requests import MISSING_ID, ROWS
 from harness import bodies_groups as groups
 from harness import coordinators
+from harness import share_groups
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
 from harness.bodies_groups import joining, owning
 from harness.cases import case
@@ -34,7 +35,7 @@ NOT_ON_KAFKA_CONTROLLERS = {41, 50}  # compat/security/cases_controller_lookups.
 DENIALS = {29, 30, 31, 53, 65}
 NAMES = {"name", "topic", "topic_name", "group_id", "transactional_id", "key", "resource_name", "principal_name"}
 PROPERTIES = {"offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1", "delegation.token.secret.key": "matrix",
-              "group.consumer.session.timeout.ms": "900000", "group.consumer.max.session.timeout.ms": "900000"}
+              "group.consumer.session.timeout.ms": "900000", "group.consumer.max.session.timeout.ms": "900000", **share_groups.TIMELESS}
 
 
 def acls_by_user():
@@ -104,6 +105,8 @@ class Matrix:
         for group in ("g-real", "x-real"):
             for topic in ("t-real", "x-real"):
                 s.prepare("OffsetCommit", 8, groups.commit(group, topic, [(0, 0)]))
+        share_groups.join(self.node, "g-members", "t-real", 1)
+        share_groups.reset(self.node, "g-reset", "t-real", {0: 0})
         member = s.prepare("ConsumerGroupHeartbeat", 1, joining("g-consumer", "m", ["t-real"]))
 
         def is_assigned():
@@ -172,7 +175,8 @@ def check_forbidden_topics_look_missing(matrix):
     for user in ("nobody", "all_but_Cluster"):
         with matrix.requests_of(user) as requests:
             for label, row, send in requests:
-                if not callable(row.body):
+                # Kafka returns the id of a forbidden topic there.
+                if not callable(row.body) or (row.api, matrix.node.kind) == ("AlterShareGroupOffsets", "kafka"):
                     continue
                 real, missing = (str(send(matrix.body(row, user, [name]))) for name in ("x-real", "x-none"))
                 if str(matrix.ids["x-real"]) in real and "x-none" not in missing:

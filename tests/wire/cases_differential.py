@@ -4,6 +4,7 @@ from harness.acls import add_users
 from harness.cases import case
 from harness.client import call
 from harness.messages import Apis
+from harness.share_groups import TIMELESS
 from pair import PROPERTIES, Pair
 import allowed
 import requests_admin
@@ -14,6 +15,7 @@ import requests_data
 import requests_groups
 import requests_security
 import requests_share_delivery
+import requests_share_groups
 import requests_share_state
 import requests_transactions
 
@@ -44,6 +46,11 @@ def share_leaders(context):
     properties = PROPERTIES | requests_share_delivery.PROPERTIES
     kafka = context.new_broker(properties, "kafka", "kafka").start()
     return Pair(context.new_broker(properties).start(), kafka, requests_share_delivery.ALLOWED)
+
+
+def share_group_coordinators(context):
+    kafka = context.new_broker(PROPERTIES | TIMELESS, "kafka", "kafka").start()
+    return Pair(context.new_broker(PROPERTIES | TIMELESS).start(), kafka, allowed.OF_SHARE_GROUPS)
 
 
 def secured_brokers(context):
@@ -81,6 +88,7 @@ differential("differential_consumer_groups", requests_consumer_groups.prepare, r
 differential("differential_transactions", requests_transactions.prepare, requests_transactions.ROWS, 900, coordinators)
 differential("differential_share_delivery", requests_share_delivery.prepare, requests_share_delivery.ROWS, 900, share_leaders)
 differential("differential_share_state", requests_share_state.prepare, requests_share_state.ROWS, 900, share_coordinators)
+differential("differential_share_groups", requests_share_groups.prepare, requests_share_groups.ROWS, 900, share_group_coordinators)
 differential("differential_security", requests_security.prepare, requests_security.ROWS, 900, secured_brokers)
 differential("differential_admin", requests_admin.prepare, requests_admin.ROWS, 900)
 differential("differential_cluster", requests_cluster.prepare, requests_cluster.ROWS, 900)
