@@ -95,8 +95,8 @@ TEST(NodeClientIdTest, KnowsTheIdsOfFetchersVotersAndBrokers) {
     return is_from_node(out.view(), kind);
   };
   using enum protocol::ListenerKind;
-  for (const char* id :
-       {"broker-12-fetcher-0", "broker-1-txn-marker-sender", "AddPartitionsManager-client-1"})
+  for (const char* id : {"broker-12-fetcher-0", "broker-1-txn-marker-sender", "AddPartitionsManager-client-1",
+                         "Persister-client-1", "ShareGroupDLQManager-client-1"})
     EXPECT_TRUE(is_node(id, kBroker)) << id;
   for (const char* id : {"raft-client-3", "7"}) EXPECT_TRUE(is_node(id, kController)) << id;
   for (const char* id : {"", "7", "broker-1", "broker--fetcher-0", "broker-1-fetcher-0x"})

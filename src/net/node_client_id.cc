@@ -18,7 +18,9 @@ bool take_numbered(std::string_view& text, std::string_view prefix) {
 }
 
 bool is_of_broker(std::string_view id) {
-  if (!id.starts_with("broker-")) return take_numbered(id, "AddPartitionsManager-client-") && id.empty();
+  for (const char* prefix :
+       {"AddPartitionsManager-client-", "Persister-client-", "ShareGroupDLQManager-client-"})
+    if (id.starts_with(prefix)) return take_numbered(id, prefix) && id.empty();
   if (!take_numbered(id, "broker-")) return false;
   return id == "-txn-marker-sender" || (take_numbered(id, "-fetcher-") && id.empty());
 }

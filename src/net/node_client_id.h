@@ -6,7 +6,8 @@
 
 namespace moldau::net {
 
-// On a broker's listener: broker-N-fetcher-M, broker-N-txn-marker-sender, or AddPartitionsManager-client-N.
+// On a broker's listener: broker-N-fetcher-M, broker-N-txn-marker-sender, AddPartitionsManager-client-N,
+// Persister-client-N or ShareGroupDLQManager-client-N.
 // On a controller's listener: raft-client-N, or N.
 bool is_from_node(Bytes frame, protocol::ListenerKind kind);
 

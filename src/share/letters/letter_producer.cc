@@ -62,8 +62,8 @@ void LetterProducer::produce(const std::string& topic, const LetterDestination& 
   const io::Endpoint address{listener->host, listener->port};
   auto& leader = leaders_[to.leader];
   if (!leader)
-    leader = parts_.peers.open(lane_, address,
-                               {.client_id = fmt::format("broker-{}-dead-letters", parts_.self.value)});
+    leader = parts_.peers.open(
+        lane_, address, {.client_id = fmt::format("ShareGroupDLQManager-client-{}", parts_.self.value)});
   if (leader->at() != address) leader->move_to(address);
 
   ports::Kept<protocol::ProduceRequest> request;
