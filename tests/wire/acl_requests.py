@@ -10,6 +10,7 @@ import requests_controller
 from harness import bodies
 from harness import bodies_admin as admin
 from harness import bodies_groups as groups
+from harness import bodies_streams as streams
 from harness.acls import EVERY_ACL, acl
 from harness.batches import batch
 from harness.bodies_groups import owning
@@ -136,6 +137,10 @@ ROWS = [
     Row("ShareFetch", (1, 2), share_session(0)),
     Row("ShareAcknowledge", (2,), share_session(-1, {"acknowledge_types": [1]})),
     Row("ConsumerGroupDescribe", (1,), {"group_ids": ["g-consumer", "x-none"], **ON_GROUPS}),
+    # Only a joining member may send a topology, so an allowed request changes nothing.
+    Row("StreamsGroupHeartbeat", (1,), lambda topics: streams.join("g-none", "m", streams.subtopology([topics[0][0]]), member_epoch=5)),
+    Row("StreamsGroupDescribe", (1,), {"group_ids": ["g-streams", "x-none"], **ON_GROUPS}),
+    Row("StreamsGroupTopologyDescriptionUpdate", (0,), streams.description("g-none", "m", "t-real"), denials_only=True),
     Row("ShareGroupHeartbeat", (1,), lambda topics: heartbeat_body("g-none", 5, [name for name, _ in topics]), topics=("t-real",)),
     Row("ShareGroupDescribe", (1,), {"group_ids": ["g-members", "x-none"], **ON_GROUPS}),
     Row("DescribeShareGroupOffsets", (1,), {"groups": [{"group_id": group, "topics": None} for group in ("g-members", "x-none")]}, "all"),

@@ -10,6 +10,7 @@ import json
 import recording
 from acl_requests import MISSING_ID, ROWS
 from harness import bodies_groups as groups
+from harness import bodies_streams as streams
 from harness import coordinators
 from harness import share_groups
 from harness.acls import CLUSTER, acl, add_users, create_acls, log_in
@@ -35,6 +36,7 @@ NOT_ON_KAFKA_CONTROLLERS = {41, 50}  # compat/security/cases_controller_lookups.
 DENIALS = {29, 30, 31, 53, 65}
 NAMES = {"name", "topic", "topic_name", "group_id", "transactional_id", "key", "resource_name", "principal_name"}
 PROPERTIES = {"offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1", "delegation.token.secret.key": "matrix",
+              **streams.WITHOUT_DELAYS,
               "group.consumer.session.timeout.ms": "900000", "group.consumer.max.session.timeout.ms": "900000", **share_groups.TIMELESS}
 
 
@@ -107,6 +109,7 @@ class Matrix:
                 s.prepare("OffsetCommit", 8, groups.commit(group, topic, [(0, 0)]))
         share_groups.join(self.node, "g-members", "t-real", 1)
         share_groups.reset(self.node, "g-reset", "t-real", {0: 0})
+        s.prepare("StreamsGroupHeartbeat", 1, streams.join("g-streams", "m", streams.subtopology(["t-real"])))
         member = s.prepare("ConsumerGroupHeartbeat", 1, joining("g-consumer", "m", ["t-real"]))
 
         def is_assigned():

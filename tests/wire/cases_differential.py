@@ -1,6 +1,7 @@
 """The broker under test beside Apache Kafka: both get the same requests, right ones and wrong ones, and the answers are compared
 field by field. With --broker kafka two of Kafka are compared: what differs there can't be expected of anybody."""
 from harness.acls import add_users
+from harness.bodies_streams import WITHOUT_DELAYS
 from harness.cases import case
 from harness.client import call
 from harness.messages import Apis
@@ -17,6 +18,7 @@ import requests_security
 import requests_share_delivery
 import requests_share_groups
 import requests_share_state
+import requests_streams
 import requests_transactions
 
 SHOWN = 200
@@ -31,7 +33,7 @@ def brokers(context):
 
 
 def coordinators(context):
-    properties = PROPERTIES | requests_transactions.PROPERTIES | requests_consumer_groups.PROPERTIES
+    properties = PROPERTIES | WITHOUT_DELAYS | requests_transactions.PROPERTIES | requests_consumer_groups.PROPERTIES
     kafka = context.new_broker(properties, "kafka", "kafka").start()
     return Pair(context.new_broker(properties).start(), kafka, allowed.OF_COORDINATORS)
 
@@ -85,6 +87,7 @@ def differential(name, prepare, rows, within, of=brokers):
 differential("differential_data", requests_data.prepare, requests_data.ROWS, 900)
 differential("differential_groups", requests_groups.prepare, requests_groups.ROWS, 900)
 differential("differential_consumer_groups", requests_consumer_groups.prepare, requests_consumer_groups.ROWS, 900, coordinators)
+differential("differential_streams", requests_streams.prepare, requests_streams.ROWS, 900, coordinators)
 differential("differential_transactions", requests_transactions.prepare, requests_transactions.ROWS, 900, coordinators)
 differential("differential_share_delivery", requests_share_delivery.prepare, requests_share_delivery.ROWS, 900, share_leaders)
 differential("differential_share_state", requests_share_state.prepare, requests_share_state.ROWS, 900, share_coordinators)
