@@ -156,6 +156,14 @@ paths:
       responses:
         "200": {description: The group, content: {application/json: {schema: {$ref: "#/components/schemas/Group"}}}}
         default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteGroup
+      summary: Delete a group that has no members, with its offsets.
+      x-restricted: true
+      parameters: [{$ref: "#/components/parameters/group"}]
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
   /group/rebalances:
     get:
       operationId: getRebalances
@@ -634,8 +642,17 @@ components:
               client_id: {type: string}
               host: {type: string}
               assignment: {$ref: "#/components/schemas/Assignment"}
+              tasks:
+                description: Only in a streams group. A task is named SUBTOPOLOGY_PARTITION.
+                type: object
+                required: [process, active, standby, warmup]
+                properties:
+                  process: {type: string}
+                  active: {type: array, items: {type: string}}
+                  standby: {type: array, items: {type: string}}
+                  warmup: {type: array, items: {type: string}}
         offsets:
-          description: The partitions that are assigned or have a committed offset.
+          description: The partitions that are assigned or have a committed offset. In a share group, `committed` is the start offset and `member` is null.
           type: array
           items:
             type: object

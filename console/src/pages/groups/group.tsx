@@ -1,15 +1,16 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { call } from "../../api/client";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import { href, links, queryText } from "../../lib/address";
 import { compact, integer, time, UNKNOWN } from "../../lib/format";
-import { DialogButton } from "../../parts/dialog";
+import { Dialog, DialogButton } from "../../parts/dialog";
 import { Card, Facts, Name, PageHeader, TopicLink } from "../../parts/layout";
 import { Plot, type Sample, withSample } from "../../parts/plot";
 import { Empty, Loaded } from "../../parts/states";
-import { PagedTable, partitionKey, Table } from "../../parts/table";
-import { Assignment, GroupState } from "./parts";
+import { type Column, PagedTable, partitionKey, Table } from "../../parts/table";
+import { Assignment, GroupState, offsetTitle } from "./parts";
 import { ResetOffsets } from "./reset";
 
 function LagPlot({ group }: { group: Api["Group"] }): VNode {
@@ -18,7 +19,27 @@ function LagPlot({ group }: { group: Api["Group"] }): VNode {
   return <Plot series={["Records behind"]} format={compact} samples={samples} />;
 }
 
-function Members({ members }: { members: Api["Group"]["members"] }): VNode {
+type Member = Api["Group"]["members"][number];
+
+const MAX_TASKS = 20;
+
+const TASKS: Column<Member> = {
+  title: "Tasks",
+  cell: ({ tasks }) =>
+    (["active", "standby", "warmup"] as const).map((role) => {
+      const names = tasks?.[role] ?? [];
+      return (
+        names.length > 0 && (
+          <div key={role}>
+            <span class="muted">{role}</span> <Name text={names.slice(0, MAX_TASKS).join(", ")} />
+            {names.length > MAX_TASKS && ` and ${names.length - MAX_TASKS} more`}
+          </div>
+        )
+      );
+    }),
+};
+
+function Members({ members }: { members: Member[] }): VNode {
   if (!members.length) return <Empty title="No members" />;
   return (
     <PagedTable
@@ -33,9 +54,16 @@ function Members({ members }: { members: Api["Group"]["members"] }): VNode {
           cell: ({ id, instance_id }) => <Name text={instance_id === null ? id : `${id} (instance ${instance_id})`} />,
         },
         { title: "Assignment", cell: ({ assignment }) => <Assignment assignment={assignment} /> },
+        ...(members.some(({ tasks }) => tasks) ? [TASKS] : []),
       ]}
     />
   );
+}
+
+function countMembers({ members }: Api["Group"], topic: string, partition: number): number {
+  return members.filter(({ assignment }) =>
+    assignment.some((each) => each.topic === topic && each.partitions.includes(partition)),
+  ).length;
 }
 
 function Offsets({ group }: { group: Api["Group"] }): VNode {
@@ -48,12 +76,15 @@ function Offsets({ group }: { group: Api["Group"] }): VNode {
       columns={[
         { title: "Topic", cell: ({ topic }) => <TopicLink topic={topic} /> },
         { title: "Partition", cell: ({ partition }) => partition },
+        group.type === "share"
+          ? { title: "Members", class: "number", cell: (row) => countMembers(group, row.topic, row.partition) }
+          : {
+              title: "Client",
+              cell: ({ member }) =>
+                member === null ? UNKNOWN : <Name text={group.members[member]?.client_id ?? ""} />,
+            },
         {
-          title: "Client",
-          cell: ({ member }) => (member === null ? UNKNOWN : <Name text={group.members[member]?.client_id ?? ""} />),
-        },
-        {
-          title: "Committed",
+          title: offsetTitle(group),
           class: "number",
           cell: ({ topic, partition, committed: offset }) =>
             offset === null ? (
@@ -92,6 +123,19 @@ function Rebalances({ id }: { id: string }): VNode {
   );
 }
 
+function DeleteGroup({ group, onClose }: { group: Api["Group"]; onClose: () => void }): VNode {
+  const remove = async (): Promise<void> => {
+    await call("DELETE", `/group${queryText({ id: group.id })}`);
+    location.hash = href(["groups"]);
+  };
+  return (
+    <Dialog title="Delete the group" verb="Delete" confirm={group.id} submit={remove} onClose={onClose}>
+      <p>The group must have no members. Its offsets are deleted, so its next consumer may skip or repeat records.</p>
+      {group.type === "streams" && <p>Its internal topics remain.</p>}
+    </Dialog>
+  );
+}
+
 export function GroupPage({ id }: { id: string }): VNode {
   const polled = usePoll<Api["Group"]>(`/group${queryText({ id })}`);
   const { data } = polled;
@@ -101,6 +145,11 @@ export function GroupPage({ id }: { id: string }): VNode {
         {data && (
           <DialogButton label="Reset offsets">
             {(close) => <ResetOffsets group={data} onDone={polled.refresh} onClose={close} />}
+          </DialogButton>
+        )}
+        {data && (
+          <DialogButton label="Delete group" class="danger">
+            {(close) => <DeleteGroup group={data} onClose={close} />}
           </DialogButton>
         )}
       </PageHeader>

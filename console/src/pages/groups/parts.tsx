@@ -12,6 +12,10 @@ export function GroupState({ state }: { state: string }): VNode {
   return <Badge tone={state === "Stable" ? "good" : isIdle ? "plain" : "warn"}>{state}</Badge>;
 }
 
+export function offsetTitle({ type }: Api["Group"]): string {
+  return type === "share" ? "Start offset" : "Committed";
+}
+
 export function Assignment({ assignment }: { assignment: Api["Assignment"] }): VNode {
   if (!assignment.length) return <span class="muted">none</span>;
   return (

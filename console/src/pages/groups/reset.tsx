@@ -10,6 +10,7 @@ import { Select, TextField } from "../../parts/fields";
 import { Name } from "../../parts/layout";
 import { Notice } from "../../parts/states";
 import { type Column, PagedTable, partitionKey } from "../../parts/table";
+import { offsetTitle } from "./parts";
 
 type Change = Api["OffsetPreview"]["offsets"][number];
 
@@ -21,9 +22,9 @@ const TARGETS = {
   shift: "A shift from the committed offset",
 };
 
-const COLUMNS: Column<Change>[] = [
+const columnsOf = (group: Api["Group"]): Column<Change>[] => [
   { title: "Partition", cell: (change) => <Name text={partitionKey(change)} /> },
-  { title: "Committed", class: "number", cell: ({ committed }) => integer(committed) },
+  { title: offsetTitle(group), class: "number", cell: ({ committed }) => integer(committed) },
   { title: "New offset", class: "number", cell: ({ offset }) => <strong>{integer(offset)}</strong> },
   { title: "New lag", class: "number", cell: ({ offset, end_offset }) => integer(end_offset - offset) },
 ];
@@ -74,6 +75,9 @@ export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; o
       {members.length > 0 && (
         <Notice tone="warn">The group has members. Stop them before you reset its offsets.</Notice>
       )}
+      {props.group.type === "share" && (
+        <p>Every record from the new offset on is delivered, even if it was accepted before.</p>
+      )}
       <div class="columns">
         <Select label="Reset to" options={TARGETS} value={form.to} onChange={set("to")} />
         <TextField label="Topic" placeholder="All with offsets" value={form.topic} onChange={set("topic")} />
@@ -91,7 +95,7 @@ export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; o
         />
       )}
       {changes && takesNumber && <small>An offset outside a log is moved to its nearest end.</small>}
-      {changes && <PagedTable columns={COLUMNS} rows={changes} rowKey={partitionKey} />}
+      {changes && <PagedTable columns={columnsOf(props.group)} rows={changes} rowKey={partitionKey} />}
     </Dialog>
   );
 }
