@@ -13,7 +13,8 @@ from harness import ROOT, acls, rdkafka, sasl
 from harness.browser import browser_page, expect
 from harness.cases import case
 from harness.cluster import Cluster, kill_together, stalled
-from harness.console import Console
+from harness.console import Console, refusal
+from harness.group_kinds import new_queue, node_for_all_groups, share_member, streams_member
 from harness.waiting import wait_until
 
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
@@ -307,6 +308,45 @@ def console_manages_topics_by_keyboard(context):
         page.get_by_label("Theme").select_option("dark")
         page.reload()
         expect(page.locator("body")).to_have_css("background-color", "rgb(14, 19, 24)")
+
+
+@case(full=True)
+def console_manages_share_groups_and_streams_groups(context):
+    node = node_for_all_groups(context)
+    rdkafka.create(node, "jobs", 2)
+    rdkafka.produce_all(node, "jobs", [{"value": "v"}] * 10)
+    queue, api = f"workers/{MARKUP}", Console(node)
+    new_queue(node, queue, "jobs")
+    assert api.get("/groups")["groups"][0]["lag"] == api.get("/group", id=queue)["lag"] == 10
+    member = share_member(context, node, queue, "jobs")
+    with console_of(node, "groups") as page:
+        leave = streams_member(node, "counter", "jobs")
+        assert [(group["type"], group["members"]) for group in api.get("/groups")["groups"]] == [("streams", 1), ("share", 1)]
+        assert api.get("/group", id="counter")["members"][0]["tasks"]["process"] == "p"
+        assert refusal(api.delete, "/group", id="counter") == refusal(api.delete, "/group", id=queue) == (409, "NON_EMPTY_GROUP")
+        follow(page, "counter")
+        expect(region(page, "Members")).to_contain_text("active 0_0, 0_1")
+        picture(page, "streams-group")
+        leave()
+        api.put("/group/offsets", {"offsets": [{"topic": "jobs", "partition": 0, "offset": 3}]}, id="counter")
+        assert api.get("/group", id="counter")["lag"] == 7
+        button(page, "Delete group").click()
+        submit(page, "Delete", "counter")
+
+        follow(page, queue)
+        first = region(page, "Offsets").get_by_role("row").nth(1).get_by_role("cell")
+        expect(first).to_have_text(["jobs", "0", "1", "10", "10", "0"])
+        expect(region(page, "Offsets")).to_contain_text("Start offset")
+        picture(page, "share-group")
+        member.terminate()
+        button(page, "Reset offsets").click()
+        button(page, "Preview").click()
+        submit(page, "Reset", queue)
+        expect(first).to_have_text(["jobs", "0", "0", "0", "10", "10"])
+        button(page, "Delete group").click()
+        submit(page, "Delete", queue)
+        expect(page.get_by_text("No groups", exact=True)).to_be_visible()
+    assert refusal(api.delete, "/group", id=queue) == (404, "GROUP_ID_NOT_FOUND")
 
 
 @case()
