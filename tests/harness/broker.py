@@ -140,6 +140,7 @@ class MoldauBroker(Broker):
 class KafkaBroker(Broker):
     kind = "kafka"
     clean_exit_codes = (0, 143)  # a JVM that SIGTERM ends
+    plugins = ()  # folders to add to the class path
     version = None  # an older release; the case formats its directory
 
     def __init__(self, folder, *arguments, heap="1G", **named):
@@ -151,7 +152,7 @@ class KafkaBroker(Broker):
         from kafka import kafka
         if not (self.data / "meta.properties").exists():
             kafka.format_storage(path, CLUSTER_ID, *self.format_arguments)
-        return kafka.node_command(path, self.heap, self.version or kafka.VERSION)
+        return kafka.node_command(path, self.heap, self.version or kafka.VERSION, self.plugins)
 
 
 class Controller:

@@ -132,9 +132,9 @@ def java(main, arguments=(), jvm=TOOL_JVM, classpath=(), version=VERSION):
             f"-Dkafka.logs.dir={tempfile.gettempdir()}", "-cp", paths, main, *map(str, arguments)]
 
 
-def node_command(properties, heap="1G", version=VERSION):
+def node_command(properties, heap="1G", version=VERSION, plugins=()):
     jvm = [f"-Xms{heap}", *BROKER_JVM] if as_shipped else TEST_NODE_JVM
-    return java("kafka.Kafka", [properties], [*jvm, f"-Xmx{heap}"], version=version)
+    return java("kafka.Kafka", [properties], [*jvm, f"-Xmx{heap}"], plugins, version)
 
 
 def tool_command(name, arguments, version=VERSION):

@@ -6,6 +6,7 @@ from harness.cases import case
 from harness.client import call
 from harness.messages import Apis
 from harness.share_groups import TIMELESS
+from harness.telemetry import telemetry_node
 from pair import PROPERTIES, Pair
 import allowed
 import requests_admin
@@ -19,6 +20,7 @@ import requests_share_delivery
 import requests_share_groups
 import requests_share_state
 import requests_streams
+import requests_telemetry
 import requests_transactions
 
 SHOWN = 200
@@ -61,6 +63,11 @@ def secured_brokers(context):
     return Pair(add_users(context.new_broker(properties), ()).start(), kafka, allowed.OF_SECURED_BROKERS)
 
 
+def telemetry_brokers(context):
+    nodes = (telemetry_node(context, requests_telemetry.PROPERTIES, kind, kind or "broker") for kind in (None, "kafka"))
+    return Pair(*(add_users(node, [requests_telemetry.USER]).start() for node in nodes))
+
+
 def controllers(context):
     kafka = context.new_controller(requests_controller.PROPERTIES, "kafka", "kafka").start()
     return Pair(context.new_controller(requests_controller.PROPERTIES).start(), kafka, allowed.OF_CONTROLLERS)
@@ -93,6 +100,7 @@ differential("differential_share_delivery", requests_share_delivery.prepare, req
 differential("differential_share_state", requests_share_state.prepare, requests_share_state.ROWS, 900, share_coordinators)
 differential("differential_share_groups", requests_share_groups.prepare, requests_share_groups.ROWS, 900, share_group_coordinators)
 differential("differential_security", requests_security.prepare, requests_security.ROWS, 900, secured_brokers)
+differential("differential_telemetry", requests_telemetry.prepare, requests_telemetry.ROWS, 300, telemetry_brokers)
 differential("differential_admin", requests_admin.prepare, requests_admin.ROWS, 900)
 differential("differential_cluster", requests_cluster.prepare, requests_cluster.ROWS, 900)
 differential("differential_controller", requests_controller.prepare, requests_controller.ROWS, 900, controllers)
@@ -100,7 +108,7 @@ differential("differential_controller", requests_controller.prepare, requests_co
 
 @case()
 def every_advertised_version_has_a_differential_row(context):
-    node = context.new_broker(kind="moldau").start()
+    node = telemetry_node(context, kind="moldau").start()
     names = {api.key: api.name for api in Apis.all()}
     advertised = {(names[api["api_key"]], version) for port in (node.port, node.controller_port)
                   for api in call(port, "ApiVersions", 0, {})["api_keys"] for version in range(api["min_version"], api["max_version"] + 1)}

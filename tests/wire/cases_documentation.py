@@ -12,12 +12,13 @@ MARK = "<!-- generated from here on: tests/wire/cases_documentation.py -->\n"
 
 @case()
 def the_page_about_compatibility_has_the_advertised_versions(context):
-    node = context.new_broker(kind="moldau").start()
+    node = context.new_broker({"telemetry.enable": "true"}, kind="moldau").start()
     broker, controller = ({a["api_key"]: f"{a['min_version']}–{a['max_version']}" for a in call(port, "ApiVersions", 0, {})["api_keys"]}
                           for port in (node.port, node.controller_port))
     names = dict(sorted((api.key, api.name) for api in Apis.all()))
     text = "| key | API | broker | controller |\n| ---: | --- | --- | --- |\n"
     text += "".join(f"| {key} | {names[key]} | {broker.get(key, '')} | {controller.get(key, '')} |\n" for key in sorted(broker | controller))
+    text += "\nThe two telemetry APIs are advertised only with [`telemetry.enable=true`](../operate/telemetry.md).\n"
     text += "\nNot advertised: " + ", ".join(name for key, name in names.items() if key not in broker | controller) + ".\n"
     wanted = PAGE.read_text().partition(MARK)[0] + MARK + text
     if os.environ.get("MOLDAU_REWRITE"):

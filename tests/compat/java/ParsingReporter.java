@@ -1,0 +1,20 @@
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.metrics.KafkaMetric;
+import org.apache.kafka.common.metrics.MetricsReporter;
+import org.apache.kafka.common.telemetry.internals.ClientTelemetryUtils;
+import org.apache.kafka.server.telemetry.ClientTelemetryExporter;
+import org.apache.kafka.server.telemetry.ClientTelemetryExporterProvider;
+
+/** Makes Apache Kafka serve client telemetry. It parses each payload, so that a malformed one is refused. */
+public class ParsingReporter implements MetricsReporter, ClientTelemetryExporterProvider {
+    public ClientTelemetryExporter clientTelemetryExporter() {
+        return (context, payload) -> ClientTelemetryUtils.deserializeMetricsData(payload.data());
+    }
+
+    public void configure(Map<String, ?> configs) {}
+    public void init(List<KafkaMetric> metrics) {}
+    public void metricChange(KafkaMetric metric) {}
+    public void metricRemoval(KafkaMetric metric) {}
+    public void close() {}
+}
