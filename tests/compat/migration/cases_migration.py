@@ -189,6 +189,10 @@ def move_there_and_back(context, version, groups, queues=False):
     for node in cluster.brokers.values():
         wait_for_blockers(node, set())
     replace_nodes(context, cluster, load, context.options.broker)
+    if context.options.broker == "moldau":
+        operate(cluster, "storage scrub")
+        for node in cluster.brokers.values():
+            assert not [line for line in node.log.read_text().splitlines() if " is damaged" in line or " are damaged" in line]
     replace_nodes(context, cluster, load, "kafka", version)
     assert feature_levels(cluster) == defaults
     check_nothing_is_lost(cluster, load)
