@@ -80,7 +80,8 @@ def metadata_damage_that_differs_on_all_voters_heals(context):
 @case(full=True)
 def a_returning_broker_removes_only_proven_replicas_also_after_a_snapshot(context):
     short_log = {"metadata.log.max.record.bytes.between.snapshots": "1", "metadata.max.retention.bytes": "0"}
-    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_brokers=1, properties={"log.segment.delete.delay.ms": "0"}, overrides=short_log).start()
+    cluster = Cluster(context, ["moldau"] * 2, controller=None, only_brokers=1, properties={"log.segment.delete.delay.ms": "0"},
+                      overrides=short_log).start()
     one, two = cluster.brokers.values()
     for topic in ("deleted", "moved", "kept"):
         create(cluster, topic, [1, 2])
