@@ -40,7 +40,6 @@ std::map<TopicPartition, Offset> valid_offsets(const protocol::AlterShareGroupOf
                                                protocol::AlterShareGroupOffsetsResponse& response) {
   std::map<TopicPartition, Offset> out;
   for (const auto& topic : request.topics) {
-    if (topic.partitions.empty()) continue;
     auto& results = response.responses.emplace_back();
     results.topic_name = topic.topic_name;
     if (const TopicImage* known = image.topic(topic.topic_name)) results.topic_id = known->id;
