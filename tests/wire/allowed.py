@@ -70,8 +70,21 @@ OF_COORDINATORS = ALLOWED | {
     ],
 }
 
+REPEATED = "docs/reference/differences.md: Kafka merges repeated entries"
 OF_SHARE_GROUPS = {
+    "ShareGroupHeartbeat": [
+        (r"member_epoch = 2: \.assignment is .*Kafka's null", "docs/reference/differences.md: the previous epoch gets the assignment again"),
+    ],
+    "DescribeShareGroupOffsets": [
+        (r"^a right one: \S+(group_id = ''|partitions = empty|partitions\[0\] = -\d+): ", "Kafka fails (UNKNOWN_SERVER_ERROR); ours has no offset"),
+        (r"('sweep-unshared'|partitions\[0\] = 2\d*): .*Kafka's \"none in time\"", "Kafka keeps retrying a partition that does not exist"),
+        (r"(= doubled|partitions\[0\] = 1): \.groups\[0\]\S+ has \d rows", REPEATED),
+    ],
+    "DeleteShareGroupOffsets": [
+        (r"topics = doubled: \.responses has 2 rows", REPEATED),
+    ],
     "AlterShareGroupOffsets": [
+        (r"topics = doubled: \.responses has 2 rows", REPEATED),
         (r"(partition_index = -\d+|start_offset = -2): ", "docs/reference/differences.md: a reset needs a partition and an offset that can exist"),
     ],
 }
