@@ -3,6 +3,10 @@ reason. One that nothing needs any more is a failure of the case."""
 UNSAID = "Kafka fails (UNKNOWN_SERVER_ERROR); ours says INVALID_REQUEST or INVALID_RECORD"
 SILENT = "Kafka fails and never answers"
 OFFSETS = "docs/reference/differences.md: ours refuses offsets that fall or have gaps"
+ACKNOWLEDGEMENTS = [
+    (r"(topics|partitions) = doubled: \S+ is 42, Kafka's 0", "docs/reference/differences.md: the entries are joined, and so overlap"),
+    (r"first_offset = -1: \S+ is 42, Kafka's 0", "Kafka refuses only the other negative offsets"),
+]
 
 ALLOWED = {
     "Produce": [
@@ -17,6 +21,16 @@ ALLOWED = {
         (r"session_id = (-2147483648|2147483647): ", "Kafka fails at session ids outside the range that it gives"),
         (r"a new session: topics\[0\].topic_id = id 0: ", "Kafka fails at a session with the zero id; ours says UNKNOWN_TOPIC_ID"),
         (r"a new session: topics\[0\].topic = 'nnn.*session_id is 0", "docs/reference/differences.md: ours keeps no session with an overlong name"),
+    ],
+    "ShareFetch": [
+        *ACKNOWLEDGEMENTS,
+        (r"max_bytes = -\d+: \S+ is 0, Kafka's -1", "Kafka fails at a negative limit; Moldau acquires nothing, as for 0"),
+        (r"batch_size = (0|-\d+): \S+acquired_records has 1 rows", "Kafka adds a range that ends before it begins"),
+        (r"share_acquire_mode = -?\d+: .error_code is 42, Kafka's -1", UNSAID),
+    ],
+    "ShareAcknowledge": [
+        *ACKNOWLEDGEMENTS,
+        (r"acknowledgement_batches = empty: .responses has 1 rows", "docs/reference/differences.md: each partition has a result"),
     ],
     "JoinGroup": [
         (r"protocols = doubled: ", "Kafka's coordinator fails at a protocol that is named twice, and leaves the group rebalancing"),

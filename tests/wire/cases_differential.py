@@ -49,7 +49,7 @@ def share_coordinators(context):
 def share_leaders(context):
     properties = PROPERTIES | requests_share_delivery.PROPERTIES
     kafka = context.new_broker(properties, "kafka", "kafka").start()
-    return Pair(context.new_broker(properties).start(), kafka, requests_share_delivery.ALLOWED)
+    return Pair(context.new_broker(properties).start(), kafka)
 
 
 def share_group_coordinators(context):

@@ -24,14 +24,14 @@ PROPERTIES = {"group.initial.rebalance.delay.ms": "0", "auto.create.topics.enabl
 
 UNORDERED = {"Metadata", "DescribeLogDirs", "ListOffsets", "ListConfigResources", "ListPartitionReassignments",  # Kafka's order is that of its hash maps
              "AddPartitionsToTxn", "TxnOffsetCommit", "WriteTxnMarkers", "DescribeTransactions", "ListTransactions", "DescribeAcls",
-             "AlterUserScramCredentials", "DescribeUserScramCredentials", "DescribeClientQuotas", "DescribeDelegationToken",
+             "AlterUserScramCredentials", "DescribeUserScramCredentials", "DescribeClientQuotas", "DescribeDelegationToken", "ShareFetch",
              "StreamsGroupHeartbeat",
              "ShareGroupDescribe", "DescribeShareGroupOffsets"}
 UNEQUAL = {"DescribeLogDirs": {"usable_bytes", "total_bytes"},  # of the disk, at two moments
            "ApiVersions": {"api_keys", "supported_features", "finalized_features", "finalized_features_epoch"},  # ours are fewer
            "DescribeQuorum": {"high_watermark", "log_end_offset"}}  # the active controller writes records that do nothing
 KEYS = ("name", "resource_type", "resource_name", "topic", "topic_name", "group_id", "partition_index", "index", "partition", "error_code",
-        "transactional_id", "pattern_type", "principal", "principal_name", "user", "mechanism", "key", "entity_type", "entity", "subtopology_id")
+        "transactional_id", "pattern_type", "principal", "principal_name", "user", "mechanism", "key", "entity_type", "entity", "topic_id", "subtopology_id")
 
 
 @dataclasses.dataclass

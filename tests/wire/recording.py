@@ -19,7 +19,7 @@ from harness.client import Closed, Connection, call, new_producer_id  # noqa: E4
 from harness.waiting import wait_until  # noqa: E402
 
 RECORDED = pathlib.Path(__file__).resolve().parent / "recorded"
-TEXTS = ("error_message", "batch_index_error_message", "status_detail")
+TEXTS = ("error_message", "batch_index_error_message", "acknowledge_error_message", "status_detail")
 TOKEN_TIMES = ("issue_timestamp", "expiry_timestamp", "max_timestamp")
 HOUR_MS = 3_600_000
 # Configuration keys that Apache Kafka doesn't have.

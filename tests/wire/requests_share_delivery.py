@@ -7,7 +7,6 @@ from pair import Row
 PROPERTIES = {"group.share.assignment.interval.ms": "0", "offsets.topic.num.partitions": "1", "share.coordinator.state.topic.num.partitions": "1"}
 TOPIC = "sweep-shared"
 VALUES = {"max_wait_ms": (1000, (1 << 31) - 1), "min_bytes": (-1, 0, 2)}  # with others, the result depends on timing
-ALLOWED = {}
 
 
 def prepare(side):
