@@ -20,10 +20,11 @@ std::string transactional_batch(int64_t offset, int64_t producer) {
 
 // '+' for each deliverable batch, '-' for the others. Producer 7 has aborted a transaction at offset 0.
 std::string scanned(const std::string& bytes, int64_t records = 100) {
-  const ports::FetchOutcome read{.aborted = {{ProducerId(7), Offset(0)}},
-                                 .records = {nullptr, 0, std::ssize(bytes)},
-                                 .readable_end = Offset(10),
-                                 .copy = Buffer::copy_of(as_bytes(bytes))};
+  ports::FetchOutcome read;
+  read.aborted.push_back({ProducerId(7), Offset(0)});
+  read.records.length = std::ssize(bytes);
+  read.readable_end = Offset(10);
+  read.copy = Buffer::copy_of(as_bytes(bytes));
   std::string text;
   for (const LogBatch& batch : scan_batches(read, {Offset(0), records}))
     text += batch.deliverable ? '+' : '-';
