@@ -42,7 +42,7 @@ def consume_accepts_only_what_it_has_written(context):
 
     for wrong in ("--group g", "--from 3", "--from-beginning", "--partition 0", "--isolation read_committed"):
         assert "excludes" in moldau_json(node, f"consume jobs --share-group q {wrong}", 2)
-    assert "whole topics" in moldau_json(node, "consume jobs:0 --share-group q", 1)
+    assert "whole topics" in moldau_json(node, "consume jobs:0 --share-group q", 2)
 
 
 @case()
@@ -80,7 +80,7 @@ def group_commands_manage_a_share_group(context):
     assert described(node, "q")["lag"] == 0
     moldau_json(node, "group reset-offsets q --all-topics --shift-by -2 --execute")
     assert take(node, "-n", "2") == [8, 9]
-    assert "whole topics" in moldau_json(node, "group delete-offsets q --topic jobs:0", 1)
+    assert "whole topics" in moldau_json(node, "group delete-offsets q --topic jobs:0", 2)
     assert moldau_json(node, "group delete-offsets q --topic jobs") == [{"topic": "jobs", "partition": 0}]
     assert described(node, "q")["offsets"] == []
     assert moldau_json(node, "group delete q") == [{"group": "q"}]
@@ -98,7 +98,7 @@ def group_commands_manage_a_streams_group(context):
     assert "stop them first" in moldau_json(node, reset, 1)
     assert "not a share group" in moldau_json(node, "consume jobs --share-group app", 1)
     leave()
-    assert "is a streams group" in moldau_json(node, f"{reset} --share", 1)
+    assert "is a streams group" in moldau_json(node, f"{reset} --share", 2)
     moldau_json(node, reset)
     group = described(node, "app")
     assert (group["type"], group["lag"]) == ("streams", 6)

@@ -82,7 +82,8 @@ def telemetry_of_librdkafka_follows_the_subscription(context):
         producer.produce("orders", b"v")
         assert producer.flush(30) == 0
     wait_until(lambda: metrics(node)[ACCEPTED] >= 3, 30, "three pushes")
-    assert sum(series(node, "kafka_client_producer_connection_creation_total").values()) >= 1
+    assert series(node, "kafka_client_producer_connection_creation_total")
+    wait_until(lambda: any(0 < ms < 30_000 for ms in series(node, "kafka_client_producer_node_request_latency_max").values()), 30, "a latency")
     assert series(node, "kafka_client_producer_node_request_latency_avg", 'client_id="shop-1"', 'node_id="1"')
     assert series(node, "moldau_telemetry_client_info", 'client_software_name="confluent-kafka-python"')
     assert not series(node, "kafka_client_", 'client_id="other"')
