@@ -10,10 +10,11 @@ namespace {
 
 telemetry::ClientIdentity telemetry_identity(const Call& call, Uuid instance) {
   const ConnectedClient& client = call.client();
+  const auto or_unknown = [](const std::string& text) { return text.empty() ? "unknown" : text; };
   return {instance,
           call.client_id(),
-          client.client_software,
-          client.client_version,
+          or_unknown(client.client_software),
+          or_unknown(client.client_version),
           client.address.host,
           client.address.port,
           client.gone};
