@@ -199,7 +199,8 @@ Search<T> Log::search(size_t index, ColdRead* answered, const ColdQuestion& ques
   if (answered && answered->layout_ == layout_)
     for (const ColdRead::Lookup& known : answered->lookups_)
       if (known.done && known.question == question) {
-        if (known.miss && known.miss->corrupt) damage_.suspect(question.segment);
+        if (known.miss && (known.miss->corrupt || (known.miss->error && !may_heal(*known.miss->error))))
+          damage_.suspect(question.segment);
         if (known.miss) return std::unexpected(*known.miss);
         if (const T* answer = std::get_if<T>(&known.answer)) return *answer;
       }

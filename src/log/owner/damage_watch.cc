@@ -68,6 +68,10 @@ void DamageWatch::conclude_slice() {
   if (!status) {
     logger_.limited(io::Level::kWarn, "log", status.error().message);
     log.damage().clear_suspects(Offset(0), check_->end());  // the next reader asks again
+    if (log.fenced() && listener_)
+      lane_.post(lifetime_.guard([this] {
+        if (!stopped_ && owner_.available()) listener_();
+      }));
   }
   log.damage().clear_suspects(log.log_end(), kBeyondAnyOffset);
   check_.reset();

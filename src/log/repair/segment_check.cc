@@ -51,7 +51,12 @@ Status SegmentCheck::advance(Log& log, WallMs now_ms) {
   state_->outdated = !is_current(log);
   state_->done = state_->outdated || state_->error || state_->audit->done();
   if (!done() || outdated()) return {};
-  if (state_->error) return log.storage_error("check a segment", *state_->error, false);
+  if (const auto& error = state_->error) {
+    // No repair helps here. A fenced log at least gives way to another replica.
+    const bool stops_readers = log.damage_.suspects().contains(base()) && !may_heal(*error);
+    if (error->kind == io::IoError::Kind::kNotFound) log.damage_.suspect(base());
+    return log.storage_error("check a segment", *error, stops_readers);
+  }
   record(log, now_ms);
   return {};
 }

@@ -31,6 +31,7 @@ PartitionDamage::PartitionDamage(PartitionLog& owner, PartitionRole& role, Parti
                                  PartitionCheckpoint& checkpoint, PartitionFollower& follower)
     : owner_(owner), role_(role), maintenance_(maintenance), checkpoint_(checkpoint), follower_(follower) {
   owner_.on_damage([this] {
+    if (log().fenced()) return owner_.report_broken(log().usable().error());
     list_ranges(Change::kOther);
     role_.watches().note_change();
     rebuild();

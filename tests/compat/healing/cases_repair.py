@@ -1,5 +1,6 @@
 """Replicas repair each other's damaged batches (docs/internals/repair.md)."""
 import os
+import shutil
 import time
 
 from harness import bodies, released
@@ -210,3 +211,16 @@ def a_repair_of_a_formerly_compacted_topic_exposes_no_aborted_record(context):
     wait_for_line(added, "to 2 are repaired")
     reassigned(cluster, "t", [3])
     assert receive(added, "t", form="%k\\n")[:2] == ["before", "00"]
+
+
+@case()
+def a_leader_whose_partition_directory_vanishes_gives_way(context):
+    cluster = Cluster(context, ["moldau"] * 2).start()
+    intact = fill(cluster, [1, 2])
+    broken = cluster.brokers[1]
+    shutil.rmtree(broken.data / "t-0")
+    moldau(cluster.brokers[2], "storage", "scrub", "--timeout", "2", check=False)
+    assert broken.process.wait(30) != 0, "its only log directory has failed"
+    assert len(receive(cluster.brokers[2], "t")) == RECORDS
+    broken.start()
+    wait_for_logs([broken], intact)
