@@ -306,6 +306,10 @@ Status LogRepair::skip(Offset first, Offset end) {
     const Offset last = std::min(part.end - 1, part.segment + INT32_MAX);
     if (!markers.contains(last) && last >= part.first)
       batches += empty_batch({.base_offset = last, .leader_epoch = epoch_at(last)}, last, -1);
+    const int64_t needed = log_.segments_[log_.segment_floor(part.segment)]->size;
+    if (const auto space = log_.files_.space(log_.directory_); space && space->usable_bytes < needed)
+      return fail(ErrorCode::kKafkaStorageError,
+                  fmt::format("{}: a skip copies the segment, and needs {} free bytes", log_.name(), needed));
     TRY(checked(keep_aside(part)));
     TRY(apply(*range, {.first = part.first,
                        .end = part.end,

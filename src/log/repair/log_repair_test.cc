@@ -213,6 +213,19 @@ TEST(LogRepairTest, RecoveryKeepsARaisedEpochOutOfTheHistory) {
   }
 }
 
+TEST(LogRepairTest, ASkipWithoutSpaceLeavesNoFiles) {
+  HarmedLog h;
+  h.flip(1);
+  h.scrub();
+  ASSERT_TRUE(h.flush());
+  const std::string before = h.disk->tree();
+  h.disk->set_capacity(h.disk->used_bytes() + 200);
+  const Status skipped = h.detached([&](Log& log) { return skip_damaged(log, Offset(0), h.end, h.now); });
+  ASSERT_FALSE(skipped);
+  EXPECT_TRUE(skipped.error().message.contains("free bytes"));
+  EXPECT_EQ(h.disk->tree(), before);
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})

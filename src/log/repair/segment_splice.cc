@@ -40,6 +40,10 @@ io::IoStatus splice_segment(io::FileSystem& files, const std::string& path, cons
     if (!written && splice.growth() > 0) TRY(file->truncate(splice.size));
     return written;
   }
+  if (const auto space = files.space(parent_directory(path));
+      space && space->usable_bytes < splice.size + splice.growth())
+    return std::unexpected(
+        io::IoError{io::IoError::Kind::kNoSpace, path + ": the disk has no space for a copy"});
   // Every release, and Kafka, removes a file with this suffix at startup.
   const std::string copy = path + ".new" + std::string(kDeletedSuffix);
   io::IoStatus done = write_spliced_copy(files, *file, copy, splice);
