@@ -140,6 +140,9 @@ bool Log::must_roll(const Appending& a, WallMs now_ms) const {
   if (a.last - segment.base > std::numeric_limits<int32_t>::max()) return a.first > segment.base;
   if (segment.size == 0) return false;
   if (segment.size > options_.segment_bytes - static_cast<int64_t>(a.bytes.size())) return true;
+  // New records must not keep a large segment on the disk whose records are all deleted.
+  constexpr int64_t kLargeSegmentBytes = 1 << 20;
+  if (log_start_ == log_end_ && segment.size >= kLargeSegmentBytes) return true;
   const int64_t waited = segment.first_timestamp >= 0 ? ms_between(segment.first_timestamp, a.max_timestamp)
                                                       : ms_between(segment.created_ms, now_ms);
   if (waited > ms_between(segment.jitter_ms, options_.roll_ms())) return true;

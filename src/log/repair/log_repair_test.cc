@@ -226,6 +226,17 @@ TEST(LogRepairTest, ASkipWithoutSpaceLeavesNoFiles) {
   EXPECT_EQ(h.disk->tree(), before);
 }
 
+TEST(TrimmedLogTest, NewRecordsDoNotPinADeletedSegment) {
+  test::Fixture f;
+  f.options.segment_bytes = 1 << 30;
+  ASSERT_TRUE(f.open(Offset(0), true));
+  while (f.log->segments().back().size < 1 << 20) ASSERT_TRUE(f.append({.records = 100, .timestamp = f.now}));
+  const Offset end = f.log->log_end();
+  ASSERT_TRUE(f.log->advance_log_start(end, end));
+  ASSERT_TRUE(f.append({.timestamp = f.now}));
+  EXPECT_EQ(f.log->active_base(), end);
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
