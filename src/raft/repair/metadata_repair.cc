@@ -131,7 +131,7 @@ void MetadataRepair::scrub(int64_t max_bytes, MetadataScrub::Done done) {
     });
     return;
   }
-  scrub_.step(max_bytes, lifetime_.guard([this, done = std::move(done)](Result<Step> step) mutable {
+  scrub_.step(max_bytes, lifetime_.guard([this, done = std::move(done)](Result<Step>&& step) mutable {
     if (!step && phase_ != Phase::kIntact) step = Step{0, true};  // the repair examines the rest
     if (!step || step->finished) scrub_.rewind();
     raft_.core.lane.post(

@@ -72,7 +72,7 @@ void RepairPeers::fetch(BrokerId broker, const Request& wanted,
   partition.partition_max_bytes = wanted.max_bytes;
   ports::ask<protocol::FetchRequest>(
       *peer, std::move(kept), kRepairFetchTimeout,
-      [done = std::move(done)](Result<ports::Replied<protocol::FetchResponse>> reply) mutable {
+      [done = std::move(done)](Result<ports::Replied<protocol::FetchResponse>>&& reply) mutable {
         if (!reply) return done(failed_repair_fetch(ErrorCode::kNetworkException));
         auto& topics = reply->message.responses;
         if (topics.size() != 1 || topics.front().partitions.size() != 1)  // as for a throttled consumer
