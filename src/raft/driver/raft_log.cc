@@ -101,6 +101,7 @@ void RaftLog::own(std::unique_ptr<Log> opened) {
                                  [this](const Status& status) { on_flushed(status); }},
                  std::move(opened));
   owner_->on_damage([this] {
+    if (!on_damage_ && !core_.running()) return;  // MetadataRepair looks when it is created
     if (const auto ranges = log().damage().ranges(); !ranges.empty())
       report_damage(ranges.front().first, ranges.front().reason);
     else if (log().damage().needs_local_repair())

@@ -19,10 +19,14 @@ MetadataRepair::MetadataRepair(RaftDriver& raft, std::optional<ports::Damage> fo
                                std::function<bool()> write_snapshot)
     : raft_(raft.parts()), write_snapshot_(std::move(write_snapshot)) {
   raft_.log.on_damage(lifetime_.guard([this](const ports::Damage& damage) { on_damage(damage); }));
-  if (!found_at_start) return;
-  damage_ = std::move(*found_at_start);
-  ++counts_.found;
-  enter(Phase::kRefilling);
+  if (found_at_start) {
+    damage_ = std::move(*found_at_start);
+    ++counts_.found;
+    enter(Phase::kRefilling);
+  }
+  // The start does not examine the records that a snapshot replaces.
+  if (const auto ranges = raft_.log.log().damage().ranges(); !ranges.empty())
+    raft_.log.report_damage(ranges.front().first, ranges.front().reason);
 }
 
 // One repair covers all files, so further reports count only once it has examined them.

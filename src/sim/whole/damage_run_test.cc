@@ -21,6 +21,10 @@ TEST(DamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
   expect_repaired(1, 20);
 }
 
+TEST(DamagedCluster, AVoterThatIsKilledDuringItsRepairStartsAgain) {
+  expect_repaired(215, 1);
+}
+
 TEST(SlowDamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
   expect_repaired(21, 200);
 }
