@@ -52,7 +52,7 @@ void PartitionDamage::list_ranges(Change cause) {
   const std::vector<ports::Damage> before = std::exchange(ranges_, {});
   size_t unchanged = 0;
   for (const DamagedRange& found : log().damage().ranges()) {
-    if (found.first == found.end) continue;
+    if (found.first == found.end || found.end <= log().log_start()) continue;
     ports::Damage range{.topic = identity.topic,
                         .partition = identity.id.partition,
                         .first = found.first,
