@@ -68,6 +68,10 @@ void RaftCore::resign(LeaderEpoch epoch, const std::string& why) {
 void RaftCore::start(std::function<void(const Error&)> on_fault) {
   on_fault_ = std::move(on_fault);
   started_ = true;
+  if (faulted_ && on_fault_)
+    lane.post(guard([this] {
+      on_fault_({ErrorCode::kKafkaStorageError, "the metadata log has failed; see the error above"});
+    }));
 }
 
 void RaftCore::fault(const Error& error) {
