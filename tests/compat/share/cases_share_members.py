@@ -2,7 +2,7 @@
 from harness import share_groups as share
 from harness.admin_port import metrics
 from harness.batches import batch
-from harness.bodies_admin import grow
+from harness.bodies_admin import delete_records, grow
 from harness.cases import case
 from harness.client import Connection
 from harness.cluster import Cluster, replacement_for
@@ -75,7 +75,7 @@ def share_membership_keys_take_effect(context):
     wait_until(lambda: share.describe(node, "g")["group_state"] == "Empty", 30, "the end of the session")
 
 
-@case(full=True)
+@case()
 def share_state_changes_resume_after_both_coordinators_were_down(context):
     cluster = Cluster(context, ["moldau"] * 2, properties=SMALL).start()
     groups, states = cluster.brokers[1], cluster.brokers[2]
@@ -84,6 +84,8 @@ def share_state_changes_resume_after_both_coordinators_were_down(context):
     append(states, "jobs", batch([b"job"] * 5, -1))
     share.reset(groups, "old", "jobs", {0: 2})
     assert share.offsets(groups, "old") == {FIRST: (2, 3)}
+    states.call("DeleteRecords", 2, delete_records("jobs", (0, 4)))
+    assert metrics(groups)['moldau_share_lag_sum{group="old",topic="jobs"}'] == 1
     states.stop()
     share.join(groups, "new", "jobs", 0)
     with Connection(groups.port) as waiting:

@@ -51,7 +51,7 @@ void HighWatermarkLookup::query_peer(ports::Peer& peer, const std::vector<ports:
     auto& partition = request.message.topics.back().partitions.emplace_back();
     partition.partition_index = query.partition.partition.value;
     partition.current_leader_epoch = query.current_leader_epoch.value;
-    partition.timestamp = ports::kLatest;
+    partition.timestamp = query.timestamp;  // kEarliest looks up the log start offset instead
   }
   ++pending_;
   ports::ask<protocol::ListOffsetsRequest>(

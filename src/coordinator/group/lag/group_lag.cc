@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "base/assert.h"
@@ -10,6 +11,49 @@
 #include "metadata/features.h"
 
 namespace moldau {
+namespace {
+
+// Calls visit(partition, start) for each known start offset of a share group.
+template <class Visit>
+void each_share_start(std::vector<GroupSample>& groups, Visit visit) {
+  for (GroupSample& group : groups) {
+    if (!group.share) continue;
+    for (GroupSample::Topic& topic : group.topics)
+      for (GroupSample::Committed& start : topic.offsets)
+        if (start.offset.value >= 0) visit(TopicPartition{topic.id, start.partition}, start);
+  }
+}
+
+// For the partitions in which a share group lags. `image` has them all.
+QueriesByLeader log_start_queries(std::vector<GroupSample>& groups, const HighWatermarks& ends,
+                                  const ClusterImage& image) {
+  std::set<TopicPartition> lagging;
+  each_share_start(groups, [&](const TopicPartition& id, const GroupSample::Committed& start) {
+    if (const auto end = ends.find(id); end != ends.end() && start.offset < end->second) lagging.insert(id);
+  });
+  QueriesByLeader queries;
+  for (const TopicPartition& id : lagging) {
+    const PartitionRegistration& partition = *image.partition(id);
+    ports::OffsetQuery query{.partition = id, .current_leader_epoch = partition.leader_epoch};
+    query.timestamp = ports::kEarliest;
+    queries[partition.leader].push_back(query);
+  }
+  return queries;
+}
+
+// The stored start offset follows retention only with the next fetch. The summary does not say which records are finished, so
+// this takes them for deleted ones: the lag is never too low.
+void skip_deleted_records(std::vector<GroupSample>& groups, const HighWatermarks& log_starts) {
+  each_share_start(groups, [&](const TopicPartition& id, GroupSample::Committed& start) {
+    const auto first = log_starts.find(id);
+    if (first == log_starts.end() || first->second <= start.offset) return;
+    const int64_t deleted = first->second.value - std::exchange(start.offset, first->second).value;
+    if (start.finished > 0)
+      start.finished = static_cast<int32_t>(std::max<int64_t>(start.finished - deleted, 0));
+  });
+}
+
+}  // namespace
 
 GroupLag::GroupLag(Parts parts)
     : runtime_(parts.runtime),
@@ -64,8 +108,16 @@ void GroupLag::resolve(std::vector<ShareStateCalls::Summary> summaries) {
       },
       collection_->lifetime.guard([this, image = groups_.image()](Resolved resolved) {
         collection_->groups = std::move(resolved.first);
-        collection_->lookup.emplace(lookup_parts_, image, resolved.second, kStepTimeout,
-                                    [this](HighWatermarks found) { render(std::move(found)); });
+        const auto read_log_starts = [this, image](HighWatermarks found) {
+          const QueriesByLeader queries = log_start_queries(collection_->groups, found, *image);
+          if (queries.empty()) return render(std::move(found));
+          collection_->lookup.emplace(lookup_parts_, image, queries, kStepTimeout,
+                                      [this, ends = std::move(found)](const auto& log_starts) mutable {
+                                        skip_deleted_records(collection_->groups, log_starts);
+                                        render(std::move(ends));
+                                      });
+        };
+        collection_->lookup.emplace(lookup_parts_, image, resolved.second, kStepTimeout, read_log_starts);
       }));
 }
 
