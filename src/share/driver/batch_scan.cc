@@ -5,25 +5,25 @@
 #include <algorithm>
 
 #include "base/planted_bug.h"
-#include "record/legacy_message.h"
+#include "record/batch_walk.h"
 #include "replication/partition/lane_fetch.h"
 
 namespace moldau::delivery {
 namespace {
 
-// Returns headers from memory or from the file, where one read serves many small batches.
-class HeaderReader {
+// Returns bytes from memory or from the file, where one read serves many small batches.
+class BlockReader {
  public:
-  explicit HeaderReader(const ports::FetchOutcome& read) : range_(read.records) {
+  explicit BlockReader(const ports::FetchOutcome& read) : range_(read.records) {
     if (!range_.file) block_ = Bytes(read.copy).first(static_cast<size_t>(range_.length));
   }
 
-  // Shorter than a header at the end of the range, and after an error. Positions ascend.
-  Bytes at(int64_t position) {
-    constexpr int64_t kBlockSize = 4096;
+  // At least `length` bytes, except at the end of the range and after an error. Positions ascend.
+  Bytes at(int64_t position, int64_t length) {
+    constexpr int64_t kBlockSize = 32 << 10;
     const int64_t left = range_.length - position;
-    if (position + std::min<int64_t>(left, kBatchHeaderSize) > block_position_ + std::ssize(block_)) {
-      buffer_.resize(static_cast<size_t>(std::min(left, kBlockSize)));
+    if (position + std::min(left, length) > block_position_ + std::ssize(block_)) {
+      buffer_.resize(static_cast<size_t>(std::min(left, std::max(length, kBlockSize))));
       block_ = Bytes(buffer_).first(range_.file->read_at(range_.position + position, buffer_).value_or(0));
       block_position_ = position;
     }
@@ -96,22 +96,29 @@ void read_log(PartitionLane& lane, const ports::FetchPart& part, bool read_commi
 
 std::vector<LogBatch> scan_batches(const ports::FetchOutcome& read, const Window::Wanted& wanted) {
   std::vector<LogBatch> batches;
-  HeaderReader headers(read);
+  BlockReader bytes(read);
   AbortFilter filter(read.aborted);
   Offset next = wanted.first;
   int64_t missing = wanted.length;
+  // No checksum covers a base offset. A gap is real only if the batch after it fits its successor. Log::read checks the first batch.
+  bool ends_after_unproven_gap = false;
   for (int64_t position = 0; position < read.records.length; position += batches.back().size) {
-    std::optional<LogBatch> batch = parse_log_batch(headers.at(position), next, read.readable_end, filter);
-    if (!batch || batch->size > read.records.length - position) break;
-    if (batch->end <= next || batch->end > read.readable_end || (position > 0 && batch->first < next)) break;
-    if (batch->deliverable) {
-      if (missing <= 0) break;
-      missing -= batch->end - std::max(batch->first, next);
-    }
+    std::optional<LogBatch> batch =
+        parse_log_batch(bytes.at(position, kBatchHeaderSize), next, read.readable_end, filter);
+    if (!batch || batch->end <= next || batch->end > read.readable_end ||
+        (position > 0 && batch->first < next))
+      break;
+    ends_after_unproven_gap = false;
+    if (batch->size > read.records.length - position || (batch->deliverable && missing <= 0)) break;
+    // Log::read trusts the cached tail. A consumer would reject a damaged batch, although other replicas have it intact.
+    if (!BatchWalk(bytes.at(position, batch->size)).next().whole()) break;
+    if (batch->deliverable) missing -= batch->end - std::max(batch->first, next);
+    ends_after_unproven_gap = position > 0 && batch->first > next;
     next = batch->end;
     batch->position = position;
     batches.push_back(*batch);
   }
+  if (ends_after_unproven_gap) batches.pop_back();
   return batches;
 }
 

@@ -1,4 +1,4 @@
-// Reads a partition's log for a window, and lists the batches. Only their headers are parsed.
+// Reads a partition's log for a window, and lists the batches. Their checksums are verified, but no records are parsed.
 #pragma once
 #include <vector>
 
@@ -15,8 +15,8 @@ namespace moldau::delivery {
 void read_log(PartitionLane& lane, const ports::FetchPart& part, bool read_committed,
               std::shared_ptr<ports::ResponseFiles> files, ports::FetchDone done);
 
-// The whole batches of a read at `wanted.first`, until `wanted.length` offsets are deliverable. The list ends before a header that
-// is unreadable or implausible.
+// The whole batches of a read at `wanted.first`, until `wanted.length` offsets are deliverable. The list ends before a batch that
+// is unreadable or damaged.
 std::vector<LogBatch> scan_batches(const ports::FetchOutcome& read, const Window::Wanted& wanted);
 
 }  // namespace moldau::delivery

@@ -51,5 +51,12 @@ TEST(BatchScan, EndsBeforeAPartialOrImplausibleBatch) {
   EXPECT_EQ(scanned(first + std::string(100, '\0')), "+");
 }
 
+TEST(BatchScan, DamagedBaseOffsetIsNotAGap) {
+  const std::string with_gap = transactional_batch(0, 8) + transactional_batch(5, 8);
+  EXPECT_EQ(scanned(with_gap + transactional_batch(6, 8)), "+++");
+  EXPECT_EQ(scanned(with_gap + transactional_batch(2, 8)), "+");
+  EXPECT_EQ(scanned(with_gap), "+");
+}
+
 }  // namespace
 }  // namespace moldau::delivery

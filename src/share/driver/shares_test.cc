@@ -313,6 +313,25 @@ TEST_P(SharesTest, DamageIsNotAGap) {
   EXPECT_EQ(fetch("a"), "0-2/1");
 }
 
+TEST_P(SharesTest, DamageInTheCachedTailCostsNoDelivery) {
+  bench_.produce_many("t", 3);
+  const auto set_letter_of_second_value = [&](std::string_view letter) {
+    bench_.on_partition("t", [&](Partition& partition, io::Task done) {
+      partition.log().damage().set_listener([] {});  // no repair
+      const auto file =
+          bench_.disk().open("/data/t-0/00000000000000000000.log", io::OpenMode::kReadWrite).value();
+      EXPECT_TRUE(file->write_at(file->size().value() / 3 * 2 - 2, as_bytes(letter)));
+      done();
+    });
+  };
+  set_letter_of_second_value("X");
+  EXPECT_EQ(fetch("a"), "0-0/1");
+  EXPECT_EQ(fetch("a"), "KAFKA_STORAGE_ERROR");
+  EXPECT_TRUE(bench_.partition("t")->log().damage().any());
+  set_letter_of_second_value("e");
+  EXPECT_EQ(fetch("a"), "1-2/1");
+}
+
 TEST_P(SharesTest, DeadLettersWaitForTheirTopic) {
   reject_without_topic();
   EXPECT_EQ(sample().at(0).archiving, 3);
