@@ -134,8 +134,8 @@ ROWS = [
     Row("DeleteGroups", (2,), {"groups_names": ["g-none", "x-none"]}),
     Row("ConsumerGroupHeartbeat", (1,), lambda topics: owning("g-none", "m", 5, subscribed_topic_names=[name for name, _ in topics]),
         topics=("t-real",)),
-    Row("ShareFetch", (1, 2), share_session(0)),
-    Row("ShareAcknowledge", (2,), share_session(-1, {"acknowledge_types": [1]})),
+    Row("ShareFetch", (1, 2), share_session(0), topics=("t-real", "x-real")),  # Kafka fails to authorize an unknown topic id
+    Row("ShareAcknowledge", (2,), share_session(-1, {"acknowledge_types": [1]}), topics=("t-real", "x-real")),
     Row("ConsumerGroupDescribe", (1,), {"group_ids": ["g-consumer", "x-none"], **ON_GROUPS}),
     # Only a joining member may send a topology, so an allowed request changes nothing.
     Row("StreamsGroupHeartbeat", (1,), lambda topics: streams.join("g-none", "m", streams.subtopology([topics[0][0]]), member_epoch=5)),
