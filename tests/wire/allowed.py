@@ -79,6 +79,16 @@ OF_SECURED_BROKERS = {
 }
 
 OF_COORDINATORS = ALLOWED | {
+    "StreamsGroupHeartbeat": [
+        (r"^after .*_topics\[\S+\]\.partitions is 2, Kafka's 0", "Kafka shows the derived counts only after a group's second change"),
+        (r"(topology\.|client_tags = doubled).*error_code is (42|130), Kafka's -1", "Kafka throws; Moldau names the mistake"),
+        (r"a member: active_tasks = doubled: ", "Kafka throws at a subtopology that is listed twice; Moldau merges the lists"),
+        (r"^the second member: topology\..*error_code is 130, Kafka's 42", "Moldau validates a topology before it compares it with the group's"),
+        (r"active_tasks\S* = .*: \.\w+_tasks is \[.*Kafka's null", "docs/reference/differences.md: a member that reports other tasks gets its own again"),
+    ],
+    "StreamsGroupTopologyDescriptionUpdate": [
+        (r"error_code is (0|25|42|69), Kafka's 35|error_message is null", "docs/reference/differences.md: descriptions need no plugin"),
+    ],
     "InitProducerId": [
         (r"init, ongoing: producer_epoch = (-32768|-2|0|2|32767): ", "docs/reference/differences.md: another epoch aborts no open transaction"),
     ],

@@ -19,7 +19,6 @@ VALUES = {
     "instance_id": ("", " ", "i", "other", None),
     "name": ("", "..", "with space", "__consumer_offsets", None),  # a valid one would be created in the background
     "subtopology_id": ("", "1", "ünïcode", None),
-    "source_topic_regex": (["a.*"],),
     "endpoint_information_epoch": (-1, 0),
 }
 # The epoch is opaque to clients. Kafka wants a description only if it has a plugin.
@@ -30,7 +29,7 @@ def prepare(side):
     for topic in (SOURCE, CHANGELOG, REPARTITION):
         side.topic(topic, 2)
     ready(side, "sweep")
-    joined(side, "described", instance_id="i", **DETAILS)
+    side.prepare("StreamsGroupHeartbeat", 0, member(instance_id="i")(side, "described") | DETAILS)
     member_of(side, "described-classic")
 
 
@@ -70,8 +69,9 @@ def heartbeat(label, body, **more):
 
 ROWS = [
     Row("StreamsGroupDescribe", lambda side, _: {"group_ids": ["described", "described-classic", "sweep"]}),
-    heartbeat("the first member", lambda side, name: join(name, "m", *JOINED, **DETAILS)),
-    heartbeat("a member", member()),
+    heartbeat("the first member", lambda side, name: join(name, "m", *JOINED)),
+    heartbeat("a pattern", lambda side, name: join(name, "m", SIMPLE | {"source_topic_regex": ["a.*"]}), plain=True),
+    heartbeat("a member", lambda side, name: member()(side, name) | DETAILS),
     heartbeat("the second member", second, only=(1,)),
     heartbeat("a static member", member(instance_id="i"), only=(1,)),
     heartbeat("a member leaves", member(-1), only=(1,)),
