@@ -61,7 +61,8 @@ StatePlan plan_initialization(const SharePartitionKey& key, const StateShard::En
        (entry->updated && given.start_offset == entry->initial_start)))
     return {};
   // Kafka stores leader epoch 0 here, and so stops fencing former leaders once the earlier records are deleted.
-  const ShareState state{given.state_epoch, entry ? entry->state.leader_epoch : LeaderEpoch(0),
+  const ShareState state{given.state_epoch,
+                         std::max(given.leader_epoch, entry ? entry->state.leader_epoch : LeaderEpoch(0)),
                          given.start_offset, given.start_offset == kUninitializedStartOffset ? -1 : 0};
   return {encode_state_record(
       {StateRecord::Type::kSnapshot, key, entry ? next_snapshot_epoch(*entry) : 0, state, now_ms, now_ms})};

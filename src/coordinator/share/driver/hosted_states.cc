@@ -16,8 +16,13 @@ constexpr Duration kStateRemovalRetry = std::chrono::seconds(5);
 
 void HostedStates::execute(ShardOperation& operation, ShareStateAction action, const SharePartitionKey& key,
                            const ShareState& given, ShardReply<ShareState> reply) {
+  const PartitionRegistration* partition = image_->partition(key.partition);
+  // With an older leader epoch, the leader would conclude that its log has lost the records before the new start offset.
+  std::optional<ShareState> reset;
+  if (action == ShareStateAction::kInitialize && partition && given.start_offset > Offset(0))
+    reset = ShareState{given.state_epoch, partition->leader_epoch, given.start_offset};
   auto plan =
-      shard_.plan(action, key, given, {operation.now().wall_ms, image_->partition(key.partition) != nullptr});
+      shard_.plan(action, key, reset ? *reset : given, {operation.now().wall_ms, partition != nullptr});
   if (!plan) {
     const ErrorCode error = plan.error().code;
     if (error == ErrorCode::kFencedLeaderEpoch || error == ErrorCode::kFencedStateEpoch) ++counts_.fenced;
