@@ -2,11 +2,54 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <limits>
 #include <utility>
 
+#include "metadata/features.h"
 #include "replication/partition/partition_lane.h"
 
 namespace moldau::delivery {
+namespace {
+
+Offset end_of_state(const ShareState& state) {
+  Offset end = state.start_offset;
+  for (const StateBatch& batch : state.batches)
+    if (batch.last.value < std::numeric_limits<int64_t>::max()) end = std::max(end, batch.last + 1);
+  return end;
+}
+
+Offset first_offset_after_epoch(const Log& log, LeaderEpoch epoch) {
+  const auto entries = log.leader_epochs().entries();
+  const auto next = std::ranges::upper_bound(entries, epoch, {}, &EpochEntry::epoch);
+  return next == entries.end() ? log.log_end() : std::max(next->start, log.log_start());
+}
+
+bool has_only_moldau_brokers(const ClusterImage& image) {
+  bool all = true;
+  image.brokers().for_each([&](BrokerId /*id*/, const BrokerRegistration& broker) {
+    all = all && broker.features.contains(kQuorumAcksFeature);
+  });
+  return all;
+}
+
+// The offset from which `stored` describes records that the log has lost. Former leaders cannot have delivered records of `epoch`.
+// Earlier epochs prove nothing: a Kafka leader does not report a new epoch while it stays the leader.
+std::optional<Offset> first_lost_offset(const ShareState& inherited, const ShareState& stored, const Log& log,
+                                        LeaderEpoch epoch, const ClusterImage& image) {
+  if (inherited.leader_epoch < LeaderEpoch(0) || inherited.leader_epoch >= epoch ||
+      inherited.state_epoch != stored.state_epoch)
+    return std::nullopt;
+  const Offset end = end_of_state(stored), own_start = first_offset_after_epoch(log, epoch - 1);
+  if (end <= own_start) return std::nullopt;
+  // The summary may be stale, and a Kafka coordinator reports leader epoch 0 after any reset.
+  if (inherited.start_offset == stored.start_offset &&
+      (inherited.leader_epoch > LeaderEpoch(0) || has_only_moldau_brokers(image)))
+    return first_offset_after_epoch(log, inherited.leader_epoch);
+  return end > log.log_end() ? std::optional(own_start) : std::nullopt;
+}
+
+}  // namespace
 
 Error consumer_error(const Error& error) {
   switch (error.code) {
@@ -32,6 +75,18 @@ void StoredWindow::advance() {
   if (end_ || request_ != Request::kNone || pause_.is_waiting()) return;
   if (!std::exchange(must_read_, false)) return write();
   request_ = Request::kRead;
+  if (window_ || inherited_ || epoch_ == LeaderEpoch(0)) return read();
+  host_.state.read_summary(
+      host_.lane, key_, lifetime_.guard([this](const Result<ShareState>& summary) { on_summary(summary); }));
+}
+
+void StoredWindow::on_summary(const Result<ShareState>& summary) {
+  if (!summary) return on_failure(summary.error());
+  inherited_ = *summary;
+  read();
+}
+
+void StoredWindow::read() {
   host_.state.read(host_.lane, key_, epoch_,
                    lifetime_.guard([this](const Result<ShareState>& stored) { on_read(stored); }));
 }
@@ -42,19 +97,56 @@ void StoredWindow::on_read(const Result<ShareState>& stored) {
   if (window_ && !window_->continues(*stored))
     return close({ErrorCode::kFencedStateEpoch, "The offsets of the share group were reset."});
   if (!window_ && stored->start_offset < Offset(0)) return find_initial_offset(*stored);
-  if (!window_) load(*stored);
+  if (!window_) return load(*stored);
   on_success();
 }
 
 void StoredWindow::load(const ShareState& stored) {
-  window_.emplace(settings_.rules, host_.counts, stored, stored.start_offset);
   const std::shared_ptr<Partition> partition = host_.partitions.find(key_.partition);
-  if (!partition || !partition->has_log() || window_->end() <= partition->log().log_end()) return;
+  if (!partition || !partition->has_log() || !partition->leads())
+    return on_failure({ErrorCode::kReplicaNotAvailable, "the log is offline"});
+  const Log& log = partition->log();
+  if (const auto lost =
+          inherited_ ? first_lost_offset(*inherited_, stored, log, epoch_, host_.image()) : std::nullopt)
+    return rewind(stored, *lost);
+  window_.emplace(settings_.rules, host_.counts, stored, stored.start_offset);
+  if (window_->end() > log.log_end())
+    host_.logger.limited(io::Level::kWarn, "broker",
+                         fmt::format("{} has reached offset {}, but the log ends at {}. "
+                                     "To receive new records below that offset, reset the group's offsets",
+                                     host_.describe(key_), window_->end().value, log.log_end().value));
+  on_success();
+}
+
+// A write cannot lower the state. So this initializes it again, restores the batches below `end`, and reads the result.
+void StoredWindow::rewind(ShareState state, Offset end) {
+  ASSERT(!window_, "S4");
   host_.logger.limited(
       io::Level::kWarn, "broker",
-      fmt::format("{} has reached offset {}, but the log ends at {}, perhaps after an unclean election. "
-                  "To receive new records below that offset, reset the group's offsets",
-                  host_.describe(key_), window_->end().value, partition->log().log_end().value));
+      fmt::format("{} had reached offset {}, but the log lost its records from offset {} on. "
+                  "The group will receive the new records at those offsets",
+                  host_.describe(key_), end_of_state(state).value, end.value));
+  // The coordinator took the first attempt for a repetition of the group's own request.
+  if (rewound_ && state.state_epoch < std::numeric_limits<int32_t>::max()) ++state.state_epoch;
+  state.leader_epoch = epoch_;
+  state.start_offset = std::min(state.start_offset, end);
+  std::erase_if(state.batches, [end](const StateBatch& batch) { return batch.first >= end; });
+  int64_t finished = 0;
+  for (StateBatch& batch : state.batches) {
+    batch.last = std::min(batch.last, end - int64_t{1});
+    if (batch.state == DeliveryState::kAcknowledged || batch.state == DeliveryState::kArchived)
+      finished += batch.last - batch.first + 1;
+  }
+  state.delivery_complete_count =
+      static_cast<int32_t>(std::min<int64_t>(finished, std::numeric_limits<int32_t>::max()));
+  const auto restore = [this, state](const Status& initialized) {
+    if (!initialized) return on_failure(initialized.error());
+    rewound_ = true;
+    host_.state.write(host_.lane, key_, state, lifetime_.guard([this](const Status& written) {
+      written ? read() : on_failure(written.error());
+    }));
+  };
+  host_.state.initialize(host_.lane, key_, state.state_epoch, state.start_offset, lifetime_.guard(restore));
 }
 
 void StoredWindow::find_initial_offset(const ShareState& stored) {

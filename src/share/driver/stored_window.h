@@ -4,6 +4,7 @@
 //   S1  at most one request is in flight; changes that come meanwhile share the next write
 //   S2  an acknowledgement succeeds only after a write that contains it has succeeded
 //   S3  after verify() or a failed write, nothing is delivered or written until a read has shown that the state is still this window's
+//   S4  only a window that has delivered nothing rewinds the state, after its read has fenced the former leaders
 #pragma once
 #include "io/lifetime.h"
 #include "share/driver/share_host.h"
@@ -38,8 +39,11 @@ class StoredWindow {
  private:
   enum class Request : int8_t { kNone, kRead, kWrite };
 
+  void on_summary(const Result<ShareState>& summary);
+  void read();
   void on_read(const Result<ShareState>& stored);
   void load(const ShareState& stored);
+  void rewind(ShareState state, Offset end);
   void find_initial_offset(const ShareState& stored);
   void write();
   void on_success();
@@ -53,6 +57,8 @@ class StoredWindow {
   LeaderEpoch epoch_;
   Request request_ = Request::kNone;
   bool must_read_ = true;
+  bool rewound_ = false;
+  std::optional<ShareState> inherited_;  // the summary, from before the first read raised its leader epoch
   Instant verified_at_{};
   std::optional<Window> window_;
   std::optional<Error> end_;

@@ -1,0 +1,52 @@
+"""Share groups on a log that an unclean election has shortened."""
+from harness.batches import batch
+from harness.cases import case
+from harness.cluster import Cluster
+from harness.commands import moldau
+from harness.share_consumer import ACCEPT, ShareConsumer, create_share_group
+from harness.share_groups import TIMELESS, offsets, reset
+from harness.topics import append, create, create_on, create_unreplicated, topic_metadata
+
+ONE_SHARD = TIMELESS | {"offsets.topic.num.partitions": "1", "offsets.topic.replication.factor": "1"}
+
+
+@case(full=True)
+def share_groups_receive_new_records_at_lost_offsets(context):
+    cluster = Cluster(context, ["moldau"] * 3, properties=ONE_SHARD).start()
+    stable, leader, stale = cluster.brokers.values()
+    for name in ("__consumer_offsets", "__share_group_state"):
+        create_on(stable, name, [1])
+    create(cluster, "jobs", [2, 3], configs={"min.insync.replicas": "1"})
+    topic_id = topic_metadata(stable, "jobs")["topic_id"]
+    append(leader, "jobs", batch([b"kept"] * 2))
+    for group in ("early", "late", "holes"):
+        create_share_group([stable, leader, stale], group, "jobs")
+    reset(stable, "reset", "jobs", {0: 2})
+    stale.stop()
+    append(leader, "jobs", batch([b"lost"] * 2))
+    for group, first in {"early": 0, "late": 0, "holes": 1, "reset": 2}.items():
+        member = ShareConsumer(leader, group, topic_id)
+        assert 3 in member.take()
+        member.confirm((first, 3, ACCEPT))
+    leader.stop()
+    moldau(stale.start(), "elect", "unclean", "jobs")
+
+    def received(group):
+        return sorted(ShareConsumer(stale, group, topic_id).take())
+    append(stale, "jobs", batch([b"new"]))
+    assert received("early") == [2]
+    append(stale, "jobs", batch([b"new"] * 2))
+    assert [received(group) for group in ("late", "holes", "reset")] == [[2, 3, 4], [0, 2, 3, 4], [2, 3, 4]]
+    assert offsets(stable, "holes") == {("jobs", 0): (0, 4)}
+
+
+@case()
+def share_offset_reset_in_a_new_leader_epoch_is_not_a_loss(context):
+    node = context.new_broker(ONE_SHARD, kind="moldau").start()
+    create_unreplicated(node, "jobs")
+    node.stop()
+    append(node.start(), "jobs", batch([b"job"] * 3))
+    topic = topic_metadata(node, "jobs")
+    assert topic["partitions"][0]["leader_epoch"] > 0
+    reset(node, "g", "jobs", {0: 2})
+    assert ShareConsumer(node, "g", topic["topic_id"]).take() == {2: 1}
