@@ -96,6 +96,12 @@ void PartitionFollower::append_fetched(Fetched fetched, Done done) {
     return cut([](Log& log, WallMs now) { return log.truncate_fully_and_start_at(log.log_start(), now); },
                std::move(done));
   }
+  // The leader has pruned all that this log has, so it cannot tell whether the uncommitted tail diverges. Other topics drop the
+  // tail with this response. Share state would keep it until the next flush, and a new coordinator could replay it.
+  if (fetched.log_start >= log().log_end() &&
+      std::max(role_.high_watermark(), log().log_start()) < log().log_end() &&
+      owner_.identity().topic == kShareGroupStateTopic)
+    return cut(restart_at(log().log_end()), std::move(done));
   // The leader's log may start inside a batch, where records were deleted: this log begins with the whole of it.
   // What this log holds below the leader's start is deleted there, and its batches may end at other offsets.
   if (!whole->empty() && !is_legacy(*whole) &&
