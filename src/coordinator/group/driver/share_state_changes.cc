@@ -51,14 +51,18 @@ void ShareStateChanges::start_next(ShardOperation& operation, Queue queue) {
       operation.respond(std::move(job.reply), std::move(result));
       continue;
     }
-    return operation.when_committed([this, queue, schedule = schedule_](ErrorCode error) {
+    auto proceed = [this, queue, schedule = schedule_](ErrorCode error) {
       schedule([this, queue, error](ShardOperation& later) {
         if (error == ErrorCode::kNone) return send(queue);
         Job& failed = queue->second.front();
         for (const TopicPartition& id : failed.change.partitions) failed.result.failed.emplace(id, error);
         finish(later, queue);
       });
-    });
+    };
+    // If only the state's deletion survived a power loss, the group would assign partitions that no leader can load.
+    if (job.change.kind == share_group::StateChange::Kind::kDelete)
+      return operation.when_durable(std::move(proceed));
+    return operation.when_committed(std::move(proceed));
   }
   queues_.erase(queue);
 }
