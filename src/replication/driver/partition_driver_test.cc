@@ -122,6 +122,27 @@ TEST(PartitionDriver, a_follower_that_ends_where_the_leader_starts_inside_a_batc
   EXPECT_EQ(log_end_after(Offset(2), Offset(1)), Offset(3));
 }
 
+TEST(PartitionDriver, FollowerDropsUncommittedShareStateBelowTheLeadersLogStart) {
+  const std::string topic = "__share_group_state";
+  BrokerBench b(4);
+  b.host_topic(topic, 1, BrokerId(2));
+  b.wait([&] { return b.partition(topic) != nullptr; });
+  const auto fetch = [&](Offset leader_start, Offset high_watermark) {
+    BatchBuilder batch({.base_offset = leader_start});
+    batch.add(1, std::nullopt, as_bytes(topic));
+    const Buffer records = Buffer::copy_of(as_bytes(batch.build()));
+    b.on_partition(topic, [&](Partition& partition, io::Task done) {
+      partition.follower().append_fetched(
+          {LeaderEpoch(0), leader_start, records, records, high_watermark, leader_start},
+          [done = std::move(done)](const auto& /*followed*/) mutable { done(); });
+    });
+  };
+  fetch(Offset(0), Offset(0));
+  ASSERT_EQ(b.partition(topic)->log().log_end(), Offset(1));
+  fetch(Offset(1), Offset(9));
+  EXPECT_EQ(b.partition(topic)->log().log_start(), Offset(1));
+}
+
 TEST(PartitionDriver, what_is_cut_while_it_waits_for_its_flush_is_not_acknowledged) {
   BrokerBench b(1, 1);
   b.options.log.flush_messages = 1;
