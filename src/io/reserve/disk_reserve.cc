@@ -67,7 +67,9 @@ void DiskReserve::note_write(int64_t position, int64_t bytes) {
   const int64_t grown = whole_blocks(position + bytes) - whole_blocks(position);
   if (grown == 0) return;
   const int64_t reserve = reserve_bytes();
-  if (reserve > 0 && (unmeasured_bytes_ += grown) >= reserve / 16) (void)measure();  // BoundedOvershoot
+  if (reserve <= 0) return;
+  const int64_t unmeasured = unmeasured_bytes_ += grown;
+  if (unmeasured >= reserve / 16) (void)measure();  // BoundedOvershoot
 }
 
 bool DiskReserve::release(Urgency urgency, int64_t bytes) {

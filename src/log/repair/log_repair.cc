@@ -402,6 +402,7 @@ Status LogRepair::finish() {
     const auto stray =
         std::ranges::find_if(ranges, [&](const DamagedRange& range) { return damage_.hides_nothing(range); });
     if (stray == ranges.end()) break;
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): apply() replaces the ranges
     const DamagedRange range = *stray;
     TRY(apply(range, {.first = range.first, .end = range.end}));
   }

@@ -20,7 +20,7 @@ inline std::vector<io::Lane*> lanes_of(Partitions& partitions) {
 // Runs `read` on each lane. `done` runs on `home` with the values by lane; nullopt: no response within kStalledAfter. The
 // caller keeps `timer`, and has one survey under way with it.
 template <class Value, class Read>
-void survey_lanes(io::Lane& home, Partitions& partitions, io::Timer& timer, Read read,
+void survey_lanes(io::Lane& home, Partitions& partitions, io::Timer& timer, const Read& read,
                   std::move_only_function<void(std::vector<std::optional<Value>>)> done) {
   struct State {
     std::vector<std::optional<Value>> values;

@@ -168,9 +168,9 @@ Result<std::optional<std::string>> install_recovery(io::FileSystem& files, io::R
   if (old.empty()) return std::nullopt;
 
   // Apache Kafka refuses a log directory with folders of other names.
-  const std::string kept = root + "/" +
-                           partition_directory_name(kClusterMetadataTopic, PartitionId(0),
-                                                    LogDirectoryKind::kStray, random.uuid());
+  std::string kept = root + "/" +
+                     partition_directory_name(kClusterMetadataTopic, PartitionId(0), LogDirectoryKind::kStray,
+                                              random.uuid());
   TRY(with_storage_error(files.create_directories(kept)));
   TRY(with_storage_error(files.sync_dir(root)));
   for (const io::DirectoryEntry& entry : old)

@@ -37,7 +37,7 @@ class QuorumOfDrivers {
   }
   // Asks the leader to make the node a voter, or to take its vote away; `done` hears the outcome.
   void change(
-      int number, bool add, std::function<void(Status)> done = [](const Status&) {}) {
+      int number, bool add, const std::function<void(Status)>& done = [](const Status&) {}) {
     const int at = leader();
     if (!at) return;
     node(at).post([this, at, number, add, done] {
