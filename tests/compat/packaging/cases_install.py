@@ -115,6 +115,6 @@ def the_start_script_of_the_image_refuses_incomplete_security_variables(context)
 
 @case()
 def the_start_script_of_the_image_lowers_replication_only_for_a_single_voter(context):
-    for voters, lowered in (("0@a:9093", 2), ("0@a:9093,1@b:9093,2@c:9093", 0)):
+    for voters, lowered in (("0@a:9093", 3), ("0@a:9093,1@b:9093,2@c:9093", 0)):
         done = configured_by_image({"KAFKA_CFG_PROCESS_ROLES": "controller,broker", "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS": voters})
         assert done.returncode == 0 and done.stdout.count("_REPLICATION_FACTOR=1\n") == lowered, done
