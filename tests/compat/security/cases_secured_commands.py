@@ -65,6 +65,11 @@ STEPS = [
     ("user list", "", 0, "alice"),
     ("user describe", "alice", 0, "SCRAM-SHA-512"),
     ("user delete", "alice", 0, "alice"),
+    ("storage scrub", "orders", 0, "NODE"),
+    ("storage damage", "", 0, "DAMAGED-RANGES"),
+    ("storage skip", "orders --partition 0 --offsets 0-0 --dry-run", 1, "damage"),
+    ("topic trim", "orders --before end --dry-run", 0, "orders"),
+    ("metadata backup", "{folder}/backup-{unused_port}", 0, "backup-"),
     ("migrate check", "", 0, "Nothing that was checked blocks"),
     ("topic delete", "orders", 0, "orders"),
 ]
@@ -115,5 +120,5 @@ def every_command_reaches_a_secured_cluster(context):
         wait_until(matches, 30, lambda: f"exit code {code} and {text!r}: {results[0]}")
     for connection in (by_file, ["--context", "safe"]):
         for command, arguments, code, text in STEPS:
-            expect([*command.split(), *shlex.split(arguments.format(unused_port=free_port())), *connection], code, text)
+            expect([*command.split(), *shlex.split(arguments.format(unused_port=free_port(), folder=context.folder)), *connection], code, text)
     node.stop()
