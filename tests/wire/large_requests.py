@@ -89,11 +89,15 @@ class LargeRequest:
         """The entry with a placeholder in the field that identifies it."""
         if not array.structure:
             return MARKED.get(array.type, entry)
+        if {"first_offset", "last_offset"} <= {field.name for field in array.structure.fields}:
+            return {**entry, "first_offset": MARKED["int32"], "last_offset": MARKED["int32"]}
         for field in array.structure.fields:
             if self.version not in field.versions or field.name in FIXED_FIELDS:
                 continue
             if field.array:
                 return {**entry, field.name: [self._marked(field, entry[field.name][0])]}
+            if field.structure and field.name in entry:
+                return {**entry, field.name: self._marked(field, entry[field.name])}
             if field.type in MARKED:
                 return {**entry, field.name: MARKED[field.type]}
         raise ValueError(f"no field identifies an entry of {array.name}")
