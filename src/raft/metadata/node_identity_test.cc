@@ -73,7 +73,7 @@ TEST_F(NodeIdentityTest, new_directories_are_formatted_as_kafkas_tool_would) {
             std::string::npos);
   EXPECT_NE(identity->directory_ids.at("/disk1/data"), identity->directory_ids.at("/disk2/data"));
 
-  // A header batch, a batch with the levels of four features, a footer batch; Kafka's sizes.
+  // A header batch, a batch with the levels of six features, a footer batch; Kafka's sizes.
   const std::string checkpoint =
       read("/disk1/data/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint");
   BatchWalk walk(as_bytes(checkpoint));
@@ -83,10 +83,10 @@ TEST_F(NodeIdentityTest, new_directories_are_formatted_as_kafkas_tool_would) {
   const NextBatch records = walk.next();
   EXPECT_FALSE(records.header().is_control());
   EXPECT_EQ(records.header().base_offset(), Offset(1));
-  EXPECT_EQ(records.size, 197u);
+  EXPECT_EQ(records.size, 253u);
   const NextBatch footer = walk.next();
   EXPECT_TRUE(footer.header().is_control());
-  EXPECT_EQ(footer.header().base_offset(), Offset(5));
+  EXPECT_EQ(footer.header().base_offset(), Offset(7));
   EXPECT_EQ(footer.size, 75u);
   EXPECT_EQ(walk.next().what, BatchFound::kEnd);
 }
