@@ -259,6 +259,7 @@ TEST_P(CoordinatorRuntimeTest, DeadlinesWriteRecords) {
   EXPECT_EQ(result(get("449")), "v");
   bench_.world().run_for(11s);
   restart();
+  settle();  // each read of the load is also verified in the pool
   EXPECT_EQ(result(get("449")), "none");
   EXPECT_EQ(result(get("7")), "renewed");
 }
