@@ -22,9 +22,9 @@ TEST(ShareStateApi, RepeatedWritesAllRunAndAnyErrorIsReported) {
 
 TEST(ShareStateApi, AnOversizedRequestReachesNoCoordinator) {
   TestBench bench;
-  const std::string group(32'000, 'g');
+  const std::string group(32, 'g');
   protocol::WriteShareGroupStateRequest request{.group_id = group};
-  request.topics.emplace_back().partitions.resize(2100);
+  request.topics.emplace_back().partitions.resize(124'000);
   EXPECT_EQ(static_cast<ErrorCode>(bench.ask(request, 1).results.at(0).partitions.at(0).error_code),
             ErrorCode::kInvalidRequest);
   EXPECT_TRUE(bench.share_coordinator.last.parts.empty());
