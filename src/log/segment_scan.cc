@@ -169,6 +169,7 @@ io::IoResult<ScanEnd> scan_segment(const io::File& file, int64_t from, int64_t t
       return end;
     }
     release();
+    if (position == 0 && neighbours.next.value < 0) neighbours.next = rules.base;
     neighbours.next_without_jump = end_without_jump(*frame, neighbours);
     neighbours.earlier_epoch = neighbours.epoch;
     neighbours.next = frame->next_offset();

@@ -237,6 +237,13 @@ TEST(TrimmedLogTest, NewRecordsDoNotPinADeletedSegment) {
   EXPECT_EQ(f.log->active_base(), end);
 }
 
+TEST(LogRepairTest, RecoveryDoesNotKeepAFirstBatchWithARaisedOffset) {
+  HarmedLog h;
+  h.flip(30, 6);
+  ASSERT_TRUE(h.open(h.batches[30].base));
+  EXPECT_EQ(h.log->log_end(), h.batches[30].base);
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
