@@ -38,8 +38,11 @@ bool has_own_lineage(const RepairTarget& target, const RepairSource& source, con
   // This log may never have seen the first batches of an epoch, because of compaction or of the damage itself.
   const auto entries = target.epochs.entries();
   const auto next = std::ranges::upper_bound(entries, batch.last_offset, {}, &EpochEntry::start);
-  return source.serves_repairs && source.both_in_sync && batch.leader_epoch > *own && next != entries.end() &&
-         next->start <= target.range.end && batch.leader_epoch <= next->epoch;
+  if (!source.serves_repairs || !source.both_in_sync) return false;
+  // Recovery can only guess where an epoch begins among damaged batches.
+  if (batch.leader_epoch < *own) return std::prev(next)->start >= target.range.first;
+  return batch.leader_epoch > *own && next != entries.end() && next->start <= target.range.end &&
+         batch.leader_epoch <= next->epoch;
 }
 
 // The checksum omits the base offset, but a raised one overlaps the next batch.

@@ -25,6 +25,10 @@ TEST(DamagedCluster, AVoterThatIsKilledDuringItsRepairStartsAgain) {
   expect_repaired(215, 1);
 }
 
+TEST(DamagedCluster, AnEpochThatBeginsInDamageIsCorrected) {
+  expect_repaired(3281304077430, 1);
+}
+
 TEST(SlowDamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
   expect_repaired(21, 200);
 }
