@@ -48,13 +48,20 @@ io::IoStatus LogLoader::load_files() {
   TRY(find_segments());
   durable_end_ = how_.clean_shutdown || how_.after_process_crash ? kBeyondAnyOffset
                                                                  : how_.recovery_point.value_or(Offset(0));
+  TRY(evidence_.emplace(*log_, how_, names_).read());
+  // The checkpoint lags. We write a snapshot after the flush and Kafka before it, but Kafka lists no segments.
+  for (size_t i = 1; i < log_->segments_.size() && !how_.never_compacted; ++i) {
+    const Offset base = log_->segments_[i]->base;
+    if (names_.contains(offset_file_name(base, kSnapshotSuffix)) &&
+        evidence_->txn_sum(log_->segments_[i - 1]->base))
+      durable_end_ = std::max(durable_end_, base);
+  }
   std::vector<std::string> marks;
   for (const std::string& name : names_)
     if (const auto end = offset_of_truncation_mark(name)) {
       marks.push_back(name);
       if (durable_end_ != kBeyondAnyOffset) durable_end_ = std::min(durable_end_, *end);
     }
-  TRY(evidence_.emplace(*log_, how_, names_).read());
   TRY(evidence_->restore_segments(durable_end_));
   TRY(remove_orphans());
   TRY(read_epochs());

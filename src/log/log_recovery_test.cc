@@ -222,6 +222,7 @@ TEST_F(Recovery, AnIndexProvesALostTailDespiteASnapshot) {
   const StoredBatch first = stored_batches(*disk, *log).front();
   ASSERT_TRUE(close());
   write(offset_file_name(Offset(0), kLogSuffix), as_text(first.bytes));
+  ASSERT_TRUE(disk->remove_all(path("segment-list")));  // Kafka writes none
   ASSERT_TRUE(open(Offset(0)));
   EXPECT_EQ(log->log_end(), first.last + 1);
 }
@@ -384,6 +385,8 @@ struct DamagedLog : Recovery {
     batches = stored_batches(*disk, *log);
     for (size_t i = 2; i < batches.size(); ++i) intact += as_text(batches[i].bytes);
     EXPECT_TRUE(close());
+    EXPECT_TRUE(disk->remove_all(path("segment-list")));  // so that nothing shows a flush
+    EXPECT_TRUE(disk->sync_dir(test::kDirectory));
     disk->flip_bit(path(offset_file_name(Offset(0), kLogSuffix)), std::ssize(batches[0].bytes) + 9);
   }
   std::vector<StoredBatch> batches;

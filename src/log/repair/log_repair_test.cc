@@ -244,6 +244,14 @@ TEST(LogRepairTest, RecoveryDoesNotKeepAFirstBatchWithARaisedOffset) {
   EXPECT_EQ(h.log->log_end(), h.batches[30].base);
 }
 
+TEST(LogRepairTest, DamageInAFlushedSegmentAboveTheCheckpointTruncatesNothing) {
+  HarmedLog h;
+  h.flip(12);
+  ASSERT_TRUE(h.open(Offset(0)));
+  EXPECT_EQ(h.ranges(), h.span(12, 12));
+  EXPECT_EQ(h.log->log_end(), h.end);
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
