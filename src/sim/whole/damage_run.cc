@@ -38,6 +38,8 @@ ClusterPlan draw_damage_plan(Prng& prng) {
   plan.node_configs = {{"log.initial.task.delay.ms", "100"},
                        {"log.cleaner.backoff.ms", "400"},
                        {"log.scrub.interval.ms", std::to_string(prng.between(1000, 3000))}};
+  // After a power loss, nothing tells damage in the active segment from a torn write, unless the checkpoint covers it.
+  if (plan.peril == DiskPeril::kFlushed) plan.node_configs["log.flush.offset.checkpoint.interval.ms"] = "300";
   return plan;
 }
 
