@@ -453,9 +453,10 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     }
     if (cluster_.report().clean()) settle();
     if (cluster_.report().clean() && (compaction_ || plan().shares)) restart_brokers();
-    if (cluster_.report().clean() && compaction_) finish_compaction();
     for (const auto& workload : workloads_)
       if (cluster_.report().clean()) workload->finish(run_until_);
+    // After the other workloads, whose fetches can use up the quota that these large ones need.
+    if (cluster_.report().clean() && compaction_) finish_compaction();
     if (cluster_.report().clean()) read_all();
     if (cluster_.report().clean()) check_history_of_clients();
   }
