@@ -37,7 +37,15 @@ void BatchJudge::finish(int64_t position) {
 void BatchJudge::decide() {
   const ScannedBatch batch = waiting_.front();
   waiting_.pop_front();
-  if (has_wrong_offset(batch)) return add_bad_bytes(batch.position, "the base offset is wrong");
+  if (has_wrong_offset(batch)) {
+    // Between the gaps of a compacted log, either of two overlapping batches may be the one that has moved.
+    const Offset third = waiting_.size() > 1 ? waiting_[1].frame.base_offset : rules_.end;
+    if (rules_.compacted && may_follow(batch.frame) && batch.frame.next_offset() <= third &&
+        !waiting_.empty() && waiting_[0].frame.base_offset <= batch.frame.last_offset &&
+        waiting_[0].frame.next_offset() != third)
+      waiting_.pop_front();
+    return add_bad_bytes(batch.position, "the base offset is wrong");
+  }
   if (has_wrong_epoch(batch.frame)) return add_bad_bytes(batch.position, "the leader epoch is wrong");
   close_range(batch.frame.base_offset, batch.position);
   next_ = batch.frame.next_offset();
