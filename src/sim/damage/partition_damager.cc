@@ -43,6 +43,12 @@ bool PartitionDamager::sacrifice(Replica& replica, const std::string& path, int6
       first = std::min(first, batch.base);
       last = batch.last;
     }
+  // With a batch, a compacted log also loses the proof that the gaps around it are empty.
+  const auto& batches = replica.log.batches;
+  const auto before = std::ranges::lower_bound(batches, first, {}, &StoredBatch::base);
+  const auto after = std::ranges::upper_bound(batches, last, {}, &StoredBatch::base);
+  first = before == batches.begin() ? std::min(first, start_) : std::prev(before)->last + 1;
+  if (after != batches.end()) last = after->base - 1;
   const auto overlaps = [&](const auto& range) { return range.first <= last && first <= range.second; };
   const auto has_them = [&](const Replica& other) {
     return &other != &replica && std::ranges::none_of(other.damaged, overlaps);
