@@ -7,6 +7,7 @@ import re
 import urllib.parse
 
 from . import ROOT
+from .broker import READY
 from .venv import require
 
 PREFIX = "/api/v1"
@@ -41,6 +42,9 @@ class Console:
         self.host, self.port, self.timeout = host, getattr(node, "admin_port", node), timeout
         self.url = f"http://{host}:{self.port}/"
         self.token = None
+        process = getattr(node, "process", None)
+        if process and READY in process.output():  # the console follows the listeners by a moment
+            process.wait_for_line(" is ready", timeout)
 
     def get(self, path, /, **query):
         return self._call("GET", path, NO_BODY, query)
