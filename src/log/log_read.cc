@@ -370,9 +370,11 @@ Status Log::collect_aborted(size_t index, const ReadRequest& request, ColdRead* 
     const Segment& segment = *segments_[index];
     stable = segment.aborted.is_stable_below(below);
     if (has_none(segment) || !segment.aborted.may_begin_below(below)) continue;
+    // A result holds only for the records that were stable when it was requested, so a longer read must ask again.
     const auto found = search<ColdRead::Aborted>(
-        index, answered, {ColdQuestion::Kind::kAborted, segments_[index]->base, request.offset, below},
-        out.cold, [&](SegmentSearch& s) -> Search<ColdRead::Aborted> {
+        index, answered,
+        {ColdQuestion::Kind::kAborted, segments_[index]->base, request.offset, below, end_position}, out.cold,
+        [&](SegmentSearch& s) -> Search<ColdRead::Aborted> {
           ColdRead::Aborted aborted;
           const auto complete = s.collect_aborted(request.offset, below, aborted.found);
           if (!complete) return std::unexpected(complete.error());

@@ -29,6 +29,10 @@ TEST(DamagedCluster, AnEpochThatBeginsInDamageIsCorrected) {
   expect_repaired(3281304077430, 1);
 }
 
+TEST(DamagedCluster, AnAbortDuringAColdReadIsListed) {
+  expect_repaired(1662889462641, 1);
+}
+
 TEST(SlowDamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
   expect_repaired(21, 200);
 }
