@@ -41,7 +41,7 @@ io::IoResult<bool> StoredEvidence::ends_before(size_t segment, std::optional<Off
   }
   const auto at = search.locate(*offset);
   if (!at && !at.error().corrupt) return std::unexpected(*at.error().error);
-  return !at || !*at;
+  return !at || !*at || (*at)->base_offset >= log_.end_of(segment);  // the last: its base offset is damaged
 }
 
 io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
@@ -66,6 +66,10 @@ io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
   }
   const auto listed = listed_.find(base);
   if (times.empty() && (listed == listed_.end() || listed->second.end != log_.end_of(before))) return false;
+  const Segment& previous = *log_.segments_[before];
+  if (const auto row = listed_.find(previous.base);
+      row != listed_.end() && row->second.end == base && row->second.size == previous.size && !times.empty())
+    return true;
   return ends_before(before, base);
 }
 

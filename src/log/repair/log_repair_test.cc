@@ -252,6 +252,14 @@ TEST(LogRepairTest, DamageInAFlushedSegmentAboveTheCheckpointTruncatesNothing) {
   EXPECT_EQ(h.log->log_end(), h.end);
 }
 
+TEST(LogRepairTest, ARaisedOffsetDoesNotHideThatTheNextSegmentHasVanished) {
+  HarmedLog h;
+  h.flip(9, 2);
+  ASSERT_TRUE(h.disk->remove(h.file(10)));
+  ASSERT_TRUE(h.open(h.end));
+  EXPECT_TRUE(h.log->damage().contains(h.batches[15].base));
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
