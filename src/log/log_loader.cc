@@ -100,8 +100,8 @@ io::IoStatus LogLoader::tidy() {
     removed_.delete_if_expired(name);
     if (name.ends_with(kDeletedSuffix) && !name.ends_with(kRaftSnapshotDeleted)) doomed.push_back(name);
     const auto offset = offset_of_file_name(name);
-    // Left alone, this index would show that its segment has vanished.
-    if (offset && name.ends_with(kTimeIndexSuffix) &&
+    // Left alone, this index would show that its segment has vanished. If the index has a deleted twin, those files are from a compaction.
+    if (offset && name.ends_with(kTimeIndexSuffix) && !names_.contains(name + std::string(kDeletedSuffix)) &&
         !names_.contains(offset_file_name(*offset, kLogSuffix)) &&
         names_.contains(offset_file_name(*offset, kLogSuffix) + std::string(kDeletedSuffix)))
       undone.push_back(name);

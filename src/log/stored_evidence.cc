@@ -51,10 +51,10 @@ io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
   // Retention leaves the list as it is, and on a full disk it empties the indexes first.
   TRY_ASSIGN(const std::string times, read_file(offset_file_name(base, kTimeIndexSuffix)));
   if (is_first) {
-    if (!times.empty() || !listed_.contains(base)) return !times.empty();
     TRY_ASSIGN(const std::string start, read_file(kSegmentListStartFile));
     if (const auto rows = parse_checked_rows(start); !rows.empty() && base.value < rows.front()[0])
       return false;
+    if (!times.empty() || !listed_.contains(base)) return !times.empty();
     // A log that was emptied begins again with a segment that the list does not know.
     const Offset front = log_.segments_.front()->base;
     const bool adjoins = listed_.at(base).end == front || listed_.contains(front);

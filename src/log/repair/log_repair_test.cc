@@ -260,6 +260,16 @@ TEST(LogRepairTest, ARaisedOffsetDoesNotHideThatTheNextSegmentHasVanished) {
   EXPECT_TRUE(h.log->damage().contains(h.batches[15].base));
 }
 
+TEST(LogRepairTest, FilesThatCompactionLeftDoNotHideAVanishedSegment) {
+  HarmedLog h;
+  ASSERT_TRUE(h.disk->remove(std::string(test::kDirectory) + "/segment-list"));
+  for (const std::string_view suffix : kSegmentSuffixes)
+    ASSERT_TRUE(h.disk->open(h.file(0, suffix) + std::string(kDeletedSuffix), io::OpenMode::kCreate));
+  ASSERT_TRUE(h.disk->remove(h.file(0)));
+  ASSERT_TRUE(h.open(h.end));
+  EXPECT_EQ(h.ranges(), h.span(0, 9));
+}
+
 TEST(LogRepairTest, ADamagedIndexExposesNothingAndIsRebuilt) {
   for (const bool running : {true, false})
     for (const std::string_view suffix : {kOffsetIndexSuffix, kTimeIndexSuffix, kTxnIndexSuffix})
