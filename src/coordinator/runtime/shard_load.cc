@@ -93,6 +93,12 @@ Status ShardLoad::replay(const io::FileRange& range) {
   const Offset before = next_;
   BatchWalk walk(Bytes(reinterpret_cast<const uint8_t*>(buffer_.data()), filled));
   for (NextBatch batch = walk.next(); batch.whole(); batch = walk.next()) {
+    // The checksum omits the offset, and the hot tail is read unchecked. A read without progress has the segment checked.
+    if (batch.what == BatchFound::kBatch && batch.header().base_offset() != next_) {
+      const NextBatch following = BatchWalk(walk).next();
+      if (batch.last_offset() < next_ || batch.header().base_offset() >= end_) break;
+      if (following.whole() ? following.last_offset() <= batch.last_offset() : next_ != before) break;
+    }
     if (batch.last_offset() >= before) TRY(replay_batch(batch));
     next_ = batch.last_offset() + int64_t{1};
     if (next_ >= end_) break;

@@ -33,6 +33,10 @@ TEST(DamagedCluster, AnAbortDuringAColdReadIsListed) {
   expect_repaired(1662889462641, 1);
 }
 
+TEST(DamagedCluster, ACoordinatorDoesNotEndItsLoadAtARaisedOffset) {
+  expect_repaired(1726393992286, 1);
+}
+
 TEST(SlowDamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
   expect_repaired(21, 200);
 }
