@@ -51,7 +51,7 @@ def damage(dice, broker, topic, damaged):
 
 def starts_with(cluster, topic, intact):
     try:
-        return all(log.startswith(intact[number]) for number, log in replica_logs(cluster, topic, 0).items())
+        return all(log.startswith(intact) for log in replica_logs(cluster, topic, 0).values())
     except FileNotFoundError:  # a repair is replacing the file
         return False
 
@@ -70,7 +70,8 @@ def a_hundred_random_damages_under_load_are_all_repaired(context):
             load.wait_for(2500)
         done = []
         while len(done) < 100:
-            intact = {topic: replica_logs(cluster, topic, 0) for topic in TOPICS}
+            # A change of leader may truncate what only some replicas have.
+            intact = {topic: os.path.commonprefix(list(replica_logs(cluster, topic, 0).values())) for topic in TOPICS}
             for topic in TOPICS:
                 damaged = set()
                 done += filter(None, [damage(dice, broker, topic, damaged) for broker in cluster.brokers.values()])
