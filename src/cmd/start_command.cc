@@ -100,6 +100,7 @@ int run_start(const StartCommand& command) {
   posix.listen_backlog = static_cast<int>(options->integer("socket.listen.backlog.size"));
   posix.control_lane = true;
   posix.admin_lane = options->admin_listener.has_value();
+  posix.tier_lane = options->is_broker && options->boolean("remote.log.storage.system.enable");
   // A node that is only a controller has no work for data lanes.
   posix.lanes = options->is_broker ? static_cast<int>(options->integer("moldau.lanes")) : 1;
   options->descriptor_limit = raise_descriptor_limit();

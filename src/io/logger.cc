@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::string_view kComponents[] = {"api",         "authorizer",  "broker",   "controller",
                                             "coordinator", "log",         "metadata", "net",
-                                            "raft",        "replication", "server"};
+                                            "raft",        "replication", "server",   "tiered"};
 
 }  // namespace
 

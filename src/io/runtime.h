@@ -26,6 +26,8 @@ class Runtime {
   // The lane of the admin port and the console. If it is separate, its index follows all_lanes(), and it gets no copies of
   // the node's state, so that no metadata change waits for it.
   virtual Lane& admin_lane() { return control_lane(); }
+  // The lane that talks to tiered storage. If it is separate, it has the last index and no copies of the node's state.
+  virtual Lane& tier_lane() { return control_lane(); }
   // lanes(), then the control lane if it is not one of them. Each is at the position of its index().
   std::vector<Lane*> all_lanes() {
     std::vector<Lane*> all(lanes().begin(), lanes().end());
@@ -42,6 +44,9 @@ class Runtime {
   // Where work for one disk waits. A runtime may keep these apart, so that a stalled disk holds up no other.
   virtual BlockingPool& metadata_pool() { return pool(); }
   virtual BlockingPool& directory_pool(std::string_view /*log_directory*/) { return pool(); }
+  // For the file calls and checksums of tiered storage, and for a directory that serves as its store.
+  virtual BlockingPool& tier_pool() { return pool(); }
+  virtual BlockingPool& store_pool() { return pool(); }
   virtual Logger& logger() = 0;
 };
 

@@ -144,6 +144,8 @@ SimRuntime::SimRuntime(SimRuntimeParts parts, uint64_t seed, uint64_t incarnatio
   if (!isolation.control_lane) return;
   SimLane& control = *lanes_.emplace_back(std::make_unique<SimLane>(*this, lanes));
   if (isolation.admin_lane) lanes_.push_back(std::make_unique<SimLane>(*this, lanes + 1));
+  if (isolation.tier_lane)
+    lanes_.push_back(std::make_unique<SimLane>(*this, static_cast<int>(lanes_.size())));
   stall_watch_ = std::make_unique<io::StallWatch>(
       control, [&control](io::Task task) { control.post(std::move(task)); }, logger(), lane_pointers_.size());
 }

@@ -54,6 +54,7 @@ struct Isolation {
   bool control_lane = false;
   bool pools = false;
   bool admin_lane = false;  // needs control_lane; for tests that use the admin port
+  bool tier_lane = false;   // needs control_lane
 };
 inline constexpr Isolation kIsolated{true, true};
 
@@ -122,7 +123,12 @@ class SimRuntime final : public io::Runtime, io::Clock, io::Random, io::Logger {
 
   std::span<io::Lane* const> lanes() override { return lane_pointers_; }
   io::Lane& control_lane() override { return *lanes_[isolation_.control_lane ? lane_pointers_.size() : 0]; }
-  io::Lane& admin_lane() override { return isolation_.admin_lane ? *lanes_.back() : control_lane(); }
+  io::Lane& admin_lane() override {
+    return isolation_.admin_lane ? *lanes_[lane_pointers_.size() + 1] : control_lane();
+  }
+  io::Lane& tier_lane() override {
+    return isolation_.control_lane && isolation_.tier_lane ? *lanes_.back() : control_lane();
+  }
   io::StallWatch* stall_watch() override { return stall_watch_.get(); }
   io::Clock& clock() override { return *this; }
   io::Random& random() override { return *this; }

@@ -42,8 +42,8 @@ class ReactorRuntime final : public PosixRuntime {
     } else {
       control_ = lanes_.front().get();
     }
-    if (options_.admin_lane)
-      lanes_.push_back(std::make_unique<PosixLane>(static_cast<int>(lanes_.size()), clock_));
+    admin_ = options_.admin_lane ? add_lane() : control_;
+    tier_ = options_.tier_lane ? add_lane() : control_;
     if (options_.on_stop_signal) signals_.emplace(*control_, options_.on_stop_signal);
   }
 
@@ -75,7 +75,8 @@ class ReactorRuntime final : public PosixRuntime {
 
   std::span<Lane* const> lanes() override { return pointers_; }
   Lane& control_lane() override { return *control_; }
-  Lane& admin_lane() override { return options_.admin_lane ? *lanes_.back() : *control_; }
+  Lane& admin_lane() override { return *admin_; }
+  Lane& tier_lane() override { return *tier_; }
   StallWatch* stall_watch() override { return stall_watch_ ? &*stall_watch_ : nullptr; }
   Clock& clock() override { return clock_; }
   Random& random() override { return random_; }
@@ -92,16 +93,21 @@ class ReactorRuntime final : public PosixRuntime {
     return directory_pools_.try_emplace(std::string(log_directory), name, options_.pool_threads)
         .first->second;
   }
+  BlockingPool& tier_pool() override { return tier_pool_; }
+  BlockingPool& store_pool() override { return store_pool_; }
   Logger& logger() override { return logger_; }
   OutputQueue& output() override { return logger_.output(); }
 
  private:
+  PosixLane* add_lane() {
+    return lanes_.emplace_back(std::make_unique<PosixLane>(static_cast<int>(lanes_.size()), clock_)).get();
+  }
   bool pins() const { return options_.pin && pointers_.size() == allowed_cpus().size(); }
-  // A separate control or admin lane is not pinned, so that it runs on whichever core is free.
+  // A separate control, admin or tier lane is not pinned, so that it runs on whichever core is free.
   void run_lane(PosixLane& lane) {
     const auto index = static_cast<size_t>(lane.index());
     if (&lane != control_)  // that one keeps the process's name
-      name_thread(&lane == &admin_lane() ? "admin" : "lane-" + std::to_string(index));
+      name_thread(&lane == admin_ ? "admin" : &lane == tier_ ? "tier" : "lane-" + std::to_string(index));
     if (pins() && index < pointers_.size()) pin_to(allowed_cpus()[index]);
     lane.run_thread();
   }
@@ -109,6 +115,8 @@ class ReactorRuntime final : public PosixRuntime {
     transport_.finish();
     pool_.finish();
     metadata_pool_.finish();
+    tier_pool_.finish();
+    store_pool_.finish();
     std::unique_lock lock(pools_mutex_);
     finished_ = true;  // the map stays as it is from here on
     lock.unlock();
@@ -123,9 +131,13 @@ class ReactorRuntime final : public PosixRuntime {
   std::vector<std::unique_ptr<PosixLane>> lanes_;  // before the pools, which post to them
   std::vector<Lane*> pointers_;                    // the data lanes
   PosixLane* control_ = nullptr;
+  PosixLane* admin_ = nullptr;
+  PosixLane* tier_ = nullptr;
   std::optional<StallWatch> stall_watch_;
   PosixPool pool_;
   PosixPool metadata_pool_{"metadata", 1};
+  PosixPool tier_pool_{"tier", 4};
+  PosixPool store_pool_{"store", 4};
   std::mutex pools_mutex_;  // guards the next two
   std::map<std::string, PosixPool, std::less<>> directory_pools_;
   bool finished_ = false;

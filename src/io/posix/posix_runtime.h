@@ -18,6 +18,7 @@ struct PosixOptions {
   int lanes = 0;              // 0: one for each core that the process may use
   bool control_lane = false;  // a thread for it, beside `lanes`; otherwise it is the first of them
   bool admin_lane = false;    // a thread for it; otherwise it is the control lane
+  bool tier_lane = false;     // likewise
   bool pin = true;            // each lane to a core, if there are as many
   int pool_threads = 4;       // at most, in pool() and in each directory_pool(); made when they are needed
   int listen_backlog = 50;    // connections that wait to be accepted (Kafka's socket.listen.backlog.size)

@@ -18,6 +18,7 @@ class ReservingRuntime final : public Runtime {
   std::span<Lane* const> lanes() override { return inner_.lanes(); }
   Lane& control_lane() override { return inner_.control_lane(); }
   Lane& admin_lane() override { return inner_.admin_lane(); }
+  Lane& tier_lane() override { return inner_.tier_lane(); }
   StallWatch* stall_watch() override { return inner_.stall_watch(); }
   Clock& clock() override { return inner_.clock(); }
   Random& random() override { return inner_.random(); }
@@ -27,6 +28,8 @@ class ReservingRuntime final : public Runtime {
   BlockingPool& directory_pool(std::string_view log_directory) override {
     return inner_.directory_pool(log_directory);
   }
+  BlockingPool& tier_pool() override { return inner_.tier_pool(); }
+  BlockingPool& store_pool() override { return inner_.store_pool(); }
   Logger& logger() override { return inner_.logger(); }
 
  private:

@@ -27,6 +27,7 @@ struct Transport::Shared {
     current->context = std::move(first);
     std::vector<io::Lane*> lanes = runtime.all_lanes();
     if (&runtime.admin_lane() != &runtime.control_lane()) lanes.push_back(&runtime.admin_lane());
+    if (&runtime.tier_lane() != &runtime.control_lane()) lanes.push_back(&runtime.tier_lane());
     for (io::Lane* lane : lanes) {
       accepting.push_back(std::make_shared<HandshakeQueue>(*lane, runtime.pool()));
       connecting.push_back(std::make_shared<HandshakeQueue>(*lane, runtime.pool()));
