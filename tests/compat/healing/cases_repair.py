@@ -1,6 +1,5 @@
 """Replicas repair each other's damaged batches (docs/internals/repair.md)."""
 import os
-import shutil
 import time
 
 from harness import bodies, released
@@ -218,7 +217,7 @@ def a_leader_whose_partition_directory_vanishes_gives_way(context):
     cluster = Cluster(context, ["moldau"] * 2).start()
     intact = fill(cluster, [1, 2])
     broken = cluster.brokers[1]
-    shutil.rmtree(broken.data / "t-0")
+    (broken.data / "t-0").rename(broken.folder / "vanished")  # at once: the node may be adding files
     moldau(cluster.brokers[2], "storage", "scrub", "--timeout", "2", check=False)
     assert broken.process.wait(30) != 0, "its only log directory has failed"
     assert len(receive(cluster.brokers[2], "t")) == RECORDS
