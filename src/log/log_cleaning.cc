@@ -318,6 +318,19 @@ Status LogCleaning::write_indexes() {
   return {};
 }
 
+// Lets the next start tell merged segments from lost ones.
+Status LogCleaning::note_merge() {
+  if (group_ > 0 && groups_[group_].count == 1) return {};
+  std::vector<CheckedRow> rows{{kCleanedToRow, -1, map_end_.value, 0}};
+  for (size_t first = 0, group = 0; first < views_.size(); ++group) {
+    const size_t count = group <= group_ ? groups_[group].count : 1;
+    rows.push_back({views_[first].base.value, views_[first + count - 1].end.value, 0, 0});
+    first += count;
+  }
+  return check(files_->replace(directory_ + "/" + std::string(kSegmentListMergedFile),
+                               as_bytes(format_checked_rows(rows))));
+}
+
 // C1: the .cleaned names are durable before the first one changes: a crash that keeps only some of the changes leaves one
 // behind, by which the next start knows that the others aren't complete.
 Status LogCleaning::finish_group() {
@@ -327,6 +340,7 @@ Status LogCleaning::finish_group() {
   TRY(check(files_->set_modified(out_.file->path(), modified_ms_[group.first + group.count - 1])));
   TRY(check(out_.file->sync()));
   TRY(write_indexes());
+  TRY(note_merge());
   TRY(check(files_->sync_dir(directory_)));
   out_.file.reset();
   for (const std::string_view suffix : kSegmentSuffixes) plan_rename(suffix, kCleanedSuffix, kSwapSuffix);

@@ -132,6 +132,7 @@ class LogCleaning {
   Status open_source();
   Status clean_batch(const BatchCursor::Found& found);
   bool is_unmapped_legacy(const BatchFrame& frame) const;
+  Status note_merge();
   Status finish_group();
   Status flush_output();
   Status write_indexes();

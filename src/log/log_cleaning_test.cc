@@ -91,12 +91,30 @@ TEST(CleaningDamage, ChangesNothingAndSuspectsTheSegment) {
   }
 }
 
+TEST(CleaningDamage, ASegmentThatVanishedWithAllItsFilesIsNoGap) {
+  auto disk = fresh_disk(1);
+  KeyedModel model;
+  KeyedLog log(*disk, 1, model);
+  ASSERT_TRUE(log.start());
+  prepare(log);
+  ASSERT_TRUE(log.clean());
+  prepare(log);
+  const Offset base = log.log->segments()[1].base;
+  ASSERT_TRUE(log.stop());
+  for (const std::string_view suffix : kSegmentSuffixes)
+    ASSERT_TRUE(disk->remove_all(std::string(test::kDirectory) + "/" + offset_file_name(base, suffix)));
+  KeyedLog again(*disk, 1, model);
+  ASSERT_TRUE(again.start());
+  EXPECT_TRUE(again.log->damage().contains(base));
+}
+
 void recover_and_check(std::unique_ptr<SimFileSystem> disk, KeyedModel model, WallMs now) {
   KeyedLog log(*disk, 1, model);
   log.now = now;
   const auto started = log.start();
   ASSERT_TRUE(started) << started.error().message;
   log.check();
+  EXPECT_TRUE(log.log->damage().ranges().empty()) << "a merged segment passes for a lost one";
   const auto entries = disk->list(test::kDirectory);
   for (const auto& entry : *entries)
     EXPECT_FALSE(entry.name.ends_with(kSwapSuffix) || entry.name.ends_with(kCleanedSuffix)) << entry.name;

@@ -131,6 +131,7 @@ std::string LogExaminer::segment_list(const Log& log) {
     else if (sum != 0)
       rows.push_back({segment.base.value, -1, 0, sum});
   }
+  if (!rows.empty() && log.cleaned_to_) rows.push_back({kCleanedToRow, -1, log.cleaned_to_->value, 0});
   return format_checked_rows(rows);
 }
 

@@ -15,6 +15,10 @@ namespace moldau {
 inline constexpr std::string_view kSegmentListFile = "segment-list";
 // The offset below which retention has deleted the listed segments.
 inline constexpr std::string_view kSegmentListStartFile = "segment-list-start";
+// Rows of base and end: the segments as compaction leaves them. Written before it merges any.
+inline constexpr std::string_view kSegmentListMergedFile = "segment-list-merged";
+// In that file and in the list, a row with this base says in its third column up to which offset compaction is accounted for.
+inline constexpr int64_t kCleanedToRow = -1;
 
 class SegmentAudit {
  public:

@@ -40,6 +40,7 @@ class StoredEvidence {
     uint32_t txn_sum = 0;
   };
   io::IoResult<std::string> read_file(std::string_view name) const;
+  bool may_be_merged(Offset base) const;
   io::IoResult<bool> has_vanished(Offset base) const;
   io::IoResult<bool> ends_before(size_t segment, std::optional<Offset> offset) const;
 
@@ -47,6 +48,8 @@ class StoredEvidence {
   const LogOpen& how_;
   std::set<std::string>& names_;
   std::map<Offset, Listed> listed_;
+  std::map<Offset, Offset> merged_;  // base and end
+  Offset cleaned_to_{0};             // as far as the lists know
 };
 
 class LogLoader {
@@ -109,7 +112,6 @@ class LogLoader {
   LeaderEpochs stored_epochs_;
   Offset previous_batch_{-1};  // of take_epoch()
   std::optional<StoredEvidence> evidence_;
-  bool names_changed_ = false;
   RecoveryProgress progress_;
   Offset contiguous_from_{std::numeric_limits<int64_t>::max()};  // see ScanRules
 };

@@ -18,7 +18,16 @@ io::IoStatus StoredEvidence::read() {
   log_.segment_list_sum_ = crc32c(as_bytes(list));
   const bool compacted = how_.options.cleanup_compact || how_.cleaned_to;
   for (const CheckedRow& row : parse_checked_rows(list))
-    listed_[Offset(row[0])] = {Offset(compacted ? -1 : row[1]), row[2], static_cast<uint32_t>(row[3])};
+    if (row[0] == kCleanedToRow)
+      cleaned_to_ = Offset(row[2]);
+    else
+      listed_[Offset(row[0])] = {Offset(compacted ? -1 : row[1]), row[2], static_cast<uint32_t>(row[3])};
+  TRY_ASSIGN(const std::string merged, read_file(kSegmentListMergedFile));
+  for (const CheckedRow& row : parse_checked_rows(merged))
+    if (row[0] == kCleanedToRow)
+      cleaned_to_ = std::max(cleaned_to_, Offset(row[2]));
+    else
+      merged_[Offset(row[0])] = Offset(row[1]);
   TRY_ASSIGN(const std::string damage, read_file(kDamageFile));
   log_.damage_ = LogDamage::parse(damage);
   return {};
@@ -44,6 +53,20 @@ io::IoResult<bool> StoredEvidence::ends_before(size_t segment, std::optional<Off
   return !at || !*at || (*at)->base_offset >= log_.end_of(segment);  // the last: its base offset is damaged
 }
 
+// Whether compaction may have merged a listed segment into the one before it.
+bool StoredEvidence::may_be_merged(Offset base) const {
+  if (const auto after = merged_.lower_bound(base);
+      after != merged_.begin() && base < std::prev(after)->second)
+    return true;
+  // Kafka and older releases keep no list. They show by the cleaner's checkpoint, or by a flushed segment that is not listed.
+  if (how_.cleaned_to > cleaned_to_) return true;
+  for (size_t i = 0; i + 1 < log_.segments_.size(); ++i)
+    if (!listed_.contains(log_.segments_[i]->base) &&
+        names_.contains(offset_file_name(log_.end_of(i), kSnapshotSuffix)))
+      return true;
+  return false;
+}
+
 io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
   const bool is_first = base < log_.segments_.front()->base;
   const size_t before = log_.segment_floor(base);
@@ -65,7 +88,11 @@ io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
     return epochs && !epochs->empty() && epochs->front().start < log_.segments_.front()->base;
   }
   const auto listed = listed_.find(base);
-  if (times.empty() && (listed == listed_.end() || listed->second.end != log_.end_of(before))) return false;
+  if (times.empty()) {
+    if (listed == listed_.end()) return false;
+    const Offset end = listed->second.end;
+    if (end.value < 0 ? may_be_merged(base) : end != log_.end_of(before)) return false;
+  }
   const Segment& previous = *log_.segments_[before];
   if (const auto row = listed_.find(previous.base);
       row != listed_.end() && row->second.end == base && row->second.size == previous.size && !times.empty())
