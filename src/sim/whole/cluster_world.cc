@@ -208,11 +208,14 @@ void ClusterWorld::bury() {
     if (!node.running()) continue;
     const auto& failure = node.process().failure();
     if (!failure) continue;
-    if (node.may_give_up)
+    // Damage in bytes that were never synced looks like a failed write-back, which must fail the log directory.
+    const bool lost_write = plan_.damages_files && failure->message.contains("the disk has lost a write");
+    if (node.may_give_up || lost_write)
       rare_.met("a node gave up");
     else
       report_.violate("liveness", fmt::format("node {} gave up: {}", node.id, failure->message));
     crash(node, node.must_lose_power ? Crash::kPowerLoss : Crash::kProcessKill);
+    if (lost_write) start(node);
   }
 }
 
