@@ -55,6 +55,9 @@ class ObjectStore {
     std::string bytes{};  // the content, unless `file` has a file
     io::FileRange file{};
     Pace pace{};
+    // Gets the content once, in order and in pieces, in the pool, possibly after a cancellation. An error fails the put with
+    // kLocalFile before the object exists. May be empty.
+    std::function<Status(Bytes)> inspect{};
   };
 
   struct Get {

@@ -29,6 +29,7 @@ class MemoryStore : public ports::ObjectStore {
         if (range.file->read_at(range.position, buffer.span()) != buffer.size()) return file_failure();
         request.bytes = as_text(buffer);
       }
+      if (request.inspect && !request.inspect(as_bytes(request.bytes))) return file_failure();
       if (request.pace) request.pace(std::ssize(request.bytes), [] {});
       objects[request.key] = request.bytes;
       return {};
