@@ -185,7 +185,7 @@ add_custom_command(OUTPUT ${GENERATED_config}
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/layers.txt)
 file(STRINGS ${CMAKE_SOURCE_DIR}/layers.txt lines)
 foreach(line ${lines})
-  if(NOT line MATCHES "^#" AND line MATCHES "^([a-z/]+) +(pure|impure) +(.+)$")
+  if(NOT line MATCHES "^#" AND line MATCHES "^([a-z0-9_/]+) +(pure|impure) +(.+)$")
     set(folder ${CMAKE_MATCH_1})
     string(REGEX REPLACE "[ -]+" ";" uses "${CMAKE_MATCH_3}")
     list(FILTER uses EXCLUDE REGEX "^$")
