@@ -1,0 +1,81 @@
+// RemoteLogs: what replication asks of tiered storage (KIP-405). Calls may be made on any lane. Callbacks run on `from`, once, in a
+// later task; after the tier has closed, they may not run.
+#pragma once
+#include "ports/partitions.h"
+
+namespace moldau::ports {
+
+// The start offset of each leader epoch, in rising order.
+using EpochStarts = std::vector<OffsetAndEpoch>;
+
+// The part of a replica's log that only the remote tier has.
+struct RemoteRange {
+  TopicPartition partition;
+  EpochStarts epochs;  // of the whole log; segments of another lineage are ignored
+  Offset log_start;
+  Offset local_start;
+};
+
+struct RemoteRead {
+  RemoteRange range;
+  Offset offset;
+  Offset upper_bound;  // exclusive
+  int64_t max_bytes = 0;
+  bool min_one_message = false;
+  bool read_committed = false;
+};
+
+struct RemoteRecords {
+  enum class State : int8_t {
+    kRead,
+    kPending,  // for a download, the metadata, the quota or a retry
+    kDamaged,
+    kGap,  // an earlier compaction has left no record from the offset to `end`, the local start offset
+  };
+  State state = State::kPending;
+  io::FileRange records = {};  // whole batches; empty if the first exceeds the limits
+  Buffer copy = {};            // if `records` has a length but no file
+  int64_t first_batch_bytes = 0;
+  Offset end{-1};  // after the last batch
+  std::vector<AbortedRange> aborted = {};
+  bool aborts_may_be_local = false;  // the local transaction indexes may have more
+};
+
+// A log's state at the end of a remote segment.
+struct RestartState {
+  Offset next;
+  EpochStarts epochs;
+  std::string producer_snapshot;  // the content of the file for `next`; verified
+};
+
+class RemoteLogs {
+ public:
+  virtual ~RemoteLogs() = default;
+
+  // The end of the gapless run of finished segments of this lineage from `from`; `from` if there is none. nullopt: the metadata is
+  // not loaded.
+  virtual std::optional<Offset> covered_end(const TopicPartition& partition, const EpochStarts& epochs,
+                                            Offset from) const = 0;
+
+  // `done` never waits for the store. If its result is kPending, `retry` runs after it, when another read is worthwhile.
+  using ReadDone = std::move_only_function<void(RemoteRecords)>;
+  virtual void read(io::Lane& from, RemoteRead request, ReadDone done, io::Task retry) = 0;
+
+  // The first record of the range at or after `timestamp`; offset -1 if there is none. With `largest`, the first record with the
+  // range's largest timestamp, if that is at least `timestamp`. Without a timeout, the configured one applies (KIP-1075).
+  struct Search {
+    RemoteRange range;
+    WallMs timestamp = 0;
+    bool largest = false;
+    std::optional<Duration> timeout = std::nullopt;
+  };
+  using SearchDone = std::move_only_function<void(OffsetAnswer)>;
+  virtual void search(io::Lane& from, Search query, SearchDone done) = 0;
+
+  // From the segment that has `offset` in `epoch`. Any error may pass, so the caller retries.
+  using RestartDone = std::move_only_function<void(Result<RestartState>)>;
+  virtual void restart_state(io::Lane& from, const TopicPartition& partition, LeaderEpoch epoch,
+                             Offset offset, RestartDone done) = 0;
+};
+
+}  // namespace moldau::ports
