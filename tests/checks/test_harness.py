@@ -16,6 +16,14 @@ def test_two_processes_never_get_the_same_port():
     assert not ours & theirs
 
 
+@pytest.mark.parametrize("env", ["None", "{}"])
+def test_no_process_inherits_cloud_settings(env):
+    script = f"from harness.processes import run; print(run(['/usr/bin/env'], env={env}).stdout)"
+    printed = run([sys.executable, "-c", script], cwd=ROOT / "tests", env={**os.environ, "AWS_PROFILE": "production"}, check=True).stdout
+    assert {line for line in printed.splitlines() if line.startswith("AWS_")} == {
+        "AWS_EC2_METADATA_DISABLED=true", "AWS_SHARED_CREDENTIALS_FILE=/dev/null", "AWS_CONFIG_FILE=/dev/null"}
+
+
 @pytest.mark.parametrize(("sanitizer", "code", "report"), [
     ("address,undefined", "int main() { int* p = new int; delete p; return *p; }", "heap-use-after-free"),
     ("address,undefined", "int main(int n, char**) { return n + 2147483647; }", "signed integer overflow"),

@@ -7,3 +7,6 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(ROOT / "tools"))  # the schema compiler and the cache directory
+import no_cloud  # noqa: E402
+
+no_cloud.isolate()

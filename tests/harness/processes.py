@@ -9,6 +9,8 @@ import subprocess
 import threading
 import time
 
+import no_cloud
+
 from .claims import next_free_port
 from .waiting import NotInTime, wait_until
 
@@ -24,6 +26,10 @@ def _die_with_parent():
     _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
+def _isolated(env):
+    return {**no_cloud.VARIABLES, **(os.environ if env is None else env)}
+
+
 class Process:
     """One child with its output in a file."""
 
@@ -33,7 +39,7 @@ class Process:
         self._log_start = self.log.stat().st_size if self.log.exists() else 0
         with open(self.log, "ab") as out:
             self._child = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT,
-                                           cwd=cwd, env=env, preexec_fn=_die_with_parent)
+                                           cwd=cwd, env=_isolated(env), preexec_fn=_die_with_parent)
         self.pid = self._child.pid
         _running.add(self)
 
@@ -118,7 +124,7 @@ def run(command, within=120, input=None, cwd=None, env=None, check=False):
     """Runs to the end; its output is text. With `check`, a non-zero exit is an AssertionError with the output."""
     command = [str(c) for c in command]
     try:
-        done = subprocess.run(command, input=input, capture_output=True, timeout=within, cwd=cwd, env=env,
+        done = subprocess.run(command, input=input, capture_output=True, timeout=within, cwd=cwd, env=_isolated(env),
                               preexec_fn=_die_with_parent)
     except subprocess.TimeoutExpired as e:
         raise NotInTime(f"{' '.join(command)[:200]} did not end within {within} s: {(e.stdout or b'')[-500:]}") from e

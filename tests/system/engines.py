@@ -6,6 +6,7 @@ import shutil
 import tempfile
 import unittest
 
+import no_cloud
 from harness.processes import Process, run
 from harness.waiting import wait_until
 
@@ -61,6 +62,7 @@ class Podman:
     def start(self, variables, *options, command=()):
         """Starts the container `node`, in place of the previous one. The returned process has its output and exit code."""
         self("rm", "--force", "--time=0", "--ignore", "node")
+        variables = no_cloud.VARIABLES | variables
         return Process([*self._command, "run", "--name=node", "--pull=never", "--cgroups=no-conmon", "--log-driver=k8s-file", *LIMITS,
                         "--hostname=broker", "--add-host=broker:127.0.0.1", *(f"--env={name}={value}" for name, value in variables.items()),
                         *options, "localhost/moldau", *command], self._log)

@@ -4,6 +4,7 @@ import os
 import pathlib
 import tarfile
 
+import no_cloud
 from harness import ROOT
 from harness.broker import MOLDAU
 from harness.processes import Process, run
@@ -47,7 +48,7 @@ class Machine:
         self.path(inside).chmod(mode)
 
     def _command(self, command, user):
-        variables = [f"{name}={value}" for name, value in self.environment.items()]
+        variables = [f"{name}={value}" for name, value in (no_cloud.VARIABLES | self.environment).items()]
         return self.network.command(self.node, [
             "unshare", "--mount", "--uts", "sh", "-c", ENTER, "sh", self.root, self.hostname, "chroot", f"--userspec={user or self.user}",
             "--groups=", self.root, "/bin/sh", "-c", 'cd "$0" && exec /usr/bin/env -i "$@"', self.directory, *variables, *command])
