@@ -20,6 +20,7 @@ set(EXTERNAL_security_sasl_driver ${CMAKE_DL_LIBS})  # MIT Kerberos is loaded wh
 set(EXTERNAL_coordinator_group_consumer ${STATIC_re2})  # xxHash is used as a header
 set(EXTERNAL_coordinator_transaction_driver ${STATIC_re2})
 set(EXTERNAL_telemetry ${STATIC_re2})  # protozero has only headers
+set(EXTERNAL_sim_s3 ${STATIC_crypto})
 set(EXTERNAL_http ${STATIC_boost_url})
 
 function(moldau_target_name folder out)
@@ -35,7 +36,7 @@ list(JOIN COLD_FOLDERS "|" cold_pattern)
 set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 # Most tests link sim, and its subfolders need the whole server. The console's assets change with every edit of a page.
-set(UNMERGED_FOLDERS sim console/assets cmd)
+set(UNMERGED_FOLDERS sim sim/s3 console/assets cmd)
 include(cmake/compiling.cmake)
 include(GoogleTest)
 
