@@ -63,6 +63,11 @@ enum class PlantedBug : int {
   kDeliversAbortedRecord = 107,         // B107
   kAssignsUnrevokedTask = 111,          // B111
   kAssignsSecondTaskCopy = 112,         // B112
+  kDeletesBeforeUpload = 121,           // B121 WORLD=tiered
+  kRestartsWithoutProducers = 122,      // B122 WORLD=tiered
+  kIgnoresLaterAborts = 123,            // B123 WORLD=tiered
+  kStoreFailureIsOutOfRange = 124,      // B124 WORLD=tiered
+  kKeepsAbandonedUpload = 125,          // B125 WORLD=tiered
 };
 
 #ifdef MOLDAU_PLANTED_BUGS
