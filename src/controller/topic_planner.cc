@@ -5,6 +5,7 @@
 #include <set>
 
 #include "controller/state/quorum_opt_in.h"
+#include "controller/state/tiered_configs.h"
 #include "controller/state/topic_configs.h"
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"
@@ -113,6 +114,7 @@ class Creation {
     if (!nulls.empty())
       return fail(ErrorCode::kInvalidConfig, "Null value not supported for topic configs: " + nulls);
     TRY(validate_topic_configs(configs, view_.options));
+    TRY(validate_tiered_configs(topic.name, configs, view_.image, view_.options));
     return configs;
   }
 

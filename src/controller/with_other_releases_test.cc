@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/state/quorum_opt_in.h"
+#include "controller/state/tiered_configs.h"
 #include "controller/testdata/controller_requests.h"
 #include "metadata/safety_version.h"
 #include "protocol/metadata/topic_record.h"
@@ -46,6 +47,25 @@ TEST_F(OtherReleases, QuorumOptInNeedsEveryRegisteredNode) {
   write(controller, 0);
   EXPECT_TRUE(is_accepted());
   EXPECT_FALSE(quorum_acks_opt_in(cluster_.image(), "__consumer_offsets"));
+}
+
+TEST_F(OtherReleases, TieringNeedsAStoreOnEveryMoldauBroker) {
+  const auto refusal = [this] {
+    const Status valid =
+        validate_tiered_configs("t", {{"remote.storage.enable", "true"}}, cluster_.image(), {});
+    return valid ? "" : valid.error().message;
+  };
+  register_broker(1, kMoldauVersionWithTiering);
+  EXPECT_TRUE(refusal().starts_with("Tiered Storage functionality is disabled"));
+  write(protocol::RegisterBrokerRecord{.broker_id = 2,
+                                       .features = {{kMoldauFeature, 0, kMoldauVersionWithTiering},
+                                                    {kTieredStoreFeature, 0, 1}}},
+        3);
+  EXPECT_TRUE(refusal().starts_with("Broker 1 has no tiered storage"));
+  register_broker(1, kMoldauVersionWithSafety);
+  EXPECT_TRUE(refusal().starts_with("Broker 1 runs a release"));
+  register_broker(1, 0);
+  EXPECT_EQ(refusal(), "");
 }
 
 TEST_F(OtherReleases, KafkaGetsAnErrorForADeferredDirectoryReport) {

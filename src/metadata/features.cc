@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "metadata/healing_version.h"
 #include "protocol/metadata/cluster_id_record.h"
 
 namespace moldau {
@@ -60,7 +59,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithHealing},
+    {kMoldauFeature, 0, kMoldauVersionWithTiering},
     {kQuorumAcksFeature, 0, 1},
     {kShareFeature, 0, 2},
     {kStreamsFeature, 0, 1},

@@ -2,6 +2,7 @@
 
 #include "config/value.h"
 #include "controller/admin/group_configs.h"
+#include "controller/state/tiered_configs.h"
 #include "metadata/topic_names.h"
 
 namespace moldau {
@@ -11,6 +12,7 @@ Status check_topic(const ControllerView& view, std::string_view name, const Topi
   if (name.empty()) return invalid_request("Default topic resources are not allowed.");
   TRY(validate_topic_name(name));
   TRY(validate_topic_configs(values, view.options));
+  TRY(validate_tiered_configs(name, values, view.image, view.options));
   if (view.image.topic(name)) return {};
   return fail(ErrorCode::kUnknownTopicOrPartition, "The topic '" + std::string(name) + "' does not exist.");
 }

@@ -42,11 +42,6 @@ Status validate_topic_configs(const TopicConfigs& configs, const ControllerOptio
   if (least && most && *least > *most)
     return invalid_config("conflict topic config setting min.compaction.lag.ms (" + std::to_string(*least) +
                           ") > max.compaction.lag.ms (" + std::to_string(*most) + ")");
-  const std::string* remote = find_in(configs, "remote.storage.enable");
-  if (remote && config::parse_boolean(*remote).value_or(false))
-    return invalid_config(
-        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log "
-        "storage.");
   return {};
 }
 

@@ -169,6 +169,7 @@ protocol::BrokerRegistrationRequest BrokerLifecycle::registration() const {
   for (const SupportedFeature& f : registered_features())
     request.features.push_back(
         {.name = f.name, .min_supported_version = f.min_level, .max_supported_version = f.max_level});
+  if (options_.has_tiered_store) request.features.push_back({kTieredStoreFeature, 0, 1});
   request.rack = options_.rack;
   request.log_dirs = options_.log_dirs;
   request.previous_broker_epoch = options_.previous_epoch.value;

@@ -52,6 +52,7 @@ struct BrokerLifecycleOptions {
   Duration heartbeat_interval = std::chrono::seconds(2);     // broker.heartbeat.interval.ms
   Duration session_timeout = std::chrono::seconds(9);        // broker.session.timeout.ms
   Duration registration_timeout = std::chrono::seconds(60);  // initial.broker.registration.timeout.ms
+  bool has_tiered_store = false;
 };
 
 class BrokerLifecycle {

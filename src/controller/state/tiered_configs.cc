@@ -1,0 +1,118 @@
+#include "controller/state/tiered_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "config/value.h"
+
+namespace moldau {
+namespace {
+
+class TieredSettings {
+ public:
+  TieredSettings(const TopicConfigs& own, const config::BrokerValues& defaults)
+      : own_(own), defaults_(defaults) {}
+
+  std::string text(std::string_view name) const {
+    const auto own = own_.find(name);
+    return config::topic_setting(*config::find(config::topic_keys(), name),
+                                 own == own_.end() ? nullptr : &own->second, defaults_)
+        .value.value_or("");
+  }
+  bool flag(std::string_view name) const { return config::parse_boolean(text(name)) == true; }
+
+  // `unit`: "bytes" or "ms".
+  Status check_limits(const std::string& unit) const {
+    const std::string total_key = "retention." + unit, local_key = "local." + total_key,
+                      lag_key = "remote.copy.lag." + unit;
+    const int64_t total = number(total_key);
+    const int64_t local = number(local_key) == -2 ? total : number(local_key);
+    if (total >= 0 && local == -1)
+      return refuse(local_key,
+                    fmt::format("Value must not be -1 as {} value is set as {}.", total_key, total));
+    if (total >= 0 && local > total)
+      return refuse(local_key,
+                    fmt::format("Value must not be more than {} property value: {}", total_key, total));
+    if (local >= 0 && number(lag_key) > local)
+      return refuse(lag_key, fmt::format("Value must not exceed {} (effective value: {})", local_key, local));
+    if (local != total && flag("remote.log.copy.disable"))
+      return invalid_config(fmt::format(
+          "With remote.log.copy.disable=true nothing is uploaded, so {} must be -2 or equal to {}.",
+          local_key, total_key));
+    return {};
+  }
+
+ private:
+  int64_t number(std::string_view name) const { return config::parse_integer(text(name)).value_or(-1); }
+  Status refuse(std::string_view key, std::string_view why) const {
+    return invalid_config(fmt::format("Invalid value {} for configuration {}: {}", number(key), key, why));
+  }
+
+  const TopicConfigs& own_;
+  config::BrokerValues defaults_;
+};
+
+Status check_release_tiers(std::string_view role, BrokerId id, const FeatureRanges& features) {
+  const auto own = features.find(kMoldauFeature);
+  if (own == features.end() || own->second.max_level >= kMoldauVersionWithTiering) return {};
+  return invalid_config(
+      fmt::format("{} {} runs a release of Moldau without tiered storage. Upgrade it first, or unregister it "
+                  "if it is gone for good.",
+                  role, id.value));
+}
+
+Status check_cluster_tiers(const ClusterImage& image, const ControllerOptions& options) {
+  const auto own = config::broker_value(*config::find_broker_key("remote.log.storage.system.enable"),
+                                        {options.broker_configs});
+  bool enabled = own == "true";
+  Status ready;
+  image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+    const bool has_store = broker.features.contains(kTieredStoreFeature);
+    enabled = enabled || has_store;
+    if (ready) ready = check_release_tiers("Broker", id, broker.features);
+    if (ready && !has_store && broker.features.contains(kMoldauFeature))
+      ready =
+          invalid_config(fmt::format("Broker {} has no tiered storage. Configure its store and restart it, "
+                                     "or unregister it if it is gone for good.",
+                                     id.value));
+  });
+  if (!enabled)
+    return invalid_config(
+        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log "
+        "storage.");
+  image.controllers().for_each([&](BrokerId id, const ControllerRegistration& controller) {
+    // Where a former voter cannot be unregistered, it would block tiering for ever.
+    const bool counts = image.metadata_version().controller_unregistration ||
+                        std::ranges::find(options.quorum, id) != options.quorum.end();
+    if (ready && counts) ready = check_release_tiers("Controller", id, controller.features);
+  });
+  return ready;
+}
+
+}  // namespace
+
+Status validate_tiered_configs(std::string_view topic, const TopicConfigs& configs, const ClusterImage& image,
+                               const ControllerOptions& options) {
+  constexpr std::string_view kEnable = "remote.storage.enable";
+  const TieredSettings settings(configs, broker_values(image, options));
+  const std::string* before = image.config(ConfigType::kTopic, topic, kEnable);
+  const bool was_tiered = before && config::parse_boolean(*before) == true;
+  if (!settings.flag(kEnable)) {
+    if (!was_tiered || settings.flag("remote.log.delete.on.disable")) return {};
+    return invalid_config(
+        "Turning remote.storage.enable off deletes the remote segments, so it needs "
+        "remote.log.delete.on.disable=true. To keep them and stop uploading, set "
+        "remote.log.copy.disable=true instead.");
+  }
+  if (!was_tiered) TRY(check_cluster_tiers(image, options));
+  const std::string policy = settings.text("cleanup.policy");
+  for (const std::string_view each : config::split_list(policy))
+    if (each != "delete")
+      return invalid_config(
+          "A topic with remote.storage.enable=true needs cleanup.policy=delete or an empty cleanup.policy.");
+  TRY(settings.check_limits("bytes"));
+  return settings.check_limits("ms");
+}
+
+}  // namespace moldau
