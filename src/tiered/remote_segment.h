@@ -1,0 +1,60 @@
+// RemoteSegment: one upload of a log segment, as __remote_log_metadata describes it (KIP-405).
+#pragma once
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/time.h"
+#include "log/state/leader_epochs.h"
+
+namespace moldau::tiered {
+
+// The numbers are those of the records.
+enum class SegmentState : int8_t {
+  kCopyStarted = 0,
+  kCopyFinished = 1,
+  kDeleteStarted = 2,
+  kDeleteFinished = 3
+};
+
+struct NamedPartition {
+  std::string topic;
+  TopicPartition id;
+  bool operator==(const NamedPartition&) const = default;
+};
+
+// A replica's leader epochs, as in LeaderEpochs::entries().
+using Lineage = std::span<const EpochEntry>;
+
+struct RemoteSegment {
+  Uuid id;  // new for each attempt
+  Offset start_offset;
+  Offset end_offset;  // inclusive
+  WallMs max_timestamp = -1;
+  WallMs event_timestamp = -1;  // of the latest record
+  int32_t size_bytes = 0;
+  BrokerId broker = kNoBroker;  // wrote the latest record
+  SegmentState state = SegmentState::kCopyStarted;
+  bool txn_index_empty = false;
+  // Not empty. Epochs rise. Kafka also lists epochs without records, so neighbours may have the same start.
+  std::vector<EpochEntry> epochs;
+  std::string custom_metadata;  // the plugin's bytes; Moldau adds none
+
+  bool operator==(const RemoteSegment&) const = default;
+  Offset next_offset() const { return end_offset + int64_t{1}; }
+  bool is_valid() const;
+  // nullopt outside the segment.
+  std::optional<LeaderEpoch> epoch_at(Offset offset) const;
+  // The first offset from `from` on at which the segment ends or has another epoch than the lineage. After an unclean election
+  // only a segment's beginning may belong to the log: serve nothing from this offset on.
+  Offset agrees_until(Lineage lineage, Offset from) const;
+  // True if the segment ends inside the log, and agrees with the lineage wherever both have offsets.
+  bool is_within(Lineage lineage, Offset log_end) const;
+};
+
+// RemoteSegment::epochs for the offsets from `start` to `end`, inclusive. Empty if the lineage begins after `end`.
+std::vector<EpochEntry> epochs_between(Lineage lineage, Offset start, Offset end);
+
+}  // namespace moldau::tiered

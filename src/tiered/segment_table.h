@@ -1,0 +1,69 @@
+// SegmentTable: the remote segments of one partition, ordered by end offset. Segments may overlap, because replicas roll at
+// different offsets, and may belong to a discarded lineage.
+//
+// A copy takes constant time and shares the memory. Different copies may be used on different lanes. A pointer into a table is
+// valid until that copy changes or is destroyed.
+#pragma once
+#include <optional>
+#include <utility>
+
+#include "base/persistent_map.h"
+#include "tiered/remote_segment.h"
+
+namespace moldau::tiered {
+
+class SegmentTable {
+ public:
+  // Adds or replaces the segment. The state kDeleteFinished removes it.
+  void put(RemoteSegment segment);
+  // In any state.
+  const RemoteSegment* get(Offset end_offset, const Uuid& id) const;
+
+  bool empty() const { return finished_.empty() && unfinished_.empty(); }
+  size_t finished_count() const { return finished_.size(); }
+  size_t unfinished_count() const { return unfinished_.size(); }
+  int64_t finished_bytes() const { return finished_bytes_; }  // of all lineages
+
+  // A finished segment that has `offset` in `epoch`, or nullptr.
+  const RemoteSegment* find(LeaderEpoch epoch, Offset offset) const;
+  const RemoteSegment* find(Lineage lineage, Offset offset) const;
+  // The first offset from `from` on that no finished segment has in this lineage. Linear in the segments that it passes.
+  Offset covered_until(Lineage lineage, Offset from) const;
+  // The lowest offset from `from` on that a finished segment has in this lineage.
+  std::optional<Offset> first_covered(Lineage lineage, Offset from) const;
+  // The highest offset below `log_end` that a finished segment has in this lineage. There may be gaps below it.
+  std::optional<Offset> highest_offset(Lineage lineage, Offset log_end) const;
+
+  // The finished segments that end at or after `from`, until `visit(segment)` returns false.
+  template <class Visit>
+  void for_each_finished(Offset from, Visit visit) const {
+    finished_.for_each_from(Key{from, {}},
+                            [&](const Key&, const RemoteSegment& segment) { return visit(segment); });
+  }
+  // The segments in the states kCopyStarted and kDeleteStarted.
+  template <class Visit>
+  void for_each_unfinished(Visit visit) const {
+    unfinished_.for_each([&](const Key&, const RemoteSegment& segment) { visit(segment); });
+  }
+  // The segments that are finished in `before` but not here. The time depends on the number of changes.
+  template <class Visit>
+  void for_each_removed_since(const SegmentTable& before, Visit visit) const {
+    Map::for_each_difference(before.finished_, finished_,
+                             [&](const Key&, const RemoteSegment* old, const RemoteSegment* now) {
+                               if (old && !now) visit(*old);
+                             });
+  }
+
+ private:
+  using Key = std::pair<Offset, Uuid>;
+  using Map = PersistentMap<Key, RemoteSegment>;
+
+  Map finished_;
+  Map unfinished_;
+  int64_t finished_bytes_ = 0;
+  // Upper bounds over the finished segments, which end searches early.
+  int64_t max_span_ = 0;
+  Offset max_end_{-1};
+};
+
+}  // namespace moldau::tiered
