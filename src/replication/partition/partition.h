@@ -25,6 +25,7 @@
 #include "replication/replica/partition_damage.h"
 #include "replication/replica/partition_follower.h"
 #include "replication/replica/partition_reader.h"
+#include "replication/replica/partition_tier.h"
 
 namespace moldau {
 
@@ -44,6 +45,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   PartitionCheckpoint& checkpoint() { return checkpoint_; }
   PartitionMaintenance& maintenance() { return maintenance_; }
   PartitionDamage& damage() { return damage_; }
+  PartitionTier& tier() { return tier_; }
 
   const Identity& identity() const { return owner_.identity(); }
   Log& log() const { return owner_.log(); }
@@ -101,6 +103,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
   AppendVerifier verifier_{owner_, role_, appender_};
   PartitionFollower follower_{owner_, role_, maintenance_, checkpoint_};
   PartitionDamage damage_{owner_, role_, maintenance_, checkpoint_, follower_};
+  PartitionTier tier_{owner_, role_, checkpoint_};
 };
 
 }  // namespace moldau

@@ -39,6 +39,8 @@ class PartitionFollower {
   void truncate_diverging(LeaderEpoch epoch, EpochEnd leader, Done done);
   // The log lies outside of the leader's.
   void restart_in(LeaderEpoch epoch, LeaderRange leader, Done done);
+  // Replaces the log by an empty one that continues the remote tier. `done` runs when that is durable.
+  void restart_from(LeaderEpoch epoch, Offset log_start, ports::RestartState state, Done done);
 
   LogPosition position() const;
   void on_flushed() {

@@ -13,6 +13,7 @@
 #include "io/reserve/reserving_file_system.h"
 #include "log/log.h"
 #include "ports/damage.h"
+#include "ports/remote_logs.h"
 #include "ports/traffic.h"
 #include "replication/broker_view.h"
 #include "replication/leader.h"
@@ -57,6 +58,13 @@ struct PartitionHost {
   std::function<void(const TopicPartition&)> on_damage{};
   // A follower cannot append what its leader has sent for this offset.
   std::function<void(const TopicPartition&, BrokerId leader, Offset)> on_bad_batch{};
+
+  // ---- tiered storage; set before the first partition is added
+  ports::RemoteLogs* remote_logs = nullptr;  // null: this broker has no store
+  // A partition that is or was tiered has a new role, new options, a new log start offset or a segment to upload, or it retires.
+  // The partition is in the middle of that change, so look at it in a later task.
+  std::function<void(const TopicPartition&)> on_tier_event{};
+  bool start_at_pending_upload = false;  // follower.fetch.last.tiered.offset.enable
 
   // ---- with other brokers
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();
