@@ -1,0 +1,16 @@
+// The mark of a topic that `moldau topic restore` has created and not finished. No replica of such a topic leads or fetches.
+// It is stored as a topic configuration that users can neither set nor remove. See docs/internals/tiered-storage.md.
+#pragma once
+#include <string_view>
+
+#include "metadata/cluster_image.h"
+
+namespace moldau {
+
+inline constexpr std::string_view kRestoringKey = "moldau.restoring";
+
+inline bool is_restoring(const ClusterImage& image, std::string_view topic) {
+  return image.config(ConfigType::kTopic, topic, kRestoringKey) != nullptr;
+}
+
+}  // namespace moldau
