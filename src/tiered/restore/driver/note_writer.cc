@@ -1,0 +1,81 @@
+#include "tiered/restore/driver/note_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace moldau::tiered {
+namespace {
+
+// Removes the keys of a folder that sort before `limit`.
+struct NoteRemoval {
+  ports::ObjectStore& store;
+  std::string folder;
+  std::string limit;
+  ports::ObjectStore::Done<void> done;
+  ports::ObjectStore::Page page{};
+  ports::ObjectStore::Call call{};
+
+  void list() {
+    call = store.list({folder, page.next}, [this](ports::StoreResult<ports::ObjectStore::Page> listed) {
+      if (!listed) return finish(std::unexpected(listed.error()));
+      page = *std::move(listed);
+      std::erase_if(page.objects, [this](const auto& object) { return object.key >= limit; });
+      remove_next();
+    });
+  }
+
+  void remove_next() {
+    if (page.objects.empty()) return page.next.empty() ? finish({}) : list();
+    call = store.remove(page.objects.back().key, [this](const ports::StoreStatus& removed) {
+      page.objects.pop_back();
+      removed ? remove_next() : finish(removed);
+    });
+  }
+
+  void finish(const ports::StoreStatus& status) { std::exchange(done, nullptr)(status); }
+};
+
+}  // namespace
+
+std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
+                                           LeaderEpoch epoch, Offset log_start) {
+  const PartitionRegistration* partition = image.partition(id);
+  if (!partition) return std::nullopt;
+  const TopicImage& topic = *image.topic(id.topic_id);
+  LeaderNote note{epoch,
+                  log_start,
+                  static_cast<int32_t>(topic.partitions.size()),
+                  static_cast<int32_t>(partition->replicas.size() - partition->removing_replicas.size()),
+                  {}};
+  if (const ConfigValues* configs = image.configs(ConfigType::kTopic, topic.name))
+    configs->for_each([&](const std::string& key, const std::string& value) {
+      if (!key.ends_with(".throttled.replicas"))
+        note.configs[key] = value;  // these name this cluster's brokers
+    });
+  return note;
+}
+
+ports::ObjectStore::Call write_leader_note(ports::ObjectStore& store, std::string_view prefix,
+                                           const NamedPartition& partition, const LeaderNote& note,
+                                           ports::ObjectStore::Done<void> done) {
+  const std::string key = leader_note_key(prefix, partition, note.epoch);
+  auto removal = std::make_shared<NoteRemoval>(
+      NoteRemoval{store, leader_note_prefix(prefix, partition), key, std::move(done)});
+  removal->call =
+      store.put({key, format_leader_note(note)}, [next = removal.get()](const ports::StoreStatus& stored) {
+        stored ? next->list() : next->finish(stored);
+      });
+  return removal;
+}
+
+ports::ObjectStore::Call remove_leader_notes(ports::ObjectStore& store, std::string_view prefix,
+                                             const NamedPartition& partition,
+                                             ports::ObjectStore::Done<void> done) {
+  auto removal = std::make_shared<NoteRemoval>(
+      NoteRemoval{store, leader_note_prefix(prefix, partition),
+                  leader_note_key(prefix, partition, LeaderEpoch(INT32_MAX)), std::move(done)});
+  removal->list();
+  return removal;
+}
+
+}  // namespace moldau::tiered

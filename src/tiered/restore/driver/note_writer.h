@@ -1,0 +1,22 @@
+// Stores and removes leader notes. The calls follow the rules of ports::ObjectStore for lanes, callbacks and cancellation.
+#pragma once
+#include "metadata/cluster_image.h"
+#include "ports/object_store.h"
+#include "tiered/restore/leader_note.h"
+
+namespace moldau::tiered {
+
+// nullopt: the image lacks the partition.
+std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const TopicPartition& id,
+                                           LeaderEpoch epoch, Offset log_start);
+
+// Then removes the notes of earlier epochs.
+[[nodiscard]] ports::ObjectStore::Call write_leader_note(ports::ObjectStore& store, std::string_view prefix,
+                                                         const NamedPartition& partition,
+                                                         const LeaderNote& note,
+                                                         ports::ObjectStore::Done<void> done);
+[[nodiscard]] ports::ObjectStore::Call remove_leader_notes(ports::ObjectStore& store, std::string_view prefix,
+                                                           const NamedPartition& partition,
+                                                           ports::ObjectStore::Done<void> done);
+
+}  // namespace moldau::tiered

@@ -1,0 +1,51 @@
+#include "tiered/restore/leader_note.h"
+
+#include <fmt/format.h>
+
+#include "base/json/json.h"
+#include "tiered/object_layout.h"
+
+namespace moldau::tiered {
+
+std::string leader_note_root(std::string_view prefix) {
+  return std::string(prefix) + "moldau.leaders/";
+}
+
+std::string leader_note_prefix(std::string_view prefix, const NamedPartition& partition) {
+  return partition_key_prefix(leader_note_root(prefix), partition);
+}
+
+std::string leader_note_key(std::string_view prefix, const NamedPartition& partition, LeaderEpoch epoch) {
+  return fmt::format("{}{:010}.json", leader_note_prefix(prefix, partition), epoch.value);
+}
+
+std::string format_leader_note(const LeaderNote& note) {
+  json::Object configs;
+  for (const auto& [key, value] : note.configs) configs[key] = value;
+  return json::serialize(json::Object{{"leader_epoch", note.epoch.value},
+                                      {"log_start_offset", note.log_start.value},
+                                      {"partition_count", note.partition_count},
+                                      {"replication_factor", note.replication_factor},
+                                      {"configs", std::move(configs)}});
+}
+
+Result<LeaderNote> parse_leader_note(std::string_view text) {
+  TRY_ASSIGN(const json::Value root, json::parse(text));
+  LeaderNote note;
+  note.epoch = LeaderEpoch(json::as_integer<int32_t>(json::find(&root, "leader_epoch")).value_or(-1));
+  note.log_start = Offset(json::as_integer<int64_t>(json::find(&root, "log_start_offset")).value_or(-1));
+  note.partition_count = json::as_integer<int32_t>(json::find(&root, "partition_count")).value_or(0);
+  note.replication_factor = json::as_integer<int16_t>(json::find(&root, "replication_factor")).value_or(0);
+  const json::Value* configs = json::find(&root, "configs");
+  if (note.epoch.value < 0 || note.log_start.value < 0 || note.partition_count < 1 ||
+      note.replication_factor < 1 || !configs || !configs->is_object())
+    return fail(ErrorCode::kCorruptMessage, "a field is missing or out of range");
+  for (const auto& entry : configs->get_object()) {
+    const auto value = json::as_string(&entry.value());
+    if (!value) return fail(ErrorCode::kCorruptMessage, "a configuration value is not a string");
+    note.configs[std::string(entry.key())] = *value;
+  }
+  return note;
+}
+
+}  // namespace moldau::tiered
