@@ -21,7 +21,8 @@ void ClusterInvariants::look(int id, SimNode& node, const server::NodeInside& in
                  .try_emplace(partition->identity().id, partition->identity().text(), report_, rare_,
                               reads_files_)
                  .first;
-      at->second.look(BrokerId(id), partition, node.disk());
+      if (at->second.look(BrokerId(id), partition, node.disk()) && observer_)
+        observer_(BrokerId(id), *partition, node.disk());
     });
 }
 

@@ -31,6 +31,9 @@ class ClusterInvariants {
 
   // Before the first event. Of the partitions, only offsets and leaders are then checked.
   void distrust_files() { reads_files_ = false; }
+  // The observer sees each change of a replica, after the partition's ledger.
+  using ReplicaObserver = std::function<void(BrokerId, const Partition&, const SimFileSystem&)>;
+  void observe_replicas(ReplicaObserver observer) { observer_ = std::move(observer); }
   // After an event of the node, whose id is `id`.
   void look(int id, SimNode& node, const server::NodeInside& inside, Instant now);
   // It lost power with unsynced records: until it is registered again its replicas may lack what they acknowledged.
@@ -57,6 +60,7 @@ class ClusterInvariants {
 
   const Elections elections_;
   bool reads_files_ = true;
+  ReplicaObserver observer_;
   InvariantReport& report_;
   RareEvents& rare_;
   ImageLedger images_;

@@ -19,17 +19,18 @@ bool PartitionLedger::is_unchanged(const ReplicaSight& sight, Partition& partiti
   return sight.partition == &partition && sight.leads == leader.has_value() &&
          sight.log_end == log.log_end().value && sight.high_watermark == partition.high_watermark().value &&
          sight.log_start == log.log_start().value && sight.recovery_point == log.recovery_point().value &&
+         sight.local_start == log.local_start().value &&
          sight.epoch_entries == static_cast<int64_t>(log.leader_epochs().entries().size()) &&
          (!leader ||
           (sight.epoch == leader->epoch().value && sight.partition_epoch == leader->partition_epoch()));
 }
 
-void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& seen,
+bool PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& seen,
                            const SimFileSystem& disk) {
   Partition& partition = *seen;
   if (!partition.has_log()) {  // it is being cut
     if (const auto at = replicas_.find(broker); at != replicas_.end()) at->second.detached = true;
-    return;
+    return false;
   }
   ReplicaSight& sight = replicas_[broker];
   Log& log = partition.log();
@@ -38,7 +39,7 @@ void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   const ShadowBatch* kept = sight.partition == &partition ? nullptr : must_recover(sight, disk);
   sight.detached = log.truncation_unfinished();
   sight.fenced = log.fenced();
-  if (is_unchanged(sight, partition)) return;
+  if (is_unchanged(sight, partition)) return false;
   sight.outdated = false;
   sight.power_losses = disk.power_losses();
   const ReplicaSight before = {.partition = sight.partition,
@@ -58,6 +59,7 @@ void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   sight.recovery_point = log.recovery_point().value;
   sight.epoch_entries = static_cast<int64_t>(log.leader_epochs().entries().size());
   sight.log_start = log.log_start().value;
+  sight.local_start = log.local_start().value;
   const bool log_changed = before.partition != &partition || sight.log_end != log.log_end().value;
   sight.log_end = log.log_end().value;
   const auto change = reads_files_ ? sight.shadow.follow(log, disk, cleaned_below_) : ReplicaShadow::Change{};
@@ -74,6 +76,7 @@ void PartitionLedger::look(BrokerId broker, const std::shared_ptr<Partition>& se
   check_leader(broker, before, sight, partition);
   if (!sight.leads && sight.high_watermark != before.high_watermark)
     check_follower_shows_committed(broker, sight);
+  return true;
 }
 
 // I6: what lies below any replica's high watermark is committed.
@@ -261,6 +264,7 @@ const PartitionLedger::Committed* PartitionLedger::must_have(int32_t epoch) cons
 }
 
 bool PartitionLedger::has(const ReplicaSight& sight, const ShadowBatch& batch) const {
+  if (const auto epoch = sight.shadow.tiered_epoch(batch.last)) return epoch == batch.epoch;
   if (batch.last < sight.shadow.start()) return true;  // deleted, or retention took it
   const ShadowBatch* own = sight.shadow.find(batch.last);
   return own ? same_records(*own, batch) : batch.last < std::min(cleaned_below_, sight.shadow.end());
@@ -271,10 +275,15 @@ bool PartitionLedger::same_records(const ShadowBatch& a, const ShadowBatch& b) c
          (a.crc == b.crc || a.last < cleaned_below_);
 }
 
-bool PartitionLedger::is_committed(const ShadowBatch& batch) const {
+const ShadowBatch* PartitionLedger::committed_at(int64_t offset) const {
   const auto at =
-      std::ranges::lower_bound(committed_, batch.last, {}, [](const Committed& c) { return c.batch.last; });
-  return at != committed_.end() && same_records(at->batch, batch);
+      std::ranges::lower_bound(committed_, offset, {}, [](const Committed& c) { return c.batch.last; });
+  return at != committed_.end() && at->batch.base <= offset ? &at->batch : nullptr;
+}
+
+bool PartitionLedger::is_committed(const ShadowBatch& batch) const {
+  const ShadowBatch* committed = committed_at(batch.last);
+  return committed && same_records(*committed, batch);
 }
 
 void PartitionLedger::check_completeness(BrokerId broker, const ReplicaSight& leader) {

@@ -27,6 +27,7 @@ struct ReplicaSight {
   int64_t recovery_point = -1;
   int64_t epoch_entries = 0;
   int64_t log_start = -1;
+  int64_t local_start = -1;
   int64_t log_end = -1;
   PartitionEpoch partition_epoch{-1};
   size_t maximal = 0;
@@ -40,11 +41,16 @@ struct ReplicaSight {
 
 class PartitionLedger {
  public:
+  struct Committed {
+    ShadowBatch batch;
+    int32_t in_epoch = 0;  // the leader's that said so
+  };
+
   PartitionLedger(std::string name, InvariantReport& report, RareEvents& rare, bool reads_files)
       : name_(std::move(name)), report_(report), rare_(rare), reads_files_(reads_files) {}
 
-  // After an event of that broker.
-  void look(BrokerId broker, const std::shared_ptr<Partition>& seen, const SimFileSystem& disk);
+  // After an event of that broker. True if the replica has changed.
+  bool look(BrokerId broker, const std::shared_ptr<Partition>& seen, const SimFileSystem& disk);
   // The newest that the metadata log says.
   void registered(const PartitionRegistration& registration);
   void lost_power(BrokerId broker);
@@ -60,6 +66,9 @@ class PartitionLedger {
   // Another replica, which stays assigned, certainly has all committed records.
   bool has_copy_besides(BrokerId broker) const;
   bool has_lost_records() const { return lost_from_ != kNoLoss; }
+  int32_t lossy_epoch() const { return lossy_epoch_; }
+  const std::deque<Committed>& committed() const { return committed_; }
+  const ShadowBatch* committed_at(int64_t offset) const;  // null: none
   const std::string& name() const { return name_; }
   int64_t committed_end() const {
     return committed_.empty() ? unread_end_ : committed_.back().batch.last + 1;
@@ -75,10 +84,6 @@ class PartitionLedger {
   struct Known {  // a batch that some replica has had
     ShadowBatch batch;
     std::optional<std::pair<int64_t, int32_t>> before;  // base and epoch of the one in front of it
-  };
-  struct Committed {
-    ShadowBatch batch;
-    int32_t in_epoch = 0;  // the leader's that said so
   };
 
   static bool is_unchanged(const ReplicaSight& sight, Partition& partition);

@@ -10,7 +10,8 @@ namespace moldau::sim {
 namespace {
 
 int32_t last_epoch_of(const ReplicaSight& sight) {
-  return sight.shadow.epochs().empty() ? -1 : sight.shadow.epochs().back().epoch;
+  return sight.shadow.epochs().empty() ? sight.shadow.tiered_epoch(sight.log_end - 1).value_or(-1)
+                                       : sight.shadow.epochs().back().epoch;
 }
 
 }  // namespace

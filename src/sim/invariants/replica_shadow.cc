@@ -7,6 +7,36 @@
 #include "record/batch_header.h"
 
 namespace moldau::sim {
+namespace {
+
+bool is_abort_marker(const PagedBytes& file, const ShadowBatch& batch) {
+  std::vector<uint8_t> bytes(static_cast<size_t>(batch.size));
+  file.read(batch.position_after - batch.size, bytes);
+  const auto marker = end_transaction_marker(BatchHeader(bytes.data()));
+  return marker && !marker->commit;
+}
+
+}  // namespace
+
+ShadowBatch shadow_of(const BatchHeader& header) {
+  const int64_t last_sequence = (int64_t{header.base_sequence()} + header.last_offset_delta()) & 0x7fffffff;
+  return {.base = header.base_offset().value,
+          .last = header.last_offset().value,
+          .epoch = header.leader_epoch().value,
+          .crc = header.crc(),
+          .producer = header.producer_id().value,
+          .producer_epoch = header.producer_epoch().value,
+          .last_sequence = header.base_sequence() < 0 ? -1 : static_cast<int32_t>(last_sequence),
+          .control = header.is_control(),
+          .size = static_cast<int64_t>(header.size()),
+          .max_timestamp = header.max_timestamp(),
+          .transactional = header.is_transactional()};
+}
+
+std::optional<int32_t> ReplicaShadow::tiered_epoch(int64_t offset) const {
+  if (offset < log_start_ || offset >= start_) return std::nullopt;
+  return tiered_epochs_.epoch_for_offset(Offset(offset)).value_or(LeaderEpoch(-1)).value;
+}
 
 void ReplicaShadow::push(const ShadowBatch& batch) {
   if (epochs_.empty() || epochs_.back().epoch != batch.epoch) epochs_.push_back({batch.epoch, batch.base, 0});
@@ -31,8 +61,10 @@ ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem&
                                             int64_t cleaned_below) {
   Change change;
   // A restarted log begins where its last checkpoint says: earlier than before, maybe.
-  if (log.log_start().value < start_) batches_.clear(), epochs_.clear();
-  start_ = log.log_start().value;
+  if (log.local_start().value < start_) batches_.clear(), epochs_.clear();
+  log_start_ = log.log_start().value;
+  start_ = log.local_start().value;
+  if (log_start_ < start_) tiered_epochs_ = log.leader_epochs();
   const int64_t log_end = log.log_end().value;
   while (!batches_.empty() && batches_.back().last >= log_end) pop_back(), change.truncated = true;
   while (!batches_.empty() && batches_.front().last < start_) pop_front();
@@ -65,13 +97,12 @@ ReplicaShadow::Change ReplicaShadow::follow(const Log& log, const SimFileSystem&
       position += static_cast<int64_t>(batch.size());
       const int64_t last = batch.last_offset().value;
       if (last < std::max(start_, had)) continue;
-      push({batch.base_offset().value, last, batch.leader_epoch().value, batch.crc(),
-            batch.producer_id().value, batch.producer_epoch().value,
-            batch.base_sequence() < 0
-                ? -1
-                : static_cast<int32_t>((int64_t{batch.base_sequence()} + batch.last_offset_delta()) &
-                                       0x7fffffff),
-            batch.is_control(), segment.base.value, position, segment.revision});
+      ShadowBatch seen = shadow_of(batch);
+      seen.segment = segment.base.value;
+      seen.position_after = position;
+      seen.revision = segment.revision;
+      seen.aborts = seen.control && is_abort_marker(*bytes, seen);
+      push(seen);
     }
   }
   change.damaged = log_end > cleaned_below && (batches_.empty() || batches_.back().last + 1 != log_end);

@@ -20,7 +20,13 @@ struct ShadowBatch {
   int64_t segment = 0;         // base offset of the segment
   int64_t position_after = 0;  // in its file
   uint64_t revision = 0;       // of the segment; compaction changes it, and the positions
+  int64_t size = 0;
+  WallMs max_timestamp = -1;
+  bool transactional = false;
+  bool aborts = false;  // a marker
 };
+
+ShadowBatch shadow_of(const BatchHeader& header);  // the fields that a header has
 
 class ReplicaShadow {
  public:
@@ -40,7 +46,9 @@ class ReplicaShadow {
     size_t batches = 0;  // that are of it, one behind the other
   };
   const std::deque<Epoch>& epochs() const { return epochs_; }  // of batches(), in their order
-  int64_t start() const { return start_; }
+  int64_t start() const { return start_; }                     // of the local log
+  // Of an offset from the log start up to start(), by the log's leader epochs.
+  std::optional<int32_t> tiered_epoch(int64_t offset) const;
   int64_t end() const { return end_; }
   // The batch that holds the offset; null: none.
   const ShadowBatch* find(int64_t offset) const;
@@ -52,6 +60,8 @@ class ReplicaShadow {
 
   std::deque<ShadowBatch> batches_;
   std::deque<Epoch> epochs_;
+  LeaderEpochs tiered_epochs_;
+  int64_t log_start_ = 0;
   int64_t start_ = 0;
   int64_t end_ = 0;
 };
