@@ -36,6 +36,13 @@ struct ClientWorld {
   ClientHistory history = {};
   int64_t next_value = 1;
   int32_t next_operation = 1;
+  // The highest offset of the DeleteRecords requests, by the name of the partition.
+  mutable std::map<std::string, int64_t> deleted_below = {};
+
+  void will_delete(std::string_view topic, int32_t partition, int64_t below) const {
+    int64_t& highest = deleted_below[std::string(topic) + "-" + std::to_string(partition)];
+    highest = std::max(highest, below);
+  }
 
   // Of an operation that begins; its number.
   int32_t begin(HistoryEvent event) {

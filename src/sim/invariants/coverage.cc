@@ -123,16 +123,36 @@ constexpr std::string_view kRequiredEvents[] = {
     "streams: a member revoked tasks",
     "streams: a standby task",
     "streams heartbeat: UNKNOWN_MEMBER_ID",
+    "tier: a cache is over half full",
+    "tier: a deleted topic was swept",
+    "tier: a follower restarted from the store",
+    "tier: a log was opened without its first records",
+    "tier: a part of a multipart upload",
+    "tier: a remote fetch",
+    "tier: a remote search",
+    "tier: a remote segment expired",
+    "tier: a restore was planned",
+    "tier: a segment was uploaded",
+    "tier: all brokers restarted without the store",
+    "tier: an aborted batch was skipped",
+    "tier: an upload was abandoned",
+    "tier: local segments were deleted",
+    "tier: retention by size",
+    "tier: retention by time",
 };
 
 }  // namespace
 
-std::vector<std::string> never_reached(const std::map<std::string, int64_t, std::less<>>& counters) {
+std::vector<std::string> never_reached(const std::map<std::string, int64_t, std::less<>>& counters,
+                                       CoveredWorld world) {
   std::vector<std::string> names(std::begin(kRequiredEvents), std::end(kRequiredEvents));
   for (const RarePath* path = RarePath::first; path; path = path->next)
     names.push_back(SeedHooks::counter_of(path->name));
   std::erase_if(names,
                 [&](const std::string& name) { return counters.contains(name) && counters.at(name) > 0; });
+  std::erase_if(names, [world](const std::string& name) {
+    return name.contains("tier: ") != (world == CoveredWorld::kTiered);
+  });
   std::ranges::sort(names);
   return names;
 }

@@ -17,7 +17,7 @@ SeedHooks::~SeedHooks() {
 
 int64_t SeedHooks::limit(std::string_view name, int64_t normal, int64_t least) {
   Prng prng(seed_, name);
-  if (!prng.chance(tiny_percent_)) return normal;
+  if (!prng.chance(name.starts_with("tier: ") ? 100 : tiny_percent_)) return normal;
   return std::min(normal, prng.chance(50) ? least : prng.between(least, 4 * least + 1));
 }
 

@@ -7,7 +7,7 @@ namespace moldau::sim {
 
 class SeedHooks final : public SimulationHooks {
  public:
-  // Each limit is tiny with a probability of `tiny_percent`, independently of the others.
+  // Each limit is tiny with a probability of `tiny_percent`, independently of the others. Those named "tier: ..." always are.
   SeedHooks(uint64_t seed, uint64_t tiny_percent, RareEvents& rare);
   ~SeedHooks() override;
   SeedHooks(const SeedHooks&) = delete;

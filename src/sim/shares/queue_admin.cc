@@ -104,6 +104,7 @@ void QueueAdmin::add_partition() {
 void QueueAdmin::delete_records() {
   const int64_t below = std::max<int64_t>(0, observer_.position(0) - queue_.machine.prng.between(0, 5));
   queue_.ledger(0).on_deletion_requested(below);
+  queue_.machine.will_delete(kQueueTopic, 0, below);
   protocol::DeleteRecordsRequest request;
   request.timeout_ms = 1000;
   request.topics.push_back({kQueueTopic, {{0, below}}});

@@ -189,6 +189,7 @@ void ClusterAdmin::delete_records() {
   auto& wish = request.topics.emplace_back();
   wish.name = name;
   wish.partitions.push_back({p, static_cast<int64_t>(world_.prng.below(static_cast<uint64_t>(to) + 1))});
+  world_.will_delete(name, p, wish.partitions[0].offset);
   // Any broker but the leader says so; that costs nothing.
   call(request, 2, [this](const Reply<protocol::DeleteRecordsResponse>& reply) {
     if (reply.message.topics.at(0).partitions.at(0).error_code == 0) world_.rare.met("records were deleted");

@@ -55,6 +55,7 @@ struct ClusterPlan {
   uint64_t tiny_limit_percent = 0;  // of the internal limits (base/simulation_hooks.h)
   int heal_delay_ms = 0;            // auto.heal.delay.ms; 0: no automatic healing
   bool racks = false;               // three
+  bool tiered = false;              // the clients' topics (sim/tiered)
   bool administration = false;
   bool clock_faults = false;
   bool damages_files = false;  // the invariants then do not read the logs' files

@@ -336,6 +336,7 @@ std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
 void ClusterRun::live() {
   faults_.stop();
   admin_->calm_down();
+  for (const auto& workload : workloads_) workload->calm_down();
   if (plan().loses_disks()) admin_->elect_uncleanly_if([this] { return cluster_.awaits_operator(); });
   if (compaction_) compaction_->stop_changing();
   cluster_.world().run_for(6100ms);  // until pauses, planned crashes and what else was on its way are over
@@ -446,7 +447,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (script) {
       script(cluster_, records_.producers());
     } else {
-      start_fetchers();
+      if (!plan().tiered) start_fetchers();  // they expect records without a wait
       if (plan().disk_stalls) stall_disks();
       if (cluster_.report().clean()) be_unsafe();
       if (cluster_.report().clean()) live();

@@ -39,7 +39,7 @@ class ClusterWorld;
 using ClusterScript =
     std::function<void(ClusterWorld&, const std::vector<std::shared_ptr<ClusterProducer>>&)>;
 
-// The same run with a given plan, and with `script` in place of the safety and the liveness phase.
+// The same run with a given plan, and with `script` in place of the safety and the liveness phase, unless it is null.
 ClusterRunResult run_script(const ClusterRunOptions& options, const ClusterPlan& plan,
                             const ClusterScript& script);
 

@@ -4,6 +4,7 @@
 #include "sim/shares/share_workload.h"
 #include "sim/streams/streams_workload.h"
 #include "sim/transactions/transaction_workload.h"
+#include "sim/whole/tiered_run.h"
 
 namespace moldau::sim {
 namespace {
@@ -58,6 +59,7 @@ std::vector<std::unique_ptr<Workload>> make_workloads(ClusterWorld& cluster, con
   if (plan.streams)
     workloads.push_back(std::make_unique<StreamsWorkload>(
         clients, StreamsWorkload::Options{replicas, configs, plan.transactions}));
+  if (plan.tiered) workloads.push_back(make_tiered_workload(cluster, clients));
   return workloads;
 }
 

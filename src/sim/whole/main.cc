@@ -1,4 +1,4 @@
-// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage] [WITH=text] [LOG=1] [TRACE=1] [BUG=n]:
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage|tiered] [WITH=text] [LOG=1] [TRACE=1] [BUG=n]:
 // simulates a range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
 // WITH skips the seeds of WORLD=cluster whose plan does not mention the text, such as "shares".
@@ -26,6 +26,7 @@
 #include "sim/whole/damage_run.h"
 #include "sim/whole/scenarios.h"
 #include "sim/whole/start_run.h"
+#include "sim/whole/tiered_run.h"
 
 namespace {
 
@@ -80,8 +81,9 @@ Command parse(int argc, char** argv) {
       command.from = number;
     else if (key == "JOBS")
       command.jobs = static_cast<int>(number);
-    else if (key == "WORLD" && (value == "cluster" || value == "start" || value == "node" ||
-                                value == "search" || value == "scenario" || value == "damage"))
+    else if (key == "WORLD" &&
+             (value == "cluster" || value == "start" || value == "node" || value == "search" ||
+              value == "scenario" || value == "damage" || value == "tiered"))
       command.world = value;
     else if (key == "HISTORY" && !value.empty())
       command.history = value;
@@ -134,6 +136,7 @@ Outcome run(const Command& command, uint64_t seed) {
   ClusterRunResult result = command.world == "start"      ? run_start(options)
                             : command.world == "scenario" ? run_scenario(options)
                             : command.world == "damage"   ? run_damage(options)
+                            : command.world == "tiered"   ? run_tiered(options)
                                                           : run_cluster(options);
   outcome.trace_hash = result.trace_hash;
   for (const Violation& v : result.violations) outcome.violations.push_back(v.invariant + ": " + v.text);
@@ -205,7 +208,7 @@ int main(int argc, char** argv) {
   if (!command.valid)
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
-                        "[WORLD=cluster|start|node|search|scenario|damage] "
+                        "[WORLD=cluster|start|node|search|scenario|damage|tiered] "
                         "[WITH=text] [LOG=1] [TRACE=1] | HISTORY=file\n"),
            2;
   if (!command.history.empty()) return check_history_file(command.history);
@@ -228,8 +231,10 @@ int main(int argc, char** argv) {
   if (const auto skipped = all.counters.find(kSkippedSeeds); skipped != all.counters.end())
     by_name += ", " + std::to_string(skipped->second) + " skipped";
   std::vector<std::string> missed;
-  if (command.world == "cluster" && command.bug == 0 && command.with.empty() && seeds >= kSeedsOfLongRun)
-    missed = never_reached(all.counters);
+  const bool tiered = command.world == "tiered";
+  if ((tiered || command.world == "cluster") && command.bug == 0 && command.with.empty() &&
+      seeds >= kSeedsOfLongRun)
+    missed = never_reached(all.counters, tiered ? CoveredWorld::kTiered : CoveredWorld::kCluster);
   for (const std::string& name : missed) std::printf("never reached: %s\n", name.c_str());
   if (!missed.empty()) by_name += ", " + std::to_string(missed.size()) + " rare paths never reached";
   if (command.time_limit)
