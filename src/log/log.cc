@@ -50,6 +50,11 @@ void Log::detach() {
   cache_ = nullptr;
 }
 
+void Log::update_options(const LogOptions& options) {
+  options_ = options;
+  if (!options_.tiered) (void)advance_log_start(local_start_, log_end_);
+}
+
 std::string Log::name() const {
   return directory_.substr(directory_.rfind('/') + 1);
 }

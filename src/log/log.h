@@ -175,7 +175,7 @@ class Log {
 
   const std::string& directory() const { return directory_; }
   const LogOptions& options() const { return options_; }
-  void update_options(const LogOptions& options) { options_ = options; }
+  void update_options(const LogOptions& options);  // turning tiering off gives up the remote part (KIP-950)
 
   // Leader: assigns the next offsets to the batches, stamps base offset and leader epoch into them in place, checks the
   // producers' state, and writes all bytes with one call. The batches have been validated by record/.
@@ -203,8 +203,7 @@ class Log {
   std::vector<SegmentInfo> segments() const;
 
   Offset log_start() const { return log_start_; }
-  // The first offset that the segments can serve. It equals the log start offset unless retention has run with Scope::kLocal, or a
-  // full truncation has kept a lower log start. Gaps from compaction do not raise it. It is not stored: open() makes the two equal.
+  // The first offset that the segments can serve. It exceeds the log start offset only in a tiered log.
   Offset local_start() const { return std::max(log_start_, local_start_); }
   bool is_remote(Offset offset) const { return offset >= log_start_ && offset < local_start_; }
   Offset log_end() const { return log_end_; }

@@ -313,7 +313,12 @@ io::IoStatus LogLoader::finish() {
     log.producers_.clear();
     TRY(log.remove_snapshots_above(Offset(-1)));
   }
-  log.log_start_ = std::max(log_start, log.segments_.front()->base);
+  log.local_start_ = log.segments_.front()->base;
+  // Without a checkpoint, the epochs show where the remote part begins, unless they were rebuilt from the local segments.
+  if (const auto first = log.epochs_.earliest();
+      log_start == Offset(0) && first && first->start < log.local_start_)
+    log_start = first->start;
+  log.log_start_ = log.options_.tiered ? log_start : std::max(log_start, log.local_start_);
   log.damage_.set_log_start(log.log_start_);
   const Offset checkpoint = how_.clean_shutdown ? log.log_end_ : how_.recovery_point.value_or(Offset(0));
   log.recovery_point_ = std::min(checkpoint, log.log_end_);
@@ -328,7 +333,7 @@ io::IoStatus LogLoader::finish() {
 // The file may have forgotten the epochs of records that a later log start had deleted, before a crash took that back.
 io::IoStatus LogLoader::complete_epochs() {
   Log& log = *log_;
-  if (log.epochs_.epoch_for_offset(log.log_start_) || log.log_start_ == log.log_end_) return {};
+  if (log.epochs_.epoch_for_offset(log.local_start()) || log.local_start() == log.log_end_) return {};
   for (size_t i = log.segment_floor(log.log_start_); i < log.segments_.size(); ++i) {
     if (log.segments_[i]->size == 0) continue;
     SegmentView view = log.view_of(i);

@@ -182,7 +182,7 @@ std::vector<Checkpoints::Content> CheckpointWriter::contents(Round& round, LaneO
     for (const size_t root : offsets.roots) {
       put(root, CheckpointKind::kRecoveryPoint, name, offsets.now.recovery_point);
       put(root, CheckpointKind::kHighWatermark, name, offsets.now.high_watermark);
-      if (offsets.now.log_start > Offset(0))
+      if (offsets.now.log_start > Offset(0) || offsets.now.tiered)
         put(root, CheckpointKind::kLogStart, name, offsets.now.log_start);
       put(root, CheckpointKind::kCleaner, name, offsets.now.cleaned);
     }

@@ -57,7 +57,7 @@ void LogClosing::add(const LogName& name, Offset high_watermark, std::unique_ptr
   DataDirectories::Closing& closing = roots_[p_.directories.place_of(*log).root].closing;
   closing.recovery_points[name] = log->log_end();  // closing makes all of it durable
   closing.high_watermarks[name] = high_watermark;
-  if (log->log_start() > Offset(0)) closing.log_starts[name] = log->log_start();
+  if (log->log_start() > Offset(0) || log->options().tiered) closing.log_starts[name] = log->log_start();
   if (log->cleaned_to()) closing.cleaned[name] = *log->cleaned_to();
   closing.logs.push_back(std::move(log));
 }

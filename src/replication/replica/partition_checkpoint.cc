@@ -12,7 +12,8 @@ PartitionCheckpoint::Offsets PartitionCheckpoint::offsets() const {
           .log_start = log().log_start(),
           .cleaned = log().cleaned_to(),
           .request = written_ < requested_ ? requested_ : 0,
-          .holds_appends = holds_appends()};
+          .holds_appends = holds_appends(),
+          .tiered = log().options().tiered};
 }
 
 // requested_ has been counted up.
@@ -47,7 +48,8 @@ void PartitionCheckpoint::after_truncation(io::Task done) {
                         .log_start = log().log_start(),
                         .cleaned = log().cleaned_to(),
                         .request = requested_,
-                        .holds_appends = true};
+                        .holds_appends = true,
+                        .tiered = log().options().tiered};
   if (owner_.retiring()) return done();
   request_checkpoint(lifetime_.guard(std::move(done)));
 }

@@ -16,6 +16,7 @@ class PartitionCheckpoint {
     std::optional<Offset> cleaned;
     uint64_t request = 0;        // not 0: the partition waits for on_checkpoint
     bool holds_appends = false;  // P7
+    bool tiered = false;         // as in Kafka, even a log start offset of 0 is written
   };
   Offsets offsets() const;
   // The outcome of writing what offsets() has returned. The caller repeats a write that has failed.

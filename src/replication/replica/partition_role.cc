@@ -37,6 +37,8 @@ void PartitionRole::lead(Leader::Term term, Offset known_high_watermark) {
     leader_->set_rules(leader_rules());
     leader_->change(std::move(term), now);
   } else {
+    if (log().options().tiered)  // only committed records are uploaded
+      known_high_watermark = std::max(known_high_watermark, log().local_start());
     leader_.emplace(host_.self, *host_.brokers, leader_rules(), std::move(term), known_high_watermark,
                     log().log_end(), now, !owner_.must_flush_first());
   }
@@ -112,7 +114,7 @@ void PartitionRole::on_synced() {
 }
 
 void PartitionRole::reset_high_watermark(Offset known) {
-  high_watermark_ = follower_high_watermark(known, log().log_start(), log().log_end());
+  high_watermark_ = follower_high_watermark(known, log().local_start(), log().log_end());
 }
 
 void PartitionRole::follow_high_watermark(Offset leaders) {
