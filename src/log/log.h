@@ -260,7 +260,7 @@ class Log {
   Status complete_flush(std::unique_ptr<FlushWork> work);
 
   // False: prepare_retention would find nothing. From what is in memory; true may turn out to be wrong.
-  bool retention_due(WallMs now_ms, Offset bound) const;
+  bool retention_due(WallMs now_ms, Offset bound, Uploaded uploaded = {}) const;
   // Neither this nor compaction begins while the other is under way.
   // Finds the segments that retention.ms, retention.bytes and log start no longer keep; never one that reaches beyond `bound`
   // (at most the high watermark) or isn't flushed. complete_retention takes them out of the log and returns the
@@ -272,13 +272,10 @@ class Log {
     // of the first remaining segment as soon as it fits.
     kDelete,
   };
-  enum class Scope {
-    kLog,    // the records are deleted: the log start offset rises
-    kLocal,  // the records below `bound` have a copy elsewhere: the log start offset and the leader epochs stay
-  };
+  // A log that uploads obeys local.retention.* instead, deletes only uploaded segments, and keeps its log start offset.
   std::unique_ptr<RetentionScan> prepare_retention(WallMs now_ms, Offset bound,
                                                    Unflushed unflushed = Unflushed::kKeep,
-                                                   Scope scope = Scope::kLog);
+                                                   Uploaded uploaded = {});
   Result<std::unique_ptr<SegmentRemoval>> complete_retention(std::unique_ptr<RetentionScan> scan,
                                                              WallMs now_ms,
                                                              OpenFiles open_files = OpenFiles::kOnLane);

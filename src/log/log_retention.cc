@@ -2,6 +2,7 @@
 // and later removes their files in the pool again.
 #include <algorithm>
 
+#include "base/assert.h"
 #include "base/simulation_hooks.h"
 #include "log/damage/checked_rows.h"
 #include "log/log.h"
@@ -41,6 +42,22 @@ std::vector<std::string> summarize_deletions(const std::vector<std::string>& rea
   return lines;
 }
 
+// The options with the retention limits that apply to the local segments.
+LogOptions with_local_limits(LogOptions options) {
+  constexpr int64_t kSameAsTotal = -2;
+  if (!options.uploads()) return options;
+  if (options.local_retention_ms != kSameAsTotal) options.retention_ms = options.local_retention_ms;
+  if (options.local_retention_bytes != kSameAsTotal) options.retention_bytes = options.local_retention_bytes;
+  options.cleanup_delete = true;  // an empty cleanup.policy keeps the records only in the remote tier
+  return options;
+}
+
+// Without any timestamp a segment is as old as its file. So is the local copy of one whose timestamps lie in the future.
+bool is_too_old(const LogOptions& limits, WallMs max_timestamp, WallMs touched_ms, WallMs now_ms) {
+  const bool by_file = max_timestamp < 0 || (limits.uploads() && max_timestamp > now_ms);
+  return ms_between(by_file ? touched_ms : max_timestamp, now_ms) > limits.retention_ms;
+}
+
 }  // namespace
 
 bool RetentionScan::expired(Candidate& candidate) {
@@ -56,9 +73,15 @@ bool RetentionScan::expired(Candidate& candidate) {
     }
     candidate.max = max.value_or(SegmentSearch::MaxTimestamp{});
   }
-  // Without any timestamp a segment is as old as its file.
-  const WallMs newest = candidate.max->timestamp >= 0 ? candidate.max->timestamp : candidate.touched_ms;
-  return ms_between(newest, now_ms_) > options_.retention_ms;
+  return is_too_old(options_, candidate.max->timestamp, candidate.touched_ms, now_ms_);
+}
+
+std::string RetentionScan::exceeded_limit(Candidate& candidate, int64_t bytes_over) {
+  if (!options_.cleanup_delete) return {};
+  const std::string key = options_.uploads() ? "local.retention." : "retention.";
+  if (options_.retention_bytes >= 0 && bytes_over >= candidate.view.size)
+    return "the log is larger than " + key + "bytes=" + std::to_string(options_.retention_bytes);
+  return expired(candidate) ? "older than " + key + "ms=" + std::to_string(options_.retention_ms) : "";
 }
 
 void RetentionScan::run() {
@@ -69,43 +92,44 @@ void RetentionScan::run() {
     if (view.end > bound_ || (candidate.is_last && view.size == 0)) break;
     const std::string which =
         "segment " + std::to_string(view.base.value) + " (" + std::to_string(view.size) + " bytes)";
-    if ((!candidate.is_last || disk_full_) && view.end <= log_start_)
-      reasons_.push_back(which + ": log start is " + std::to_string(log_start_.value));
-    else if (!options_.cleanup_delete)
-      break;
-    else if (options_.retention_bytes >= 0 && over >= view.size)
-      reasons_.push_back(
-          which + ": the log is larger than retention.bytes=" + std::to_string(options_.retention_bytes));
-    else if (expired(candidate))
-      reasons_.push_back(which + ": older than retention.ms=" + std::to_string(options_.retention_ms));
-    else
-      break;
+    const bool deleted = (!candidate.is_last || disk_full_) && view.end <= log_start_;
+    const bool uploaded = view.end <= uploaded_.end;
+    std::string reason =
+        deleted ? "log start is " + std::to_string(log_start_.value) : exceeded_limit(candidate, over);
+    const bool expires = !reason.empty() && !options_.uploads();
+    if (reason.empty() && uploaded && view.base < uploaded_.evict_below)
+      reason = "it is in tiered storage, and the disk is nearly full";
+    if (reason.empty()) break;
+    reasons_.push_back(which + ": " + reason);
     active_expired_ = candidate.is_last;
     // What isn't durable stays: a crash that brings it back would bring back a hole, or the segment behind it would have
     // lost the producers' snapshot that it begins with.
     if (candidate.is_last || view.end > recovery_point_) break;
+    if (!deleted && !expires && !uploaded) break;
+    if (expires) expired_end_ = view.end;
     over -= view.size;
     ++count_;
   }
 }
 
-bool Log::retention_due(WallMs now_ms, Offset bound) const {
+bool Log::retention_due(WallMs now_ms, Offset bound, Uploaded uploaded) const {
   if (fenced_ || closed_) return false;
   if (!dropped_.empty()) return true;
   const Segment& oldest = *segments_.front();
   const bool is_last = segments_.size() == 1;
   if (end_of(0) > bound || (is_last && oldest.size == 0)) return false;
   if (!is_last && end_of(0) <= log_start_) return true;
-  if (!options_.cleanup_delete) return false;
-  if (options_.retention_bytes >= 0 && size_ - options_.retention_bytes >= oldest.size) return true;
-  if (options_.retention_ms < 0) return false;
-  if (!oldest.max_timestamp_known) return true;
-  const WallMs newest = oldest.max_timestamp >= 0 ? oldest.max_timestamp : oldest.touched_ms;
-  return ms_between(newest, now_ms) > options_.retention_ms;
+  const bool is_uploaded = end_of(0) <= uploaded.end;
+  if (is_uploaded && oldest.base < uploaded.evict_below) return true;
+  const LogOptions limits = with_local_limits(options_);
+  if (!limits.cleanup_delete || (limits.uploads() && !is_last && !is_uploaded)) return false;
+  if (limits.retention_bytes >= 0 && size_ - limits.retention_bytes >= oldest.size) return true;
+  if (limits.retention_ms < 0) return false;
+  return !oldest.max_timestamp_known || is_too_old(limits, oldest.max_timestamp, oldest.touched_ms, now_ms);
 }
 
 std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset bound, Unflushed unflushed,
-                                                      Scope scope) {
+                                                      Uploaded uploaded) {
   if (fenced_ || closed_ || cleaning_) return nullptr;
   auto scan = std::make_unique<RetentionScan>();
   scan->files_ = &files_;
@@ -115,11 +139,13 @@ std::unique_ptr<RetentionScan> Log::prepare_retention(WallMs now_ms, Offset boun
     scan->recovery_point_ = std::min(recovery_point_, pending_snapshots_.front().offset - 1);
   scan->disk_full_ = unflushed == Unflushed::kDelete;
   if (scan->disk_full_) scan->recovery_point_ = log_end_;
-  scan->options_ = options_;
+  scan->options_ = with_local_limits(options_);
   scan->now_ms_ = now_ms;
   scan->log_start_ = log_start_;
   scan->bound_ = bound;
-  scan->keeps_log_start_ = scope == Scope::kLocal;
+  // Recovery could not rebuild the epochs of a deleted segment.
+  if (epochs_version_ != epochs_written_) uploaded.end = std::min(uploaded.end, recovery_point_);
+  scan->uploaded_ = uploaded;
   scan->log_size_ = size_;
   retention_postponed_ = false;
   // While dropped segments wait for their removal, no more are looked for.
@@ -199,7 +225,9 @@ Result<std::unique_ptr<SegmentRemoval>> Log::complete_retention(std::unique_ptr<
   if (count > 0) {
     drop_oldest(count, scan->reasons_);
     local_start_ = segments_.front()->base;
-    if (!scan->keeps_log_start_) TRY(advance_log_start(local_start_, log_end_));
+    TRY(advance_log_start(options_.tiered ? std::min(scan->expired_end_, local_start_) : local_start_,
+                          log_end_));
+    ASSERT(local_start_ <= std::max(log_start_, scan->uploaded_.end), "OnlyUploadedSegmentsGo");
   }
   if (dropped_.empty()) return nullptr;
 

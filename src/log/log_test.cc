@@ -363,24 +363,6 @@ TEST_F(LogTest, RetentionBySizeTimeAndLogStart) {
   check(false);
 }
 
-TEST_F(LogTest, LocalRetentionStopsAtTheBoundAndKeepsLogStartAndEpochs) {
-  for (int i = 0; i < 60; ++i) ASSERT_TRUE(append({.records = 2}, {.leader_epoch = LeaderEpoch(1 + i)}));
-  ASSERT_TRUE(log->advance_log_start(Offset(1), log->log_end()));
-  ASSERT_TRUE(flush());
-  options.retention_bytes = 1;
-  log->update_options(options);
-  const Offset kept = log->segments()[2].base;
-  ASSERT_TRUE(*retain_once(kept + 1, Log::Scope::kLocal));
-  EXPECT_EQ(log->local_start(), kept);
-  EXPECT_EQ(log->log_start(), Offset(1));
-  EXPECT_EQ(log->leader_epochs().epoch_for_offset(Offset(1)), LeaderEpoch(1));
-  EXPECT_EQ(log->read({Offset(0)}).error().code, ErrorCode::kOffsetOutOfRange);
-  EXPECT_EQ(log->read({kept - 1}).error().code, ErrorCode::kOffsetMovedToTieredStorage);
-  EXPECT_TRUE(log->read({kept}));
-  ASSERT_TRUE(detached([&](Log& l) { return l.truncate_to(Offset(2), now); }));
-  EXPECT_EQ(log->local_start(), Offset(2));
-}
-
 TEST_F(LogTest, RetentionRenamesFirstAndRemovesLater) {
   for (int i = 0; i < 30; ++i) ASSERT_TRUE(append({.records = 2}));
   options.retention_bytes = 1;

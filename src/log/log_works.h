@@ -132,6 +132,12 @@ class TimestampSearch {
   std::optional<Offset> suspect_;
 };
 
+// What the remote tier has of a tiered log.
+struct Uploaded {
+  Offset end{0};          // finished segments of this log's lineage cover the local offsets below it
+  Offset evict_below{0};  // covered segments that begin below it are deleted whatever their age
+};
+
 class RetentionScan {
  public:
   void run();
@@ -145,6 +151,7 @@ class RetentionScan {
     bool is_last = false;
   };
   bool expired(Candidate& candidate);
+  std::string exceeded_limit(Candidate& candidate, int64_t bytes_over);  // empty: none
 
   io::FileSystem* files_ = nullptr;
   uint64_t generation_ = 0;
@@ -153,11 +160,12 @@ class RetentionScan {
   WallMs now_ms_ = 0;
   Offset log_start_{0};
   Offset bound_{0};
-  bool keeps_log_start_ = false;
+  Uploaded uploaded_;
   int64_t log_size_ = 0;
   bool disk_full_ = false;
   std::vector<Candidate> candidates_;  // the oldest segments
   size_t count_ = 0;                   // how many of them go
+  Offset expired_end_{0};              // of those whose records are deleted from both tiers
   bool active_expired_ = false;        // it goes once it was rolled and flushed
   std::vector<std::string> reasons_;
   std::optional<io::IoError> error_;

@@ -189,8 +189,8 @@ struct Fixture {
     TRY_ASSIGN(const bool more, retain_once(high_watermark));
     return any || more;
   }
-  Result<bool> retain_once(Offset bound, Log::Scope scope = Log::Scope::kLog) {
-    auto scan = log->prepare_retention(now, bound, Log::Unflushed::kKeep, scope);
+  Result<bool> retain_once(Offset bound, Uploaded uploaded = {}) {
+    auto scan = log->prepare_retention(now, bound, Log::Unflushed::kKeep, uploaded);
     if (!scan) return false;
     scan->run();
     TRY_ASSIGN(auto removal, log->complete_retention(std::move(scan), now));

@@ -15,6 +15,7 @@ PartitionLog::PartitionLog(PartitionHost& host, Identity identity, const TopicOp
 }
 
 void PartitionLog::set_options(const TopicOptions& options) {
+  note_tier_event();  // this may turn tiering off
   options_ = options;
   log().update_options(options_.log);
   if (log().unflushed() > 0) flush_within(options_.log.flush_ms);
@@ -43,6 +44,23 @@ bool PartitionLog::claim_space(io::SpaceUse use) {
   if (!host_.reserves || !has_log() || host_.reserves->admits(log().directory(), use)) return true;
   lacks_disk_space_ = true;
   return false;
+}
+
+ports::EpochStarts PartitionLog::epoch_starts() const {
+  ports::EpochStarts starts;
+  for (const EpochEntry& entry : log().leader_epochs().entries())
+    starts.push_back({entry.start, entry.epoch});
+  return starts;
+}
+
+bool PartitionLog::lacks_history() const {
+  return log().is_remote(log().log_start()) && !log().leader_epochs().epoch_for_offset(log().log_start());
+}
+
+std::optional<Offset> PartitionLog::uploaded_end(Offset from) const {
+  if (!options_.log.tiered || !host_.remote_logs) return from;
+  const auto end = host_.remote_logs->covered_end(identity_.id, epoch_starts(), from);
+  return end ? std::optional(std::min(*end, log().log_end())) : std::nullopt;
 }
 
 void PartitionLog::report_broken(const Error& error) const {

@@ -55,6 +55,16 @@ class PartitionLog : public LogOwner {
   void report_broken(const Error& error) const;
   UncommittedBytes& uncommitted() { return uncommitted_; }
 
+  // ---- tiered storage
+  ports::EpochStarts epoch_starts() const;
+  // The leader epochs do not reach back to the log start offset: their file was lost, or is newer than the checkpoint.
+  bool lacks_history() const;
+  // The first offset from `from` on that the remote tier lacks. nullopt: unknown.
+  std::optional<Offset> uploaded_end(Offset from) const;
+  void note_tier_event() const {
+    if (options_.log.tiered && host_.on_tier_event) host_.on_tier_event(identity_.id);
+  }
+
  private:
   PartitionHost& host_;
   Identity identity_;

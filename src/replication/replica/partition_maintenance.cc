@@ -14,12 +14,25 @@ constexpr Duration kRetentionRetry = std::chrono::seconds(1);
 // ---- retention
 
 void PartitionMaintenance::retain(io::Task done) {
-  if (!owner_.available() || !log().retention_due(now_ms(), role_.high_watermark())) return done();
+  if (!owner_.available() || !log().retention_due(now_ms(), role_.high_watermark(), uploaded(false)))
+    return done();
   flush_and_retain({.done = std::move(done)});
 }
 
 void PartitionMaintenance::retain_unflushed() {
   flush_and_retain({.unflushed = Log::Unflushed::kDelete, .done = [] {}});
+}
+
+void PartitionMaintenance::evict_uploaded() {
+  if (owner_.available() && log().retention_due(now_ms(), role_.high_watermark(), uploaded(true)))
+    flush_and_retain({.evicts = true, .done = [] {}});
+}
+
+Uploaded PartitionMaintenance::uploaded(bool evicts) const {
+  if (!log().options().tiered || owner_.lacks_history()) return {};
+  const Offset start = log().local_start();
+  const Offset end = owner_.uploaded_end(start).value_or(start);
+  return {end, evicts ? start + (end - start + 1) / 2 : Offset(0)};
 }
 
 // A closed segment is deleted only after its successor's producer snapshot is durable, unless the disk is too full for that.
@@ -40,7 +53,8 @@ void PartitionMaintenance::flush_and_retain(Retention check) {
 // One at a time, because segments must be renamed from the oldest on.
 void PartitionMaintenance::retain_once(Retention check) {
   if (!owner_.available() || retaining_) return check.done();
-  auto scan = log().prepare_retention(now_ms(), role_.high_watermark(), check.unflushed);
+  auto scan =
+      log().prepare_retention(now_ms(), role_.high_watermark(), check.unflushed, uploaded(check.evicts));
   if (!scan) return check.done();
   retaining_ = true;
   owner_.run_work(std::move(scan),
@@ -53,7 +67,10 @@ void PartitionMaintenance::on_scanned(std::unique_ptr<RetentionScan> scan, Reten
   const bool was_opening = log().pending_open() != nullptr;
   const Offset start = log().local_start();
   auto removal = log().complete_retention(std::move(scan), now_ms(), OpenFiles::kInPool);
-  if (log().local_start() != start) role_.watches().note_change();
+  if (log().local_start() != start) {
+    role_.watches().note_change();
+    owner_.note_tier_event();
+  }
   const bool rolls = !was_opening && log().pending_open();  // the active segment has expired
   if (rolls) owner_.open_files({});
   if (!removal) return fail_retention(removal.error(), std::move(check));
@@ -80,7 +97,8 @@ void PartitionMaintenance::remove_segments(std::shared_ptr<SegmentRemoval> remov
              [this, removal = std::move(removal), check = std::move(check)]() mutable {
                if (const Status renamed = log().complete_removal(*removal); !renamed)
                  return fail_retention(renamed.error(), std::move(check));
-               const bool disk_full = check.unflushed == Log::Unflushed::kDelete || owner_.lacks_disk_space();
+               const bool disk_full =
+                   check.evicts || check.unflushed == Log::Unflushed::kDelete || owner_.lacks_disk_space();
                remove_later(std::move(removal), disk_full ? 0 : owner_.options().log.file_delete_delay_ms);
                continue_retention(std::move(check));
              });

@@ -24,6 +24,8 @@ class PartitionMaintenance {
   void clean(const DirtySection& section, const CleaningOptions& how, CleaningRate rate, CleanDone done);
   // For a full disk: also deletes segments that aren't flushed.
   void retain_unflushed();
+  // For a disk near its reserve: also deletes the older half of what is uploaded.
+  void evict_uploaded();
   // Ends a running compaction soon, because its task would hold up exclusive access or retirement.
   void stop_cleaning();
 
@@ -31,12 +33,14 @@ class PartitionMaintenance {
   struct Retention {  // one running check
     bool has_rolled = false;
     bool looked_again = false;
+    bool evicts = false;
     Log::Unflushed unflushed = Log::Unflushed::kKeep;
     io::Task done;
   };
 
   Log& log() const { return owner_.log(); }
   WallMs now_ms() const { return host_.lane.clock().wall_ms(); }
+  Uploaded uploaded(bool evicts) const;
   void flush_and_retain(Retention check);
   void retain_once(Retention check);
   void on_scanned(std::unique_ptr<RetentionScan> scan, Retention check);
