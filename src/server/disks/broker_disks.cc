@@ -22,6 +22,8 @@ void delete_expired_segments(Partition& partition) {
   const Log& log = partition.log();
   if (log.size() > 0 && log.log_start() >= log.log_end())
     partition.maintenance().retain_unflushed();  // also deletes the active segment
+  else if (log.options().tiered)
+    partition.maintenance().evict_uploaded();
   else
     partition.maintenance().retain([] {});
 }
@@ -59,6 +61,7 @@ void BrokerDisks::survey_if_due(size_t root, const io::DiskReserve& disk) {
   const Instant now = p_.lane.clock().now();
   const io::DiskSpace space = disk.space();
   const bool full = disk.is_full();
+  const bool tight = space.usable_bytes / 2 < disk.reserve_bytes();
   const bool changed = survey.hosted != p_.assignment.hosted() ||
                        std::abs(space.usable_bytes - survey.usable_bytes) > space.total_bytes / 1000;
   if (survey.running || (!full && !changed && now < survey.due)) return;
@@ -68,13 +71,14 @@ void BrokerDisks::survey_if_due(size_t root, const io::DiskReserve& disk) {
   survey.usable_bytes = space.usable_bytes;
   io::gather<ReplicaSizes>(
       p_.lane, lanes_,
-      [&partitions = p_.partitions, &directory = disk.directory(), full](size_t lane, const auto& reply) {
+      [&partitions = p_.partitions, &directory = disk.directory(), full, tight](size_t lane,
+                                                                                const auto& reply) {
         ReplicaSizes sizes;
         partitions.lane(lane).for_each([&](const std::shared_ptr<Partition>& partition) {
           if (!is_stored_in(*partition, directory)) return;
           const TopicPartition& id = partition->identity().id;
           sizes.push_back({id.topic_id, id.partition.value, partition->log().size()});
-          if (full) delete_expired_segments(*partition);
+          if (full || (tight && partition->options().log.tiered)) delete_expired_segments(*partition);
         });
         reply(std::move(sizes));
       },
