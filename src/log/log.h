@@ -28,6 +28,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -323,9 +324,11 @@ class Log {
   void on_renamed(const std::string& directory);
 
  private:
+  friend class ClosedSegments;
   friend class LogExaminer;
   friend class LogLoader;
   friend class LogRepair;
+  friend class LogRestart;
   friend class ReadVerifier;
   friend class SegmentCheck;
   friend class StoredEvidence;
@@ -451,5 +454,30 @@ class Log {
 };
 
 LogExtent extent_of(const Log& log);
+
+// LogRestart: gives a log the state of records that only the remote tier has.
+//
+// Invariants
+//   AtomicRestart  after a crash in a restart at or beyond the log end, the log is the old one or the whole new one. The new state
+//                  is first stored in two side files, and Log::open() completes a restart that has both
+class LogRestart {
+ public:
+  struct State {
+    Offset start;  // of the new, empty segment
+    Offset log_start;
+    LeaderEpochs epochs;
+    std::string producer_snapshot = {};  // empty: no producers
+  };
+  // Blocking, detached. Like a truncation, it must be repeated while Log::truncation_unfinished().
+  static Status run(Log& log, State state, WallMs now_ms);
+  // For the loader. `names`: the files in the log's directory.
+  static Status resume(Log& log, const std::set<std::string>& names, WallMs now_ms);
+  // On the lane: adds the epochs that precede the log's first one.
+  static void prepend_epochs(Log& log, LeaderEpochs earlier);
+
+ private:
+  static Status resume_at(Log& log, Offset start, WallMs now_ms);
+  static Status install(Log& log, const State& state, WallMs now_ms);
+};
 
 }  // namespace moldau

@@ -30,7 +30,8 @@ Result<std::unique_ptr<Log>> LogLoader::load() {
     return fail(ErrorCode::kKafkaStorageError,
                 log_->name() + ": cannot load the log: " + loaded.error().message);
   }
-  const Status restored = log_->restore_active(how_.now_ms);
+  Status restored = log_->restore_active(how_.now_ms);
+  if (restored) restored = LogRestart::resume(*log_, names_, how_.now_ms);
   if (!restored && how_.shortage) *how_.shortage = log_->shortage();
   TRY(restored);
   log_->active().hot_from = log_->active().size;

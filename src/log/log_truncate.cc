@@ -10,6 +10,7 @@
 #include "log/log_examiner.h"
 #include "log/segment.h"
 #include "log/state/checkpoint_files.h"
+#include "log/state/producer_snapshot.h"
 #include "log/state/truncation_mark.h"
 
 namespace moldau {
@@ -52,6 +53,14 @@ io::IoStatus shorten(io::FileSystem& files, const std::string& path, IndexTail<E
       shorter.append(tail.entries()[i]);
   tail = std::move(shorter);
   return file ? (*file)->truncate(int64_t{kept} * static_cast<int64_t>(Entry::kSize)) : io::IoStatus{};
+}
+
+constexpr std::string_view kRestartPrefix = "restart-";
+constexpr std::string_view kRestartProducersSuffix = ".producers";
+constexpr std::string_view kRestartEpochsSuffix = ".epochs";  // written last and renamed last
+
+std::string restart_file(const Log& log, Offset start, std::string_view suffix) {
+  return log.directory() + "/" + std::string(kRestartPrefix) + offset_file_name(start, suffix);
 }
 
 }  // namespace
@@ -301,6 +310,95 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
   producers_.clear();
   truncation_ = Truncation::kNone;
   return write_epochs();
+}
+
+// ---- LogRestart
+
+Status LogRestart::run(Log& log, State state, WallMs now_ms) {
+  ASSERT(state.log_start <= state.start, "L1");
+  state.epochs.truncate_from_start(state.log_start);
+  state.epochs.truncate_from_end(state.start);
+  if (log.truncation_unfinished()) return install(log, state, now_ms);
+  TRY(log.usable());
+  if (state.producer_snapshot.empty()) state.producer_snapshot = format_producer_snapshot(ProducerState());
+  const std::string producers = restart_file(log, state.start, kRestartProducersSuffix);
+  const std::string epochs = restart_file(log, state.start, kRestartEpochsSuffix);
+  auto stored = log.files_.replace(producers, as_bytes(state.producer_snapshot));
+  if (stored) stored = log.files_.replace(epochs, as_bytes(format_leader_epochs(state.epochs.entries())));
+  if (stored) return install(log, state, now_ms);
+  (void)log.files_.remove(epochs);
+  (void)log.files_.remove(producers);
+  return log.truncation_failed(stored.error());
+}
+
+// Renaming needs no disk space, and shows after a crash which steps are left.
+Status LogRestart::install(Log& log, const State& state, WallMs now_ms) {
+  io::FileSystem& files = log.files_;
+  log.truncation_ = Log::Truncation::kBegun;
+  log.witness_.note({.end = std::min(state.start, log.log_end_)});
+  const auto has_old_log = files.exists(restart_file(log, state.start, kRestartProducersSuffix));
+  if (!has_old_log) return log.truncation_failed(has_old_log.error());
+  if (*has_old_log) TRY(log.truncate_fully_and_start_at(state.start, now_ms, state.log_start));
+  log.truncation_ = Log::Truncation::kBegun;
+  log.log_start_ = state.log_start;
+  log.damage_.set_log_start(state.log_start);
+  log.epochs_ = state.epochs;
+  log.snapshots_ = {state.start};
+  log.segment_list_sum_ = 0;
+  const auto rename = [&](std::string_view suffix, std::string_view name) -> io::IoStatus {
+    auto renamed =
+        files.rename(restart_file(log, state.start, suffix), log.directory_ + "/" + std::string(name));
+    if (!renamed && renamed.error().kind != io::IoError::Kind::kNotFound) return renamed;
+    return files.sync_dir(log.directory_);
+  };
+  auto done = files.remove_all(log.directory_ + "/" + std::string(kSegmentListFile));
+  if (done) done = rename(kRestartProducersSuffix, offset_file_name(state.start, kSnapshotSuffix));
+  if (done) done = rename(kRestartEpochsSuffix, kLeaderEpochFile);
+  if (done) done = log.reload_producers(state.start, now_ms);
+  if (!done) return log.truncation_failed(done.error());
+  log.epochs_written_ = log.epochs_version_;
+  log.truncation_ = Log::Truncation::kNone;
+  log.update_options(log.options_);  // tiering may be off by now
+  return {};
+}
+
+Status LogRestart::resume(Log& log, const std::set<std::string>& names, WallMs now_ms) {
+  // The epochs come before the producers in this order.
+  for (const std::string& name : names) {
+    if (!name.starts_with(kRestartPrefix)) continue;
+    const auto start = offset_of_file_name(std::string_view(name).substr(kRestartPrefix.size()));
+    if (!start) continue;
+    if (name.ends_with(kRestartEpochsSuffix)) TRY(resume_at(log, *start, now_ms));
+    auto removed = log.files_.remove_all(log.directory_ + "/" + name);
+    if (removed) removed = log.files_.sync_dir(log.directory_);
+    if (!removed) return log.truncation_failed(removed.error());
+  }
+  return {};
+}
+
+// Kafka or an older release may have used the log since. Then it is kept, unless the restart still only skips ahead.
+Status LogRestart::resume_at(Log& log, Offset start, WallMs now_ms) {
+  const auto text = log.files_.read_whole(restart_file(log, start, kRestartEpochsSuffix));
+  if (!text) return log.truncation_failed(text.error());
+  const auto has_old_log = log.files_.exists(restart_file(log, start, kRestartProducersSuffix));
+  if (!has_old_log) return log.truncation_failed(has_old_log.error());
+  const auto entries = parse_leader_epochs(*text);
+  if (!entries || log.log_end_ > start || (!*has_old_log && log.segments_.front()->base != start)) return {};
+  State state{start, entries->empty() ? log.log_start_ : std::min(entries->front().start, start), {}};
+  for (const EpochEntry& entry : *entries) state.epochs.assign(entry.epoch, entry.start);
+  const auto own = log.epochs_.epoch_for_offset(log.log_end_ - 1);
+  const auto remote = state.epochs.epoch_for_offset(std::max(log.log_end_ - 1, state.log_start));
+  if (log.size_ > 0 && own > remote) return {};
+  log.logger_.warn(
+      "log", log.name() + ": completing the interrupted restart at offset " + std::to_string(start.value));
+  return install(log, state, now_ms);
+}
+
+void LogRestart::prepend_epochs(Log& log, LeaderEpochs earlier) {
+  for (const EpochEntry& entry : log.epochs_.entries()) earlier.assign(entry.epoch, entry.start);
+  earlier.truncate_from_start(log.log_start_);
+  log.epochs_ = std::move(earlier);
+  ++log.epochs_version_;
 }
 
 }  // namespace moldau
