@@ -25,7 +25,9 @@ void Follower::start(LeaderEpoch epoch, LogPosition position) {
 Follower::Step Follower::on_answer(const Answer& answer, Instant now, Duration backoff) {
   if (state_ != State::kFetching || answer.asked_epoch != epoch_ || answer.asked_offset != position_.end)
     return Step::kNone;  // F1
-  if (answer.error == ErrorCode::kOffsetOutOfRange || (answer.error == ErrorCode::kNone && !answer.diverging))
+  if (answer.error == ErrorCode::kOffsetOutOfRange ||
+      answer.error == ErrorCode::kOffsetMovedToTieredStorage ||
+      (answer.error == ErrorCode::kNone && !answer.diverging))
     probing_ = false;
   switch (answer.error) {
     case ErrorCode::kNone:
@@ -33,6 +35,7 @@ Follower::Step Follower::on_answer(const Answer& answer, Instant now, Duration b
       unknown_ = 0;
       truncating_ = answer.diverging;
       return answer.diverging ? Step::kTruncate : Step::kAppend;
+    case ErrorCode::kOffsetMovedToTieredStorage:
     case ErrorCode::kOffsetOutOfRange: state_ = State::kAsking; return Step::kAskRange;
     case ErrorCode::kFencedLeaderEpoch: state_ = State::kStopped; return Step::kNone;
     default:

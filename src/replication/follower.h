@@ -5,6 +5,7 @@
 //   fetching  records, or nothing new                         busy: append them, then tell on_log
 //   fetching  the leader's log diverges                       busy: truncate, then tell on_log
 //   fetching  OFFSET_OUT_OF_RANGE                             asking: the leader's end and start, then tell on_leader_range
+//   fetching  OFFSET_MOVED_TO_TIERED_STORAGE                  the same, and where its local part begins
 //   fetching  FENCED_LEADER_EPOCH of the current epoch        stopped: a newer leader is there, the metadata will tell
 //   fetching  any other error                                 fetching, after the back-off
 //   asking    the leader's end and start                      busy: begin anew in its range, then tell on_log

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "protocol/messages/offset_for_leader_epoch.h"
 
 namespace moldau {
 namespace {
@@ -14,8 +15,9 @@ using protocol::FetchRequest;
 using protocol::FetchResponse;
 using protocol::ListOffsetsRequest;
 
-constexpr protocol::VersionRange kFetchVersions{13, 18};  // with topic ids
-constexpr protocol::VersionRange kListVersions{4, 11};    // with the leader's epoch
+constexpr protocol::VersionRange kFetchVersions{13, 18};   // with topic ids
+constexpr protocol::VersionRange kListVersions{4, 11};     // with the leader's epoch
+constexpr protocol::VersionRange kEpochEndVersions{3, 4};  // with the replica's id
 constexpr Duration kHeldBack =
     std::chrono::milliseconds(100);  // then a throttled partition looks whether it may fetch again
 // A request that takes longer waits for something to come, or brings so much that all wait for it anyway.
@@ -47,9 +49,26 @@ struct ReplicaFetcher::Batch {
 struct ReplicaFetcher::RangeQuestion {
   TopicPartition id;
   LeaderEpoch epoch;
+  Offset own_end;
+  size_t missing = 0;
   LeaderRange range{Offset(-1), Offset(-1)};
   ErrorCode error = ErrorCode::kNone;
-  int missing = 2;
+  // The last record that need not be copied. Until ask_epoch_before(), the epoch is that of the next record.
+  OffsetAndEpoch last_remote{Offset(-1), kNoLeaderEpoch};
+
+  void take(WallMs which, ErrorCode failure, OffsetAndEpoch found) {
+    if (failure != ErrorCode::kNone) {
+      if (which != ports::kEarliestPendingUpload)
+        error = failure;  // an older leader does not know that query
+    } else if (which == ports::kLatest || which == ports::kEarliest) {
+      (which == ports::kLatest ? range.end : range.start) = found.offset;
+    } else if (found.offset > Offset(0)) {
+      last_remote = std::max(last_remote, OffsetAndEpoch{found.offset - 1, found.epoch});
+    }
+  }
+  bool needs_tier() const {
+    return error == ErrorCode::kNone && last_remote.offset >= std::max(range.start, own_end);
+  }
 };
 
 ReplicaFetcher::ReplicaFetcher(io::Lane& lane, io::Logger& logger, Partitions& partitions, Connect connect,
@@ -321,7 +340,9 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
                 partition.follower().truncate_diverging(epoch, {diverging.epoch, end}, std::move(done));
               });
       break;
-    case Follower::Step::kAskRange: ask_range(id, epoch); break;
+    case Follower::Step::kAskRange:
+      ask_range(id, epoch, error == ErrorCode::kOffsetMovedToTieredStorage);
+      break;
     default:
       if (error != ErrorCode::kNone)
         logger_.limited(error == ErrorCode::kKafkaStorageError || error == ErrorCode::kCorruptMessage
@@ -431,11 +452,15 @@ void ReplicaFetcher::work_on(const TopicPartition& id, LeaderEpoch epoch, LogWor
 
 // ---- where the leader's log lies
 
-void ReplicaFetcher::ask_range(const TopicPartition& id, LeaderEpoch epoch) {
-  auto question = std::make_shared<RangeQuestion>(RangeQuestion{id, epoch});
+void ReplicaFetcher::ask_range(const TopicPartition& id, LeaderEpoch epoch, bool moved_to_tier) {
+  const LogPosition position = find(id)->follower.position();
+  std::vector<WallMs> wanted{ports::kLatest, ports::kEarliest};
+  if (moved_to_tier) wanted.push_back(ports::kEarliestLocal);
+  if (position.end <= position.start && all_.lane(all_.lane_of(id)).host()->start_at_pending_upload)
+    wanted.push_back(ports::kEarliestPendingUpload);  // KIP-1023
+  auto question = std::make_shared<RangeQuestion>(RangeQuestion{id, epoch, position.end, wanted.size()});
   ++questions_;
-  ask_end(question, ports::kLatest);
-  ask_end(question, ports::kEarliest);
+  for (const WallMs which : wanted) ask_end(question, which);
 }
 
 void ReplicaFetcher::ask_end(const std::shared_ptr<RangeQuestion>& question, WallMs which) {
@@ -455,19 +480,47 @@ void ReplicaFetcher::ask_end(const std::shared_ptr<RangeQuestion>& question, Wal
             reply && reply->message.topics.size() == 1 && reply->message.topics[0].partitions.size() == 1;
         if (whole) {
           const auto& answer = reply->message.topics[0].partitions[0];
-          if (answer.error_code != 0) question->error = static_cast<ErrorCode>(answer.error_code);
-          (which == ports::kLatest ? question->range.end : question->range.start) = Offset(answer.offset);
+          question->take(which, static_cast<ErrorCode>(answer.error_code),
+                         {Offset(answer.offset), LeaderEpoch(answer.leader_epoch)});
         } else {
-          question->error = reply ? ErrorCode::kUnknownServerError : reply.error().code;
+          question->take(which, reply ? ErrorCode::kUnknownServerError : reply.error().code, {});
         }
-        if (--question->missing > 0) return;
-        --self->questions_;
-        self->on_range(*question);
+        if (--question->missing == 0) self->ask_epoch_before(question);
       },
       kListVersions);
 }
 
+// Remote segments are looked up by leader epoch, and an epoch may begin exactly where the copying does.
+void ReplicaFetcher::ask_epoch_before(const std::shared_ptr<RangeQuestion>& question) {
+  const Followed* it = find(question->id);
+  if (!it || !question->needs_tier() || question->last_remote.epoch.value <= 0) return on_range(*question);
+  ports::Kept<protocol::OffsetForLeaderEpochRequest> request;
+  request.message.replica_id = options_.self.value;
+  auto& topic = request.message.topics.emplace_back();
+  topic.topic = request.arena.keep(it->topic);
+  topic.partitions.push_back(
+      {question->id.partition.value, question->epoch.value, question->last_remote.epoch.value - 1});
+  ports::ask<protocol::OffsetForLeaderEpochRequest>(
+      *leader_, std::move(request), options_.timeout,
+      [weak = weak_from_this(),
+       question](Result<ports::Replied<protocol::OffsetForLeaderEpochResponse>> reply) {
+        const auto self = weak.lock();
+        if (!self || self->stopped_) return;
+        if (reply && reply->message.topics.size() == 1 && reply->message.topics[0].partitions.size() == 1) {
+          const auto& earlier = reply->message.topics[0].partitions[0];
+          question->error = static_cast<ErrorCode>(earlier.error_code);
+          if (Offset(earlier.end_offset) > question->last_remote.offset)
+            question->last_remote.epoch = LeaderEpoch(earlier.leader_epoch);
+        } else {
+          question->error = reply ? ErrorCode::kUnknownServerError : reply.error().code;
+        }
+        self->on_range(*question);
+      },
+      kEpochEndVersions);
+}
+
 void ReplicaFetcher::on_range(const RangeQuestion& question) {
+  --questions_;
   Followed* it = find(question.id);
   if (!it) return;
   const auto step =
@@ -477,7 +530,11 @@ void ReplicaFetcher::on_range(const RangeQuestion& question) {
     return wake();
   }
   work_on(question.id, question.epoch, [question](Partition& partition, PartitionFollower::Done done) {
-    partition.follower().restart_in(question.epoch, question.range, std::move(done));
+    if (question.needs_tier())
+      partition.follower().restart_after(question.epoch, question.range.start, question.last_remote,
+                                         std::move(done));
+    else
+      partition.follower().restart_in(question.epoch, question.range, std::move(done));
   });
 }
 

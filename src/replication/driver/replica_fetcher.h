@@ -105,8 +105,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   using LogWork = std::move_only_function<void(Partition&, PartitionFollower::Done)>;
   void work_on(const TopicPartition& id, LeaderEpoch epoch, LogWork work,
                void (ReplicaFetcher::*then)(const Finished&) = &ReplicaFetcher::on_worked);
-  void ask_range(const TopicPartition& id, LeaderEpoch epoch);
+  void ask_range(const TopicPartition& id, LeaderEpoch epoch, bool moved_to_tier);
   void ask_end(const std::shared_ptr<RangeQuestion>& question, WallMs which);
+  void ask_epoch_before(const std::shared_ptr<RangeQuestion>& question);
   void on_range(const RangeQuestion& question);
 
   io::Lane& lane_;

@@ -7,14 +7,20 @@
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
+#include "base/simulation_hooks.h"
 #include "metadata/topic_names.h"
 #include "record/fetched_batches.h"
 
 namespace moldau {
 namespace {
 
+// Only an unclean election truncates into the remote part. The records below stay, but the producer state there is unknown.
 LogOwner::Operation truncation_to(Offset to) {
-  return [to](Log& log, WallMs now) { return log.truncate_to(to, now); };
+  return [to, restart = std::optional<LogRestart::State>()](Log& log, WallMs now) mutable {
+    if (!log.truncation_unfinished() && log.is_remote(to) && to > log.log_start())
+      restart = LogRestart::State{to, log.log_start(), log.leader_epochs()};
+    return restart ? LogRestart::run(log, *restart, now) : log.truncate_to(to, now);
+  };
 }
 
 LogOwner::Operation restart_at(Offset start) {
@@ -241,6 +247,53 @@ void PartitionFollower::restart_in(LeaderEpoch epoch, LeaderRange leader, Done d
           owner_.name(), log().log_end().value, leader.start.value, leader.end.value, point.at.value));
   cut(point.what == RestartPoint::What::kTruncate ? truncation_to(point.at) : restart_at(point.at),
       std::move(done));
+}
+
+void PartitionFollower::restart_after(LeaderEpoch epoch, Offset log_start, OffsetAndEpoch last, Done done) {
+  if (!host_.remote_logs) return postpone_restart("this broker has no remote store", std::move(done));
+  host_.remote_logs->restart_state(host_.lane, owner_.identity().id, last.epoch, last.offset,
+                                   [this, watch = lifetime_.watch(), epoch, log_start, last,
+                                    done = std::move(done)](Result<ports::RestartState> state) mutable {
+                                     if (!watch.alive())
+                                       return done({.error = ErrorCode::kNotLeaderOrFollower});
+                                     owner_.when_open([this, epoch, log_start, last, state = std::move(state),
+                                                       done = std::move(done)]() mutable {
+                                       if (!role_.follows(epoch) || log().log_end() > last.offset)
+                                         return durable_position(epoch, std::move(done));
+                                       if (!state)
+                                         return postpone_restart(state.error().message, std::move(done));
+                                       restart_from(epoch, log_start, std::move(*state), std::move(done));
+                                     });
+                                   });
+}
+
+void PartitionFollower::restart_from(LeaderEpoch epoch, Offset log_start, ports::RestartState state,
+                                     Done done) {
+  if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
+  if (std::max(log().log_end(), log_start) > state.next) return done({.error = ErrorCode::kOffsetOutOfRange});
+  if (!log().options().tiered)
+    return postpone_restart("the topic is not tiered in this broker's metadata", std::move(done));
+  if (checkpoint_.holds_appends()) return done({.error = ErrorCode::kKafkaStorageError});  // as in restart_in
+  LogRestart::State restart{
+      state.next, std::max(log_start, log().log_start()), {}, std::move(state.producer_snapshot)};
+  for (const OffsetAndEpoch& start : state.epochs) restart.epochs.assign(start.epoch, start.offset);
+  // An earlier leader has deleted more than this one knows of.
+  if (const auto first = restart.epochs.earliest())
+    restart.log_start = std::clamp(first->start, restart.log_start, restart.start);
+  reached<"tier: a follower restarts from the bucket">();
+  host_.logger.info("replication", fmt::format("{}: the log ends at offset {}; continuing from offset {}, as "
+                                               "tiered storage has the earlier records",
+                                               owner_.name(), log().log_end().value, restart.start.value));
+  cut([restart = std::move(restart)](Log& log, WallMs now) { return LogRestart::run(log, restart, now); },
+      std::move(done));
+}
+
+// The error makes the fetcher back off.
+void PartitionFollower::postpone_restart(const std::string& why, Done done) {
+  host_.logger.limited(
+      io::Level::kWarn, "replication",
+      fmt::format("{}: cannot continue from tiered storage: {}; will try again", owner_.name(), why));
+  done({.error = ErrorCode::kReplicaNotAvailable});
 }
 
 void PartitionFollower::cut(LogOwner::Operation how, Done done) {

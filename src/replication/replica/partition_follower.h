@@ -41,6 +41,8 @@ class PartitionFollower {
   void restart_in(LeaderEpoch epoch, LeaderRange leader, Done done);
   // Replaces the log by an empty one that continues the remote tier. `done` runs when that is durable.
   void restart_from(LeaderEpoch epoch, Offset log_start, ports::RestartState state, Done done);
+  // The same with the state at the end of the remote segment that has the record `last`, unless the log has that record.
+  void restart_after(LeaderEpoch epoch, Offset log_start, OffsetAndEpoch last, Done done);
 
   LogPosition position() const;
   void on_flushed() {
@@ -57,6 +59,7 @@ class PartitionFollower {
   void append_batches(Fetched fetched, OpenFiles open_files, Done done);
   void append_after_open(Fetched fetched, Done done);
   void reject(Offset offset, const std::string& why, Done done);
+  void postpone_restart(const std::string& why, Done done);
   void cut(LogOwner::Operation how, Done done);
   void cut_done(Status status, Done done);
 
