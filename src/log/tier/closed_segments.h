@@ -42,11 +42,12 @@ class SegmentExport {
 
 class ClosedSegments {
  public:
-  // Those that end above `from`, up to the first that is not flushed, or that is damaged or suspected.
+  // Those that end above `from`, up to the first that is not flushed, or that is damaged.
   static std::vector<ClosedSegment> list(const Log& log, Offset from, size_t max_count = SIZE_MAX);
-  // False once it was truncated, repaired or deleted, or if it may be damaged.
+  // False once it was truncated, repaired or deleted, or found damaged.
   static bool is_current(const Log& log, const ClosedSegment& segment);
-  static SegmentExport prepare_export(const Log& log, const ClosedSegment& current);
+  static SegmentExport prepare_export(
+      Log& log, const ClosedSegment& current);  // the log stays attached until it has run
 
  private:
   static bool is_ready(const Log& log, size_t index);

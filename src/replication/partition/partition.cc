@@ -14,6 +14,7 @@ void Partition::lead(Leader::Term term, Offset known_high_watermark) {
   ASSERT(host_->lane.inside() && has_log(), "P4");
   if (!role_.leads_in(term.epoch)) appender_.begin_epoch();
   role_.lead(std::move(term), known_high_watermark);
+  tier_.on_role_changed();
 }
 
 bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_watermark) {
@@ -23,6 +24,7 @@ bool Partition::follow(LeaderEpoch epoch, BrokerId leader, Offset known_high_wat
   role_.follow(epoch, leader, known_high_watermark);
   abandon_waits();
   new_epoch ? watches().release_fetches() : watches().note_change();
+  tier_.on_role_changed();
   return new_epoch;
 }
 
@@ -42,6 +44,7 @@ void Partition::on_flushed(const Status& status) {
   if (!status) return;
   role_.show(log().recovery_point());
   follower_.on_flushed();
+  tier_.on_flushed();
 }
 
 void Partition::pause(io::Task idle) {
@@ -56,6 +59,7 @@ void Partition::resume() {
   owner_.release();
   watches().release_fetches();
   watches().tell_listeners();
+  owner_.note_tier_event();
 }
 
 void Partition::retire(io::Task ready) {
@@ -69,6 +73,7 @@ void Partition::retire(io::Task ready) {
   checkpoint_.abandon_waits();
   follower_.drop_wait();
   damage_.retire();
+  tier_.on_role_changed();
   watches().release_fetches();
   maintenance_.stop_cleaning();
 }

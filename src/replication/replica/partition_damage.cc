@@ -217,6 +217,7 @@ void PartitionDamage::release_log() {
   });
   role_.watches().release_fetches();
   role_.watches().tell_listeners();
+  owner_.note_tier_event();
 }
 
 }  // namespace moldau

@@ -213,6 +213,7 @@ std::optional<ports::DeleteAnswer> PartitionRole::delete_records(
   if (const auto moved = log().advance_log_start(to, end); !moved)
     return ports::DeleteAnswer{.error = moved.error().code};
   watches_.note_change();
+  owner_.note_tier_event();
   answer.low_watermark = leader_->low_watermark(log().log_start());
   if (answer.low_watermark >= to) return answer;
   follower_deletions_.add(to, host_.lane.clock().now() + from_ms(std::max(query.timeout_ms, 0)), later());

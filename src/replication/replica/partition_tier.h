@@ -42,6 +42,8 @@ class PartitionTier {
   Log& log() const { return owner_.log(); }
   void check(const ClosedSegment& segment, const std::shared_ptr<SegmentCheck>& work, Opened done);
   void restore_history();
+  Offset history_start() const;
+  void complete_history(const ports::EpochStarts& remote);
 
   PartitionLog& owner_;
   PartitionHost& host_ = owner_.host();
@@ -49,8 +51,10 @@ class PartitionTier {
   PartitionCheckpoint& checkpoint_;
   std::shared_ptr<StableWait> stable_wait_;
   bool awaits_flush_ = false;
+  bool downloads_history_ = false;
   Offset flushed_base_{-1};  // of the active segment, at the last flush
   io::Timer history_timer_;
+  io::Lifetime lifetime_;
 };
 
 }  // namespace moldau
