@@ -122,6 +122,12 @@ void PartitionTier::advance_log_start(LeaderEpoch epoch, Offset to, LogOwner::Do
   });
 }
 
+std::optional<ports::RemoteRange> PartitionTier::uploaded_range(Offset from) const {
+  const auto end = owner_.uploaded_end(from);
+  if (!end) return std::nullopt;
+  return ports::RemoteRange{owner_.identity().id, owner_.epoch_starts(), from, *end};
+}
+
 void PartitionTier::on_role_changed() {
   if (!owner_.options().log.tiered) return;
   owner_.note_tier_event();

@@ -31,6 +31,8 @@ class PartitionTier {
   bool is_current(LeaderEpoch epoch, const ClosedSegment& segment) const;
   // For remote retention. `done` succeeds once the offset is in the checkpoint, and may run at once.
   void advance_log_start(LeaderEpoch epoch, Offset to, LogOwner::Done done);
+  // For a repair, with the log attached: what the remote tier has from `from` on without a gap. nullopt: unknown.
+  std::optional<ports::RemoteRange> uploaded_range(Offset from) const;
 
   // ---- only for Partition
   void on_role_changed();

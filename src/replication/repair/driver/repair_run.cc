@@ -8,6 +8,16 @@
 namespace moldau {
 namespace {
 
+constexpr Duration kRemoteRepairWait = std::chrono::seconds(10);
+
+// Blocking. Empty if the cache file cannot be read.
+std::string bytes_of_remote(const io::FileRange& range, const Buffer& copy) {
+  if (!range.file) return std::string(as_text(Bytes(copy).first(static_cast<size_t>(range.length))));
+  std::vector<uint8_t> bytes(static_cast<size_t>(range.length));
+  bytes.resize(range.file->read_at(range.position, bytes).value_or(0));
+  return std::string(as_text(bytes));
+}
+
 const DamagedRange* next_damaged_records(const Log& log, Offset from) {
   const auto ranges = log.damage().ranges();
   const auto at = std::ranges::find_if(
@@ -60,6 +70,8 @@ const DamagedRange* RepairRun::searched_range(const Partition& partition) const 
 
 void RepairRun::begin_search(Partition& partition) {
   search_.reset();
+  remote_deadline_.cancel();
+  remote_tried_ = false;
   const DamagedRange* range = next_damaged_records(partition.log(), next_);
   auto sources = peers_.sources(partition.identity().id);
   if (!range || !sources) return report_misses(partition);
@@ -74,6 +86,8 @@ void RepairRun::fetch(Partition& partition) {
   const DamagedRange* range = searched_range(partition);
   if (!range) return then(&RepairRun::begin_search);
   const RepairSource* source = search_->source();
+  if ((!source || search_->is_last_resort()) && !std::exchange(remote_tried_, true))
+    return read_remote(partition);
   if (!source) {
     misses_.push_back({next_, search_->waiting_for()});
     next_ = std::min(search_->resume_at().value_or(range->end), range->end);
@@ -106,16 +120,90 @@ void RepairRun::on_response(Partition& partition) {
   if (error != ErrorCode::kNone)
     return on_error(partition, error,
                     Offset(std::max(response.data.intact_from, response.data.log_start_offset)));
-  const RepairTarget target{.range = *range,
-                            .epochs = log.leader_epochs(),
-                            .from = next_,
-                            .log_start = log.log_start(),
-                            .high_watermark = partition.high_watermark(),
-                            .last_stable_offset = std::max(log.last_stable_offset(partition.high_watermark()),
-                                                           log.cleaned_to().value_or(Offset(0))),
-                            .compacts = log.options().cleanup_compact,
-                            .was_compacted = request_.lists_aborted};
-  on_piece(partition, plan_piece(target, source, copy));
+  on_piece(partition, plan_piece(target_of(partition, *range), source, copy));
+}
+
+RepairTarget RepairRun::target_of(const Partition& partition, const DamagedRange& range) const {
+  const Log& log = partition.log();
+  return {.range = range,
+          .epochs = log.leader_epochs(),
+          .from = next_,
+          .log_start = log.log_start(),
+          .high_watermark = partition.high_watermark(),
+          .last_stable_offset = std::max(log.last_stable_offset(partition.high_watermark()),
+                                         log.cleaned_to().value_or(Offset(0))),
+          .compacts = log.options().cleanup_compact,
+          .was_compacted = log.cleaned_to().has_value()};
+}
+
+// The other replicas may have deleted their copies because the remote tier has one.
+void RepairRun::read_remote(Partition& partition) {
+  const DamagedRange* range = searched_range(partition);
+  if (!range) return then(&RepairRun::begin_search);
+  const Offset from = search_->offset();
+  const auto remote = partition.tier().uploaded_range(from);
+  if (!remote) return leave_for_later(partition);
+  if (remote->local_start <= from) {
+    remote_deadline_.cancel();
+    return fetch(partition);
+  }
+  remote_read_.emplace();
+  if (!remote_deadline_) {
+    remote_deadline_ = host_.lane.after(kRemoteRepairWait, [this] {
+      remote_deadline_.cancel();
+      if (!remote_read_) return;  // the next step is on its way
+      remote_read_.reset();
+      then(&RepairRun::leave_for_later);
+    });
+  }
+  const auto on_read = [this, &pool = partition.pool()](ports::RemoteRecords records) {
+    if (records.state == ports::RemoteRecords::State::kPending) return;
+    remote_deadline_.cancel();
+    remote_ = std::move(records);
+    pool.call(
+        host_.lane, [file = remote_.records, copy = remote_.copy] { return bytes_of_remote(file, copy); },
+        lifetime_.guard([this](std::string bytes) {
+          remote_bytes_ = std::move(bytes);
+          then(&RepairRun::on_remote);
+        }));
+  };
+  host_.remote_logs->read(host_.lane,
+                          {.range = *remote,
+                           .offset = from,
+                           .upper_bound = remote->local_start,
+                           .max_bytes = repair_fetch_bytes(*range),
+                           .min_one_message = true},
+                          remote_read_->guard(on_read), remote_read_->guard([this] {
+                            remote_read_.reset();
+                            then(&RepairRun::read_remote);
+                          }));
+}
+
+void RepairRun::on_remote(Partition& partition) {
+  const std::string bytes = std::exchange(remote_bytes_, {});
+  const ports::RemoteRecords records = std::exchange(remote_, {});
+  const DamagedRange* range = searched_range(partition);
+  if (!range) return then(&RepairRun::begin_search);
+  if (records.state != ports::RemoteRecords::State::kRead) return fetch(partition);
+  if (bytes.empty()) return leave_for_later(partition);
+  host_.damage_counts.repair_bytes += bytes.size();
+  RepairPiece piece =
+      plan_piece(target_of(partition, *range), {.id = kNoBroker, .coordinated = false, .both_in_sync = false},
+                 {.records = as_bytes(bytes), .high_watermark = records.end});
+  from_remote_ = piece.verdict == RepairPiece::Verdict::kUsable;
+  from_remote_ ? replace(partition, std::move(piece)) : fetch(partition);
+}
+
+// The remote tier may have a copy, so the range must not count as lost.
+void RepairRun::leave_for_later(Partition& partition) {
+  host_.logger.limited(io::Level::kWarn, "repair",
+                       fmt::format("{}: the repair of offset {} waits for tiered storage",
+                                   partition.identity().text(), next_.value));
+  if (const DamagedRange* range = searched_range(partition)) {
+    std::erase_if(misses_, [&](const PartitionDamage::Miss& miss) { return miss.offset >= range->first; });
+    next_ = std::min(search_->resume_at().value_or(range->end), range->end);
+  }
+  then(&RepairRun::begin_search);
 }
 
 void RepairRun::on_error(Partition& partition, ErrorCode error, Offset intact_from) {
@@ -162,8 +250,12 @@ void RepairRun::replace(Partition& partition, RepairPiece piece) {
   partition.damage().replace(
       next_, piece.end, std::move(piece.batches),
       lifetime_.guard([this, &partition, end = piece.end](const Status& replaced) {
+        const bool from_remote = std::exchange(from_remote_, false);
         if (replaced) {
-          if (search_) {
+          if (from_remote) {
+            host_.logger.info("repair", fmt::format("{}: offsets {} to {} are repaired from tiered storage",
+                                                    partition.identity().text(), next_.value, end.value - 1));
+          } else if (search_) {
             last_source_ = search_->source()->id;
             host_.logger.info("repair", fmt::format("{}: offsets {} to {} are repaired from broker {}",
                                                     partition.identity().text(), next_.value, end.value - 1,
@@ -173,6 +265,7 @@ void RepairRun::replace(Partition& partition, RepairPiece piece) {
           return then(&RepairRun::begin_search);
         }
         if (search_ && replaced.error().code == ErrorCode::kCorruptMessage) {
+          if (from_remote) return then(&RepairRun::fetch);
           report(partition, replaced.error().message);
           search_->on_no_copy();
           return then(&RepairRun::fetch);

@@ -23,6 +23,10 @@ class RepairRun {
   void then(Step step);
   void begin_search(Partition& partition);
   void fetch(Partition& partition);
+  void read_remote(Partition& partition);
+  void on_remote(Partition& partition);
+  void leave_for_later(Partition& partition);
+  RepairTarget target_of(const Partition& partition, const DamagedRange& range) const;
   void on_response(Partition& partition);
   void on_error(Partition& partition, ErrorCode error, Offset intact_from);
   void on_piece(Partition& partition, RepairPiece piece);
@@ -41,6 +45,12 @@ class RepairRun {
   BrokerId last_source_ = kNoBroker;
   RepairPeers::Request request_;
   RepairPeers::Response response_;
+  bool remote_tried_ = false;  // for this search
+  bool from_remote_ = false;   // the piece that is being stored
+  ports::RemoteRecords remote_;
+  std::string remote_bytes_;
+  io::Timer remote_deadline_;
+  std::optional<io::Lifetime> remote_read_;
   std::vector<PartitionDamage::Miss> misses_;
   io::Lifetime lifetime_;
 };
