@@ -95,6 +95,14 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
   if (first_ && !replaces) losses_.check(id, hosted, std::nullopt);
   // A member had a log, and the leader may have counted records in it that no checkpoint knows as committed.
   if (first_ && registration.slack > 0 && registration.is_clean_member(p_.self)) losses_.suspect(id, hosted);
+  if (how.options.tiered && !p_.partitions.lane(hosted.lane).host()->remote_logs) {
+    if (!offline_.contains(id))
+      p_.logger.limited(io::Level::kError, "tiered",
+                        hosted.place.name +
+                            " is offline: its topic is tiered, but this broker has no remote store. Set "
+                            "remote.log.storage.system.enable=true and restart, or move the replica");
+    return set_offline(id, true);
+  }
   Creation creation{id, std::move(hosted), std::move(how)};
   if (first_ || registration.leader == p_.self)
     step->creations[root].push_back(std::move(creation));
