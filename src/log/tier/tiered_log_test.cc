@@ -1,0 +1,212 @@
+#include <gtest/gtest.h>
+
+#include "log/state/checkpoint_files.h"
+#include "log/state/producer_snapshot.h"
+#include "log/testdata/log_fixture.h"
+#include "log/tier/closed_segments.h"
+
+namespace moldau::test {
+namespace {
+
+constexpr Offset kTieredLogEnd{120};
+constexpr Offset kRestartOffset{500};
+
+// Each batch has two records and its own leader epoch.
+class TieredLogTest : public testing::Test, public Fixture {
+ protected:
+  void SetUp() override {
+    options.tiered = true;
+    ASSERT_TRUE(open());
+    for (int i = 0; i < 60; ++i)
+      ASSERT_TRUE(append({.records = 2, .producer_id = 7, .producer_epoch = 0, .sequence = 2 * i},
+                         {.leader_epoch = LeaderEpoch(1 + i)}));
+    ASSERT_TRUE(flush());
+    third = log->segments()[2].base;
+  }
+  static std::string file(std::string_view name) { return std::string(kDirectory) + "/" + std::string(name); }
+  void drop_two_segments() {
+    options.local_retention_bytes = 1;
+    log->update_options(options);
+    ASSERT_TRUE(*retain_once(kTieredLogEnd, {.end = third + 1}));
+    ASSERT_EQ(log->local_start(), third);
+  }
+  LogRestart::State remote_state() const {
+    LogRestart::State state{kRestartOffset, Offset(10), log->leader_epochs(),
+                            format_producer_snapshot(log->producers())};
+    state.epochs.assign(LeaderEpoch(70), Offset(300));
+    return state;
+  }
+  static void expect_restarted(const Log& restarted) {
+    EXPECT_EQ(restarted.log_start(), Offset(10));
+    EXPECT_EQ(restarted.local_start(), kRestartOffset);
+    EXPECT_EQ(restarted.log_end(), kRestartOffset);
+    EXPECT_EQ(restarted.leader_epochs().epoch_for_offset(Offset(10)), LeaderEpoch(6));
+    EXPECT_EQ(restarted.leader_epochs().epoch_for_offset(Offset(499)), LeaderEpoch(70));
+    EXPECT_EQ(restarted.producers().entries().size(), 1U);
+    EXPECT_FALSE(restarted.damage().any());
+  }
+
+  Offset third;  // the base offset of the third segment
+};
+
+TEST_F(TieredLogTest, LocalRetentionKeepsTheLogStartOffsetAndTheEpochs) {
+  ASSERT_TRUE(log->advance_log_start(Offset(1), kTieredLogEnd));
+  drop_two_segments();
+  EXPECT_EQ(log->log_start(), Offset(1));
+  EXPECT_EQ(log->leader_epochs().epoch_for_offset(Offset(1)), LeaderEpoch(1));
+  EXPECT_EQ(log->read({Offset(0)}).error().code, ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(log->read({third - 1}).error().code, ErrorCode::kOffsetMovedToTieredStorage);
+  EXPECT_TRUE(log->read({third}));
+}
+
+TEST_F(TieredLogTest, OnlyDeleteRecordsRemovesASegmentThatIsNotUploaded) {
+  options.retention_bytes = options.retention_ms = 1;
+  log->update_options(options);
+  EXPECT_FALSE(log->retention_due(now, kTieredLogEnd));
+  EXPECT_FALSE(*retain_once(kTieredLogEnd, {.evict_below = kTieredLogEnd}));
+  ASSERT_TRUE(log->advance_log_start(third, kTieredLogEnd));
+  EXPECT_TRUE(*retain_once(kTieredLogEnd));
+  EXPECT_EQ(log->segments().front().base, third);
+}
+
+TEST_F(TieredLogTest, EvictionIgnoresTheLimits) {
+  EXPECT_FALSE(log->retention_due(now, kTieredLogEnd, {.end = third}));
+  EXPECT_TRUE(log->retention_due(now, kTieredLogEnd, {third, kTieredLogEnd}));
+  EXPECT_TRUE(*retain_once(kTieredLogEnd, {third, kTieredLogEnd}));
+  EXPECT_EQ(log->local_start(), third);
+  EXPECT_EQ(log->log_start(), Offset(0));
+}
+
+TEST_F(TieredLogTest, WithoutUploadsTheTotalLimitsDeleteRecords) {
+  drop_two_segments();
+  options.remote_copy_disabled = true;
+  log->update_options(options);
+  EXPECT_FALSE(*retain_once(kTieredLogEnd, {.end = third}));
+  options.retention_bytes = 1;
+  log->update_options(options);
+  EXPECT_TRUE(*retain_once(kTieredLogEnd, {.end = third}));
+  EXPECT_EQ(log->log_start(), log->active_base());
+}
+
+TEST_F(TieredLogTest, TurningTieringOffGivesUpTheRemotePart) {
+  drop_two_segments();
+  options.tiered = false;
+  log->update_options(options);
+  EXPECT_EQ(log->log_start(), third);
+}
+
+TEST_F(TieredLogTest, TheEpochsReplaceALostCheckpoint) {
+  ASSERT_TRUE(log->advance_log_start(Offset(5), kTieredLogEnd));
+  drop_two_segments();
+  ASSERT_TRUE(close());
+  ASSERT_TRUE(open());
+  EXPECT_EQ(log->log_start(), Offset(5));
+  EXPECT_EQ(log->local_start(), third);
+  EXPECT_EQ(log->leader_epochs().epoch_for_offset(Offset(5)), LeaderEpoch(3));
+}
+
+TEST_F(TieredLogTest, LostEpochsDoNotRaiseTheLogStartOffset) {
+  drop_two_segments();
+  const LeaderEpochs all = log->leader_epochs();
+  ASSERT_TRUE(close());
+  ASSERT_TRUE(disk->remove(file(kLeaderEpochFile)));
+  ASSERT_TRUE(open() && close() && open());
+  EXPECT_EQ(log->log_start(), Offset(0));
+  LeaderEpochs remote = all;
+  remote.truncate_from_end(third);
+  LogRestart::prepend_epochs(*log, remote);
+  EXPECT_TRUE(std::ranges::equal(log->leader_epochs().entries(), all.entries()));
+}
+
+TEST_F(TieredLogTest, ASegmentThatKafkaHasDeletedLocallyIsNotDamage) {
+  ASSERT_TRUE(close());
+  for (const std::string_view suffix : kSegmentSuffixes)
+    ASSERT_TRUE(disk->remove_all(file(offset_file_name(Offset(0), suffix))));
+  ASSERT_TRUE(open(kTieredLogEnd, true));
+  EXPECT_FALSE(log->damage().any());
+  EXPECT_TRUE(log->is_remote(Offset(0)));
+}
+
+TEST_F(TieredLogTest, ACrashInARestartLeavesTheOldLogOrTheNewOne) {
+  const auto images = std::make_shared<std::vector<std::unique_ptr<sim::SimFileSystem>>>();
+  disk->observe([this, images](sim::DiskCall, const std::string&) {
+    images->push_back(disk->clone(1));
+    for (int i = 0; i < 3; ++i) images->push_back(disk->after_power_loss(images->size()));
+  });
+  ASSERT_TRUE(detached([&](Log& old) { return LogRestart::run(old, remote_state(), now); }));
+  expect_restarted(*log);
+  std::set<Offset> ends;
+  for (auto& image : *images) {
+    SCOPED_TRACE(image->tree());
+    Fixture after(std::move(image));
+    after.options = options;
+    ASSERT_TRUE(after.open(kTieredLogEnd));
+    ends.insert(after.log->log_end());
+    after.log->log_end() == kTieredLogEnd ? after.check() : expect_restarted(*after.log);
+    ASSERT_FALSE(HasFailure() || after.disk->tree().contains("restart-"));
+  }
+  EXPECT_EQ(ends, (std::set{kTieredLogEnd, kRestartOffset}));
+}
+
+TEST_F(TieredLogTest, ARestartThatAShortageInterruptsCanBeRepeated) {
+  const LogRestart::State state = remote_state();
+  for (int64_t calls = 0;; ++calls) {
+    Fixture copy(disk->clone(1));
+    copy.options = options;
+    ASSERT_TRUE(copy.open(kTieredLogEnd));
+    copy.disk->observe([&files = *copy.disk, left = calls](sim::DiskCall, const std::string&) mutable {
+      if (left-- == 0) files.set_out_of_descriptors("no path");
+    });
+    const auto restart = [&](Log& old) { return LogRestart::run(old, state, now); };
+    if (copy.detached(restart)) break;
+    copy.disk->clear_faults();
+    ASSERT_TRUE(copy.detached(restart)) << calls;
+    expect_restarted(*copy.log);
+    ASSERT_TRUE(copy.open(kTieredLogEnd));
+    expect_restarted(*copy.log);
+  }
+}
+
+TEST_F(TieredLogTest, AnInterruptedRestartIsDroppedIfTheLogHasMovedOn) {
+  ASSERT_TRUE(close());
+  for (const Offset start : {Offset(100), kRestartOffset}) {  // the second has another lineage
+    ASSERT_TRUE(disk->replace(file("restart-" + offset_file_name(start, ".producers")),
+                              as_bytes(format_producer_snapshot(ProducerState()))));
+    ASSERT_TRUE(disk->replace(file("restart-" + offset_file_name(start, ".epochs")),
+                              as_bytes(std::string("0\n1\n1 0\n"))));
+  }
+  ASSERT_TRUE(open(kTieredLogEnd, true));
+  EXPECT_EQ(log->log_end(), kTieredLogEnd);
+  check();
+}
+
+TEST_F(TieredLogTest, OnlyFlushedAndIntactSegmentsAreOffered) {
+  const auto closed = ClosedSegments::list(*log, Offset(0));
+  ASSERT_TRUE(log->roll(now));
+  EXPECT_EQ(ClosedSegments::list(*log, Offset(0)).size(), closed.size());
+  ASSERT_TRUE(flush());
+  EXPECT_EQ(ClosedSegments::list(*log, Offset(0)).back().end, kTieredLogEnd);
+  log->damage().set_bad_indexes(third, true);
+  EXPECT_EQ(ClosedSegments::list(*log, Offset(0)).back().end, third);
+  ASSERT_TRUE(detached([&](Log& cut) { return cut.truncate_to(third - 2, now); }));
+  EXPECT_TRUE(ClosedSegments::is_current(*log, closed[0]));
+  EXPECT_FALSE(ClosedSegments::is_current(*log, closed[1]));
+}
+
+TEST_F(TieredLogTest, AnExportRebuildsADamagedSnapshot) {
+  const ClosedSegment second = ClosedSegments::list(*log, Offset(0))[1];
+  const std::string path = file(offset_file_name(third, kSnapshotSuffix));
+  const std::string intact = *disk->read_whole(path);
+  disk->flip_bit(path, 12);
+  const auto exported = ClosedSegments::prepare_export(*log, second).run(now);
+  ASSERT_TRUE(exported) << exported.error().message;
+  EXPECT_EQ(exported->producer_snapshot, intact);
+  EXPECT_EQ(exported->offset_index,
+            *disk->read_whole(file(offset_file_name(second.base, kOffsetIndexSuffix))));
+  EXPECT_EQ(exported->epochs.earliest()->start, Offset(0));
+  EXPECT_EQ(exported->epochs.latest()->start, third - 2);
+  EXPECT_EQ(exported->segment.newest_ms, 1001);
+}
+
+}  // namespace
+}  // namespace moldau::test
