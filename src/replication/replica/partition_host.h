@@ -1,6 +1,7 @@
 // PartitionHost: what the partitions of a lane share. Owner: the lane. They hold it: a partition may outlive its lane's
 // table by a work in the pool.
 #pragma once
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -64,7 +65,8 @@ struct PartitionHost {
   // A partition that is or was tiered has a new role, new options, a new log start offset or a segment to upload, or it retires.
   // The partition is in the middle of that change, so look at it in a later task.
   std::function<void(const TopicPartition&)> on_tier_event{};
-  bool start_at_pending_upload = false;  // follower.fetch.last.tiered.offset.enable
+  // follower.fetch.last.tiered.offset.enable. Any lane may use it.
+  std::atomic<bool> start_at_pending_upload{false};
 
   // ---- with other brokers
   std::shared_ptr<const BrokerView> brokers = std::make_shared<NoBrokers>();
