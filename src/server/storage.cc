@@ -6,6 +6,7 @@
 #include <map>
 #include <tuple>
 
+#include "config/tier/tier_options.h"
 #include "io/ip_address.h"
 #include "metadata/image_replay.h"
 #include "raft/driver/raft_directory.h"
@@ -204,8 +205,9 @@ Status check_storage(io::FileSystem& files, const NodeOptions& options, config::
   if (metadata && own_replicas) *own_replicas = std::move(metadata->replicas);
   if (metadata && own_config) *own_config = metadata->node_configs[std::to_string(options.node_id.value)];
   // First, because the node may still start after UNSUPPORTED_VERSION.
-  for (const std::string& root : options.log_dirs)
-    TRY(check_no_tiered_logs(files, root, metadata ? metadata->tiered_topics : std::nullopt));
+  if (!config::is_tiering_enabled(options.given))
+    for (const std::string& root : options.log_dirs)
+      TRY(check_no_tiered_logs(files, root, metadata ? metadata->tiered_topics : std::nullopt));
   const auto properties = load_meta_properties(files, options.metadata_log_dir, configured_identity(options));
   if (!properties || !*properties) return {};  // new, or damaged: open_storage decides
   TRY_ASSIGN(const StoredMetadata stored, std::move(metadata));

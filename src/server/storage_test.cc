@@ -134,10 +134,12 @@ class TieredStorageTest : public StorageTest {
   }
 };
 
-TEST_F(TieredStorageTest, ALogWithRemoteRecordsIsRefused) {
+TEST_F(TieredStorageTest, ALogWithRemoteRecordsNeedsAStore) {
   write_metadata({"TRUE"});
   EXPECT_TRUE(refusal_with_log_start(40).starts_with("/b/t-0 has offsets 40 to 99 only in tiered storage"));
   EXPECT_EQ(refusal_with_log_start(100), "");
+  options_.given["remote.log.storage.system.enable"] = "true";
+  EXPECT_EQ(refusal_with_log_start(40), "");
 }
 
 TEST_F(TieredStorageTest, AStaleCheckpointOfAnOrdinaryLogIsAccepted) {

@@ -42,11 +42,9 @@ Status check_no_tiered_logs(io::FileSystem& files, const std::string& root,
     const Offset local = first_local_offset(files, directory);
     if (local <= start) continue;
     return invalid_config(fmt::format(
-        "{} has offsets {} to {} only in tiered storage, which Moldau does not support. No file "
-        "was changed. Start "
-        "Apache Kafka on this directory again; moldau migrate check then lists the tiered topics "
-        "and how to turn "
-        "tiered storage off. Or, if another replica has the partition, move this directory out of log.dirs",
+        "{} has offsets {} to {} only in tiered storage, but this node has no remote store. No file was "
+        "changed. Set remote.log.storage.system.enable=true and the store's rsm.config.* keys. Or, if "
+        "another replica has the partition, move this directory out of log.dirs",
         directory, start.value, local.value - 1));
   }
   return {};

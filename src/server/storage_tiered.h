@@ -1,5 +1,5 @@
-// Refuses logs whose oldest records Apache Kafka has moved to tiered storage (KIP-405). Loading such a log would raise its
-// start offset to the first local segment, and Kafka deletes remote segments below the start offset.
+// For a node without a remote store: refuses logs whose oldest records are only in tiered storage (KIP-405). As their leader, the
+// node could not serve those records.
 #pragma once
 #include <optional>
 #include <set>
