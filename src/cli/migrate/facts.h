@@ -18,6 +18,7 @@ struct BrokerFacts {
   ConfigProblems config;                  // of the settings that it runs with
   std::vector<std::string> dynamic_keys;  // set for this broker while it runs
   bool verifies_clients = false;          // a listener asks for client certificates
+  bool tiers = false;
 };
 
 // From a node's properties file, and the metadata log that it names.

@@ -102,8 +102,22 @@ class Judge {
           {command("moldau features downgrade", fmt::format("{}", fmt::join(options, " ")))});
   }
 
+  bool can_read_remote_segments() const {
+    return std::ranges::all_of(facts_.brokers, [](const BrokerFacts& broker) {
+      return broker.tiers && std::ranges::none_of(broker.config.errors, [](const std::string& error) {
+               return error.contains(".manager.class.name");
+             });
+    });
+  }
+
   void check_tiered_topics() {
     if (facts_.tiered_topics.empty()) return;
+    if (can_read_remote_segments())
+      return warn("tiered_topics",
+                  fmt::format("These topics have remote segments: {}. This check does not open the store, so "
+                              "run `moldau tier check` with each broker's file. Moldau cannot read segments "
+                              "that the plugin has encrypted.",
+                              some_of(facts_.tiered_topics)));
     std::vector<std::string> commands;
     commands.reserve(facts_.tiered_topics.size());
     for (const std::string& topic : facts_.tiered_topics)
@@ -111,12 +125,13 @@ class Judge {
                                  fmt::format("--alter --entity-type topics --entity-name {} --add-config "
                                              "remote.storage.enable=false,remote.log.delete.on.disable=true",
                                              shell_word(topic))));
-    block(
-        "tiered_topics",
-        fmt::format("Moldau cannot read the remote segments of these topics: {}. Turning tiered storage off "
-                    "DELETES those segments, so first copy the records that you need to another topic.",
-                    some_of(facts_.tiered_topics)),
-        std::move(commands));
+    block("tiered_topics",
+          fmt::format(
+              "Moldau cannot read the remote segments of these topics: {}. Every broker needs tiered storage "
+              "enabled, with Aiven's plugin and Kafka's own metadata manager. Turning tiered storage off "
+              "DELETES those segments, so first copy the records that you need to another topic.",
+              some_of(facts_.tiered_topics)),
+          std::move(commands));
   }
 
   // Nodes usually share most settings, so each message appears once, with all its sources.

@@ -78,8 +78,19 @@ TEST(MigrationFindingsTest, AFailedLookupBlocks) {
   EXPECT_EQ(only_blocker(facts).message, "Could not read the groups: CLUSTER_AUTHORIZATION_FAILED");
 }
 
+TEST(MigrationFindingsTest, TieredTopicsBlockOnlyWithAnotherPlugin) {
+  MigrationFacts facts = ready_cluster();
+  facts.tiered_topics = {"archive"};
+  facts.brokers = {{.id = 1, .tiers = true}};
+  EXPECT_TRUE(judge_migration(facts).blockers.empty());
+  EXPECT_EQ(judge_migration(facts).warnings.at(0).check, "tiered_topics");
+  facts.brokers[0].config.errors = {"remote.log.storage.manager.class.name=Other: unsupported"};
+  EXPECT_EQ(judge_migration(facts).blockers.at(0).check, "tiered_topics");
+}
+
 TEST(MigrationFindingsTest, AMessageNamesTenItemsAndTheCommandsCoverAll) {
   MigrationFacts facts = ready_cluster();
+  facts.brokers = {{.id = 1, .tiers = false}};
   for (int i = 0; i < 25; ++i) facts.tiered_topics.push_back("t" + std::to_string(i));
   const Finding finding = only_blocker(facts);
   EXPECT_TRUE(finding.message.contains("t9 and 15 more")) << finding.message;

@@ -74,6 +74,8 @@ class FactReader {
       if (!dynamic && entry.source != config::Source::kStaticBroker) continue;
       if (dynamic) broker.dynamic_keys.push_back(entry.name);
       if (entry.value) settings[entry.name] = *entry.value;
+      if (entry.name == "remote.log.storage.system.enable")
+        broker.tiers = config::parse_boolean(entry.value.value_or("")) == true;
       if (entry.name.ends_with("ssl.client.auth") &&
           !equal_ignoring_case(entry.value.value_or("none"), "none"))
         broker.verifies_clients = true;
