@@ -22,10 +22,14 @@ std::string leader_note_key(std::string_view prefix, const NamedPartition& parti
 std::string format_leader_note(const LeaderNote& note) {
   json::Object configs;
   for (const auto& [key, value] : note.configs) configs[key] = value;
+  json::Array lineage;
+  for (const EpochEntry& entry : note.lineage)
+    lineage.push_back(json::Object{{"epoch", entry.epoch.value}, {"start_offset", entry.start.value}});
   return json::serialize(json::Object{{"leader_epoch", note.epoch.value},
                                       {"log_start_offset", note.log_start.value},
                                       {"partition_count", note.partition_count},
                                       {"replication_factor", note.replication_factor},
+                                      {"leader_epochs", std::move(lineage)},
                                       {"configs", std::move(configs)}});
 }
 
@@ -44,6 +48,15 @@ Result<LeaderNote> parse_leader_note(std::string_view text) {
     const auto value = json::as_string(&entry.value());
     if (!value) return fail(ErrorCode::kCorruptMessage, "a configuration value is not a string");
     note.configs[std::string(entry.key())] = *value;
+  }
+  for (const json::Value& entry : json::elements(json::find(&root, "leader_epochs"))) {
+    const EpochEntry last =
+        note.lineage.empty() ? EpochEntry{kNoLeaderEpoch, Offset(-1)} : note.lineage.back();
+    const EpochEntry next{LeaderEpoch(json::as_integer<int32_t>(json::find(&entry, "epoch")).value_or(-1)),
+                          Offset(json::as_integer<int64_t>(json::find(&entry, "start_offset")).value_or(-1))};
+    if (next.epoch <= last.epoch || next.start <= last.start)
+      return fail(ErrorCode::kCorruptMessage, "the leader epochs do not rise");
+    note.lineage.push_back(next);
   }
   return note;
 }

@@ -15,6 +15,8 @@ struct LeaderNote {
   int32_t partition_count = 1;
   int32_t replication_factor = 1;
   std::map<std::string, std::string> configs;  // set on the topic itself
+  std::vector<EpochEntry>
+      lineage{};  // the leader's; it shows which segments an unclean election has discarded
 
   bool operator==(const LeaderNote&) const = default;
 };

@@ -41,7 +41,17 @@ class RestorePlanner {
   };
   struct Found {
     Offset log_start{0};
+    bool noted = false;
+    std::vector<EpochEntry> noted_lineage;
     std::vector<Candidate> segments;
+
+    // By an unclean election whose leader has uploaded nothing since.
+    bool has_discarded_end(const RemoteSegment& segment) const {
+      const Offset end = segment.end_offset;
+      return !noted_lineage.empty() && end >= noted_lineage.front().start &&
+             *segment.epoch_at(end) < noted_lineage.back().epoch &&
+             segment.agrees_until(noted_lineage, end) <= end;
+    }
   };
   using Object = BucketReader::Listing::value_type;
 
@@ -82,7 +92,7 @@ class RestorePlanner {
       const auto number = std::from_chars(key.data() + folder.size(), key.data() + key.size(), index);
       if (index < 0 || *number.ptr != '/') return {};
       TRY_ASSIGN(LeaderNote note, parse_leader_note(text));
-      found_[PartitionId(index)].log_start = note.log_start;
+      found_[PartitionId(index)] = {note.log_start, true, note.lineage, {}};
       plan_.highest_epoch = std::max(plan_.highest_epoch, note.epoch);
       count = std::max(count, note.partition_count);
       newest = std::max(newest, object.second.modified_ms);
@@ -132,8 +142,9 @@ class RestorePlanner {
     std::ranges::sort(found.segments, {}, [](const Candidate& c) {
       return std::tuple(c.segment.epoch_at(c.segment.end_offset), c.segment.end_offset, c.segment.id);
     });
-    for (; !found.segments.empty(); found.segments.pop_back()) {
-      const Candidate& newest = found.segments.back();
+    for (auto at = found.segments.end(); at != found.segments.begin();) {
+      const Candidate& newest = *--at;
+      if (found.has_discarded_end(newest.segment)) continue;
       const std::string key = object_key(prefix_, name, newest.segment, ObjectKind::kIndexes);
       const auto range = [&](const ObjectSpan& span) {
         return BucketReader::Range{key, {span.position, std::clamp<int64_t>(span.size, 1, kMaxStateBytes)}};
@@ -143,6 +154,7 @@ class RestorePlanner {
       const Status taken = take_end_state(newest.segment, contents[0], contents[1], partition);
       if (taken) break;
       plan_.damage.push_back(key + ": " + taken.error().message);
+      at = found.segments.erase(at);
     }
     return {};
   }
@@ -179,12 +191,14 @@ class RestorePlanner {
          next = table.covered_until(lineage, partition.start)) {
       const auto first = table.first_covered(lineage, next);
       ASSERT(first.has_value(), "contiguous: the newest segment has the last offset");
-      if (next != found.log_start) partition.gaps.push_back({next, *first - int64_t{1}});
+      if (*first > next && (found.noted || next != found.log_start))
+        partition.gaps.push_back({next, *first - int64_t{1}});
       partition.start = *first;
     }
     table.for_each_finished(partition.start, [&](const RemoteSegment& segment) {
       const Offset from = std::max(segment.start_offset, partition.start);
-      if (segment.agrees_until(lineage, from) > from) partition.segments.push_back(segment);
+      if (from < partition.end && segment.agrees_until(lineage, from) > from)
+        partition.segments.push_back(segment);
       return true;
     });
     partition.epochs = epochs_between(lineage, partition.start, partition.end - int64_t{1});

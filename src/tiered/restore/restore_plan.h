@@ -2,7 +2,7 @@
 //
 // Invariants
 //   contiguous   Complete segments of one lineage, that of the newest manifest, cover a partition from its start to its end.
-//   no revival   No offset below the log start offset of the newest leader note is restored.
+//   no revival   No record is restored that the newest leader note shows as deleted or discarded.
 //   repeatable   The same objects give the same plan, so that an interrupted restore can continue.
 #pragma once
 #include <functional>
@@ -50,7 +50,7 @@ struct PartitionRestore {
   std::vector<EpochEntry> epochs;
   std::vector<RemoteSegment> segments;             // by end offset
   std::vector<OpenTransaction> open_transactions;  // at `end`
-  std::vector<OffsetGap> gaps;                     // between segments; `start` is after the last
+  std::vector<OffsetGap> gaps;                     // `start` is after the last
 };
 
 struct RestorePlan {
