@@ -106,6 +106,7 @@ std::shared_ptr<const TopicAccess> Access::topic_changes() const {
   topics->alter = [access = *this](std::string_view topic) {
     return access.allows(kAlter, ResourceType::kTopic, topic);
   };
+  topics->restore = [access = *this](std::string_view /*topic*/) { return access.allows_on_cluster(kAlter); };
   topics->describe_configs = [access = *this](std::string_view topic) {
     return access.allows_quietly(kDescribeConfigs, ResourceType::kTopic, topic);
   };

@@ -4,14 +4,17 @@
 #include <map>
 #include <set>
 
+#include "config/value.h"
 #include "controller/state/quorum_opt_in.h"
 #include "controller/state/tiered_configs.h"
 #include "controller/state/topic_configs.h"
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"
+#include "metadata/backup/topic_restore.h"
 #include "metadata/topic_names.h"
 #include "protocol/metadata/clear_elr_record.h"
 #include "protocol/metadata/config_record.h"
+#include "protocol/metadata/producer_ids_record.h"
 #include "protocol/metadata/topic_record.h"
 
 namespace moldau {
@@ -106,6 +109,8 @@ class Creation {
     TopicConfigs configs;
     std::string nulls;
     for (const auto& config : topic.configs) {
+      // A restore names the key, so that a controller that would ignore the tagged field refuses the topic.
+      if (config.name == kRestoringKey && is_restore(topic)) continue;
       if (config.value)
         configs[std::string(config.name)] = std::string(*config.value);
       else
@@ -119,19 +124,92 @@ class Creation {
   }
 
   Status create(const CreateTopicsRequest::CreatableTopic& topic) {
+    if (is_restore(topic)) {
+      TRY(check_restore(topic));
+      if (topic.restore.finish || view_.image.topic(topic.restore.topic_id)) return continue_restore(topic);
+    }
     TRY(check_name(topic.name));
     TRY_ASSIGN(const TopicConfigs configs, check_configs(topic));
-    TRY_ASSIGN(const std::vector<PartitionRegistration> partitions,
+    if (is_restore(topic) && !is_tiered(configs))
+      return invalid_config("A restored topic needs remote.storage.enable=true.");
+    TRY_ASSIGN(std::vector<PartitionRegistration> partitions,
                assign_new_topic(view_, topic, configs, random_));
     TRY(validate_quorum_opt_in(view_, {ConfigType::kTopic, topic.name}, configs));
     TRY(validate_quorum_acks(configs, view_.image, partitions.front().replicas.size()));
-    if (plan_.records.size() + 1 + configs.size() + partitions.size() > kMaxRecordsPerPlan)
+    if (plan_.records.size() + (is_restore(topic) ? 4 : 1) + configs.size() + partitions.size() >
+        kMaxRecordsPerPlan)
       return too_many_records();
     TRY(access_.charge(partitions.size()));
-    const Uuid id = new_topic_id();
+    const Uuid id = is_restore(topic) ? topic.restore.topic_id : new_topic_id();
+    if (is_restore(topic))
+      for (PartitionRegistration& partition : partitions)
+        partition.leader_epoch = LeaderEpoch(topic.restore.leader_epoch);
     add_records(topic.name, id, configs, partitions);
+    if (is_restore(topic)) begin_restore(topic);
     add_result(topic.name, id, configs, partitions);
     return {};
+  }
+
+  static bool is_restore(const CreateTopicsRequest::CreatableTopic& topic) {
+    return !topic.restore.topic_id.is_zero();
+  }
+
+  static bool is_tiered(const TopicConfigs& configs) {
+    const auto enable = configs.find("remote.storage.enable");
+    return enable != configs.end() && config::parse_boolean(enable->second) == true;
+  }
+
+  Status check_restore(const CreateTopicsRequest::CreatableTopic& topic) const {
+    if (!TopicAccess::allows(access_.restore, topic.name))
+      return fail(ErrorCode::kClusterAuthorizationFailed, "A restore needs ALTER on the cluster.");
+    if (request_.topics.size() > 1)
+      return fail(ErrorCode::kInvalidRequest, "A restore needs a request of its own.");
+    if (topic.restore.topic_id.is_reserved() || topic.restore.leader_epoch < 0 ||
+        topic.restore.leader_epoch > INT32_MAX / 2 || topic.restore.next_producer_id > INT64_MAX / 2)
+      return fail(ErrorCode::kInvalidRequest,
+                  "The topic id, leader epoch or producer id to restore is out of range.");
+    Status ready;
+    view_.image.brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
+      if (!broker.features.contains(kTieredStoreFeature))  // it would lead an empty log
+        ready = fail(ErrorCode::kInvalidRequest,
+                     "A restore needs Moldau with tiered storage on every broker. Broker " +
+                         std::to_string(id.value) + " lacks it.");
+    });
+    return ready;
+  }
+
+  void begin_restore(const CreateTopicsRequest::CreatableTopic& topic) {
+    set_restoring(topic.name, "true");
+    if (topic.restore.next_producer_id > view_.image.next_producer_id().value_or(0))
+      plan_.records.add(
+          protocol::ProducerIdsRecord{
+              .broker_id = -1, .broker_epoch = -1, .next_producer_id = topic.restore.next_producer_id},
+          0);
+  }
+
+  // The request that begins a restore and the one that finishes it may both be repeated.
+  Status continue_restore(const CreateTopicsRequest::CreatableTopic& topic) {
+    const TopicImage* existing = view_.image.topic(topic.restore.topic_id);
+    if (!existing) return fail(ErrorCode::kUnknownTopicId, "The topic was deleted during its restore.");
+    const bool restoring = is_restoring(view_.image, topic.name);
+    if (existing->name != topic.name || (!restoring && !topic.restore.finish))
+      return fail(
+          ErrorCode::kTopicAlreadyExists,
+          "Topic '" + existing->name + "' has this id and is in service. Nothing is left to restore.");
+    if (restoring && topic.restore.finish) set_restoring(topic.name, std::nullopt);
+    CreatableTopicResult& result = plan_.response.topics.emplace_back();
+    result.name = topic.name;
+    result.topic_id = existing->id;
+    result.error_message = std::nullopt;
+    return {};
+  }
+
+  void set_restoring(std::string_view topic, std::optional<std::string_view> value) {
+    plan_.records.add(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(ConfigType::kTopic),
+                                             .resource_name = topic,
+                                             .name = kRestoringKey,
+                                             .value = value},
+                      0);
   }
 
   Uuid new_topic_id() {

@@ -1,6 +1,6 @@
 // CreateTopics (versions 2-7): names, configurations, assignments, records. The state machines' steps in it:
 // NonExistent → New by Topic and Config records, New → Online by the Partition record, which has leader and
-// ISR already.
+// ISR already. With the tagged field `restore`, the request gives the topic id and the leader epoch.
 //
 // Invariants
 //   T1  all topics of a request share one batch; a topic with an error adds nothing to it

@@ -4,6 +4,7 @@
 #include "controller/state/quorum_opt_in.h"
 #include "controller/state/tiered_configs.h"
 #include "controller/testdata/controller_requests.h"
+#include "metadata/backup/topic_restore.h"
 #include "metadata/safety_version.h"
 #include "protocol/metadata/topic_record.h"
 
@@ -66,6 +67,38 @@ TEST_F(OtherReleases, TieringNeedsAStoreOnEveryMoldauBroker) {
   EXPECT_TRUE(refusal().starts_with("Broker 1 runs a release"));
   register_broker(1, 0);
   EXPECT_EQ(refusal(), "");
+}
+
+TEST_F(OtherReleases, ARestoreNeedsMoldauBrokersAndCanBeRepeated) {
+  protocol::CreateTopicsRequest request;
+  request.topics.push_back({.name = "t",
+                            .num_partitions = 1,
+                            .replication_factor = 1,
+                            .configs = {{"remote.storage.enable", "true"}, {kRestoringKey, "true"}},
+                            .restore = {{7, 7}, 50, 9000}});
+  const auto send = [&] {
+    auto plan = plan_create_topics(cluster_.view(), request, {}, cluster_.random);
+    EXPECT_TRUE(cluster_.apply(*plan));
+    return static_cast<ErrorCode>(plan->response.topics.front().error_code);
+  };
+  register_broker(1, 0);
+  EXPECT_EQ(send(), ErrorCode::kInvalidRequest);
+  write(protocol::RegisterBrokerRecord{.broker_id = 1,
+                                       .broker_epoch = 2,
+                                       .features = {{kMoldauFeature, 0, kMoldauVersionWithTiering},
+                                                    {kTieredStoreFeature, 0, 1}},
+                                       .fenced = false},
+        3);
+  for (const bool finish : {false, false, true, true}) {
+    request.topics.front().restore.finish = finish;
+    ASSERT_EQ(send(), ErrorCode::kNone);
+    test::set_config(cluster_, "t", kRestoringKey, "true");
+    EXPECT_EQ(is_restoring(cluster_.image(), "t"), !finish);
+  }
+  EXPECT_EQ(cluster_.image().partition({{7, 7}, PartitionId(0)})->leader_epoch.value, 50);
+  EXPECT_EQ(cluster_.image().next_producer_id(), 9000);
+  request.topics.front().restore.finish = false;
+  EXPECT_EQ(send(), ErrorCode::kTopicAlreadyExists);
 }
 
 TEST_F(OtherReleases, KafkaGetsAnErrorForADeferredDirectoryReport) {

@@ -15,6 +15,7 @@ struct TopicAccess {
   Test describe_configs;
   Test remove;
   Test alter;
+  Test restore;
   // Charges partitions that are about to be created or deleted to the sender's quota. Empty: it has none.
   using Mutate = std::function<Status(int64_t partitions)>;
   Mutate mutate;

@@ -12,6 +12,9 @@ inline constexpr std::string_view kConsumerOffsetsTopic = "__consumer_offsets";
 inline constexpr std::string_view kTransactionStateTopic = "__transaction_state";
 inline constexpr std::string_view kShareGroupStateTopic = "__share_group_state";
 
+// The topic configuration that marks an unfinished restore (metadata/backup/topic_restore.h).
+inline constexpr std::string_view kRestoringKey = "moldau.restoring";
+
 bool is_legal_topic_name(std::string_view name);
 // INVALID_TOPIC_EXCEPTION with Kafka's sentence.
 Status validate_topic_name(std::string_view name);

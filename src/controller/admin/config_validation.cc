@@ -3,6 +3,7 @@
 #include "config/value.h"
 #include "controller/admin/group_configs.h"
 #include "controller/state/tiered_configs.h"
+#include "metadata/backup/topic_restore.h"
 #include "metadata/topic_names.h"
 
 namespace moldau {
@@ -11,6 +12,9 @@ namespace {
 Status check_topic(const ControllerView& view, std::string_view name, const TopicConfigs& values) {
   if (name.empty()) return invalid_request("Default topic resources are not allowed.");
   TRY(validate_topic_name(name));
+  if (is_restoring(view.image, name))
+    return invalid_config(
+        "The topic is being restored. If `moldau topic restore` was interrupted, run it again.");
   TRY(validate_topic_configs(values, view.options));
   TRY(validate_tiered_configs(name, values, view.image, view.options));
   if (view.image.topic(name)) return {};

@@ -4,10 +4,9 @@
 #include <string_view>
 
 #include "metadata/cluster_image.h"
+#include "metadata/topic_names.h"
 
 namespace moldau {
-
-inline constexpr std::string_view kRestoringKey = "moldau.restoring";
 
 inline bool is_restoring(const ClusterImage& image, std::string_view topic) {
   return image.config(ConfigType::kTopic, topic, kRestoringKey) != nullptr;
