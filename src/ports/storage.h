@@ -2,6 +2,7 @@
 #pragma once
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -9,6 +10,16 @@
 #include "protocol/reports.h"
 
 namespace moldau::ports {
+
+// Where the replicas of a restored partition begin.
+struct RestoredLog {
+  TopicPartition id;
+  Offset start, end;  // of the remote records
+  std::vector<OffsetAndEpoch> epochs;
+  std::vector<std::pair<ProducerId, Offset>> open_transactions;  // by first offset
+  LeaderEpoch marker_epoch;                                      // of the markers that abort them
+  WallMs marker_timestamp = 0;
+};
 
 struct StorageRequest {
   StorageAction action = StorageAction::kDescribe;
@@ -18,6 +29,7 @@ struct StorageRequest {
   int64_t bytes_per_second = 0;     // for kScrub
   Offset first{0}, last{0};         // for kSkip, as the next
   bool force = false;
+  std::vector<RestoredLog> restored_logs = {};  // for kRestore
 };
 
 class StoragePort {

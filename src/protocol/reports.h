@@ -23,6 +23,7 @@ enum class StorageAction : int8_t {
   kScrub = 2,
   kCancelScrub = 3,
   kSkip = 4,
+  kRestore = 10,  // starts the logs in `restored_logs`; the report is empty
 };
 
 }  // namespace moldau

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "admin/storage/restored_logs.h"
 #include "config/value.h"
 #include "metadata/backup/cleanup_pause.h"
 #include "replication/logs/lane_survey.h"
@@ -140,6 +141,14 @@ void StorageService::execute(const ports::StorageRequest& request, OnReport done
       return done(
           fail(ErrorCode::kBrokerIdNotRegistered, "it is not among the controllers that look for damage"));
     return peers_.send(target->second, request, std::move(done));
+  }
+  if (request.action == StorageAction::kRestore) {
+    if (!parts_.partitions) return done(fail(ErrorCode::kInvalidRequest, "it is not a broker"));
+    return start_restored_logs(home_, *parts_.partitions, *parts_.image(), request.restored_logs,
+                               [done = std::move(done)](const Status& started) mutable {
+                                 if (!started) return done(std::unexpected(started.error()));
+                                 done(health::StorageReport());
+                               });
   }
   if (request.action == StorageAction::kSkip) return skip(request, std::move(done));
   if (request.action == StorageAction::kCancelScrub) scrubber_.cancel_request();

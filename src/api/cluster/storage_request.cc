@@ -7,6 +7,8 @@ namespace {
 
 // Other nodes describe for their health probes, and brokers forward scrubs to controllers. Neither ever skips.
 bool authorize_storage_request(const Services& services, Call& call, const ports::StorageRequest& request) {
+  if (request.action == StorageAction::kRestore)
+    return require(services, call, AclOperation::kAlter, ResourceType::kCluster, kClusterResource);
   const bool skips = request.action == StorageAction::kSkip;
   if (!skips && Access(services, call).allows_on_cluster_quietly(AclOperation::kClusterAction)) return true;
   const auto needed =
@@ -22,6 +24,9 @@ Status check_storage_request(const ports::StorageRequest& request) {
     case StorageAction::kScrub:
       if (request.bytes_per_second > 0) return {};
       return fail(ErrorCode::kInvalidRequest, "The rate of a scrub must be positive.");
+    case StorageAction::kRestore:
+      if (request.controller == kNoBroker) return {};
+      return fail(ErrorCode::kInvalidRequest, "A controller has no partitions.");
     case StorageAction::kSkip:
       if (request.controller != kNoBroker)
         return fail(ErrorCode::kInvalidRequest, "A controller has no partitions.");
@@ -33,6 +38,19 @@ Status check_storage_request(const ports::StorageRequest& request) {
               "Unknown storage action " + std::to_string(std::to_underlying(request.action)));
 }
 
+ports::RestoredLog restored_log_of(const protocol::DescribeClusterRequest::RestoredLog& given) {
+  ports::RestoredLog log{.id = {given.topic_id, PartitionId(given.partition_index)},
+                         .start = Offset(given.start_offset),
+                         .end = Offset(given.end_offset),
+                         .marker_epoch = LeaderEpoch(given.marker_epoch),
+                         .marker_timestamp = given.marker_timestamp};
+  for (const auto& entry : given.epochs)
+    log.epochs.push_back({Offset(entry.start_offset), LeaderEpoch(entry.leader_epoch)});
+  for (const auto& open : given.open_transactions)
+    log.open_transactions.emplace_back(ProducerId(open.producer_id), Offset(open.first_offset));
+  return log;
+}
+
 }  // namespace
 
 void handle_storage_request(Services& services, Call call, const protocol::DescribeClusterRequest& request) {
@@ -42,6 +60,7 @@ void handle_storage_request(Services& services, Call call, const protocol::Descr
                                given.bytes_per_second,        Offset(given.first_offset),
                                Offset(given.last_offset),     given.force};
   if (!authorize_storage_request(services, call, wanted)) return;
+  for (const auto& log : request.restored_logs) wanted.restored_logs.push_back(restored_log_of(log));
   if (const Status valid = check_storage_request(wanted); !valid) return call.refuse_whole(valid.error());
   if (!services.storage)
     return call.refuse_whole({ErrorCode::kInvalidRequest, "This node does not report damage."});

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "metadata/backup/topic_restore.h"
 #include "replication/driver/assignment_step.h"
 
 namespace moldau {
@@ -26,6 +27,7 @@ Assignment::Part Assignment::part_of(const ClusterImage& image, const TopicParti
   Part part{.term = term_of(partition), .leader = partition.leader, .topic = image.topic(id.topic_id)->name};
   if (partition.has_leader() && partition.isr.contains(p_.self)) log_ends_.forget_shortfall(id);
   part.member = partition.is_member(p_.self);
+  if (is_restoring(image, part.topic)) part.leader = kNoBroker;
   if (part.leader == p_.self) {
     part.term.offline = replicas_that_cannot_join(image, partition);
     return part;
@@ -35,7 +37,7 @@ Assignment::Part Assignment::part_of(const ClusterImage& image, const TopicParti
     if (const RegisteredListener* listener = leader->listener(p_.following.listener))
       part.at = io::Endpoint{listener->host, listener->port};
   }
-  if (!partition.has_leader())
+  if (part.leader.value < 0)
     part.fetches = false;
   else if (shutting_down_)
     part.fetches = partition.isr.contains(p_.self);
