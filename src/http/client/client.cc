@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "io/connect_error.h"
 
 namespace moldau::http {
 
@@ -130,8 +131,8 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
     if (const Status ended = parser_.put_end(); !ended)
       return give_up({ended.error().code == ErrorCode::kNetworkException ? kIncomplete : kNotHttp,
                       ended.error().message, error});
-    if (error.kind == io::IoError::Kind::kDenied)
-      return give_up({kIncomplete, error.message, error});  // a TLS error ends no body
+    if (!io::is_end_of_stream(error))
+      return give_up({kIncomplete, error.message, error});  // a reset or a TLS error ends no body
     succeed();
   }
 

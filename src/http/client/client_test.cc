@@ -34,14 +34,17 @@ class HttpClientTest : public ::testing::Test {
     node_.post(std::move(task));
     world_.run_for(1s);
   }
-  // Returns what the server receives.
-  std::string send(ClientRequest request = {}, uint16_t port = 80) {
+  void start(ClientRequest request, uint16_t port = 80) {
     request.to = {"node", port};
     request.target = "/";
     result_.reset();
     run([&] {
       pending_ = client_->send(request, [this](ClientResult result) { result_ = std::move(result); });
     });
+  }
+  // Returns what the server receives.
+  std::string send(ClientRequest request = {}, uint16_t port = 80) {
+    start(std::move(request), port);
     return receive();
   }
   std::string receive() {
@@ -155,6 +158,13 @@ TEST_F(HttpClientTest, ADeadlineOrACancellationClosesTheConnection) {
   run([this] { pending_.reset(); });
   EXPECT_EQ(receive(), "closed");
   EXPECT_FALSE(result_);
+}
+
+TEST_F(HttpClientTest, AResetDoesNotEndABodyOfUnknownLength) {
+  start({});  // closing a socket with unread bytes resets the connection
+  respond("HTTP/1.1 200 OK\r\n\r\nhalf");
+  disconnect();
+  EXPECT_TRUE(failed(kIncomplete));
 }
 
 }  // namespace

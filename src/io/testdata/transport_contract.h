@@ -172,7 +172,7 @@ TYPED_TEST_P(TransportContract, ClosingDeliversWhatWasWritten) {
   });
   this->connect([&](Socket& socket) {
     read_all(socket, received, SIZE_MAX, [&](auto error) {
-      EXPECT_EQ(error->kind, IoError::Kind::kClosed);
+      EXPECT_TRUE(is_end_of_stream(*error)) << error->message;
       uint8_t byte;
       EXPECT_FALSE(this->client_->read_some({&byte, 1}).has_value()) << "it stays closed";
       reach(this->done_);
