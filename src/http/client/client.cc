@@ -78,6 +78,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
 
   void connect() {
     socket_.reset();
+    send_error_.reset();
     sent_ = 0;
     pool_->transport.connect(pool_->lane, request_.to, bind(&Exchange::on_connected));
   }
@@ -92,7 +93,10 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
     while (sent_ < output_.size()) {
       const Bytes rest = as_bytes(output_).subspan(sent_);
       const auto count = socket_->write_some(std::span(&rest, 1));
-      if (!count) return retry_or_give_up({kSend, count.error().message});
+      if (!count) {  // a server may refuse a request and close before it has read the body
+        send_error_ = {kSend, count.error().message};
+        return read();
+      }
       if (*count == 0) return socket_->when_writable(bind(&Exchange::write));
       sent_ += *count;
     }
@@ -127,7 +131,8 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
   void on_read_error(const io::IoError& error) {
-    if (received_ == 0) return retry_or_give_up({kNoResponse, error.message, error});
+    if (received_ == 0)
+      return retry_or_give_up(send_error_.value_or(ClientError{kNoResponse, error.message, error}));
     if (const Status ended = parser_.put_end(); !ended)
       return give_up({ended.error().code == ErrorCode::kNetworkException ? kIncomplete : kNotHttp,
                       ended.error().message, error});
@@ -137,7 +142,8 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
   void succeed() {
-    if (parser_.allows_reuse()) pool_->keep(request_.to, std::move(socket_));
+    if (send_error_ && parser_.response().status / 100 == 2) return give_up(*send_error_);
+    if (!send_error_ && parser_.allows_reuse()) pool_->keep(request_.to, std::move(socket_));
     finish(std::move(parser_.response()));
   }
 
@@ -163,6 +169,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
   std::string output_;
   size_t sent_ = 0;  // of output_
   uint64_t received_ = 0;
+  std::optional<ClientError> send_error_;
   bool may_retry_ = false;
 };
 

@@ -167,5 +167,17 @@ TEST_F(HttpClientTest, AResetDoesNotEndABodyOfUnknownLength) {
   EXPECT_TRUE(failed(kIncomplete));
 }
 
+TEST_F(HttpClientTest, ReadsARefusalThatInterruptsTheBody) {
+  const ClientRequest put{.method = "PUT", .body = std::string(16 << 20, 'x')};
+  start(put);
+  respond("HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno");
+  disconnect();
+  EXPECT_EQ(body(), "no");
+  start(put);
+  respond(kOk);
+  disconnect();
+  EXPECT_TRUE(failed(kSend));
+}
+
 }  // namespace
 }  // namespace moldau::http
