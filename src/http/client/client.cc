@@ -80,6 +80,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
     socket_.reset();
     send_error_.reset();
     sent_ = 0;
+    await_server();
     pool_->transport.connect(pool_->lane, request_.to, bind(&Exchange::on_connected));
   }
 
@@ -97,7 +98,11 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
         send_error_ = {kSend, count.error().message};
         return read();
       }
-      if (*count == 0) return socket_->when_writable(bind(&Exchange::write));
+      if (*count == 0) {
+        await_server();
+        return socket_->when_writable(bind(&Exchange::write));
+      }
+      stall_.cancel();
       sent_ += *count;
     }
     if (request_.streamed_bytes > 0) return request_.source(bind(&Exchange::on_part));
@@ -120,13 +125,18 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
     std::array<uint8_t, 64 << 10> space;
     const auto count = socket_->read_some(MutableBytes(space));
     if (!count) return on_read_error(count.error());
-    if (*count == 0) return socket_->when_readable(bind(&Exchange::read));
+    if (*count == 0) {
+      await_server();
+      return socket_->when_readable(bind(&Exchange::read));
+    }
+    stall_.cancel();
     received_ += *count;
     if (received_ > request_.max_response_bytes) return give_up({kTooLarge, "its response is too large"});
     if (const Status parsed = parser_.put(as_text(Bytes(space).first(*count))); !parsed)
       return give_up({parser_.is_tls_alert() ? kSpeaksTls : kNotHttp, parsed.error().message});
     Response& response = parser_.response();
     if (!request_.sink || response.status / 100 != 2 || response.body.empty()) return read_next();
+    received_ -= response.body.size();
     request_.sink(response, std::exchange(response.body, {}), bind(&Exchange::read_next));
   }
 
@@ -151,11 +161,16 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
     if (std::exchange(may_retry_, false)) return connect();
     give_up(std::move(error));
   }
+  void await_server() {
+    if (request_.stall_timeout && !stall_)
+      stall_ = pool_->lane.after(*request_.stall_timeout, bind(&Exchange::time_out));
+  }
   void time_out() { give_up({kTimeout, "it did not respond in time"}); }
   void give_up(ClientError error) { finish(std::unexpected(std::move(error))); }
 
   void finish(ClientResult result) {
     deadline_.cancel();
+    stall_.cancel();
     socket_.reset();
     std::exchange(done_, nullptr)(std::move(result));
   }
@@ -164,7 +179,7 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
   ClientRequest request_;
   Done done_;
   ResponseParser parser_;
-  io::Timer deadline_;
+  io::Timer deadline_, stall_;
   std::unique_ptr<io::Socket> socket_;
   std::string output_;
   size_t sent_ = 0;  // of output_

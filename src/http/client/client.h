@@ -31,7 +31,9 @@ struct ClientRequest {
   // If set, it gets the body of a 2xx response in parts, and calls `resume` after each, at once or later.
   std::function<void(const Response& head, std::string part, io::Task resume)> sink;
   Duration timeout = std::chrono::seconds(30);  // from send() to the end of the response
-  uint64_t max_response_bytes = 256 << 20;      // with the head
+  uint64_t max_response_bytes = 256 << 20;      // with the head, without the parts that `sink` gets
+  // The longest wait for the server to accept or send further bytes. Waiting for `source` or `sink` does not count.
+  std::optional<Duration> stall_timeout;
 };
 
 struct ClientError {

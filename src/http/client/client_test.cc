@@ -179,5 +179,17 @@ TEST_F(HttpClientTest, ReadsARefusalThatInterruptsTheBody) {
   EXPECT_TRUE(failed(kSend));
 }
 
+TEST_F(HttpClientTest, OnlyASilentServerCountsAsAStall) {
+  io::Task resume;
+  const auto sink = [&](const Response&, const std::string&, io::Task next) { resume = std::move(next); };
+  send({.sink = sink, .timeout = 1h, .stall_timeout = 3s});
+  for (const char* part : {"HTTP/1.1", " 200", " OK", "\r\n\r\n", "x"}) respond(part);
+  world_.run_for(1min);
+  run(std::move(resume));
+  EXPECT_FALSE(result_);
+  world_.run_for(3s);
+  EXPECT_TRUE(failed(kTimeout));
+}
+
 }  // namespace
 }  // namespace moldau::http
