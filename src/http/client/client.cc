@@ -85,7 +85,10 @@ class Client::Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
   void on_connected(io::IoResult<std::unique_ptr<io::Socket>> socket) {
-    if (!socket) return give_up({kConnect, socket.error().message});
+    if (!socket)
+      return give_up(
+          {kConnect, socket.error().message, std::nullopt,
+           socket.error().kind == io::IoError::Kind::kDenied && socket.error().message.contains("TLS")});
     socket_ = *std::move(socket);
     write();
   }

@@ -41,6 +41,7 @@ struct ClientError {
   Kind kind = Kind::kConnect;
   std::string message;
   std::optional<io::IoError> read_error;
+  bool is_tls_failure = false;  // with kConnect: the handshake was rejected
 };
 using ClientResult = std::expected<Response, ClientError>;
 
