@@ -3,7 +3,7 @@
 # A folder that doesn't exist yet, or that has only headers, becomes an interface library.
 
 # Static where the distribution has such a build.
-foreach(name boost_json boost_url ssl crypto re2 cjose jansson)
+foreach(name boost_json boost_url ssl crypto re2 cjose jansson pugixml)
   find_library(STATIC_${name} NAMES lib${name}.a ${name} REQUIRED)
 endforeach()
 
@@ -21,6 +21,7 @@ set(EXTERNAL_coordinator_group_consumer ${STATIC_re2})  # xxHash is used as a he
 set(EXTERNAL_coordinator_transaction_driver ${STATIC_re2})
 set(EXTERNAL_telemetry ${STATIC_re2})  # protozero has only headers
 set(EXTERNAL_sim_s3 ${STATIC_crypto})
+set(EXTERNAL_object_store_s3 ${STATIC_pugixml} ${STATIC_crypto})
 set(EXTERNAL_http ${STATIC_boost_url})
 
 function(moldau_target_name folder out)
