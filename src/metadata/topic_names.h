@@ -11,6 +11,8 @@ inline constexpr size_t kLongestTopicName = 249;  // so that a partition's direc
 inline constexpr std::string_view kConsumerOffsetsTopic = "__consumer_offsets";
 inline constexpr std::string_view kTransactionStateTopic = "__transaction_state";
 inline constexpr std::string_view kShareGroupStateTopic = "__share_group_state";
+// Not an internal topic: as in Kafka, brokers write it as ordinary producers.
+inline constexpr std::string_view kRemoteLogMetadataTopic = "__remote_log_metadata";
 
 // The topic configuration that marks an unfinished restore (metadata/backup/topic_restore.h).
 inline constexpr std::string_view kRestoringKey = "moldau.restoring";
