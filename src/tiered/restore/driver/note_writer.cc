@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tiered/object_layout.h"
+
 namespace moldau::tiered {
 namespace {
 
@@ -74,6 +76,15 @@ ports::ObjectStore::Call remove_leader_notes(ports::ObjectStore& store, std::str
   auto removal = std::make_shared<NoteRemoval>(
       NoteRemoval{store, leader_note_prefix(prefix, partition),
                   leader_note_key(prefix, partition, LeaderEpoch(INT32_MAX)), std::move(done)});
+  removal->list();
+  return removal;
+}
+
+ports::ObjectStore::Call remove_topic_notes(ports::ObjectStore& store, std::string_view prefix,
+                                            std::string_view topic, const Uuid& topic_id,
+                                            ports::ObjectStore::Done<void> done) {
+  const std::string folder = topic_key_prefix(leader_note_root(prefix), topic, topic_id);
+  auto removal = std::make_shared<NoteRemoval>(NoteRemoval{store, folder, folder + "~", std::move(done)});
   removal->list();
   return removal;
 }

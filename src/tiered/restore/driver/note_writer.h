@@ -18,5 +18,8 @@ std::optional<LeaderNote> make_leader_note(const ClusterImage& image, const Topi
 [[nodiscard]] ports::ObjectStore::Call remove_leader_notes(ports::ObjectStore& store, std::string_view prefix,
                                                            const NamedPartition& partition,
                                                            ports::ObjectStore::Done<void> done);
+[[nodiscard]] ports::ObjectStore::Call remove_topic_notes(ports::ObjectStore& store, std::string_view prefix,
+                                                          std::string_view topic, const Uuid& topic_id,
+                                                          ports::ObjectStore::Done<void> done);
 
 }  // namespace moldau::tiered
