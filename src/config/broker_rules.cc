@@ -28,6 +28,7 @@ class BrokerRules {
   std::vector<std::string> check() && {
     for (const auto& [low, high] : kOrderedKeys) at_most(low, high);
     check_logs();
+    if (parse_boolean(text("remote.log.storage.system.enable")) == true) check_local_retention();
     check_connections();
     check_groups();
     at_least("share.coordinator.state.topic.compression.codec", 0);
@@ -84,6 +85,21 @@ class BrokerRules {
       return;
     broken_.push_back(fmt::format("{} must be more than 1 MiB for each of {}.",
                                   setting("log.cleaner.dedupe.buffer.size"), setting("log.cleaner.threads")));
+  }
+
+  void check_local_retention() {
+    const auto within = [this](std::string_view local, std::string_view total, int64_t unit) {
+      if (number(total) < 0 || (number(local) != -1 && number(local) <= number(total) * unit)) return;
+      broken_.push_back(
+          fmt::format("{} must not keep more than {}. Change one of them.", setting(local), setting(total)));
+    };
+    within("log.local.retention.bytes", "log.retention.bytes", 1);
+    if (given_.contains("log.retention.ms"))
+      within("log.local.retention.ms", "log.retention.ms", 1);
+    else if (given_.contains("log.retention.minutes"))
+      within("log.local.retention.ms", "log.retention.minutes", 60'000);
+    else
+      within("log.local.retention.ms", "log.retention.hours", 3'600'000);
   }
 
   void check_connections() {

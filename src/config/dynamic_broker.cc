@@ -20,9 +20,15 @@ constexpr std::string_view kOfListenersOnly[] = {"ssl.key.password",        "ssl
 constexpr std::string_view kOfListenersOfAll[] = {"max.connection.creation.rate", "max.connections",
                                                   "num.network.threads"};
 // At most twice as many as there are, and at least half as many.
-constexpr std::string_view kThreads[] = {"background.threads",   "log.cleaner.threads",
-                                         "num.io.threads",       "num.network.threads",
-                                         "num.replica.fetchers", "num.recovery.threads.per.data.dir"};
+constexpr std::string_view kThreads[] = {"background.threads",
+                                         "log.cleaner.threads",
+                                         "num.io.threads",
+                                         "num.network.threads",
+                                         "num.replica.fetchers",
+                                         "num.recovery.threads.per.data.dir",
+                                         "remote.log.reader.threads",
+                                         "remote.log.manager.copier.thread.pool.size",
+                                         "remote.log.manager.expiration.thread.pool.size"};
 constexpr std::string_view kPositive[] = {"max.connections", "max.connection.creation.rate"};
 // Kafka's own classes, in which Moldau's code stands.
 constexpr std::pair<std::string_view, std::string_view> kOnlyClass[] = {
@@ -40,6 +46,7 @@ class Validation {
 
   Status all() const {
     TRY(none("Cannot update these configs dynamically", [](std::string_view name, const Key* key) {
+      if (name.starts_with("rsm.config.") || name.starts_with("rlmm.config.")) return true;
       return key && key->name == name && key->update == UpdateMode::kReadOnly;
     }));
     TRY(none("These security configs can be dynamically updated only per-listener using the listener prefix",

@@ -58,7 +58,8 @@ bool may_be_stray_secret(std::string_view name, std::string_view value) {
 
 std::string hide_secrets(std::string message) {
   hide_after(message, "PRIVATE KEY-----", end_of_private_key);
-  for (const std::string_view mark : {"password=", "PASSWORD=", "secret=", "Secret=", "secret.key="})
+  for (const std::string_view mark :
+       {"password=", "PASSWORD=", "secret=", "Secret=", "secret.key=", "access.key=", "session.token="})
     hide_after(message, mark, end_of_password);
   // The options of a JAAS entry, which include user_NAME="password".
   hide_after(message, "LoginModule required ", [](std::string_view text, size_t begin) {

@@ -14,9 +14,11 @@
 #include "config/providers.h"
 #include "config/resolution.h"
 #include "config/secrets.h"
+#include "config/tier/tier_options.h"
 #include "config/value.h"
 #include "coordinator/group/assignor/assignor.h"
 #include "coordinator/group/assignor/simple_assignor.h"
+#include "object_store/open/endpoint.h"
 #include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 
@@ -113,7 +115,8 @@ Status check_value(NodeOptions& options, const std::string& name, const std::str
   if (without_listener_prefix(name) != name) {
     if (!config::find_broker_key(name)) warn_unknown(options, name);
   } else if (name != kAdminListenerKey && !is_admin_security_key(name) &&
-             !config::is_provider_key(name, options.given)) {
+             !config::is_provider_key(name, options.given) &&
+             !config::is_tier_plugin_key(name, options.given)) {
     warn_unknown(options, name);
   }
   return {};
@@ -137,6 +140,21 @@ Status check_listener_keys(NodeOptions& options) {
       return invalid_config(fmt::format("{}: {}", name, valid.error().message));
     }
   }
+  return {};
+}
+
+// A running broker describes no value of a plugin's key, and a controller needs none.
+Status check_tiering(NodeOptions& options, bool has_secrets) {
+  if (!options.is_broker) return {};
+  if (!config::is_tiering_enabled(options.given)) {
+    for (const auto& [name, value] : options.given)
+      if (config::is_tier_plugin_key(name, options.given) && !config::find_broker_key(name))
+        options.warnings.push_back(name + " has no effect: remote.log.storage.system.enable is not true");
+    return {};
+  }
+  if (!has_secrets) return config::check_tier_plugins(options.given);
+  TRY_ASSIGN(const config::TierOptions tier, config::read_tier_options(options.given, &options.warnings));
+  if (tier.store.root.empty()) TRY(object_store::parse_endpoint(tier.store.endpoint));
   return {};
 }
 
@@ -495,6 +513,7 @@ class OptionsChecker {
     warn_of_rare_heartbeats(out_.options);
     warn_of_default_replication_factor(out_.options);
     warn_of_custom_assignors(out_.options);
+    passed(check_tiering(out_.options, has_secrets));
     run(check_offsets_codec);
     return std::move(out_);
   }
@@ -568,6 +587,9 @@ config::Properties default_properties(config::Properties given) {
   if (const auto id = given.find("broker.id"); id != given.end()) given.try_emplace("node.id", id->second);
   if (const auto dir = given.find("log.dir"); dir != given.end()) given.try_emplace("log.dirs", dir->second);
   for (const auto& [key, value] : defaults) given.try_emplace(key, value);
+  if (config::is_tiering_enabled(given))
+    for (const std::string key : {"replication.factor", "min.isr"})
+      given.try_emplace("rlmm.config.remote.log.metadata.topic." + key, "1");
   std::string address = "127.0.0.1:9093";
   const std::string controllers = given.find("controller.listener.names")->second + "://";
   for (std::string_view entry : config::split_list(given.find("listeners")->second))

@@ -50,6 +50,10 @@ LogOptions log_options(const config::BrokerValues& broker, const TopicValues& va
   log.file_delete_delay_ms = values.integer("file.delete.delay.ms");
   log.flush_messages = values.integer("flush.messages");
   log.flush_ms = values.integer("flush.ms");
+  log.tiered = config::parse_boolean(values.text("remote.storage.enable")) == true;
+  log.remote_copy_disabled = config::parse_boolean(values.text("remote.log.copy.disable")) == true;
+  log.local_retention_ms = values.integer("local.retention.ms");
+  log.local_retention_bytes = values.integer("local.retention.bytes");
   const auto of_broker = [&](std::string_view key) {
     return config::broker_value(*config::find(config::broker_keys(), key), broker).value_or("");
   };

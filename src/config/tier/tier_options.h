@@ -70,6 +70,11 @@ bool is_tiering_enabled(const Properties& given);
 // Whether the name begins with the prefix of the storage plugin's or the metadata plugin's keys.
 bool is_tier_plugin_key(std::string_view name, const Properties& given);
 
+// Refuses the classes of other plugins. read_tier_options() includes this.
+Status check_tier_plugins(const Properties& given);
+
+std::string amazon_endpoint(std::string_view service, std::string_view region);
+
 // Ignores remote.log.storage.system.enable. `warnings` gets the plugin keys that are unknown or have no effect.
 // No message contains a secret.
 Result<TierOptions> read_tier_options(const Properties& given, std::vector<std::string>* warnings = nullptr);

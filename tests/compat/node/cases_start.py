@@ -76,7 +76,7 @@ def what_is_not_obeyed_is_said_or_refused(context):
     lines = broker.process.output()
     assert len(re.findall(r"WARN num\.io\.threads=16 has no effect: ", lines)) == 1 and "the key no.such.key is not known" in lines, lines
     for key, value in (("authorizer.class.name", "org.example.Authorizer"),
-                       ("remote.log.storage.system.enable", "true"), ("create.topic.policy.class.name", "org.example.Policy")):
+                       ("transaction.two.phase.commit.enable", "true"), ("create.topic.policy.class.name", "org.example.Policy")):
         done = run([MOLDAU, "start", broker.folder / "server.properties", "--override", f"{key}={value}"], within=30)
         assert done.returncode == 1 and f"cannot start: {key}={value}: " in done.stderr, done.stderr
 
