@@ -24,6 +24,7 @@ enum class StorageAction : int8_t {
   kCancelScrub = 3,
   kSkip = 4,
   kRestore = 10,  // starts the logs in `restored_logs`; the report is empty
+  kDescribeTier = 5,  // as kDescribe, with the tiered partitions that the broker leads
 };
 
 }  // namespace moldau

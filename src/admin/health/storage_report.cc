@@ -43,6 +43,29 @@ void report_members(ReportPart<ReportedScrub> auto& scrub, const auto& member) {
   member("failures", scrub.failures);
   member("first_failure", scrub.first_failure);
 }
+void report_members(ReportPart<TieredPartition> auto& tiered, const auto& member) {
+  member("topic", tiered.topic);
+  member("partition", tiered.partition);
+  member("is_loaded", tiered.is_loaded);
+  member("log_start", tiered.log_start);
+  member("local_start", tiered.local_start);
+  member("log_end", tiered.log_end);
+  member("last_tiered", tiered.last_tiered);
+  member("local_bytes", tiered.local_bytes);
+  member("remote_bytes", tiered.remote_bytes);
+  member("remote_segments", tiered.remote_segments);
+  member("lag_bytes", tiered.lag_bytes);
+  member("lag_segments", tiered.lag_segments);
+}
+void report_members(ReportPart<TierProblem> auto& problem, const auto& member) {
+  member("kind", problem.kind);
+  member("message", problem.message);
+}
+void report_members(ReportPart<TierReport> auto& tier, const auto& member) {
+  member("enabled", tier.enabled);
+  member("partitions", tier.partitions);
+  member("problems", tier.problems);
+}
 void report_members(ReportPart<StorageReport> auto& report, const auto& member) {
   member("damage", report.damage);
   member("unknown_logs", report.unknown_logs);
@@ -55,6 +78,7 @@ void report_members(ReportPart<StorageReport> auto& report, const auto& member) 
   member("cleanup_paused", report.cleanup_paused);
   member("scrub", report.scrub);
   member("controllers", report.controllers);
+  member("tier", report.tier);
 }
 
 template <class T>

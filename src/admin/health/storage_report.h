@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/health/tier_report.h"
 #include "base/result.h"
 
 namespace moldau::protocol {
@@ -68,6 +69,7 @@ struct StorageReport {
   std::vector<ReportedDisk> full_disks = {};
   std::vector<std::string> stuck_dead_letters = {};  // messages
   bool cleanup_paused = false;                       // for the whole cluster
+  TierReport tier = {};
 
   bool operator==(const StorageReport&) const = default;
   std::string to_json() const;

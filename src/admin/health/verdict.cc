@@ -176,6 +176,10 @@ Verdict judge_health(const ClusterState& state) {
   for (const auto& [node, report] : state.storage)
     for (const std::string& message : report.stuck_dead_letters)
       verdict.reasons.push_back({"stuck_dead_letters", fmt::format("broker {}: {}", node, message)});
+  for (const auto& [node, report] : state.storage)
+    for (const TierProblem& problem : report.tier.problems)
+      verdict.reasons.push_back({problem.kind == kDamagedObject ? kDamagedObject : kTierFailure,
+                                 fmt::format("broker {}: {}", node, problem.message)});
   if (std::ranges::any_of(state.storage, [](const auto& node) { return node.second.cleanup_paused; }))
     verdict.reasons.push_back({"cleanup_paused",
                                "retention and compaction are paused. Check their settings, then run `moldau "

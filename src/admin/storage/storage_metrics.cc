@@ -55,6 +55,7 @@ void write_storage_metrics(metrics::PrometheusText& out, const StorageSample& sa
   out.gauge("moldau_unknown_logs", "logs in log.dirs that the metadata does not know",
             uint64_t{sample.unknown_logs.size()});
   out.gauge("moldau_unknown_log_bytes", "their size", unknown_bytes);
+  if (sample.tier) write_tier_metrics(out, *sample.tier);
 }
 
 }  // namespace moldau::admin

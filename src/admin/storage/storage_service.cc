@@ -53,6 +53,7 @@ health::StorageReport storage_report_of(const StorageSample& sample, const ports
       report.unknown_logs.push_back({log.path, log.bytes, log.reason});
   report.repaired = static_cast<int64_t>(sample.damage.repaired);
   report.scrubbed_ms = sample.scrubbed_ms;
+  if (sample.tier) report.tier = tier_report_of(*sample.tier, request);
   return report;
 }
 
@@ -220,13 +221,25 @@ void StorageService::begin_sample() {
   io::gather<ports::DamageSample>(
       home_, partitions ? lanes_of(*partitions) : std::vector<io::Lane*>(),
       [partitions](size_t lane, const auto& reply) { reply(sample_damage(partitions->lane(lane))); },
-      lifetime_.guard([this](std::vector<ports::DamageSample> lanes) {
-        lane_timeout_.cancel();
-        if (std::exchange(lane_is_overdue_, false)) return;
-        const Result<StorageSample> merged = merge(std::move(lanes));
-        for (OnSample& done : std::exchange(sampling_, {})) done(merged);
-        begin_sample();
-      }));
+      lifetime_.guard([this](std::vector<ports::DamageSample> lanes) { add_tier(merge(std::move(lanes))); }));
+}
+
+void StorageService::add_tier(StorageSample sample) {
+  if (!tier_) return end_sample(std::move(sample));
+  tier_([this, &home = home_, watch = lifetime_.watch(),
+         sample = std::move(sample)](ports::TierStatus status) mutable {
+    sample.tier = std::make_shared<const ports::TierStatus>(std::move(status));
+    home.post([this, watch, sample = std::move(sample)]() mutable {
+      if (watch.alive()) end_sample(std::move(sample));
+    });
+  });
+}
+
+void StorageService::end_sample(const Result<StorageSample>& sample) {
+  lane_timeout_.cancel();
+  if (std::exchange(lane_is_overdue_, false)) return;
+  for (OnSample& done : std::exchange(sampling_, {})) done(sample);
+  begin_sample();
 }
 
 StorageSample StorageService::merge(std::vector<ports::DamageSample> parts) const {

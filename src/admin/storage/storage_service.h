@@ -40,6 +40,7 @@ class StorageService final : public ports::StoragePort {
   void report_disks(Disks disks) { disks_ = std::move(disks); }
   using Messages = std::function<std::vector<std::string>()>;
   void report_dead_letters(Messages stuck) { stuck_dead_letters_ = std::move(stuck); }
+  void report_tier(ports::TierSampler sampler) { tier_ = std::move(sampler); }
   void reconfigure(const config::BrokerValues& values);
   void add_metrics(metrics::Registry& registry);
 
@@ -56,6 +57,8 @@ class StorageService final : public ports::StoragePort {
   void describe(const ports::StorageRequest& request, OnReport done);
   void sample(OnSample done);
   void begin_sample();
+  void add_tier(StorageSample sample);
+  void end_sample(const Result<StorageSample>& sample);
   StorageSample merge(std::vector<ports::DamageSample> parts) const;
   void fail_samples(const Error& error);
 
@@ -66,6 +69,7 @@ class StorageService final : public ports::StoragePort {
   StoragePeers peers_;
   Disks disks_;
   Messages stuck_dead_letters_;
+  ports::TierSampler tier_;
   std::optional<Error> unavailable_;
   std::map<uint64_t, Done> requests_;
   uint64_t next_request_ = 0;

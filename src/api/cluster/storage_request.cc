@@ -12,7 +12,9 @@ bool authorize_storage_request(const Services& services, Call& call, const ports
   const bool skips = request.action == StorageAction::kSkip;
   if (!skips && Access(services, call).allows_on_cluster_quietly(AclOperation::kClusterAction)) return true;
   const auto needed =
-      request.action == StorageAction::kDescribe ? AclOperation::kDescribe : AclOperation::kAlter;
+      request.action == StorageAction::kDescribe || request.action == StorageAction::kDescribeTier
+          ? AclOperation::kDescribe
+          : AclOperation::kAlter;
   return require(services, call, needed, ResourceType::kCluster, kClusterResource) &&
          (!skips || require(services, call, AclOperation::kDelete, ResourceType::kTopic, request.topic));
 }
@@ -20,6 +22,7 @@ bool authorize_storage_request(const Services& services, Call& call, const ports
 Status check_storage_request(const ports::StorageRequest& request) {
   switch (request.action) {
     case StorageAction::kDescribe:
+    case StorageAction::kDescribeTier:
     case StorageAction::kCancelScrub: return {};
     case StorageAction::kScrub:
       if (request.bytes_per_second > 0) return {};
