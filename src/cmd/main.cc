@@ -18,6 +18,7 @@
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
+#include "cmd/tier_command.h"
 #include "cmd/version.h"
 #include "security/sasl/driver/jvm_settings.h"
 
@@ -41,6 +42,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cli::user_command());
   clients.push_back(cmd::migrate_command());
   clients.push_back(cmd::metadata_command());
+  clients.push_back(cmd::tier_command());
   std::ranges::transform(clients, clients.begin(), cmd::with_quorum_recover);
   for (const cli::ClientCommand& command : clients)
     all.push_back({command.name, command.description,

@@ -93,6 +93,14 @@ class NodeOptionsReader {
     return checked;
   }
 
+  Result<config::TierOptions> read_tier(std::vector<std::string>& warnings) {
+    auto options = parse_tier();
+    if (!options) options.error().message = config::hide_secrets(printable(options.error().message));
+    std::ranges::transform(warnings_, std::back_inserter(warnings),
+                           [](const std::string& text) { return escape_controls(text); });
+    return options;
+  }
+
   bool wants_json_log() {
     const auto environment = config::read_environment(command_.environment).value_or(config::Environment());
     const config::Properties given = merge(environment).value_or(environment.properties);
@@ -105,19 +113,30 @@ class NodeOptionsReader {
   }
 
  private:
-  // Returns an error after which nothing more can be checked, and adds the others to `checked`.
-  Status parse(server::CheckedOptions& checked) {
-    TRY_ASSIGN(const config::Environment environment, config::read_environment(command_.environment));
+  Result<config::Properties> resolve(const config::Environment& environment) {
     add_warnings(environment.warnings);
     TRY_ASSIGN(const config::Properties given, merge(environment));
     add_warnings(config::odd_value_warnings(given));
     TRY_ASSIGN(auto resolved, config::resolve_providers(given, {command_.environment, real_path, read_file}));
     add_warnings(resolved.warnings);
     provided_ = std::move(resolved.provided);
+    return std::move(resolved.properties);
+  }
+
+  Result<config::TierOptions> parse_tier() {
+    TRY_ASSIGN(const config::Environment environment, config::read_environment(command_.environment));
+    TRY_ASSIGN(const config::Properties given, resolve(environment));
+    return config::read_tier_options(given, &warnings_);
+  }
+
+  // Returns an error after which nothing more can be checked, and adds the others to `checked`.
+  Status parse(server::CheckedOptions& checked) {
+    TRY_ASSIGN(const config::Environment environment, config::read_environment(command_.environment));
+    TRY_ASSIGN(config::Properties given, resolve(environment));
     // An environment that says what the node's roles are stands for a whole file, as in Kafka's container.
     if (command_.file.empty() && !environment.properties.contains("process.roles"))
-      resolved.properties = server::default_properties(std::move(resolved.properties));
-    checked = server::check_node_options(std::move(resolved.properties));
+      given = server::default_properties(std::move(given));
+    checked = server::check_node_options(std::move(given));
     server::NodeOptions& options = checked.options;
     if (options.metadata_log_dir.empty()) return {};  // an error names the directories already
     for (const std::string& directory : options.log_dirs) TRY(check_latin1_directory(directory));
@@ -187,6 +206,11 @@ Result<server::NodeOptions> read_node_options(const NodeConfiguration& configura
 
 server::CheckedOptions check_node_configuration(const NodeConfiguration& configuration) {
   return NodeOptionsReader(configuration).check_with_sasl();
+}
+
+Result<config::TierOptions> read_tier_configuration(const NodeConfiguration& configuration,
+                                                    std::vector<std::string>& warnings) {
+  return NodeOptionsReader(configuration).read_tier(warnings);
 }
 
 bool wants_json_log(const NodeConfiguration& configuration) {

@@ -13,7 +13,7 @@ struct Credentials {
 
 class CredentialSource {
  public:
-  using Done = std::move_only_function<void(StoreResult<Credentials>)>;
+  using Done = std::move_only_function<void(ports::StoreResult<Credentials>)>;
 
   virtual ~CredentialSource() = default;
   // `done` runs once, inside the call or within a bounded time, unless the source is destroyed first.

@@ -8,7 +8,10 @@ namespace moldau::object_store {
 
 // Sends no request. It reads the trusted certificates; INVALID_CONFIG if they or the endpoint are unusable.
 // Any thread may call it. The store is used and destroyed on `lane`, and its file calls run in `pool`.
-Result<std::unique_ptr<ObjectStore>> open_store(const config::StoreOptions& options, io::Runtime& runtime,
-                                                io::Lane& lane, io::BlockingPool& pool);
+// `witness`: as in DirectoryOptions.
+Result<std::unique_ptr<ports::ObjectStore>> open_store(const config::StoreOptions& options,
+                                                       io::Runtime& runtime, io::Lane& lane,
+                                                       io::BlockingPool& pool,
+                                                       const std::string& witness = {});
 
 }  // namespace moldau::object_store
