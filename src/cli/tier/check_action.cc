@@ -1,9 +1,11 @@
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
+#include <random>
 
 #include "base/escape.h"
 #include "cli/tier/tier_actions.h"
+#include "object_store/object_directory.h"
 
 namespace moldau::cli {
 namespace {
@@ -110,13 +112,32 @@ class StoreCheck {
   const std::string key_;
 };
 
-Status check_store(config::TierOptions options, Format format, std::ostream& out) {
-  config::StoreOptions& place = options.store;
-  place.call_timeout = place.call_timeout.value_or(std::chrono::seconds(15));
-  TRY_ASSIGN(const auto store, ConfiguredStore::open(place));
-  Table steps{"steps", {"step", "ok", "ms"}, {}};
-  const StoreStatus outcome = StoreCheck(*store, options.key_prefix).run(steps);
+// A put in the root itself would mark it as mounted, and brokers would then upload into an empty mount point.
+StoreStatus check_directory(ConfiguredStore& in_scratch, const std::string& root, const std::string& scratch,
+                            Table& steps, std::ostream& err) {
+  io::FileSystem& files = in_scratch.runtime().files();
+  const auto entries = files.list(root);
+  if (!entries && entries.error().kind != io::IoError::Kind::kDenied)
+    return std::unexpected(StoreError{StoreError::Cause::kNoBucket, entries.error().message});
+  if (entries && entries->empty())
+    err << "moldau tier check: the directory is empty. Unless the store is new, it is not mounted\n";
+  TRY(object_store::in_directory(files.create_directories(scratch)));
+  StoreStatus outcome = StoreCheck(in_scratch, "").run(steps);
+  TRY(object_store::in_directory(files.remove_all(scratch)));
+  return outcome;
+}
+
+Status check_store(const config::TierOptions& options, Format format, std::ostream& out, std::ostream& err) {
+  const config::StoreOptions& place = options.store;
   const bool is_directory = !place.root.empty();
+  config::StoreOptions checked = place;
+  checked.attempt_timeout = place.attempt_timeout.value_or(std::chrono::seconds(10));
+  checked.call_timeout = place.call_timeout.value_or(std::chrono::seconds(15));
+  if (is_directory) checked.root += fmt::format("/moldau-check-{:08x}", std::random_device()());
+  TRY_ASSIGN(const auto store, ConfiguredStore::open(checked));
+  Table steps{"steps", {"step", "ok", "ms"}, {}};
+  const StoreStatus outcome = is_directory ? check_directory(*store, place.root, checked.root, steps, err)
+                                           : StoreCheck(*store, options.key_prefix).run(steps);
   const StoreDiagnosis found =
       outcome ? StoreDiagnosis() : diagnose_store(outcome.error().cause, is_directory);
   print(out, format,
@@ -140,7 +161,8 @@ void add_tier_check(CommandLine& line, TierFileReader read) {
     std::vector<std::string> warnings;
     const auto options = read(*file, warnings);
     for (const std::string& warning : warnings) err << "moldau tier check: " << warning << '\n';
-    const Status passed = options ? check_store(*options, format, out) : std::unexpected(options.error());
+    const Status passed =
+        options ? check_store(*options, format, out, err) : std::unexpected(options.error());
     if (!passed) err << "moldau tier check: " << escape_controls(passed.error().message) << '\n';
     return passed ? kDone : kRefused;
   };
