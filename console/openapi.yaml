@@ -481,6 +481,15 @@ components:
         start_offset: {type: [integer, "null"]}
         end_offset: {type: [integer, "null"]}
         placeholders: {type: integer}
+        tier:
+          description: Only of a tiered partition, if its leader reports it and the user may describe the cluster.
+          type: object
+          required: [local_start_offset, local_bytes, remote_bytes, lag_bytes]
+          properties:
+            local_start_offset: {type: integer}
+            local_bytes: {type: integer}
+            remote_bytes: {type: integer}
+            lag_bytes: {type: integer, description: Closed segments that are not uploaded.}
         replicas:
           description: In the order of preference, without placeholders.
           type: array

@@ -13,6 +13,7 @@
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/topic_lookup.h"
+#include "console/api/topic_tier.h"
 #include "console/api/warnings.h"
 #include "metadata/quorum_acks.h"
 #include "protocol/messages/describe_log_dirs.h"
@@ -320,8 +321,12 @@ Result<json::Object> get_topic(const Call& call) {
   }
   json::Array brokers, partitions;
   for (const auto& broker : registered->brokers) brokers.push_back(broker_to_json(broker));
-  for (const client::PartitionInfo& partition : topic.partitions)
-    partitions.push_back(partition_to_json(partition, details[partition.index]));
+  auto tiers = find_page_tiers(call, topic, warnings);
+  for (const client::PartitionInfo& partition : topic.partitions) {
+    json::Object entry = partition_to_json(partition, details[partition.index]);
+    if (auto tier = tiers.extract(partition.index)) entry["tier"] = std::move(tier.mapped());
+    partitions.push_back(std::move(entry));
+  }
   return json::Object{{"name", topic.name},
                       {"id", topic.id.text()},
                       {"internal", topic.internal},

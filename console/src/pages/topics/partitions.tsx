@@ -4,7 +4,7 @@ import { topicPath } from "../../api/client";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import { type Address, links, queryText } from "../../lib/address";
-import { compact, counted, integer } from "../../lib/format";
+import { bytes, compact, counted, integer } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox } from "../../parts/fields";
@@ -57,6 +57,12 @@ function brokerColumns({ brokers, partitions }: Api["Topic"]): Column<Partition>
     });
 }
 
+const TIER_COLUMNS: Column<Partition>[] = [
+  { title: "Local", class: "number", cell: ({ tier }) => bytes(tier?.local_bytes ?? null) },
+  { title: "Remote", class: "number", cell: ({ tier }) => bytes(tier?.remote_bytes ?? null) },
+  { title: "Upload lag", class: "number", cell: ({ tier }) => bytes(tier?.lag_bytes ?? null) },
+];
+
 function Grid({ topic }: { topic: Api["Topic"] }): VNode {
   const placeholders: Column<Partition> = {
     title: "No broker yet",
@@ -78,6 +84,7 @@ function Grid({ topic }: { topic: Api["Topic"] }): VNode {
     ...(topic.partitions.some((partition) => partition.placeholders > 0) ? [placeholders] : []),
     { title: "Start offset", class: "number", cell: (partition) => integer(partition.start_offset) },
     { title: "End offset", class: "number", cell: (partition) => integer(partition.end_offset) },
+    ...(topic.partitions.some(({ tier }) => tier) ? TIER_COLUMNS : []),
     {
       title: "Show",
       class: "number links",
