@@ -33,6 +33,14 @@ Status remove_tree(const std::string& path) {
   return {};
 }
 
+Status prepare_directory(const std::string& path, bool fresh) {
+  if (fresh) TRY(remove_tree(path));
+  std::error_code error;
+  fs::create_directory(path, error);
+  if (error) return file_error(path, error);
+  return {};
+}
+
 std::string configured_marker(const std::string& folder) {
   return folder + "/configured";
 }
@@ -78,12 +86,10 @@ Result<io::Descriptor> lock_folder(const std::string& folder) {
 
 Status prepare_nodes(const std::string& folder, const Ports& ports, bool fresh) {
   if (fresh) TRY(remove_tree(configured_marker(folder)));
+  TRY(prepare_directory(folder + "/bucket", fresh));
   for (int node = 1; node <= kNodeCount; ++node) {
     const std::string path = node_folder(folder, node);
-    if (fresh) TRY(remove_tree(path));
-    std::error_code error;
-    fs::create_directory(path, error);
-    if (error) return file_error(path, error);
+    TRY(prepare_directory(path, fresh));
     TRY(write_file(path + "/server.properties", node_properties(ports, node)));
   }
   return {};

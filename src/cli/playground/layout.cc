@@ -77,7 +77,11 @@ std::string node_properties(const Ports& ports, int node) {
       "min.insync.replicas=2\n"
       "enable.under.replicated.topic.creation=true\n"
       "broker.heartbeat.interval.ms=500\n"
-      "broker.session.timeout.ms=6000\n",
+      "broker.session.timeout.ms=6000\n"
+      "log.retention.check.interval.ms=30000\n"
+      "remote.log.storage.system.enable=true\n"
+      "rsm.config.storage.root=../bucket\n"
+      "rlmm.config.remote.log.metadata.topic.num.partitions=3\n",
       node, loopback_address(ports.broker_of(node)), loopback_address(ports.controller_of(node)), voters,
       loopback_address(ports.admin_of(node)));
 }
