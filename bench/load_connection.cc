@@ -91,7 +91,12 @@ void LoadConnection::complete(Bytes frame) {
     error = answer.error;
     bytes = static_cast<int64_t>(answer.records.size());
     records = walked.records;
-    offset_ = walked.next_offset < 0 ? 0 : walked.next_offset;  // over again at the end of the log
+    // An empty response before the end means that the records are being downloaded.
+    if (walked.next_offset >= 0)
+      offset_ = walked.next_offset;
+    else if (offset_ >= answer.high_watermark && !shape_.reads_once)
+      offset_ = 0;
+    finished_ = shape_.reads_once && error == 0 && offset_ >= answer.high_watermark;
   }
   if (error != 0) {
     totals_.errors++;

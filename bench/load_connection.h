@@ -23,6 +23,7 @@ struct Totals {
 
 struct LoadShape {
   bool produces = true;
+  bool reads_once = false;  // otherwise fetches start again at the end of the log
   bool answered = true;     // false: acks 0
   int depth = 8;            // requests in flight
   int64_t interval_ns = 0;  // between requests of one connection; 0: as fast as they are answered
@@ -39,7 +40,8 @@ class LoadConnection {
   int fd() const { return fd_; }
   bool idle() const { return in_flight_.empty() && sent_ == out_.size(); }
   int64_t next_due_ns() const { return next_due_ns_; }
-  bool may_send() const { return static_cast<int>(in_flight_.size()) < shape_.depth; }
+  bool finished() const { return finished_; }
+  bool may_send() const { return !finished_ && static_cast<int>(in_flight_.size()) < shape_.depth; }
 
   void send_due(int64_t now_ns);  // fills the pipeline as far as depth and interval allow
   void receive();                 // all that is there
@@ -61,6 +63,7 @@ class LoadConnection {
   std::deque<int64_t> in_flight_;  // when each was sent, or was due
   int64_t next_due_ns_;
   int32_t correlation_ = 0;
+  bool finished_ = false;
   int64_t offset_ = 0;  // next to fetch
 };
 

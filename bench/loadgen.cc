@@ -36,13 +36,14 @@ constexpr const char* kUsage =
     "                          0: as fast as they are answered\n"
     "  --secs S --warmup S     measured for 10 s after 1 s\n"
     "  --requests N            stop after so many answers; 0: don't\n"
+    "  --once 0|1              1: stop when the fetches have reached the ends of the logs\n"
     "  --tail 0|1              1: with --rate, also consume the topic, which must be empty, and time that\n"
     "  --timeline FILE         write a line for each request: when it was due in s, and its latency in ms\n"
     "  --max-bytes N --min-bytes N --wait-ms N   of a fetch: 1048576, 1, 0\n";
 
 struct Options {
   std::string bootstrap = "127.0.0.1:9092", topic = "bench", mode = "produce", timeline, tls;
-  bool tail = false;
+  bool tail = false, once = false;
   int conns = 1, depth = 8, acks = -1;
   BatchShape batch;
   int64_t requests = 0;
@@ -73,6 +74,7 @@ Options parse(int argc, char** argv) {
       {"--rate", [&](const char* v) { o.rate = std::atof(v); }},
       {"--secs", [&](const char* v) { o.secs = std::atof(v); }},
       {"--warmup", [&](const char* v) { o.warmup = std::atof(v); }},
+      {"--once", [&](const char* v) { o.once = std::atoi(v) != 0; }},
       {"--tail", [&](const char* v) { o.tail = std::atoi(v) != 0; }},
       {"--timeline", [&](const char* v) { o.timeline = v; }},
       {"--max-bytes", [&](const char* v) { o.fetch.max_bytes = std::atoi(v); }},
@@ -93,6 +95,7 @@ Options parse(int argc, char** argv) {
 LoadShape make_shape(const Options& o, size_t batch_bytes, int64_t start_ns) {
   LoadShape shape;
   shape.produces = o.mode == "produce";
+  shape.reads_once = o.once;
   shape.answered = !shape.produces || o.acks != 0;
   shape.depth = shape.produces ? o.depth : 1;
   shape.interval_ns = o.rate > 0 ? static_cast<int64_t>(1e9 * o.conns / o.rate) : 0;
@@ -145,6 +148,7 @@ void drive(const Options& o, Connections& connections, const LoadShape& shape, c
   for (;;) {
     const int64_t now = now_ns();
     if (o.requests > 0 && totals.requests >= o.requests) return;
+    if (o.once && std::ranges::all_of(connections, [](const auto& c) { return c->finished(); })) return;
     if (now >= shape.stop_ns) {
       const bool idle = std::ranges::all_of(connections, [](const auto& c) { return c->idle(); });
       if (idle || now > shape.stop_ns + kDrain_ns) return;

@@ -163,7 +163,8 @@ FetchAnswer read_fetch(Bytes frame) {
   in.i32();  // one partition
   in.i32();
   answer.error = in.i16();
-  in.skip(3 * 8);                                            // high watermark, last stable, log start
+  answer.high_watermark = in.i64();
+  in.skip(2 * 8);                                            // last stable, log start
   in.skip(16 * static_cast<size_t>(std::max(0, in.i32())));  // aborted transactions
   in.i32();                                                  // preferred replica
   answer.records = in.bytes(static_cast<size_t>(std::max(0, in.i32())));

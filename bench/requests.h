@@ -39,6 +39,7 @@ ProduceAnswer read_produce(Bytes frame);
 struct FetchAnswer {
   int16_t error = 0;
   Bytes records;
+  int64_t high_watermark = -1;
 };
 FetchAnswer read_fetch(Bytes frame);
 
