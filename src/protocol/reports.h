@@ -23,8 +23,8 @@ enum class StorageAction : int8_t {
   kScrub = 2,
   kCancelScrub = 3,
   kSkip = 4,
-  kRestore = 10,  // starts the logs in `restored_logs`; the report is empty
   kDescribeTier = 5,  // as kDescribe, with the tiered partitions that the broker leads
+  kRestore = 10,      // starts the logs in `restored_logs`; the report is empty
 };
 
 }  // namespace moldau

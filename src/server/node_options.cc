@@ -587,9 +587,6 @@ config::Properties default_properties(config::Properties given) {
   if (const auto id = given.find("broker.id"); id != given.end()) given.try_emplace("node.id", id->second);
   if (const auto dir = given.find("log.dir"); dir != given.end()) given.try_emplace("log.dirs", dir->second);
   for (const auto& [key, value] : defaults) given.try_emplace(key, value);
-  if (config::is_tiering_enabled(given))
-    for (const std::string key : {"replication.factor", "min.isr"})
-      given.try_emplace("rlmm.config.remote.log.metadata.topic." + key, "1");
   std::string address = "127.0.0.1:9093";
   const std::string controllers = given.find("controller.listener.names")->second + "://";
   for (std::string_view entry : config::split_list(given.find("listeners")->second))

@@ -217,6 +217,9 @@ void read_storage_plugin(PluginKeys& keys, TierOptions& out) {
     keys.refuse("segment.format", "must be kafka: Moldau has no Iceberg format.");
   out.store = read_store_options(keys);
   out.key_prefix = keys.text("key.prefix");
+  if (const std::string path = "/" + out.key_prefix;
+      !out.store.root.empty() && (path.contains("//") || path.contains("/./") || path.contains("/../")))
+    keys.refuse("key.prefix", "must be a plain relative path in a directory store, such as cluster-1/.");
   out.chunk_bytes = keys.number<int32_t>("chunk.size", 1, INT32_MAX / 2).value_or(out.chunk_bytes);
   if (const auto bytes = keys.number<int64_t>("fetch.chunk.cache.size", -1); bytes != -1)
     out.cache_bytes = bytes;
@@ -293,7 +296,7 @@ Result<TierOptions> read_tier_options(const Properties& given, std::vector<std::
   }
   if (warnings && out.metadata.retention_ms != -1)
     warnings->push_back(metadata.name("remote.log.metadata.topic.retention.ms") +
-                        " is not -1: remote segments that are older become unreadable");
+                        " has no effect: expired metadata would make remote segments unreadable");
   const BrokerValues values{given};
   out.max_custom_metadata_bytes =
       tier_number<int32_t>("remote.log.metadata.custom.metadata.max.bytes", values);
