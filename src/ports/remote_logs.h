@@ -39,6 +39,7 @@ struct RemoteRecords {
   Offset end{-1};  // after the last batch
   std::vector<AbortedRange> aborted = {};
   bool aborts_may_be_local = false;  // the local transaction indexes may have more
+  Duration max_wait{};               // with kPending: remote.fetch.max.wait.ms
 };
 
 // A log's state at the end of a remote segment.

@@ -1,0 +1,127 @@
+#include "tiered/read/remote_view.h"
+
+#include <algorithm>
+
+#include "base/assert.h"
+#include "base/simulation_hooks.h"
+
+namespace moldau::tiered {
+
+std::vector<EpochEntry> lineage_of(const ports::EpochStarts& epochs) {
+  std::vector<EpochEntry> lineage;
+  lineage.reserve(epochs.size());
+  for (const OffsetAndEpoch& start : epochs) lineage.push_back({start.epoch, start.offset});
+  return lineage;
+}
+
+std::vector<const RemoteSegment*> segments_at(const SegmentTable& table, Lineage lineage, Offset offset) {
+  const RemoteSegment* preferred = table.find(lineage, offset);
+  if (!preferred) return {};
+  std::vector<const RemoteSegment*> found{preferred};
+  int left = 1024;  // segments to look at
+  table.for_each_finished(offset, [&](const RemoteSegment& other) {
+    if (other.id != preferred->id && other.start_offset <= offset &&
+        other.agrees_until(lineage, offset) > offset)
+      found.push_back(&other);
+    return --left > 0;
+  });
+  return found;
+}
+
+Offset RemoteView::end_in_range(const RemoteSegment& segment, Offset from) const {
+  const Offset end = std::min(segment.agrees_until(lineage_, from), end_);
+  ASSERT(end > from, "SegmentHasOffset");
+  return end;
+}
+
+RemoteView::Lookup<void> RemoteView::try_segments(
+    Offset offset, const std::function<Lookup<void>(const RemoteSegment&)>& attempt) {
+  const RemoteSegment* preferred = table_.find(lineage_, offset);
+  if (!preferred) {  // the metadata or the replica's log start offset may lag
+    met_hole_ = true;
+    report_.note_hole(partition_, offset);
+    return std::unexpected(OpenSegments::Miss{});
+  }
+  Lookup<void> result = attempt(*preferred);
+  if (result || !result.error().damaged) return result;
+  for (const RemoteSegment* other : segments_at(table_, lineage_, offset)) {
+    if (other != preferred) result = attempt(*other);
+    if (result || !result.error().damaged) break;
+  }
+  return result;
+}
+
+RemoteView::Lookup<RemoteView::Place> RemoteView::locate(Offset offset, std::optional<WallMs> timestamp,
+                                                         bool use_time_index) {
+  Place place{{}, offset, offset};
+  while (!place.block && place.below < end_) {
+    offset = place.below;
+    TRY(try_segments(offset, [&](const RemoteSegment& segment) -> Lookup<void> {
+      place = {{}, offset, end_in_range(segment, offset)};
+      if (timestamp && segment.max_timestamp < *timestamp) return {};
+      if (timestamp && use_time_index) {
+        TRY_ASSIGN(const IndexSummary* summary, segments_.summary(partition_, segment, false));
+        for (const TimeMark& mark : summary->times)
+          if (mark.timestamp < *timestamp && mark.offset > offset && mark.offset < place.below)
+            place.mark = mark;
+        if (place.mark) place.from = place.mark->offset;
+      }
+      TRY_ASSIGN(static_cast<OpenSegments::FoundBlock&>(place),
+                 segments_.block(partition_, segment, place.from));
+      return {};
+    }));
+  }
+  return place;
+}
+
+// A transaction is indexed where it ends. A segment's producer snapshot tells whether any is still open.
+RemoteView::Lookup<void> RemoteView::add_aborted(Offset from, ports::RemoteRecords& records) {
+  constexpr int kSnapshotInterval = 64;  // among segments without aborts
+  bool complete = false;
+  Offset at = from;
+  for (int passed = 0; at < end_ && !complete; ++passed) {
+    TRY(try_segments(at, [&](const RemoteSegment& segment) -> Lookup<void> {
+      const Offset below = end_in_range(segment, at);
+      Lookup<IndexSummary*> summary = std::unexpected(OpenSegments::Miss{});
+      if (!segment.txn_index_empty || passed % kSnapshotInterval == 0)
+        summary = segments_.summary(partition_, segment, true);
+      if (!summary && !segment.txn_index_empty) return std::unexpected(summary.error());
+      if (summary) {
+        const std::vector<AbortedTransaction>& aborted = *(*summary)->aborted;
+        for (auto txn = std::ranges::lower_bound(aborted, at, {}, &AbortedTransaction::last_offset);
+             txn != aborted.end() && txn->last_offset < below; ++txn)
+          if (txn->first_offset < records.end)
+            records.aborted.push_back({txn->producer_id, txn->first_offset});
+        complete = below == segment.next_offset() && (*summary)->stable_end >= records.end;
+      }
+      if (passed > 0) reached<"tier: a transaction spans remote segments">();
+      at = below;
+      return {};
+    }));
+  }
+  records.aborts_may_be_local = !complete;
+  return {};
+}
+
+WallMs RemoteView::max_timestamp() const {
+  WallMs largest = -1;
+  table_.for_each_finished(start_, [&](const RemoteSegment& segment) {
+    if (segment.end_offset >= end_) return false;
+    if (segment.start_offset >= start_ &&
+        segment.agrees_until(lineage_, segment.start_offset) == segment.next_offset())
+      largest = std::max(largest, segment.max_timestamp);
+    return true;
+  });
+  return largest;
+}
+
+void RemoteView::read_ahead(const Place& place, Offset read_end) {
+  Offset next = place.below;
+  segments_.read_ahead(place.key, read_end >= place.block->end, [&] {
+    const RemoteSegment* segment = next < end_ ? table_.find(lineage_, next) : nullptr;
+    if (segment) next = end_in_range(*segment, next);
+    return segment;
+  });
+}
+
+}  // namespace moldau::tiered

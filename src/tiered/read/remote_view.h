@@ -1,0 +1,59 @@
+// RemoteView: the remote part of one replica's log, by offset. It chooses among overlapping segments, and avoids damaged ones.
+// It lives for one task of the tier lane.
+#pragma once
+#include "tiered/read/open_segments.h"
+#include "tiered/segment_table.h"
+
+namespace moldau::tiered {
+
+std::vector<EpochEntry> lineage_of(const ports::EpochStarts& epochs);
+
+class RemoteView {
+ public:
+  template <class T>
+  using Lookup = OpenSegments::Lookup<T>;
+
+  RemoteView(OpenSegments& segments, ReadReport& report, NamedPartition partition, SegmentTable table,
+             const ports::RemoteRange& range)
+      : segments_(segments),
+        report_(report),
+        partition_(std::move(partition)),
+        table_(std::move(table)),
+        lineage_(lineage_of(range.epochs)),
+        start_(range.log_start),
+        end_(range.local_start) {}
+
+  struct Place : OpenSegments::FoundBlock {
+    Offset from;
+    Offset below;                                 // from here on the segment is not a part of the range
+    std::optional<TimeMark> mark = std::nullopt;  // made the search skip to `from`
+  };
+  // The block to read next from `offset` on; without one if the range has no more records. With a timestamp, it skips what is older.
+  Lookup<Place> locate(Offset offset, std::optional<WallMs> timestamp = std::nullopt,
+                       bool use_time_index = true);
+  // Adds the aborted transactions that overlap the records.
+  Lookup<void> add_aborted(Offset from, ports::RemoteRecords& records);
+  // Of the segments that lie wholly within the range.
+  WallMs max_timestamp() const;
+  void read_ahead(const Place& place, Offset read_end);
+
+  bool met_hole() const { return met_hole_; }
+
+ private:
+  Offset end_in_range(const RemoteSegment& segment, Offset from) const;
+  // The first result, among the segments that have `offset`, that is no damage.
+  Lookup<void> try_segments(Offset offset, const std::function<Lookup<void>(const RemoteSegment&)>& attempt);
+
+  OpenSegments& segments_;
+  ReadReport& report_;
+  NamedPartition partition_;
+  SegmentTable table_;
+  std::vector<EpochEntry> lineage_;
+  Offset start_, end_;
+  bool met_hole_ = false;
+};
+
+// The segments that have `offset` in this lineage, the preferred one first.
+std::vector<const RemoteSegment*> segments_at(const SegmentTable& table, Lineage lineage, Offset offset);
+
+}  // namespace moldau::tiered
