@@ -137,6 +137,8 @@ struct ReadRequest {
   // The lane's cache, which must outlive the attachment. A read at the tail makes the log copy its next small appends there.
   TailCache* tail_cache = nullptr;
   int64_t max_copied = 0;  // a range of at most this length may be returned as LogRead::copy
+  // Lists only the aborted transactions, for records from `offset` to `upper_bound` that came from the remote tier.
+  bool only_aborted = false;
 };
 
 inline constexpr int64_t kUnknownPosition = -1;

@@ -245,17 +245,21 @@ Result<LogRead> Log::read(const ReadRequest& request, const std::shared_ptr<Cold
     return fail(ErrorCode::kOffsetOutOfRange, name() + ": offset " + std::to_string(request.offset.value) +
                                                   " is outside of " + std::to_string(log_start_.value) +
                                                   " to " + std::to_string(log_end_.value));
-  if (is_remote(request.offset))
+  if (is_remote(request.offset) && !request.only_aborted)
     return fail(ErrorCode::kOffsetMovedToTieredStorage, name() + ": no local segment has this offset");
   if (answered) install(*answered);
   Offset bound = std::min(request.upper_bound, log_end_);
   if (const auto& doubt = damage_.doubt();
       doubt && request.aborted_transactions && request.offset < std::min(bound, doubt->end)) {
-    if (request.offset >= doubt->transactions)
+    if (request.offset >= doubt->transactions || (request.only_aborted && bound > doubt->transactions))
       return fail(ErrorCode::kCorruptMessage, name() + ": damage hides which transactions were aborted");
     bound = std::min(bound, doubt->transactions);
   }
   LogRead out;
+  if (request.only_aborted) {
+    TRY(collect_aborted(0, request, answered.get(), out));
+    return out;
+  }
   if (request.offset == log_end_) {  // as most that wait: touches no segment but the last
     out.segment_base = active().base, out.position = active().size;
     if (request.tail_cache) tail_.on_read(*request.tail_cache);
@@ -355,8 +359,8 @@ Status Log::collect_aborted(size_t index, const ReadRequest& request, ColdRead* 
     return {};
 
   const int64_t end_position = out.range.position + out.range.length;
-  Offset below = end_of(index);
-  if (end_position < segments_[index]->size) {
+  Offset below = request.only_aborted ? request.upper_bound : end_of(index);
+  if (!request.only_aborted && end_position < segments_[index]->size) {
     const auto bound = search<Offset>(
         index, answered,
         {ColdQuestion::Kind::kOffsetBound, segments_[index]->base, Offset(0), Offset(0), end_position},

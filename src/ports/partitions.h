@@ -132,6 +132,8 @@ struct FetchOutcome {
   Buffer copy = {};          // if `records` has a length but no file: the records are the first bytes of this
   Offset removal_bound{-1};  // the lowest cleaned offset of all replicas, for a follower that reports its own
   Offset intact_from{-1};    // for a repair fetch at a damaged or deleted offset: where records may follow
+  // Set if the records exist, but the remote tier has not delivered them yet. A fetch that has nothing else waits at least so long.
+  std::optional<Duration> remote_wait = std::nullopt;
 };
 using FetchDone = std::move_only_function<void(std::vector<FetchOutcome>)>;
 
@@ -175,6 +177,7 @@ struct OffsetQuery {
   bool read_committed = false;
   bool from_replica = false;  // latest is the log's end then
   bool any_replica = false;   // with from_replica: a follower responds too (the debugging replica id)
+  int32_t timeout_ms = 0;     // of a search in the remote tier; not positive: the configured one
 };
 struct OffsetAnswer {
   ErrorCode error = ErrorCode::kNone;

@@ -118,7 +118,8 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const Access& ac
                          LeaderEpoch(partition.current_leader_epoch),
                          request.isolation_level == 1,
                          request.replica_id != kConsumerReplicaId,
-                         request.replica_id == kDebuggingReplicaId});
+                         request.replica_id == kDebuggingReplicaId,
+                         request.timeout_ms});
     }
   }
   return queries;

@@ -74,8 +74,22 @@ bool FetchWait::must_answer(const std::vector<ports::FetchOutcome>& outcomes) co
   return bytes >= request_.min_bytes || !may_wait();
 }
 
+// A fetch that would respond without records waits for the remote tier, as long as in Kafka. Any record ends that wait.
+void FetchWait::extend_for_remote(const std::vector<ports::FetchOutcome>& outcomes) {
+  std::optional<Duration> wait;
+  for (const ports::FetchOutcome& outcome : outcomes) {
+    if (outcome.records.length > 0) return;
+    if (outcome.remote_wait) wait = outcome.remote_wait;
+  }
+  if (!wait || (request_.min_bytes > 0 && may_wait())) return;
+  deadline_ += *wait - std::exchange(request_.max_wait, *wait);
+  request_.min_bytes = 1;
+  timer_.cancel();
+}
+
 void FetchWait::on_read(std::vector<ports::FetchOutcome> outcomes) {
   limit_bytes(outcomes);
+  extend_for_remote(outcomes);
   if (!must_answer(outcomes)) return wait(outcomes);
   timer_.cancel();
   count_throttled(outcomes);

@@ -23,6 +23,7 @@ class FetchWait final : public std::enable_shared_from_this<FetchWait> {
   void read();
   void on_read(std::vector<ports::FetchOutcome> outcomes);
   void limit_bytes(std::vector<ports::FetchOutcome>& outcomes) const;
+  void extend_for_remote(const std::vector<ports::FetchOutcome>& outcomes);
   bool must_answer(const std::vector<ports::FetchOutcome>& outcomes) const;
   void count_throttled(const std::vector<ports::FetchOutcome>& outcomes) const;
   void wait(const std::vector<ports::FetchOutcome>& outcomes);

@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "replication/partition/remote_part.h"
+
 namespace moldau {
 namespace {
 
@@ -55,12 +57,11 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
   }
   const bool copies = request_->files && !request_->files->has_room();
   const int64_t left = copies ? std::min(left_, left_to_copy_) : left_;
-  auto read = partition->reader().read(*request_, part,
-                                       {.max_bytes = std::max<int64_t>(left, 0),
-                                        .min_one_message = !found_,
-                                        .first = first_,
-                                        .max_copied = left_to_inline_},
-                                       answered);
+  const PartitionReader::ReadLimits limits{.max_bytes = std::max<int64_t>(left, 0),
+                                           .min_one_message = !found_,
+                                           .first = first_,
+                                           .max_copied = left_to_inline_};
+  auto read = partition->reader().read(*request_, part, limits, answered);
   if (read.cold) {
     partition->pool().run(
         lane_.lane(), [cold = read.cold] { cold->run(); },
@@ -69,11 +70,20 @@ bool LaneFetch::read_next(const std::shared_ptr<Partition>& partition,
         });
     return false;
   }
-  // Clients retry this error. OFFSET_OUT_OF_RANGE would make them skip records that still exist.
-  if (read.not_here) read.outcome = {.error = ErrorCode::kReplicaNotAvailable};
-  found_ = found_ || read.outcome.records.length > 0;
-  left_ -= read.outcome.records.length;
-  io::FileRange& records = outcomes_.emplace_back(std::move(read.outcome)).records;
+  if (read.not_here && RemotePart::is_needed(lane_, *partition, *request_, part, limits, read.outcome)) {
+    RemotePart::start(lane_, partition, *request_, part, limits, read.outcome.readable_end,
+                      [self = shared_from_this(), copies](ports::FetchOutcome outcome) {
+                        if (self->add(std::move(outcome), copies)) self->run();
+                      });
+    return false;
+  }
+  return add(std::move(read.outcome), copies);
+}
+
+bool LaneFetch::add(ports::FetchOutcome&& outcome, bool copies) {
+  found_ = found_ || outcome.records.length > 0;
+  left_ -= outcome.records.length;
+  io::FileRange& records = outcomes_.emplace_back(std::move(outcome)).records;
   if (records.length == 0) records.file = nullptr;
   if (!records.file) {
     left_to_inline_ -= records.length;

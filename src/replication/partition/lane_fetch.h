@@ -29,6 +29,7 @@ class LaneFetch : public std::enable_shared_from_this<LaneFetch> {
   void run();
   bool read_next(const std::shared_ptr<Partition>& partition,
                  const std::shared_ptr<ColdRead>& answered);  // false: continues later
+  bool add(ports::FetchOutcome&& outcome, bool copies);       // false: continues later
   bool copy_last();                                           // false: continues later
   io::BlockingPool& pool_of(size_t outcome) const;
   void warm(size_t from);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
+#include "replication/replica/partition_tier.h"
 
 namespace moldau {
 
@@ -51,8 +52,11 @@ PartitionReader::Read PartitionReader::read(const ports::FetchRequest& request, 
     if (outcome.preferred_replica) return read;
   }
   if (diverges(part, outcome)) return read;
-  read.not_here = log().is_remote(part.offset);
-  if (read.not_here) return read;  // neither settled nor a follower's progress
+  if (log().is_remote(part.offset)) {  // neither settled nor a follower's progress
+    if (request.replica) outcome.error = ErrorCode::kOffsetMovedToTieredStorage;
+    read.not_here = !request.replica;
+    return read;
+  }
   if (!owner_.paused() && !is_held_back(request))
     read_log(request, part, limits, answered, read);
   else if (part.offset < log().log_start() || part.offset > log().log_end())
@@ -72,8 +76,8 @@ PartitionReader::Read PartitionReader::read_for_repair(const ports::FetchRequest
                                                        const std::shared_ptr<ColdRead>& answered) {
   if (owner_.unavailable() || owner_.paused()) return {.outcome = {.error = ErrorCode::kReplicaNotAvailable}};
   if (part.max_bytes < 0) return {.outcome = {.error = ErrorCode::kInvalidRequest}};
-  if (part.offset < log().log_start() || part.offset >= log().log_end())
-    return {.outcome = {.error = ErrorCode::kOffsetOutOfRange, .intact_from = log().log_start()}};
+  if (part.offset < log().local_start() || part.offset >= log().log_end())
+    return {.outcome = {.error = ErrorCode::kOffsetOutOfRange, .intact_from = log().local_start()}};
   Read read{.outcome = {.high_watermark = role_.high_watermark(),
                         .last_stable_offset = log().last_stable_offset(role_.high_watermark()),
                         .log_start = log().log_start(),
@@ -210,31 +214,49 @@ std::optional<ports::OffsetAnswer> PartitionReader::find_offset(const ports::Off
     case ports::kEarliest: return at(log().log_start());
     case ports::kEarliestLocal: return at(log().local_start());
     case ports::kLatestTiered:
-    case ports::kEarliestPendingUpload:
-      return answer;  // nothing is tiered: -1, as Kafka without remote storage
+    case ports::kEarliestPendingUpload: return tiered_offset(owner_, query.timestamp);
     default: break;
   }
   // A search of the local segments alone could miss the record.
-  if (log().local_start() > log().log_start())
+  if (log().is_remote(log().log_start()) && !host_.remote_logs)
     return ports::OffsetAnswer{.error = ErrorCode::kReplicaNotAvailable};
-  auto work = log().prepare_timestamp_search(query.timestamp == ports::kMaxTimestampOffset ? kMaxTimestamp
-                                                                                           : query.timestamp);
-  owner_.run_work(std::move(work),
-                  [this, end, unsure, later = later.take()](std::unique_ptr<TimestampSearch> search) mutable {
-                    if (const auto segment = search->suspect()) log().damage().suspect(*segment);
-                    ports::OffsetAnswer found;
-                    if (!search->found())
-                      found.error = ErrorCode::kKafkaStorageError;
-                    else if (const auto& record = *search->found(); record && record->offset < end) {
-                      found.timestamp = record->timestamp;
-                      found.offset = record->offset;
-                      found.epoch = record->epoch;
-                    } else if (unsure) {
-                      found.error = ErrorCode::kOffsetNotAvailable;
-                    }
-                    later(found);
-                  });
+  search_by_time(query, [end, unsure, done = later.take()](ports::OffsetAnswer found) mutable {
+    if (found.error == ErrorCode::kNone && (found.offset < Offset(0) || found.offset >= end))
+      found = {.error = unsure ? ErrorCode::kOffsetNotAvailable : ErrorCode::kNone};
+    done(found);
+  });
   return std::nullopt;
+}
+
+ports::RemoteRange PartitionReader::remote_range() const {
+  return {owner_.identity().id, owner_.epoch_starts(), log().log_start(), log().local_start()};
+}
+
+// Both tiers are searched as they are now, so local retention cannot hide a record between the two searches.
+void PartitionReader::search_by_time(const ports::OffsetQuery& query, ports::RemoteLogs::SearchDone done) {
+  const bool largest = query.timestamp == ports::kMaxTimestampOffset;
+  std::optional<ports::RemoteLogs::Search> remote;
+  if (log().is_remote(log().log_start())) {
+    remote = ports::RemoteLogs::Search{remote_range(), query.timestamp, largest};
+    if (query.timeout_ms > 0) remote->timeout = from_ms(query.timeout_ms);
+  }
+  auto on_local = [this, remote = std::move(remote),
+                   done = std::move(done)](std::unique_ptr<TimestampSearch> search) mutable {
+    if (const auto segment = search->suspect()) log().damage().suspect(*segment);
+    ports::OffsetAnswer local;
+    if (!search->found())
+      local.error = ErrorCode::kKafkaStorageError;
+    else if (const auto& record = *search->found())
+      local = {ErrorCode::kNone, record->timestamp, record->offset, record->epoch};
+    if (!remote || (remote->largest && local.error != ErrorCode::kNone)) return done(local);
+    if (remote->largest) remote->timestamp = std::max<WallMs>(local.timestamp, 0);
+    host_.remote_logs->search(
+        host_.lane, std::move(*remote), [local, done = std::move(done)](ports::OffsetAnswer found) mutable {
+          done(found.error != ErrorCode::kNone || found.offset >= Offset(0) ? found : local);
+        });
+  };
+  owner_.run_work(log().prepare_timestamp_search(largest ? kMaxTimestamp : query.timestamp),
+                  std::move(on_local));
 }
 
 ports::EpochAnswer PartitionReader::end_offset_for_epoch(const ports::EpochQuery& query) const {

@@ -12,7 +12,7 @@ class PartitionReader {
   struct Read {
     ports::FetchOutcome outcome;
     std::shared_ptr<ColdRead> cold;  // run it in the pool, then read again with it
-    bool not_here = false;           // Log::is_remote(): the outcome has the offsets, but no records
+    bool not_here = false;  // Log::is_remote(): the outcome has the offsets, and RemotePart reads the records
   };
   struct ReadLimits {
     int64_t max_bytes;
@@ -29,7 +29,18 @@ class PartitionReader {
   ports::EpochAnswer end_offset_for_epoch(const ports::EpochQuery& query) const;
   ports::ProducersAnswer describe_producers() const;
 
+  ports::RemoteRange remote_range() const;
+
+  // A read that the remote tier has left pending. It is not repeated until the tier says so.
+  struct AwaitedRead {
+    Offset offset;
+    bool read_committed = false;
+    Duration max_wait{};
+  };
+  std::vector<AwaitedRead>& awaited_reads() { return awaited_reads_; }
+
  private:
+  void search_by_time(const ports::OffsetQuery& query, ports::RemoteLogs::SearchDone done);
   Log& log() const { return owner_.log(); }
   Offset readable_end(const ports::FetchRequest& request) const;
   ErrorCode check_reader(const ports::FetchRequest& request, const ports::FetchPart& part) const;
@@ -45,6 +56,7 @@ class PartitionReader {
   PartitionLog& owner_;
   PartitionHost& host_ = owner_.host();
   PartitionRole& role_;
+  std::vector<AwaitedRead> awaited_reads_;
 };
 
 }  // namespace moldau

@@ -34,6 +34,12 @@ void PartitionWatches::release_fetches() {
   tell_followers(FetchWatch::kAnyBytes, true);
 }
 
+void PartitionWatches::wake_consumers() {
+  consumer_watches_.notify([&](FetchWatch& watch) {
+    return watch.note_change(owner_.identity().id, FetchWatch::kAnyBytes, false);
+  });
+}
+
 void PartitionWatches::tell_listeners() {
   listeners_.notify([](GrowthListener& listener) {
     listener.on_growth();

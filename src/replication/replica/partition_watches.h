@@ -27,6 +27,8 @@ class PartitionWatches {
   void note_change();
   // Waiting fetches read again at once, and all watches are dropped.
   void release_fetches();
+  // Remote records have arrived. The partition itself has not changed.
+  void wake_consumers();
   void tell_listeners();
   void count_idle_fetches();
   // The arguments are those of FetchWatch::note_change.

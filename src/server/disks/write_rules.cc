@@ -11,7 +11,8 @@ io::WriteRule write_rule_of(std::string_view path) {
   if (slash == std::string_view::npos) return {.urgency = Urgency::kNode};
   const std::string_view directory = path.substr(0, slash), name = path.substr(slash + 1);
   const std::string_view topic = directory.substr(0, directory.rfind('-'));
-  if (directory.ends_with("-future")) return {.use = io::SpaceUse::kNewData};
+  if (directory.ends_with("-future") || directory == "remote-log-index-cache")
+    return {.use = io::SpaceUse::kNewData};
   if (name.ends_with(kCleanedSuffix)) return {.use = io::SpaceUse::kCompaction};
   if (name.ends_with(kRemovedBatchesSuffix)) return {};
   if (name.ends_with(kDeletedSuffix)) return {.urgency = Urgency::kRetention};  // see SegmentRemoval

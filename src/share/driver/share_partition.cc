@@ -98,11 +98,13 @@ void SharePartition::on_read(PendingFetch& fetch, Holder holder, const Window::W
   if (wanted.first < partition->log().log_start()) return listener_.on_change(*this);
   if (read.error != ErrorCode::kNone) return fetch.add_error(key_.partition, {read.error, {}});
   if (read.records.length == 0) {
-    if (proves_empty_tail(*partition, read)) stored_.window()->skip(wanted.first, read.readable_end);
+    if (!read.remote_wait && proves_empty_tail(*partition, read))
+      stored_.window()->skip(wanted.first, read.readable_end);
     return;
   }
   if (!fetch.is_measuring()) return acquire(fetch, holder, wanted, std::move(read));
-  const bool cannot_grow = read.more && read.readable_end == partition->log().log_end();
+  const bool cannot_grow = read.more && (read.readable_end == partition->log().log_end() ||
+                                         partition->log().is_remote(wanted.first));
   fetch.add_measure(key_.partition, cannot_grow ? fetch.request().min_bytes : read.records.length);
 }
 
