@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "metadata/topic_names.h"
+
 namespace moldau {
 
 PartitionLog::PartitionLog(PartitionHost& host, Identity identity, const TopicOptions& options,
@@ -42,6 +44,7 @@ void PartitionLog::append_failed(const Error& error) {
 
 bool PartitionLog::claim_space(io::SpaceUse use) {
   if (!host_.reserves || !has_log() || host_.reserves->admits(log().directory(), use)) return true;
+  if (identity_.topic == kRemoteLogMetadataTopic) return true;  // its records let uploads free the disk
   lacks_disk_space_ = true;
   return false;
 }
