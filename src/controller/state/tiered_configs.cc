@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/value.h"
+#include "metadata/topic_names.h"
 
 namespace moldau {
 namespace {
@@ -105,6 +106,8 @@ Status validate_tiered_configs(std::string_view topic, const TopicConfigs& confi
         "remote.log.delete.on.disable=true. To keep them and stop uploading, set "
         "remote.log.copy.disable=true instead.");
   }
+  if (!was_tiered && is_internal_topic(topic))
+    return invalid_config("An internal topic cannot use tiered storage.");
   if (!was_tiered) TRY(check_cluster_tiers(image, options));
   const std::string policy = settings.text("cleanup.policy");
   for (const std::string_view each : config::split_list(policy))
