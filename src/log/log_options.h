@@ -29,10 +29,13 @@ struct LogOptions {
   int64_t flush_ms = std::numeric_limits<int64_t>::max();  // flush.ms: the owner's to obey
   int64_t producer_id_expiration_ms = 86400000;            // producer.id.expiration.ms
   bool transaction_partition_verification = true;  // transaction.partition.verification.enable (KIP-890)
-  bool tiered = false;                 // remote.storage.enable, whether or not this broker has a store
-  bool remote_copy_disabled = false;   // remote.log.copy.disable
-  int64_t local_retention_ms = -2;     // local.retention.ms; -2: retention.ms
-  int64_t local_retention_bytes = -2;  // local.retention.bytes; -2: retention.bytes
+  bool tiered = false;                    // remote.storage.enable, whether or not this broker has a store
+  bool remote_copy_disabled = false;      // remote.log.copy.disable
+  int64_t local_retention_ms = -2;        // local.retention.ms; -2: retention.ms
+  int64_t local_retention_bytes = -2;     // local.retention.bytes; -2: retention.bytes
+  bool remote_delete_on_disable = false;  // remote.log.delete.on.disable
+  int64_t remote_copy_lag_ms = 0;         // remote.copy.lag.ms; -1: local.retention.ms
+  int64_t remote_copy_lag_bytes = -1;     // remote.copy.lag.bytes; -1: local.retention.bytes
 
   bool uploads() const { return tiered && !remote_copy_disabled; }
 

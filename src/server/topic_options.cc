@@ -54,6 +54,9 @@ LogOptions log_options(const config::BrokerValues& broker, const TopicValues& va
   log.remote_copy_disabled = config::parse_boolean(values.text("remote.log.copy.disable")) == true;
   log.local_retention_ms = values.integer("local.retention.ms");
   log.local_retention_bytes = values.integer("local.retention.bytes");
+  log.remote_delete_on_disable = config::parse_boolean(values.text("remote.log.delete.on.disable")) == true;
+  log.remote_copy_lag_ms = values.integer("remote.copy.lag.ms");
+  log.remote_copy_lag_bytes = values.integer("remote.copy.lag.bytes");
   const auto of_broker = [&](std::string_view key) {
     return config::broker_value(*config::find(config::broker_keys(), key), broker).value_or("");
   };
@@ -108,6 +111,7 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   if (!is_internal_topic(topic) &&
       config::broker_value(*config::find_broker_key(kCleanupPaused), broker) == "true") {
     out.log.retention_ms = out.log.retention_bytes = -1;
+    out.log.remote_delete_on_disable = false;
     out.log.min_compaction_lag_ms = out.log.max_compaction_lag_ms = INT64_MAX;
   }
   out.rules = produce_rules(values, out.log.cleanup_compact);

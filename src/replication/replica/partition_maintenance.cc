@@ -14,6 +14,11 @@ constexpr Duration kRetentionRetry = std::chrono::seconds(1);
 // ---- retention
 
 void PartitionMaintenance::retain(io::Task done) {
+  // The active segment counts towards retention.bytes and remote.copy.lag.bytes, but appends send no event.
+  if (role_.leader() && checked_high_watermark_ != role_.high_watermark()) {
+    checked_high_watermark_ = role_.high_watermark();
+    owner_.note_tier_event();
+  }
   if (!owner_.available() || !log().retention_due(now_ms(), role_.high_watermark(), uploaded(false)))
     return done();
   flush_and_retain({.done = std::move(done)});

@@ -55,6 +55,7 @@ class PartitionMaintenance {
   PartitionLog& owner_;
   PartitionHost& host_ = owner_.host();
   PartitionRole& role_;
+  Offset checked_high_watermark_{-1};  // of a tiered leader, at the last retain()
   bool retaining_ = false;
   bool uncleanable_ = false;   // compaction has found damage; until the log is reopened
   io::Timer retention_timer_;  // after a shortage
