@@ -15,6 +15,7 @@
 #include "cmd/config_check.h"
 #include "cmd/migrate_command.h"
 #include "cmd/recovery_commands.h"
+#include "cmd/restore_command.h"
 #include "cmd/standard_output.h"
 #include "cmd/start_command.h"
 #include "cmd/storage_command.h"
@@ -44,6 +45,7 @@ std::vector<Subcommand> subcommands(const std::vector<std::string_view>& environ
   clients.push_back(cmd::metadata_command());
   clients.push_back(cmd::tier_command());
   std::ranges::transform(clients, clients.begin(), cmd::with_quorum_recover);
+  std::ranges::transform(clients, clients.begin(), cmd::with_topic_restore);
   for (const cli::ClientCommand& command : clients)
     all.push_back({command.name, command.description,
                    [command](Args args) { return cmd::run_client(cmd::with_config_check(command), args); },
