@@ -158,6 +158,28 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found damage in its logs. Check its disks."
 
+      - alert: MoldauTierFailing
+        expr: moldau_tier_failing_partitions + moldau_tier_metadata_failing + moldau_tier_reads_failing > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use tiered storage. Run moldau tier describe and moldau tier check."
+
+      - alert: MoldauTierUploadsBehind
+        expr: >-
+          sum by (job, topic) (kafka_server_brokertopicmetrics_remotecopylagsegments)
+          - sum by (job, topic) (kafka_server_brokertopicmetrics_remotecopylagsegments offset 30m) > 10
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The upload lag of {{ $labels.topic }} has grown by {{ $value }} segments in 30 minutes. They stay on the local disks."
+
+      - alert: MoldauTierObjectDamaged
+        expr: moldau_tier_damaged_objects > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged or missing objects in tiered storage. Run moldau tier describe."
+
       - alert: MoldauFileDescriptorsLow
         expr: process_open_fds / process_max_fds > 0.9 and on (job, instance) moldau_ready
         for: 5m

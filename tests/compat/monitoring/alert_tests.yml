@@ -192,3 +192,21 @@ tests:
           - {labels: '{alertname="MoldauDamageFound",job="c",instance="a"}', value: 1}
           - {labels: '{alertname="MoldauRepairStalled",job="c",instance="b"}', value: 1}
           - {labels: '{alertname="MoldauNoIntactCopy",job="c",instance="d"}', value: 1}
+
+  - name: the store fails, one topic's lag grows and another's is steady, an object is damaged
+    interval: 1m
+    input_series:
+      - {series: 'moldau_tier_failing_partitions{job="c",instance="a"}', values: 0x30 2x30}
+      - {series: 'moldau_tier_metadata_failing{job="c",instance="a"}', values: 0 1 1 0x60}
+      - {series: 'moldau_tier_reads_failing{job="c",instance="a"}', values: 0x60}
+      - {series: 'moldau_tier_damaged_objects{job="c",instance="a"}', values: 0x50 1x10}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagsegments{job="c",instance="a",topic="t"}', values: 0x30 0+1x30}
+      - {series: 'kafka_server_brokertopicmetrics_remotecopylagsegments{job="c",instance="a",topic="delayed"}', values: 50x60}
+    promql_expr_test:
+      - {eval_time: 35m, expr: *firing, exp_samples: []}
+      - eval_time: 60m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="MoldauTierFailing",job="c",instance="a"}', value: 1}
+          - {labels: '{alertname="MoldauTierUploadsBehind",job="c"}', value: 1}
+          - {labels: '{alertname="MoldauTierObjectDamaged",job="c",instance="a"}', value: 1}

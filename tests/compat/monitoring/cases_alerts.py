@@ -11,6 +11,7 @@ import time
 from compat.healing.small_logs import damage_at, fill
 from compat.monitoring.alert_rules import RULES, add_tls_listener, commit_offset, promtool
 from compat.storage.two_directories import TwoDirectories
+from compat.tiered.support import TIERED, bucket, objects, tiered_cluster, wait_until_remote, write
 from harness import batches, bodies
 from harness.admin_port import metrics
 from harness.batches import batch
@@ -22,7 +23,7 @@ from harness.cluster import Cluster
 from harness.commands import moldau_json
 from harness.processes import free_port
 from harness.stalled_disk import StalledDisk
-from harness.topics import create_unreplicated
+from harness.topics import create_on, create_unreplicated
 from harness.waiting import wait_until
 
 HEALTHY_MINUTES = 20
@@ -220,3 +221,19 @@ def alerts_fire_for_damage(context):
         damage_at(one, 5, topic)
     moldau_json(one, "storage scrub --node 1", code=1)
     recorder.expect("MoldauDamageFound", "MoldauNoIntactCopy", "MoldauRepairStalled", "MoldauBrokerFenced", minutes=7)
+
+
+@outage_case
+def alerts_fire_for_tiered_storage(context):
+    node = tiered_cluster(context).start().brokers[1]
+    create_on(node, "t", [1], configs=TIERED)
+    write(node, "t", 0, 11)
+    wait_until_remote(node, "t", 10)
+    recorder = Recorder(context, node)
+    root = bucket(context)
+    away = root.rename(root.with_name("away"))
+    write(node, "t", 11, 151)
+    recorder.expect("MoldauTierFailing", "MoldauTierUploadsBehind", minutes=27)
+    away.rename(root)
+    objects(context, "t", ".log")[0].unlink()
+    recorder.expect("MoldauTierObjectDamaged", minutes=1, each_minute=lambda: node.call("Fetch", 12, bodies.fetch("t", 0)))

@@ -4,6 +4,7 @@ import re
 
 from compat.healing.small_logs import damage_at, fill
 from compat.monitoring.alert_rules import RULES, add_tls_listener, commit_offset, promtool
+from compat.tiered.support import tiered_cluster
 from harness import ROOT
 from harness.admin_port import metrics
 from harness.cases import case
@@ -25,10 +26,11 @@ def wanted_series():
 
 
 def used_cluster(context):
-    cluster = Cluster(context, ["moldau"] * 3, controller=None, properties={"offsets.topic.num.partitions": "1"})
+    cluster = tiered_cluster(context, 3, {"offsets.topic.num.partitions": "1"})
     add_tls_listener(cluster.brokers[1], Authority(context.folder / "ca").issue("node"))
     cluster.start()
     moldau_json(cluster, "topic create t --replica-assignment 1:2:3")
+    moldau_json(cluster, "topic create tiered --config remote.storage.enable=true")
     moldau_json(cluster, "produce t", input=b"a\nb\n")
     wait_until(lambda: commit_offset(cluster), 60, "a committed offset")
     fill(cluster.brokers[1], [1], "damaged")
