@@ -10,17 +10,25 @@
 #include "base/simulation_hooks.h"
 #include "metadata/topic_names.h"
 #include "record/fetched_batches.h"
+#include "replication/replica/remote_replay.h"
 
 namespace moldau {
 namespace {
 
-// Only an unclean election truncates into the remote part. The records below stay, but the producer state there is unknown.
+bool cuts_remote_part(const Log& log, Offset to) {
+  return log.is_remote(to) && to > log.log_start();
+}
+
 LogOwner::Operation truncation_to(Offset to) {
-  return [to, restart = std::optional<LogRestart::State>()](Log& log, WallMs now) mutable {
-    if (!log.truncation_unfinished() && log.is_remote(to) && to > log.log_start())
-      restart = LogRestart::State{to, log.log_start(), log.leader_epochs()};
-    return restart ? LogRestart::run(log, *restart, now) : log.truncate_to(to, now);
+  return [to](Log& log, WallMs now) -> Status {
+    if (!log.truncation_unfinished() && cuts_remote_part(log, to))
+      return fail(ErrorCode::kReplicaNotAvailable, "local retention has just passed the offset");
+    return log.truncate_to(to, now);
   };
+}
+
+LogOwner::Operation restart_with(LogRestart::State state) {
+  return [state = std::move(state)](Log& log, WallMs now) { return LogRestart::run(log, state, now); };
 }
 
 LogOwner::Operation restart_at(Offset start) {
@@ -230,7 +238,7 @@ void PartitionFollower::truncate_diverging(LeaderEpoch epoch, EpochEnd leader, D
       "replication",
       fmt::format("{}: truncating from offset {} to {}: the leader's epoch {} ends at {}", owner_.name(),
                   log().log_end().value, to.value, leader.epoch.value, leader.end.value));
-  cut(truncation_to(to), std::move(done));
+  truncate(epoch, to, std::move(done));
 }
 
 void PartitionFollower::restart_in(LeaderEpoch epoch, LeaderRange leader, Done done) {
@@ -245,8 +253,8 @@ void PartitionFollower::restart_in(LeaderEpoch epoch, LeaderRange leader, Done d
       fmt::format(
           "{}: the log ends at offset {}, outside the leader's range {} to {}; continuing from offset {}",
           owner_.name(), log().log_end().value, leader.start.value, leader.end.value, point.at.value));
-  cut(point.what == RestartPoint::What::kTruncate ? truncation_to(point.at) : restart_at(point.at),
-      std::move(done));
+  if (point.what == RestartPoint::What::kTruncate) return truncate(epoch, point.at, std::move(done));
+  cut(restart_at(point.at), std::move(done));
 }
 
 void PartitionFollower::restart_after(LeaderEpoch epoch, Offset log_start, OffsetAndEpoch last, Done done) {
@@ -284,8 +292,34 @@ void PartitionFollower::restart_from(LeaderEpoch epoch, Offset log_start, ports:
   host_.logger.info("replication", fmt::format("{}: the log ends at offset {}; continuing from offset {}, as "
                                                "tiered storage has the earlier records",
                                                owner_.name(), log().log_end().value, restart.start.value));
-  cut([restart = std::move(restart)](Log& log, WallMs now) { return LogRestart::run(log, restart, now); },
-      std::move(done));
+  cut(restart_with(std::move(restart)), std::move(done));
+}
+
+// Only an unclean election truncates into the remote part. The records below the offset stay in the log.
+void PartitionFollower::truncate(LeaderEpoch epoch, Offset to, Done done) {
+  if (!cuts_remote_part(log(), to)) return cut(truncation_to(to), std::move(done));
+  if (!host_.remote_logs) return postpone_restart("this broker has no remote store", std::move(done));
+  const auto is_wanted = [this, watch = lifetime_.watch(), epoch] {
+    return watch.alive() && role_.epoch() == epoch && !owner_.retiring();
+  };
+  auto replayed = [this, is_wanted, epoch, to, end = log().log_end(),
+                   done = std::move(done)](Result<std::string> producers) mutable {
+    if (!is_wanted()) return done({.error = ErrorCode::kNotLeaderOrFollower});
+    owner_.when_open(
+        [this, epoch, to, end, producers = std::move(producers), done = std::move(done)]() mutable {
+          if (!role_.follows(epoch) || log().log_end() != end || !cuts_remote_part(log(), to))
+            return durable_position(epoch, std::move(done));
+          if (!producers && producers.error().code != ErrorCode::kCorruptMessage)
+            return postpone_restart(producers.error().message, std::move(done));
+          if (!producers)
+            host_.logger.error("replication", owner_.name() + ": continuing without the producer state: " +
+                                                  producers.error().message);
+          cut(restart_with({to, log().log_start(), log().leader_epochs(), producers.value_or("")}),
+              std::move(done));
+        });
+  };
+  const ports::RemoteRange below{owner_.identity().id, owner_.epoch_starts(), log().log_start(), to};
+  std::make_shared<RemoteReplay>(host_, below, is_wanted, std::move(replayed))->start();
 }
 
 // The error makes the fetcher back off.

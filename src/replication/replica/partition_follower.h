@@ -59,6 +59,7 @@ class PartitionFollower {
   void append_batches(Fetched fetched, OpenFiles open_files, Done done);
   void append_after_open(Fetched fetched, Done done);
   void reject(Offset offset, const std::string& why, Done done);
+  void truncate(LeaderEpoch epoch, Offset to, Done done);
   void postpone_restart(const std::string& why, Done done);
   void cut(LogOwner::Operation how, Done done);
   void cut_done(Status status, Done done);

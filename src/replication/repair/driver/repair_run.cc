@@ -5,18 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "replication/replica/remote_replay.h"
+
 namespace moldau {
 namespace {
 
 constexpr Duration kRemoteRepairWait = std::chrono::seconds(10);
-
-// Blocking. Empty if the cache file cannot be read.
-std::string bytes_of_remote(const io::FileRange& range, const Buffer& copy) {
-  if (!range.file) return std::string(as_text(Bytes(copy).first(static_cast<size_t>(range.length))));
-  std::vector<uint8_t> bytes(static_cast<size_t>(range.length));
-  bytes.resize(range.file->read_at(range.position, bytes).value_or(0));
-  return std::string(as_text(bytes));
-}
 
 const DamagedRange* next_damaged_records(const Log& log, Offset from) {
   const auto ranges = log.damage().ranges();
@@ -161,7 +155,7 @@ void RepairRun::read_remote(Partition& partition) {
     remote_deadline_.cancel();
     remote_ = std::move(records);
     pool.call(
-        host_.lane, [file = remote_.records, copy = remote_.copy] { return bytes_of_remote(file, copy); },
+        host_.lane, [found = remote_] { return bytes_of_remote(found); },
         lifetime_.guard([this](std::string bytes) {
           remote_bytes_ = std::move(bytes);
           then(&RepairRun::on_remote);
