@@ -82,8 +82,9 @@ io::IoResult<bool> StoredEvidence::has_vanished(Offset base) const {
     const Offset front = log_.segments_.front()->base;
     const bool adjoins = listed_.at(base).end == front || listed_.contains(front);
     if (!how_.clean_shutdown && (!adjoins || how_.never_compacted)) return false;
-    // If Kafka or an older release has deleted the segment, the epoch history begins behind it, unless the log is tiered.
-    if (how_.options.tiered) return false;
+    // Kafka's local retention keeps the epochs, so only a roll shows that it has run. After a false alarm the bucket has a copy.
+    if (how_.options.tiered && (!adjoins || may_be_merged(base))) return false;
+    // If Kafka or an older release has deleted the segment, the epoch history begins behind it.
     TRY_ASSIGN(const std::string text, read_file(kLeaderEpochFile));
     const auto epochs = parse_leader_epochs(text);
     return epochs && !epochs->empty() && epochs->front().start < log_.segments_.front()->base;

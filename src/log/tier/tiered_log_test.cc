@@ -118,13 +118,18 @@ TEST_F(TieredLogTest, LostEpochsDoNotRaiseTheLogStartOffset) {
   EXPECT_TRUE(std::ranges::equal(log->leader_epochs().entries(), all.entries()));
 }
 
-TEST_F(TieredLogTest, ASegmentThatKafkaHasDeletedLocallyIsNotDamage) {
-  ASSERT_TRUE(close());
+TEST_F(TieredLogTest, AMissingFirstSegmentIsDamageUnlessKafkaHasRun) {
+  const std::string stale_list = *disk->read_whole(file("segment-list"));
+  ASSERT_TRUE(log->roll(now) && close());
   for (const std::string_view suffix : kSegmentSuffixes)
     ASSERT_TRUE(disk->remove_all(file(offset_file_name(Offset(0), suffix))));
-  ASSERT_TRUE(open(kTieredLogEnd, true));
-  EXPECT_FALSE(log->damage().any());
-  EXPECT_TRUE(log->is_remote(Offset(0)));
+  Fixture after_kafka(disk->clone(1));
+  after_kafka.options = options;
+  ASSERT_TRUE(after_kafka.disk->replace(file("segment-list"), as_bytes(stale_list)));
+  ASSERT_TRUE(open(kTieredLogEnd, true) && after_kafka.open(kTieredLogEnd, true));
+  EXPECT_TRUE(log->damage().contains(Offset(0)));
+  EXPECT_FALSE(after_kafka.log->damage().any());
+  EXPECT_TRUE(after_kafka.log->is_remote(Offset(0)));
 }
 
 TEST_F(TieredLogTest, ACrashInARestartLeavesTheOldLogOrTheNewOne) {
