@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/resolution.h"
+#include "config/tier/tier_options.h"
 #include "config/value.h"
 #include "metadata/backup/cleanup_pause.h"
 #include "metadata/quorum_acks.h"
@@ -112,6 +113,10 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
       config::broker_value(*config::find_broker_key(kCleanupPaused), broker) == "true") {
     out.log.retention_ms = out.log.retention_bytes = -1;
     out.log.remote_delete_on_disable = false;
+    // The metadata may have lost remote.storage.enable=true, and a log that is not tiered gives up its remote part.
+    if (!out.log.tiered && !out.log.cleanup_compact && topic != kRemoteLogMetadataTopic &&
+        config::is_tiering_enabled(options.given))
+      out.log.tiered = out.log.remote_copy_disabled = true;
     out.log.min_compaction_lag_ms = out.log.max_compaction_lag_ms = INT64_MAX;
   }
   out.rules = produce_rules(values, out.log.cleanup_compact);
