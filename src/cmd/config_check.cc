@@ -11,6 +11,7 @@
 #include "base/escape.h"
 #include "cli/command_line.h"
 #include "cli/commands.h"
+#include "cli/tier/configured_store.h"
 #include "cmd/read_node_options.h"
 #include "io/posix/posix_file_system.h"
 #include "server/listener_tls.h"
@@ -22,6 +23,14 @@ std::string count_of(size_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
 }
 
+// Reads the store's trusted certificates, and sends no request.
+Status check_tier_store(const server::NodeOptions& options) {
+  if (!options.is_broker || !config::is_tiering_enabled(options.given)) return {};
+  TRY_ASSIGN(const config::TierOptions tier, config::read_tier_options(options.given));
+  TRY(cli::ConfiguredStore::open(tier.store));
+  return {};
+}
+
 int check_config(NodeConfiguration configuration, cli::Format format, std::ostream& out, std::ostream& err) {
   for (char** variable = environ; *variable != nullptr; ++variable)
     configuration.environment.emplace_back(*variable);
@@ -31,6 +40,8 @@ int check_config(NodeConfiguration configuration, cli::Format format, std::ostre
     server::StoreFindings found =
         server::check_stores(checked.options, files, std::time(nullptr) * WallMs{1000});
     checked.errors = std::move(found.errors);
+    if (const Status opened = check_tier_store(checked.options); !opened)
+      checked.errors.push_back(escape_controls(opened.error().message));
     for (std::string& warning : found.warnings) checked.options.warnings.push_back(std::move(warning));
   }
   const std::vector<std::string>& errors = checked.errors;
