@@ -27,6 +27,7 @@ struct NamedPartition {
 
 // A replica's leader epochs, as in LeaderEpochs::entries().
 using Lineage = std::span<const EpochEntry>;
+std::optional<LeaderEpoch> epoch_in_lineage(Lineage lineage, Offset offset);
 
 struct RemoteSegment {
   Uuid id;  // new for each attempt
@@ -40,13 +41,15 @@ struct RemoteSegment {
   bool txn_index_empty = false;
   // Not empty. Epochs rise. Kafka also lists epochs without records, so neighbours may have the same start.
   std::vector<EpochEntry> epochs;
-  std::string custom_metadata;  // the plugin's bytes; Moldau adds none
+  std::string custom_metadata;  // see object_layout.h
 
   bool operator==(const RemoteSegment&) const = default;
   Offset next_offset() const { return end_offset + int64_t{1}; }
   bool is_valid() const;
   // nullopt outside the segment.
   std::optional<LeaderEpoch> epoch_at(Offset offset) const;
+  // The first offset whose epoch both the segment and the lineage know. It may lie after the segment.
+  Offset first_comparable(Lineage lineage) const;
   // The first offset from `from` on at which the segment ends or has another epoch than the lineage. After an unclean election
   // only a segment's beginning may belong to the log: serve nothing from this offset on.
   Offset agrees_until(Lineage lineage, Offset from) const;

@@ -29,6 +29,8 @@ class SegmentTable {
   const RemoteSegment* find(Lineage lineage, Offset offset) const;
   // The first offset from `from` on that no finished segment has in this lineage. Linear in the segments that it passes.
   Offset covered_until(Lineage lineage, Offset from) const;
+  // True if finished segments have all records of `segment`.
+  bool covers(const RemoteSegment& segment) const;
   // The lowest offset from `from` on that a finished segment has in this lineage.
   std::optional<Offset> first_covered(Lineage lineage, Offset from) const;
   // The highest offset below `log_end` that a finished segment has in this lineage. There may be gaps below it.
@@ -44,6 +46,11 @@ class SegmentTable {
   template <class Visit>
   void for_each_unfinished(Visit visit) const {
     unfinished_.for_each([&](const Key&, const RemoteSegment& segment) { visit(segment); });
+  }
+  template <class Visit>
+  void for_each(Visit visit) const {
+    finished_.for_each([&](const Key&, const RemoteSegment& segment) { visit(segment); });
+    for_each_unfinished(visit);
   }
   // The segments that are finished in `before` but not here. The time depends on the number of changes.
   template <class Visit>

@@ -1,0 +1,84 @@
+#include "tiered/segment_table.h"
+
+#include <algorithm>
+
+#include "base/assert.h"
+
+namespace moldau::tiered {
+
+void SegmentTable::put(RemoteSegment segment) {
+  ASSERT(segment.is_valid(), "a table has only valid segments");
+  const Key key{segment.end_offset, segment.id};
+  if (const RemoteSegment* old = finished_.find(key)) finished_bytes_ -= old->size_bytes;
+  finished_.erase(key);
+  unfinished_.erase(key);
+  if (segment.state == SegmentState::kCopyFinished) {
+    finished_bytes_ += segment.size_bytes;
+    max_span_ = std::max(max_span_, segment.end_offset - segment.start_offset);
+    max_end_ = std::max(max_end_, segment.end_offset);
+    finished_.set(key, std::move(segment));
+  } else if (segment.state != SegmentState::kDeleteFinished) {
+    unfinished_.set(key, std::move(segment));
+  }
+}
+
+const RemoteSegment* SegmentTable::get(Offset end_offset, const Uuid& id) const {
+  const Key key{end_offset, id};
+  const RemoteSegment* found = finished_.find(key);
+  return found ? found : unfinished_.find(key);
+}
+
+const RemoteSegment* SegmentTable::find(LeaderEpoch epoch, Offset offset) const {
+  const RemoteSegment* found = nullptr;
+  for_each_finished(offset, [&](const RemoteSegment& segment) {
+    if (segment.epoch_at(offset) == epoch) found = &segment;
+    return !found && segment.end_offset - max_span_ <= offset;
+  });
+  return found;
+}
+
+const RemoteSegment* SegmentTable::find(Lineage lineage, Offset offset) const {
+  const auto epoch = epoch_in_lineage(lineage, offset);
+  return epoch ? find(*epoch, offset) : nullptr;
+}
+
+Offset SegmentTable::covered_until(Lineage lineage, Offset from) const {
+  while (const RemoteSegment* segment = find(lineage, from)) from = segment->agrees_until(lineage, from);
+  return from;
+}
+
+bool SegmentTable::covers(const RemoteSegment& segment) const {
+  for (Offset at = segment.first_comparable(segment.epochs); at <= segment.end_offset;) {
+    const RemoteSegment* other = find(segment.epochs, at);
+    if (!other) return false;
+    at = other->agrees_until(segment.epochs, at);
+  }
+  return true;
+}
+
+std::optional<Offset> SegmentTable::first_covered(Lineage lineage, Offset from) const {
+  std::optional<Offset> lowest;
+  for_each_finished(from, [&](const RemoteSegment& segment) {
+    const Offset first = std::max(from, segment.first_comparable(lineage));
+    if (segment.agrees_until(lineage, first) > first && (!lowest || first < *lowest)) lowest = first;
+    return !lowest || (*lowest > from && segment.end_offset - max_span_ < *lowest);
+  });
+  return lowest;
+}
+
+std::optional<Offset> SegmentTable::highest_offset(Lineage lineage, Offset log_end) const {
+  // The map only iterates forward, so search ever longer tails.
+  for (Offset from = max_end_;;) {
+    Offset highest{-1};
+    for_each_finished(from, [&](const RemoteSegment& segment) {
+      const Offset first = segment.first_comparable(lineage);
+      const Offset end = std::min(segment.agrees_until(lineage, first), log_end);
+      if (end > first) highest = std::max(highest, end - int64_t{1});
+      return true;
+    });
+    if (highest >= from || from.value <= 0) return highest.value < 0 ? std::nullopt : std::optional(highest);
+    from = from - (std::max(max_span_, max_end_ - from) + 1);
+  }
+}
+
+}  // namespace moldau::tiered
