@@ -47,7 +47,7 @@ struct Manifest {
 std::string write_manifest(const NamedPartition& partition, const RemoteSegment& segment, int32_t chunk_bytes,
                            const std::array<int64_t, kIndexKinds>& index_sizes);
 // CORRUPT_MESSAGE, or UNSUPPORTED_FOR_MESSAGE_FORMAT for an encrypted segment or an unknown version.
-Result<Manifest> parse_manifest(std::string_view json);
+Result<Manifest> parse_manifest(std::string_view text);
 
 // One index out of the whole .indexes object.
 Result<Bytes> slice_index(const Manifest& manifest, IndexKind kind, Bytes indexes);

@@ -19,6 +19,19 @@ std::string object_key(std::string_view prefix, const NamedPartition& partition,
 std::string topic_key_prefix(std::string_view prefix, std::string_view topic, const Uuid& topic_id);
 std::string partition_key_prefix(std::string_view prefix, const NamedPartition& partition);
 
+// A key without its prefix and suffix.
+std::string segment_path(const NamedPartition& partition, const RemoteSegment& segment);
+
+struct CustomMetadata {
+  std::optional<int64_t> remote_size{};  // of all three objects
+  std::optional<std::string> prefix{};
+  std::optional<std::string> key{};  // as segment_path()
+  bool operator==(const CustomMetadata&) const = default;
+};
+std::string encode_custom_metadata(const CustomMetadata& fields);
+// Bytes in another format have no fields.
+CustomMetadata decode_custom_metadata(std::string_view bytes);
+
 struct ParsedObjectKey {
   NamedPartition partition;
   Offset start_offset;
