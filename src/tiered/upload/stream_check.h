@@ -1,0 +1,32 @@
+// StreamCheck: verifies a segment's bytes on their way to the store, because a second read of a file may differ from the one that
+// was checked. Messages of formats 0 and 1 are only framed.
+#pragma once
+#include <array>
+
+#include "base/result.h"
+#include "record/batch_header.h"
+
+namespace moldau::tiered {
+
+class StreamCheck {
+ public:
+  StreamCheck(Offset base, Offset end, int64_t size) : min_offset_(base), end_(end), size_(size) {}
+
+  // Takes the next piece, of any length. CORRUPT_MESSAGE ends the check.
+  Status add(Bytes piece);
+
+ private:
+  Status begin_batch();
+  Status damaged() const;
+
+  Offset min_offset_;
+  Offset end_;
+  int64_t size_;
+  int64_t batch_position_ = 0;
+  std::array<uint8_t, kCrcCoverageStart> head_{};
+  size_t head_bytes_ = 0;
+  size_t body_left_ = 0;
+  uint32_t crc_ = 0;
+};
+
+}  // namespace moldau::tiered
