@@ -46,6 +46,9 @@ class RetentionPlanner {
   };
 
   std::optional<Stretch> stretch_at(Offset offset) const {
+    // A segment may begin with offsets that have no epoch: old formats, or a gap from compaction.
+    if (offset >= view_.local_start && !view_.epochs.empty())
+      offset = std::max(offset, view_.epochs.front().start);
     if (offset >= view_.pending_start) return std::nullopt;
     if (const RemoteSegment* segment = table_.find(view_.epochs, offset)) {
       const Offset end = std::min(segment->agrees_until(view_.epochs, offset), view_.pending_start);

@@ -1,0 +1,256 @@
+#include "tiered/upload/driver/led_partition.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "base/simulation_hooks.h"
+#include "tiered/restore/driver/note_writer.h"
+#include "tiered/upload/upload_planner.h"
+
+namespace moldau::tiered {
+namespace {
+
+// Deletions do not wait for such a note: a full store refuses it until segments are deleted.
+bool is_lasting_refusal(const ports::StoreError& error) {
+  using Cause = ports::StoreError::Cause;
+  return error.cause == Cause::kNoSpace || error.cause == Cause::kPermission ||
+         error.cause == Cause::kRejected;
+}
+
+}  // namespace
+
+Duration LedPartition::backoff(int failures) const {
+  const config::TierOptions& options = context_.options;
+  const double ms =
+      std::min(std::ldexp(static_cast<double>(to_ms(options.retry_backoff)), std::min(failures, 40)),
+               static_cast<double>(to_ms(options.max_retry_backoff)));
+  const double spread = static_cast<double>(context_.runtime.random().below(2001)) / 1000 - 1;
+  return from_seconds(ms * (1 + spread * options.retry_jitter) / 1000);
+}
+
+bool LedPartition::try_begin(Activity& activity) {
+  const Duration wait = activity.not_before - context_.lane.clock().now();
+  if (wait <= Duration::zero()) return !std::exchange(activity.running, true);
+  wake_within(wait);
+  return false;
+}
+
+void LedPartition::conclude(Activity& activity, std::string_view action, const Status& status) {
+  if (status) {
+    activity = {};
+    return wake();
+  }
+  activity.running = false;
+  activity.not_before = context_.lane.clock().now() + backoff(activity.failures++);
+  activity.error = fmt::format("cannot {}: {}", action, status.error().message);
+  context_.runtime.logger().limited(io::Level::kWarn, "tiered", log_.text() + ": " + activity.error);
+  wake();
+}
+
+void LedPartition::wake_within(Duration delay) {
+  const Instant when = context_.lane.clock().now() + delay;
+  if (deadline_ && *deadline_ <= when) return;
+  deadline_ = when;
+  timer_ = context_.lane.at(when, [this] {
+    deadline_.reset();
+    wake();
+  });
+}
+
+void LedPartition::wake_at(WallMs wall_ms) {
+  constexpr int64_t kMaxIntervals = 120;  // the wall clock may be set forward
+  wake_within(from_ms(std::min(ms_between(context_.lane.clock().wall_ms(), wall_ms),
+                               kMaxIntervals * to_ms(context_.options.task_interval))));
+}
+
+void LedPartition::wake() {
+  if (!caught_up_) {
+    if (!try_begin(loading_)) return;
+    return context_.catalog.catch_up(log_.name().id, lifetime_.guard([this](const Status& status) {
+      caught_up_ = status.has_value();
+      conclude(loading_, "load the remote segments' metadata", status);
+    }));
+  }
+  woken_ = std::exchange(sampling_, true);
+  if (woken_) return;
+  log_.sample(uploaded_end_, lifetime_.guard([this](const Result<LeaderSample>& sample) {
+    const std::optional<SegmentTable> table = context_.catalog.table(log_.name().id);
+    if (!table) {
+      caught_up_ = false;
+      uploaded_end_ = Offset(0);
+    }
+    sample&& table ? review(*sample, *table) : wake_within(backoff(polls_++));
+    sampling_ = false;
+    if (woken_) wake();
+  }));
+}
+
+void LedPartition::on_segment_removed(const RemoteSegment& segment) {
+  if (segment.end_offset >= local_start_) uploaded_end_ = std::min(uploaded_end_, segment.start_offset);
+}
+
+void LedPartition::review(const LeaderSample& sample, const SegmentTable& table) {
+  ASSERT(caught_up_, "CatalogFirst");
+  const LeaderView& view = sample.view;
+  local_start_ = view.local_start;
+  uploaded_end_ =
+      std::min(table.covered_until(view.epochs, std::max(uploaded_end_, local_start_)), view.log_end);
+  if (uploaded_end_ != view.pending_start) return wake();
+  if (view.policy.tiered)
+    at_disabling_.reset();
+  else if (view.policy.delete_on_disable && !at_disabling_)
+    at_disabling_ = table;
+  review_upload(sample);
+  review_note(view, table);
+  review_retention(view, table);
+}
+
+void LedPartition::cancel_upload() {
+  if (upload_) upload_->withdraw();
+  upload_.reset();
+  uploading_ = {};
+  probes_left_ = 0;
+}
+
+void LedPartition::review_upload(const LeaderSample& sample) {
+  if (!sample.view.policy.uploads ||
+      (upload_ ? upload_->segment().end <= sample.view.log_start : sample.lag_segments == 0))
+    cancel_upload();
+  if (!sample.next || probes_left_ > 0) return;
+  const WallMs now_ms = context_.lane.clock().wall_ms();
+  const std::optional<WallMs> due =
+      upload_due_at(sample.view, sample.next->size, sample.next->newest_ms, now_ms);
+  if (!due) return;
+  if (*due > now_ms) return wake_at(*due);
+  if (try_begin(uploading_))
+    upload_ = std::make_unique<SegmentUpload>(context_, log_, *sample.next,
+                                              [this](const Status& status) { on_uploaded(status); });
+}
+
+void LedPartition::on_uploaded(const Status& status) {
+  const std::unique_ptr<SegmentUpload> upload = std::move(upload_);
+  const ClosedSegment& segment = upload->segment();
+  ports::TierCounters& counters = context_.counters[log_.name().topic];
+  if (status) {
+    counters.copy_bytes += segment.size;
+    // Also if the lineage has no epoch for its first offsets, so that it is not uploaded for ever.
+    if (uploaded_end_ >= segment.base) uploaded_end_ = std::max(uploaded_end_, segment.end);
+  } else {
+    ++counters.copy_errors;
+    if (upload->store_failed()) probes_left_ = internal_limit("tier: probes between uploads", 8);
+  }
+  conclude(uploading_, fmt::format("upload the segment at offset {}", segment.base.value), status);
+}
+
+void LedPartition::review_note(const LeaderView& view, const SegmentTable& table) {
+  std::optional<LeaderNote> note =
+      !view.policy.tiered ? std::nullopt
+                          : make_leader_note(*context_.image, log_.name().id, view.epoch, view.log_start);
+  if (note) note->lineage = view.epochs;
+  const bool due =
+      note ? probes_left_ > 0 || (note != stored_note_ && !table.empty()) : at_disabling_ && !notes_removed_;
+  if (!due) return noting_.error.clear();
+  if (!try_begin(noting_)) return;
+  const auto done = [this, note](const ports::StoreStatus& stored) {
+    note_slot_.reset();
+    if (stored || is_lasting_refusal(stored.error())) noted_start_ = note ? note->log_start : Offset(-1);
+    stored_note_ = stored ? note : std::nullopt;
+    notes_removed_ = stored && !note;
+    probes_left_ = stored ? 0 : std::max(probes_left_ - 1, 0);
+    conclude(noting_, "update the leader note",
+             stored ? Status() : fail(ErrorCode::kKafkaStorageError, stored.error().message));
+  };
+  note_slot_ = context_.note_slots.take([this, note, done] {
+    const std::string& prefix = context_.options.key_prefix;
+    note_call_ = note ? write_leader_note(context_.store, prefix, log_.name(), *note, done)
+                      : remove_leader_notes(context_.store, prefix, log_.name(), done);
+  });
+}
+
+void LedPartition::review_retention(const LeaderView& view, const SegmentTable& table) {
+  const size_t batch = internal_limit("tier: deletions in one write", size_t{100});
+  LeaderView noted = view;  // a restore must not bring back deleted records
+  if (view.policy.tiered) noted.agreed_start = std::min(view.agreed_start, noted_start_);
+  RetentionPlan plan = at_disabling_ ? plan_disabling(view, table, *at_disabling_, batch)
+                                     : plan_retention(noted, table, context_.lane.clock().wall_ms(), batch);
+  if (plan.next_ms) wake_at(*plan.next_ms);
+  if (plan.awaits_replicas)
+    wake_within(backoff(polls_++));
+  else
+    polls_ = 0;
+
+  if (plan.log_start <= view.log_start)
+    advancing_.error.clear();
+  else if (try_begin(advancing_))
+    plan.skips_missing
+        ? skip_gap(table, view.log_start, plan.log_start)
+        : raise_log_start(plan.log_start, at_disabling_ ? "tiering is turned off"
+                                                        : "retention.ms or retention.bytes is exceeded");
+
+  if (plan.deletions.empty()) return deleting_.error.clear();
+  // Once the segments are gone, no later leader looks for the notes.
+  if (at_disabling_ && !notes_removed_ && noting_.failures == 0) return;
+  if (try_begin(deleting_))
+    context_.catalog.write(log_.name(), std::move(plan.deletions),
+                           lifetime_.guard([this](const Status& status) {
+                             conclude(deleting_, "delete remote segments", status);
+                           }));
+}
+
+void LedPartition::skip_gap(const SegmentTable& table, Offset start, Offset end) {
+  gap_check_ = std::make_unique<GapCheck>(
+      context_, log_.name(), table, start, end, [this, end](const Status& deleted) {
+        gap_check_.reset();
+        if (!deleted) return conclude(advancing_, "find the oldest remote segment", deleted);
+        raise_log_start(end, "the remote segments below it were deleted");
+      });
+}
+
+void LedPartition::raise_log_start(Offset to, std::string_view cause) {
+  context_.runtime.logger().limited(
+      io::Level::kInfo, "tiered",
+      fmt::format("{}: raising the log start offset to {}: {}", log_.text(), to.value, cause));
+  log_.advance_log_start(to, lifetime_.guard([this](const Status& status) {
+    conclude(advancing_, "raise the log start offset", status);
+  }));
+}
+
+void LedPartition::describe(std::function<void(std::optional<ports::TierPartitionStatus>)> done) {
+  log_.sample(uploaded_end_,
+              [this, watch = lifetime_.watch(), done = std::move(done)](const Result<LeaderSample>& sample) {
+                done(watch.alive() && sample && sample->view.policy.tiered ? std::optional(status_of(*sample))
+                                                                           : std::nullopt);
+              });
+}
+
+ports::TierPartitionStatus LedPartition::status_of(const LeaderSample& sample) const {
+  const LeaderView& view = sample.view;
+  ports::TierPartitionStatus status{.topic = log_.name().topic,
+                                    .partition = log_.name().id.partition.value,
+                                    .log_start = view.log_start.value,
+                                    .local_start = view.local_start.value,
+                                    .log_end = view.log_end.value,
+                                    .local_bytes = sample.local_bytes};
+  for (const Activity* activity : {&loading_, &uploading_, &advancing_, &deleting_, &noting_})
+    if (status.error.empty()) status.error = activity->error;
+  const std::optional<SegmentTable> table = context_.catalog.table(log_.name().id);
+  if (!table || !caught_up_) return status;
+  status.is_loaded = true;
+  status.last_tiered = table->highest_offset(view.epochs, view.log_end).value_or(Offset(-1)).value;
+  status.remote_bytes = table->finished_bytes();
+  status.remote_segments = static_cast<int64_t>(table->finished_count());
+  status.copy_lag_bytes = sample.lag_bytes;
+  status.copy_lag_segments = sample.lag_segments;
+  table->for_each_finished(Offset(0), [&](const RemoteSegment& segment) {
+    if (segment.end_offset >= view.log_start) return false;
+    status.delete_lag_bytes += segment.size_bytes;
+    ++status.delete_lag_segments;
+    return true;
+  });
+  return status;
+}
+
+}  // namespace moldau::tiered
