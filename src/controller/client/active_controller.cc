@@ -20,6 +20,11 @@ void ActiveController::on_leader_change(const LeaderAndEpoch& leader) {
 }
 
 void ActiveController::execute(ports::ControllerCommand command) {
+  if (static_cast<size_t>(command.context.lane->index()) >= here_.size()) {  // the tier lane has no copy
+    return runtime_.control_lane().post([this, command = std::move(command)]() mutable {
+      (is_here(runtime_.control_lane()) ? *own_ : remote_).execute(std::move(command));
+    });
+  }
   ports::ControllerPort& active = is_here(*command.context.lane) ? *own_ : remote_;
   active.execute(std::move(command));
 }
