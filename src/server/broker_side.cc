@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "config/tier/tier_options.h"
 #include "config/value.h"
 #include "metadata/healing_version.h"
 #include "metadata/topic_names.h"
@@ -92,6 +93,13 @@ void BrokerSide::attach(RaftDriver& raft) {
   raft.add_listener(former_replicas_);
 }
 
+void BrokerSide::start(const std::string& cluster_id) {
+  if (const Status started = tier_ ? tier_->start(cluster_id) : Status(); !started)
+    return events_.on_failed(started.error());
+  lifecycle_->set_cluster_id(cluster_id);
+  lifecycle_->start();
+}
+
 void BrokerSide::build_partitions() {
   const int threads = static_cast<int>(options_.integer("num.recovery.threads.per.data.dir"));
   const size_t missing = options_.log_dirs.size() - parts_.storage.directories.size();
@@ -106,6 +114,7 @@ void BrokerSide::build_partitions() {
         parts_.open_files / runtime_.lanes().size(), TailCache::kNodeBytes / runtime_.lanes().size()));
   }
   partitions_ = std::make_unique<Partitions>(std::move(lanes));
+  if (config::is_tiering_enabled(options_.given)) build_tier();
   replication_ = std::make_unique<ReplicationSide>(ReplicationSide::Parts{
       runtime_, options_, *partitions_, parts_.controller, parts_.follower.images(), parts_.peers,
       [this] { return lifecycle_->epoch(); },
@@ -173,6 +182,14 @@ void BrokerSide::build_partitions() {
       LogDirReader::Parts{home_, *directories_, *partitions_, *assignment_, std::move(dirs)});
 }
 
+void BrokerSide::build_tier() {
+  std::vector<std::string> roots;
+  for (size_t i = 0; i < directories_->roots(); ++i) roots.push_back(directories_->root(i).root());
+  tier_ = std::make_unique<TierSide>(TierSide::Parts{
+      runtime_, options_.given, *partitions_, parts_.controller, parts_.peers, parts_.disks.files(),
+      options_.node_id, options_.inter_broker_listener_name, std::move(roots)});
+}
+
 void BrokerSide::build_share_state() {
   const share_state::Options options = share_state_options(options_);
   share_coordinator_ =
@@ -237,6 +254,7 @@ void BrokerSide::build_lifecycle() {
   lifecycle.id = options_.node_id;
   lifecycle.incarnation = incarnation_;
   lifecycle.listeners = registered_listeners(options_, parts_.bound);
+  lifecycle.has_tiered_store = tier_ != nullptr;
   lifecycle.rack = options_.rack;
   for (size_t i = 0; i < directories_->roots(); ++i) lifecycle.log_dirs.push_back(directory_id(i));
   const BrokerEpoch crashed_in = directories_->witness().claimed_epoch();
@@ -350,6 +368,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     const auto threads = config::parse_integer(text_of("num.recovery.threads.per.data.dir", values));
     directories_->set_recovery_threads(static_cast<int>(threads.value_or(1)));
   }
+  if (tier_) tier_->apply(change.image, change.delta);
   replication_->apply(*change.image, *change.delta);
   assignment_->apply(change.image, change.delta, [this, change, done = std::move(done)]() mutable {
     report_directories(*change.image, *change.delta);
@@ -438,6 +457,11 @@ void BrokerSide::stop_upkeep() {
 }
 
 void BrokerSide::close(std::function<void()> done) {
+  if (!tier_) return close_logs(std::move(done));
+  tier_->close([this, done = std::move(done)] { close_logs(done); });
+}
+
+void BrokerSide::close_logs(std::function<void()> done) {
   group_lag_->close();
   // Each lane runs these before the tasks of the next step.
   shares_->close();

@@ -31,6 +31,7 @@
 #include "server/disks/broker_disks.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
+#include "server/tier/tier_side.h"
 #include "share/driver/shares.h"
 #include "share/letters/dead_letter_sender.h"
 
@@ -60,10 +61,7 @@ class BrokerSide final : public ImageSubscriber {
 
   // Subscribes and listens; before raft starts.
   void attach(RaftDriver& raft);
-  void start(const std::string& cluster_id) {
-    lifecycle_->set_cluster_id(cluster_id);
-    lifecycle_->start();
-  }
+  void start(const std::string& cluster_id);
   // From on_running on: what runs beside requests.
   void start_upkeep();
   api::BrokerPorts ports() {
@@ -73,6 +71,7 @@ class BrokerSide final : public ImageSubscriber {
   share_state::Coordinator& share_coordinator() { return *share_coordinator_; }
   delivery::Shares& shares() { return *shares_; }
   const share::DeadLetterSender& dead_letters() const { return *dead_letters_; }
+  TierSide* tier() { return tier_.get(); }  // null: tiered storage is off
   GroupLag& group_lag() { return *group_lag_; }
   Partitions& partitions() { return *partitions_; }
   const DataDirectories& directories() const { return *directories_; }
@@ -91,6 +90,7 @@ class BrokerSide final : public ImageSubscriber {
 
  private:
   void build_partitions();
+  void build_tier();
   void build_share_state();
   void build_share_delivery();
   void on_root_failed(size_t root, const Error& error);
@@ -103,6 +103,7 @@ class BrokerSide final : public ImageSubscriber {
   void on_state(BrokerState state);
   void get_ready(const ClusterImage& image);
   void settle_crash_claim();
+  void close_logs(std::function<void()> done);
 
   Parts parts_;
   Events events_;
@@ -114,6 +115,7 @@ class BrokerSide final : public ImageSubscriber {
                                   parts_.follower.replay()};
   std::unique_ptr<StrayLogs> strays_;
   std::unique_ptr<Partitions> partitions_;
+  std::unique_ptr<TierSide> tier_;
   std::unique_ptr<ReplicationSide> replication_;
   std::unique_ptr<Repairs> repairs_;
   std::unique_ptr<Assignment> assignment_;

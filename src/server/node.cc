@@ -367,6 +367,8 @@ void Node::Core::serve_controllers() {
   storage_service_->report_disks([this] { return disks_.online(); });
   if (broker_)
     storage_service_->report_dead_letters([this] { return broker_->shares().stuck_dead_letters(); });
+  if (TierSide* tier = broker_ ? broker_->tier() : nullptr)
+    storage_service_->report_tier([tier](auto done) { tier->describe(std::move(done)); });
   services_->storage = storage_service_.get();
   reports_ = make_reports(parts, options_, *storage_service_);
   services_->reports = reports_.get();
