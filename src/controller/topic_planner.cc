@@ -6,8 +6,8 @@
 
 #include "config/value.h"
 #include "controller/state/quorum_opt_in.h"
-#include "controller/state/tiered_configs.h"
 #include "controller/state/topic_configs.h"
+#include "controller/tiering/tiered_configs.h"
 #include "controller/topic_assignment.h"
 #include "controller/under_replicated.h"
 #include "metadata/backup/topic_restore.h"

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "controller/state/quorum_opt_in.h"
-#include "controller/state/tiered_configs.h"
 #include "controller/testdata/controller_requests.h"
+#include "controller/tiering/tiered_configs.h"
 #include "metadata/backup/topic_restore.h"
 #include "metadata/safety_version.h"
 #include "protocol/metadata/topic_record.h"

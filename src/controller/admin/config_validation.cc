@@ -2,7 +2,7 @@
 
 #include "config/value.h"
 #include "controller/admin/group_configs.h"
-#include "controller/state/tiered_configs.h"
+#include "controller/tiering/tiered_configs.h"
 #include "metadata/backup/topic_restore.h"
 #include "metadata/topic_names.h"
 

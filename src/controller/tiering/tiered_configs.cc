@@ -1,4 +1,4 @@
-#include "controller/state/tiered_configs.h"
+#include "controller/tiering/tiered_configs.h"
 
 #include <fmt/format.h>
 
