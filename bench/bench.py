@@ -38,13 +38,14 @@ import figures_node
 import figures_quorum
 import figures_quota
 import figures_share
+import figures_tier
 import figures_tls
 from subjects import ROOT
 
 FIGURES = [*figures.FIGURES, *figures_app.FIGURES, *figures_idle.FIGURES, *figures_leader_kill.FIGURES,
            *figures_node.FIGURES, *figures_cluster.FIGURES, *figures_quorum.FIGURES,
            *figures_coordinators.FIGURES, *figures_tls.FIGURES, *figures_quota.FIGURES, *figures_acls.FIGURES,
-           *figures_console.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES]
+           *figures_console.FIGURES, *figures_damage.FIGURES, *figures_share.FIGURES, *figures_tier.FIGURES]
 NAMES = list(dict.fromkeys(name for f in FIGURES for name in (f.group, f.name) if name))
 DEFAULT_SET = ["first", "produce", "small", "fetch", "open-cpu", "app", "app-java", "cluster-app", "cluster-app-java", "beside-idle",
                "leader-kill", "leader-kill-controller"]
