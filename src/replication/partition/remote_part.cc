@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 
 namespace moldau {
@@ -86,6 +87,7 @@ void RemotePart::add_records(Partition& partition, const std::shared_ptr<ColdRea
   ports::FetchOutcome& outcome = read.outcome;
   if (records_.state == RemoteState::kDamaged) {
     outcome = {.error = ErrorCode::kKafkaStorageError};  // as for local damage
+    if (is_planted(PlantedBug::kStoreFailureIsOutOfRange)) outcome.error = ErrorCode::kOffsetOutOfRange;
     return;
   }
   const bool outdated = records_.state == RemoteState::kGap || partition_.lock().get() != &partition ||

@@ -282,6 +282,7 @@ void PartitionFollower::restart_from(LeaderEpoch epoch, Offset log_start, ports:
   if (!log().options().tiered)
     return postpone_restart("the topic is not tiered in this broker's metadata", std::move(done));
   if (checkpoint_.holds_appends()) return done({.error = ErrorCode::kKafkaStorageError});  // as in restart_in
+  if (is_planted(PlantedBug::kRestartsWithoutProducers)) state.producer_snapshot.clear();
   LogRestart::State restart{
       state.next, std::max(log_start, log().log_start()), {}, std::move(state.producer_snapshot)};
   for (const OffsetAndEpoch& start : state.epochs) restart.epochs.assign(start.epoch, start.offset);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "metadata/backup/topic_restore.h"
 #include "metadata/safety_version.h"
@@ -61,7 +62,8 @@ void SegmentSweeper::plan(const NamedPartition& partition, const SegmentTable& t
   table.for_each_unfinished([&](const RemoteSegment& segment) {
     if (!is_mine(partition.id, segment)) return;
     if (segment.state == SegmentState::kCopyStarted) {
-      if (table.covers(segment)) change(segment, SegmentState::kDeleteStarted);
+      if (table.covers(segment) && !is_planted(PlantedBug::kKeepsAbandonedUpload))
+        change(segment, SegmentState::kDeleteStarted);
       return;
     }
     Progress& progress = sweep.segments[segment.id];

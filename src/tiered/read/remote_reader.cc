@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "metadata/cluster_image.h"
 
@@ -142,6 +143,9 @@ std::optional<Offset> RemoteReader::covered_end(const TopicPartition& partition,
     const std::lock_guard lock(tables_mutex_);
     if (const auto found = tables_.find(partition); found != tables_.end()) table = found->second;
   }
+  if (table && is_planted(PlantedBug::kDeletesBeforeUpload))
+    table->for_each_unfinished(
+        [&](const RemoteSegment& segment) { from = std::max(from, segment.next_offset()); });
   if (table) return table->covered_until(lineage_of(epochs), from);
   // The catalog does not announce empty tables.
   lane_.post(lifetime_.guard([this, partition] {

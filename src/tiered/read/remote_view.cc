@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 
 namespace moldau::tiered {
@@ -94,6 +95,7 @@ RemoteView::Lookup<void> RemoteView::add_aborted(Offset from, ports::RemoteRecor
             records.aborted.push_back({txn->producer_id, txn->first_offset});
         complete = below == segment.next_offset() && (*summary)->stable_end >= records.end;
       }
+      if (is_planted(PlantedBug::kIgnoresLaterAborts)) complete = true;
       if (passed > 0) reached<"tier: a transaction spans remote segments">();
       at = below;
       return {};
