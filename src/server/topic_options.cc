@@ -103,11 +103,14 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   TopicOptions out;
   out.log = log_options(broker, values);
   // Only the share coordinator knows which of these records are obsolete. In Kafka, log.retention.bytes can delete live state.
-  if (topic == kShareGroupStateTopic) {
+  // Likewise, the oldest record of the remote log metadata may describe a live segment.
+  if (topic == kShareGroupStateTopic || topic == kRemoteLogMetadataTopic) {
     out.log.retention_ms = out.log.retention_bytes = -1;
     out.log.cleanup_delete = true;
     out.log.cleanup_compact = false;
   }
+  // Replicas delete local segments on the strength of these records, so a power loss must not take them back.
+  if (topic == kRemoteLogMetadataTopic) out.log.flush_messages = 1;
   // The policy stays, because replicas of a compacted topic must go on coordinating.
   if (!is_internal_topic(topic) &&
       config::broker_value(*config::find_broker_key(kCleanupPaused), broker) == "true") {
