@@ -45,6 +45,10 @@ Status create(const ControllerView& view, const CreatePartitionsRequest::CreateP
                 "Cannot add partitions to " + topic->name +
                     ": its keys would map to other partitions, and coordinators would lose their state. To "
                     "spread its load, reassign its partitions.");
+  if (topic->name == kRemoteLogMetadataTopic)
+    return fail(ErrorCode::kInvalidPartitions,
+                "Cannot add partitions to " + topic->name +
+                    ": brokers would no longer find the records of their remote segments.");
   // Before anything is placed: a count is a small number in a request, and a lot of work here.
   if (records.size() + static_cast<size_t>(count) > kMaxRecordsPerPlan) return too_many_records();
   if (const PartitionRegistration* first = topic->partition(PartitionId(0)))

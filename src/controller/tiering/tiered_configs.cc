@@ -106,7 +106,7 @@ Status validate_tiered_configs(std::string_view topic, const TopicConfigs& confi
         "remote.log.delete.on.disable=true. To keep them and stop uploading, set "
         "remote.log.copy.disable=true instead.");
   }
-  if (!was_tiered && is_internal_topic(topic))
+  if (!was_tiered && (is_internal_topic(topic) || topic == kRemoteLogMetadataTopic))
     return invalid_config("An internal topic cannot use tiered storage.");
   if (!was_tiered) TRY(check_cluster_tiers(image, options));
   const std::string policy = settings.text("cleanup.policy");
