@@ -55,7 +55,7 @@ void handle_delete_records(Services& services, Call call) {
     const TopicImage* topic = image.topic(where.first);
     if (!topic || !topic->partition(PartitionId(where.second))) {
       wish.answer.error = ErrorCode::kUnknownTopicOrPartition;
-    } else if (is_internal_topic(where.first)) {
+    } else if (is_internal_topic(where.first) || where.first == kRemoteLogMetadataTopic) {
       wish.answer.error = ErrorCode::kInvalidTopicException;
     } else {
       queries.push_back({{topic->id, PartitionId(where.second)}, wish.offset, request->timeout_ms});

@@ -77,7 +77,9 @@ void create_missing_topics(ports::ControllerPort& controller, io::Logger& logger
                            const std::vector<std::string_view>& names, io::Task done) {
   ports::Kept<CreateTopicsRequest> request;
   request.message.timeout_ms = options.request_timeout_ms;
-  for (std::string_view name : names) add_topic(request, options, name);
+  for (std::string_view name : names)
+    if (name != kRemoteLogMetadataTopic)
+      add_topic(request, options, name);  // tiered/catalog knows its settings
   context.version = kRequestVersion;
   controller.submit(
       std::move(context), std::move(request),
