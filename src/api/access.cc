@@ -4,12 +4,20 @@
 
 #include "api/authorization.h"
 #include "base/quote.h"
+#include "metadata/topic_names.h"
 
 namespace moldau::api {
 namespace {
 
 authorizer::Sender sender_of(const ports::Client& client) {
   return {client.principal.type, client.principal.name, client.address.host};
+}
+
+// Brokers consume and produce the remote log metadata with their inter-broker principal.
+bool is_used_by_brokers(AclOperation operation, ResourceType type, std::string_view name) {
+  using enum AclOperation;
+  return type == ResourceType::kTopic && name == kRemoteLogMetadataTopic &&
+         (operation == kRead || operation == kWrite || operation == kDescribe);
 }
 
 // Until the ACLs are loaded, the quorum's nodes must still reach each other: so early-start listeners serve super users.
@@ -50,9 +58,12 @@ bool Access::check(AclOperation operation, ResourceType type, std::string_view n
   const authorizer::Sender sender = sender_of(*client_);
   const authorizer::Verdict verdict = authorization_->decisions(*lane_).decide(sender, type, name);
   if ((verdict.allowed & authorizer::bit(operation)) != 0) return true;
+  const bool by_acl = (verdict.denied_by_acl & authorizer::bit(operation)) != 0;
+  if (!by_acl && is_used_by_brokers(operation, type, name) &&
+      allows_on_cluster_quietly(AclOperation::kClusterAction))
+    return true;
   authorization_->audit(*lane_, [&] {
     constexpr size_t kMaxLoggedName = 512;  // more than any topic's name, and than usual distinguished names
-    const bool by_acl = (verdict.denied_by_acl & authorizer::bit(operation)) != 0;
     return fmt::format("denied {} on {} {} to {} from {} in a {} request: {}", authorizer::name_of(operation),
                        authorizer::name_of(type), quote(name, kMaxLoggedName),
                        quote(sender.requester().principal, kMaxLoggedName), sender.host, api_->name,
