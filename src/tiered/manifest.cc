@@ -133,7 +133,8 @@ json::Object manifest_segment(const NamedPartition& partition, const RemoteSegme
           {"maxTimestampMs", segment.max_timestamp},
           {"brokerId", segment.broker.value},
           {"eventTimestampMs", segment.event_timestamp},
-          {"segmentLeaderEpochs", epochs}};
+          {"segmentLeaderEpochs", epochs},
+          {"txnIdxEmpty", segment.txn_index_empty}};
 }
 
 }  // namespace
