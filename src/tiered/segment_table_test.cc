@@ -1,0 +1,86 @@
+#include <gtest/gtest.h>
+#include <malloc.h>
+
+#include "tiered/catalog_state.h"
+#include "tiered/testdata/samples.h"
+
+namespace moldau::tiered::samples {
+namespace {
+
+using enum SegmentState;
+
+TEST(SegmentTableTest, LookupsAgreeWithAScanOfEveryOffset) {
+  const auto ours = lineage({{0, 0}, {2, 10}, {5, 22}}), discarded = lineage({{0, 0}, {2, 10}, {3, 25}});
+  const std::vector<RemoteSegment> all = {segment(1, 0, 4, ours),        segment(2, 3, 12, ours),
+                                          segment(3, 5, 6, ours),        segment(4, 13, 27, discarded),
+                                          segment(5, 28, 90, discarded), segment(6, 20, 29, ours),
+                                          segment(7, 1, 21, ours),       segment(8, 33, 35, ours)};
+  for (unsigned chosen = 0; chosen < 1U << all.size(); ++chosen) {
+    SegmentTable table;
+    for (size_t i = 0; i < all.size(); ++i)
+      table.put(in_state(all[i], (chosen >> i & 1U) != 0 ? kCopyFinished : kCopyStarted));
+    std::optional<Offset> first, highest;
+    Offset gap{40};
+    for (Offset at{39}; at.value >= 0; --at.value) {
+      bool covered = false;
+      table.for_each([&](const RemoteSegment& each) {
+        covered = covered || (each.state == kCopyFinished && each.epoch_at(at) == epoch_in_lineage(ours, at));
+      });
+      if (covered) first = at;
+      if (!covered) gap = at;
+      if (!highest) highest = first;
+      ASSERT_EQ(table.find(ours, at) != nullptr, covered) << chosen;
+      ASSERT_EQ(table.covered_until(ours, at), gap) << chosen;
+      ASSERT_EQ(table.first_covered(ours, at), first) << chosen;
+    }
+    ASSERT_EQ(table.highest_offset(ours, Offset(100)), highest) << chosen;
+  }
+}
+
+TEST(SegmentTableTest, LineageIgnoresEmptyEpochsAndDeletedRecords) {
+  const RemoteSegment kafkas = segment(1, 0, 19, lineage({{0, 0}, {1, 10}, {2, 10}}));
+  EXPECT_TRUE(kafkas.is_within(lineage({{0, 0}, {2, 10}}), Offset(20)));
+  EXPECT_TRUE(kafkas.is_within(lineage({{2, 15}, {3, 20}}), Offset(20)));
+  EXPECT_FALSE(kafkas.is_within(lineage({{0, 0}, {2, 10}}), Offset(19)));
+  EXPECT_FALSE(kafkas.is_within(lineage({{0, 0}, {2, 10}, {3, 19}}), Offset(30)));
+}
+
+TEST(CatalogStateTest, StatesOnlyAdvance) {
+  const NamedPartition partition{"t", {}};
+  CatalogState state;
+  const auto after = [&](SegmentState next) {
+    state.apply({next == kCopyStarted ? SegmentRecord::Kind::kSegment : SegmentRecord::Kind::kUpdate,
+                 partition, in_state(segment(1, 0, 9), next)});
+    const RemoteSegment* found = state.find(partition.id, segment(1, 0, 9).id);
+    return found ? found->state : kDeleteFinished;
+  };
+  EXPECT_EQ(after(kCopyFinished), kDeleteFinished);
+  EXPECT_EQ(after(kCopyStarted), kCopyStarted);
+  for (const SegmentState next : {kCopyFinished, kCopyStarted, kDeleteFinished, kCopyFinished})
+    EXPECT_EQ(after(next), kCopyFinished);
+  const SegmentTable copy = state.table(partition.id);
+  for (const SegmentState next : {kDeleteStarted, kCopyFinished}) EXPECT_EQ(after(next), kDeleteStarted);
+  EXPECT_EQ(state.table(partition.id).finished_bytes(), 0);
+  EXPECT_EQ(after(kDeleteFinished), kDeleteFinished);
+  EXPECT_TRUE(state.tables().empty());
+  EXPECT_EQ(copy.finished_bytes(), 100);
+}
+
+TEST(CatalogStateTest, SegmentNeedsAtMost300Bytes) {
+  constexpr int32_t kSegments = 100'000, kPartitions = 1000;
+  const auto allocated = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+  const size_t before = allocated();
+  CatalogState state;
+  std::vector<SegmentTable> on_other_lanes(kPartitions);
+  for (int32_t i = 0; i < kSegments; ++i) {
+    const NamedPartition partition{"a-topic-with-a-long-name", {{1, 1}, PartitionId(i % kPartitions)}};
+    state.put(partition, segment(static_cast<uint64_t>(i), i, i));
+    on_other_lanes[static_cast<size_t>(i % kPartitions)] = state.table(partition.id);
+  }
+  if (allocated() == before) GTEST_SKIP() << "a sanitizer has replaced malloc";
+  RecordProperty("bytes", static_cast<int>((allocated() - before) / kSegments));
+  EXPECT_LE((allocated() - before) / kSegments, 300U);
+}
+
+}  // namespace
+}  // namespace moldau::tiered::samples
