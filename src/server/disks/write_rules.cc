@@ -7,6 +7,7 @@ namespace moldau::server {
 
 io::WriteRule write_rule_of(std::string_view path) {
   using io::Urgency;
+  if (path.starts_with("remote-log-metadata.cache")) return {};  // large, and disposable
   const size_t slash = path.find('/');
   if (slash == std::string_view::npos) return {.urgency = Urgency::kNode};
   const std::string_view directory = path.substr(0, slash), name = path.substr(slash + 1);
