@@ -22,7 +22,7 @@ io::WriteRule write_rule_of(std::string_view path) {
     return {.urgency = Urgency::kNode, .is_metadata_log = true};
   // Enough for 200 transaction markers. The partition refuses producers once the disk is known to be full.
   constexpr int64_t kMaxMarkerBytes = 16 << 10;
-  if (name.ends_with(kLogSuffix) && !is_internal_topic(topic))
+  if (name.ends_with(kLogSuffix) && !is_internal_topic(topic) && topic != kRemoteLogMetadataTopic)
     return {.urgency = Urgency::kPartition, .max_urgent_bytes = kMaxMarkerBytes};
   return {.urgency = Urgency::kPartition};
 }
