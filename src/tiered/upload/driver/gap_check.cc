@@ -9,17 +9,22 @@
 namespace moldau::tiered {
 
 GapCheck::GapCheck(UploadContext& context, const NamedPartition& partition, const SegmentTable& table,
-                   Offset start, Offset end, Catalog::Done done)
+                   const LeaderView& view, Offset end, Catalog::Done done)
     : context_(context),
       folder_(partition_key_prefix(context.options.key_prefix, partition)),
-      start_(start),
+      start_(view.log_start),
       end_(end),
       done_(std::move(done)) {
-  table.for_each_finished(start, [this](const RemoteSegment& segment) {
+  table.for_each_finished(Offset(0), [this](const RemoteSegment& segment) {
     if (segment.start_offset < end_) unwanted_.insert(segment.id);
     return true;
   });
-  table.for_each_unfinished([this](const RemoteSegment& segment) { unwanted_.insert(segment.id); });
+  table.for_each_unfinished([&](const RemoteSegment& segment) {
+    // The catalog may have lost the COPY_SEGMENT_FINISHED of any other attempt.
+    if (segment.state == SegmentState::kDeleteStarted || segment.end_offset < start_ ||
+        !segment.is_within(view.epochs, view.log_end))
+      unwanted_.insert(segment.id);
+  });
   slot_ = context_.note_slots.take([this] { list({}); });
 }
 
@@ -34,7 +39,7 @@ void GapCheck::list(std::string token) {
 void GapCheck::on_page(const ports::ObjectStore::Page& page) {
   for (const ports::ObjectStore::Object& object : page.objects) {
     const std::optional<ParsedObjectKey> key = parse_object_key(context_.options.key_prefix, object.key);
-    if (!key || key->kind != ObjectKind::kManifest || key->start_offset < start_) continue;
+    if (!key || key->kind != ObjectKind::kManifest) continue;
     if (key->start_offset >= end_) return finish({});
     if (unwanted_.contains(key->segment_id)) continue;
     return finish(

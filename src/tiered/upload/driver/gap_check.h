@@ -4,14 +4,15 @@
 #include <set>
 
 #include "tiered/upload/driver/upload_context.h"
+#include "tiered/upload/leader_view.h"
 
 namespace moldau::tiered {
 
 class GapCheck {
  public:
   // `done` succeeds if the offsets were deleted. It runs in a later task, and may destroy the check.
-  GapCheck(UploadContext& context, const NamedPartition& partition, const SegmentTable& table, Offset start,
-           Offset end, Catalog::Done done);
+  GapCheck(UploadContext& context, const NamedPartition& partition, const SegmentTable& table,
+           const LeaderView& view, Offset end, Catalog::Done done);
 
  private:
   void list(std::string token);
@@ -23,7 +24,7 @@ class GapCheck {
   const Offset start_;
   const Offset end_;
   Catalog::Done done_;
-  std::set<Uuid> unwanted_;  // discarded, abandoned or being deleted
+  std::set<Uuid> unwanted_;  // below the log start, discarded, or being deleted
   TransferSlots::Ticket slot_;
   ports::ObjectStore::Call call_;
 };

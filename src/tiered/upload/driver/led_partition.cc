@@ -186,7 +186,7 @@ void LedPartition::review_retention(const LeaderView& view, const SegmentTable& 
     advancing_.error.clear();
   else if (try_begin(advancing_))
     plan.skips_missing
-        ? skip_gap(table, view.log_start, plan.log_start)
+        ? skip_gap(table, view, plan.log_start)
         : raise_log_start(plan.log_start, at_disabling_ ? "tiering is turned off"
                                                         : "retention.ms or retention.bytes is exceeded");
 
@@ -200,9 +200,9 @@ void LedPartition::review_retention(const LeaderView& view, const SegmentTable& 
                            }));
 }
 
-void LedPartition::skip_gap(const SegmentTable& table, Offset start, Offset end) {
-  gap_check_ = std::make_unique<GapCheck>(
-      context_, log_.name(), table, start, end, [this, end](const Status& deleted) {
+void LedPartition::skip_gap(const SegmentTable& table, const LeaderView& view, Offset end) {
+  gap_check_ =
+      std::make_unique<GapCheck>(context_, log_.name(), table, view, end, [this, end](const Status& deleted) {
         gap_check_.reset();
         if (!deleted) return conclude(advancing_, "find the oldest remote segment", deleted);
         raise_log_start(end, "the remote segments below it were deleted");
