@@ -442,9 +442,9 @@ void Node::Core::shut_down() {
   // Nobody reaches this node any more once its connections are closed, and the logs take their time to close: without another
   // leader of the quorum the cluster would have no controller meanwhile.
   if (controllers_ && controllers_->own() && !options_.is_only_voter())
-    return controllers_->own()->retire([self = shared_from_this()] {
-      self->storage_->raft->resign(self->storage_->raft->leader().epoch, "the node is stopping");
-      self->close_clients();
+    return controllers_->own()->retire([this] {
+      storage_->raft->resign(storage_->raft->leader().epoch, "the node is stopping");
+      close_clients();
     });
   close_clients();
 }
@@ -454,14 +454,15 @@ void Node::Core::close_clients() {
     if (reports_) reports_->stop();
     if (storage_service_) storage_service_->stop();
     security_.close();
-    clients_.close([self = shared_from_this()] { self->close_logs(); });
+    clients_.close([this] { close_logs(); });
   });
 }
 
 void Node::Core::close_logs() {
-  const auto close_metadata = [self = shared_from_this()] {
-    self->storage_->raft->stop([self] {
-      if (self->events_.on_stopped) self->events_.on_stopped();
+  const auto close_metadata = [this] {
+    storage_->raft->stop([this] {
+      const auto self = shared_from_this();  // the listener may destroy the node
+      if (events_.on_stopped) events_.on_stopped();
     });
   };
   if (!broker_) return close_metadata();
