@@ -81,6 +81,9 @@ void LeaderLog::visit(Done<Value> done, Work work) const {
 
 void LeaderLog::sample(Offset uploaded_end, Done<LeaderSample> done) const {
   visit(std::move(done), [uploaded_end](Partition& partition, Done<LeaderSample> reply) {
+    // The log may have raised its start by itself. Deletions would then wait for the periodic checkpoint.
+    if (partition.checkpoint().log_start() < partition.log().log_start())
+      partition.checkpoint().write_log_start([] {});
     reply(sample_leader(partition, uploaded_end));
   });
 }
