@@ -1,0 +1,143 @@
+"""moldau topic restore: a cluster loses all its disks, and a new one gets the topic back from the bucket."""
+import json
+import shutil
+
+from compat.tiered.support import (EARLIEST, LATEST, PATIENCE_S, TIERED, bucket, check_records, listed, objects, tiered_cluster, value,
+                                   wait_until_remote, write)
+from harness import bodies, rdkafka
+from harness.acls import CLUSTER, acl, add_users, create_acls
+from harness.batches import batch
+from harness.broker import MOLDAU
+from harness.cases import case
+from harness.certificates import write_properties
+from harness.commands import moldau
+from harness.processes import run
+from harness.raw_producer import RawProducer
+from harness.topics import create_on, delete_on, topic_metadata
+from harness.waiting import wait_until
+
+NOT_LEADER_OR_FOLLOWER = 6
+
+
+def lose_all_disks(cluster):
+    for node in cluster.nodes.values():
+        if node.alive:
+            node.kill9()
+        shutil.rmtree(node.data)
+
+
+def restore(node, *arguments, code=0, bootstrap=None):
+    """The report, or None, and the standard error."""
+    done = run([MOLDAU, "topic", "restore", *arguments, "--config", node.folder / "server.properties", "-b", bootstrap or node.bootstrap,
+                "--format", "json", "--timeout", str(PATIENCE_S)], within=2 * PATIENCE_S)
+    assert done.returncode == code, done
+    return json.loads(done.stdout or "null"), done.stderr
+
+
+def ranges(report):
+    return [(partition["start_offset"], partition["end_offset"]) for partition in report["partitions"]]
+
+
+def noted_starts(context):
+    return [json.loads(path.read_text())["log_start_offset"] for path in bucket(context).glob("moldau.leaders/*/0/*.json")]
+
+
+@case()
+def restore_brings_a_topic_back_twice(context):
+    cluster = tiered_cluster(context).start()
+    node = cluster.brokers[1]
+    create_on(node, "t", [1], [1], configs=TIERED | {"retention.ms": "3600000"})
+    topic_id = topic_metadata(node, "t")["topic_id"]
+    write(node, "t", 0, 35)
+    wait_until_remote(node, "t", 30)
+    trim = {"topics": [{"name": "t", "partitions": [{"partition_index": 0, "offset": 3}]}], "timeout_ms": 30_000}
+    assert node.call("DeleteRecords", 2, trim)["topics"][0]["partitions"][0]["error_code"] == 0
+    wait_until(lambda: noted_starts(context) == [3], PATIENCE_S, "the log start offset in the bucket")
+    assert "in service" in restore(node, "t", "--yes", code=1)[1]
+    lose_all_disks(cluster)
+    cluster.start()
+
+    assert "no topic other" in restore(node, "other", code=1)[1]
+    assert "at least 2" in restore(node, "t", "-p", "1", code=1)[1]
+    assert "--yes confirms" in restore(node, "t", code=1)[1]
+    restore(node, "t", "--topic-id", "x", code=2)
+    plan, _ = restore(node, "t", "--dry-run")
+    assert ranges(plan) == [(3, 30), (0, 0)] and topic_metadata(node, "t")["error_code"], plan
+    assert "retention.ms=-1" in plan["configs"] and plan["former_retention"] == ["retention.ms=3600000"], plan
+    assert restore(node, "t", "--yes")[0] == plan
+    assert topic_metadata(node, "t")["topic_id"] == topic_id and listed(node, "t", EARLIEST) == 3
+    write(node, "t", 30, 45)
+    wait_until_remote(node, "t", 40)
+    check_records(node, "t", 3, 45)
+
+    lose_all_disks(cluster)
+    objects(context, "t", ".rsm-manifest")[1].write_text("{")
+    cluster.start()
+    report, error = restore(node, "t", "--yes", code=1)
+    assert report["gaps"] == [{"partition": 0, "first_offset": 10, "last_offset": 19}] and "--accept-loss" in error, report
+    assert ranges(restore(node, "t", "--yes", "--accept-loss")[0])[0] == (20, 40)
+    check_records(node, "t", 20, 40)
+
+
+@case()
+def restore_continues_after_a_refusal_and_aborts_open_transactions(context):
+    cluster = tiered_cluster(context, properties={"transaction.state.log.num.partitions": "1"})
+    node = add_users(cluster.brokers[1], ["alice"])
+    cluster.start()
+    create_on(node, "t", [1], configs=TIERED | {"retention.ms": "-1", "segment.ms": str(2 ** 62)})  # RawProducer's timestamps are 0
+    write(node, "t", 0, 5)
+    producer = RawProducer(node, "old", "t")
+    for offset in range(5, 12):
+        producer.send(value(offset))
+    producer.end(commit=True)  # the marker is never uploaded
+    wait_until_remote(node, "t", 10)
+    wait_until(lambda: noted_starts(context), PATIENCE_S, "the leader's note")
+    lose_all_disks(cluster)
+    cluster.start()
+
+    login = write_properties(context.folder / "alice.properties", {
+        "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN",
+        "sasl.jaas.config": 'org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="secret";'})
+
+    def refusal_with(*acls):
+        create_acls([node.port], list(acls))
+        return restore(node, "t", "--yes", "--command-config", login, code=1, bootstrap=f"127.0.0.1:{node.users_port}")[1]
+    assert "ALTER on the cluster" in refusal_with(acl("alice", "All", "Topic", "t"), acl("alice", "Read", "Topic", "__remote_log_metadata"))
+    error = refusal_with(acl("alice", "Alter", "Cluster", CLUSTER))
+    assert "starting replicas: 1 of 1" in error and "TOPIC_AUTHORIZATION_FAILED" in error, error
+    delete_on(node, "t")  # cancels the restore
+    assert "starting replicas: 1 of 1" in refusal_with(acl("alice", "Describe", "Cluster", CLUSTER))
+    node.kill9()
+    node.start()
+    refused = node.call("Produce", 9, bodies.produce("t", batch([b"early"])))["responses"][0]["partition_responses"][0]
+    assert refused["error_code"] == NOT_LEADER_OR_FOLLOWER, refused
+    assert "being restored" in moldau(node, "config", "alter", "topic", "t", "--delete", "moldau.restoring", check=False).stderr
+
+    report, notes = restore(node, "t", "--yes")
+    assert report["partitions"][0]["aborted_transactions"] == 1 and "continuing" in notes, (report, notes)
+    successor = RawProducer(node, "new", "t")
+    assert successor.ids["producer_id"] >= 1_000_000
+    write(node, "t", 11, 12)
+    assert rdkafka.read_to_end(node, "t", 0, "read_committed") == ({offset: value(offset) for offset in (0, 1, 2, 3, 4, 11)}, 12)
+
+
+@case(full=True, within=240)
+def restored_replicas_survive_a_failover_and_fill_a_placeholder(context):
+    cluster = tiered_cluster(context, 3, controller="moldau", overrides={"enable.under.replicated.topic.creation": "true"}).start()
+    first = cluster.brokers[1]
+    create_on(first, "t", [1, 2, 3], configs=TIERED)
+    write(first, "t", 0, 25)
+    wait_until_remote(first, "t", 20)
+    wait_until(lambda: noted_starts(context), PATIENCE_S, "the leader's note")
+    lose_all_disks(cluster)
+    cluster.start([1, 2])
+    assert ranges(restore(first, "t", "--yes")[0]) == [(0, 20)]
+    cluster.brokers[3].start()
+    for topic in ("t", "__remote_log_metadata"):
+        cluster.in_sync(topic, 3)
+    for number in (1, 2):
+        cluster.brokers[number].kill9()
+        leader = cluster.brokers[cluster.wait_for("t", lambda p, n=number: p["leader_id"] > n, "a running leader")[0]["leader_id"]]
+        assert listed(leader, "t", LATEST) == 19 + number
+        write(leader, "t", 19 + number, 20 + number)
+        check_records(leader, "t", 0, 20 + number)
