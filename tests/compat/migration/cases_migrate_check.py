@@ -112,7 +112,7 @@ def migrate_check_leads_a_kafka_node_to_moldau(context):
     without_file = migrate_check(node, with_file=False)
     assert checks(without_file["blockers"]) == in_cluster
     settings = [finding["message"].partition("=")[0] for finding in without_file["blockers"] if finding["check"] == "configuration"]
-    assert settings == ["broker 1: remote.log.storage.system.enable"]
+    assert settings == ["broker 1: remote.log.storage.manager.class.name"]
 
     heartbeat_of_both_groups(node, -1)
     run_suggested_commands(report)
