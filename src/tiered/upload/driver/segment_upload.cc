@@ -78,13 +78,14 @@ Status SegmentUpload::make_custom_metadata() {
 void SegmentUpload::put_records() {
   may_withdraw_ = true;
   const auto check = std::make_shared<StreamCheck>(local_.base, local_.end, local_.size);
-  put({.key = object_key(context_.options.key_prefix, log_.name(), remote_, ObjectKind::kLog),
-       .file = {std::move(records_), 0, local_.size},
-       .pace = lifetime_.guard([this](int64_t bytes, io::Task resume) {
-         context_.quota.pace(bytes, lifetime_.guard(std::move(resume)));
-       }),
-       .inspect = [check](Bytes piece) { return check->add(piece); }},
-      &SegmentUpload::put_indexes);
+  ports::ObjectStore::Put request;
+  request.key = object_key(context_.options.key_prefix, log_.name(), remote_, ObjectKind::kLog);
+  request.file = {std::move(records_), 0, local_.size};
+  request.pace = lifetime_.guard([this](int64_t bytes, io::Task resume) {
+    context_.quota.pace(bytes, lifetime_.guard(std::move(resume)));
+  });
+  request.inspect = [check](Bytes piece) { return check->add(piece); };
+  put(std::move(request), &SegmentUpload::put_indexes);
 }
 
 void SegmentUpload::put_indexes() {
