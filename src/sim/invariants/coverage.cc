@@ -139,6 +139,7 @@ constexpr std::string_view kRequiredEvents[] = {
     "tier: local segments were deleted",
     "tier: retention by size",
     "tier: retention by time",
+    "tier: uploaded records were discarded",
 };
 
 }  // namespace

@@ -84,6 +84,7 @@ void TierLedger::on_replica_change(BrokerId broker, const Partition& partition, 
   const SeenReplica now{&partition, log.local_start().value, log.log_end().value};
   const SeenReplica before = std::exchange(state.replicas[broker], now);
   const bool opened = before.partition != now.partition, restarted = now.local_start > before.log_end;
+  if (!opened && now.log_end < before.local_start) clients_.rare.met("tier: uploaded records were discarded");
   if (now.local_start <= log.log_start().value || log.fenced()) return;
   if (opened || restarted || now.log_end < before.log_end) check_state(id, broker, log);
   if (!opened && now.local_start == before.local_start) return;
@@ -177,8 +178,8 @@ void TierLedger::check_expiry(const std::string& topic, const PartitionLedger& l
   const WallMs age_ms = clients_.lane.clock().wall_ms() - newest_deleted;
   if (max_ms && (!clocks_agree_ || age_ms >= std::stoll(*max_ms)))
     return clients_.rare.met("tier: retention by time");
-  // Overlapping segments and uncommitted records count towards the size too.
-  if (max_bytes && kept_bytes >= std::stoll(*max_bytes) / 3)
+  // The leader estimates the share of a segment that overlaps another.
+  if (max_bytes && kept_bytes >= std::stoll(*max_bytes) / 2)
     return clients_.rare.met("tier: retention by size");
   clients_.report.violate(
       "early expiry", fmt::format("{} starts at {}: it keeps {} bytes, and has deleted a record of {} ms ago",

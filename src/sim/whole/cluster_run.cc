@@ -146,7 +146,7 @@ void ClusterRun::add_producers(const PartitionTarget& target) {
     const uint64_t kind = prng.below(10);
     if (kind >= 7) options.kind = kind == 9 ? ProducerKind::kLeaderOnly : ProducerKind::kPlain;
     options.in_flight = 1 + static_cast<int>(prng.below(5));
-    options.pause_ms = 20 + static_cast<int>(prng.below(200));
+    options.pause_ms = (plan().tiered ? 120 : 20) + static_cast<int>(prng.below(200));
     if (plan().new_producers) {
       options.batches_per_id = static_cast<int>(prng.between(2, 8));
       options.large_record_bytes = plan().large_record_bytes;

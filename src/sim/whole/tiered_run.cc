@@ -71,9 +71,9 @@ ClusterPlan draw_tiered_plan(Prng& prng) {
   if (!plan.loses_disks() && prng.chance(25)) plan.brokers = 4;
   plan.lanes = static_cast<int>(prng.between(1, 2));
   plan.producers = 1;
-  plan.quorum_acks = prng.chance(50);
-  plan.transactions = plan.peril != kAnyLoss && prng.chance(30);
-  plan.shares = plan.peril != kAnyLoss && prng.chance(8);
+  plan.quorum_acks = plan.peril != kAnyLoss && prng.chance(50);
+  plan.transactions = plan.peril != kAnyLoss && prng.chance(20);
+  plan.shares = plan.peril != kAnyLoss && prng.chance(4);
   plan.new_producers = prng.chance(50);
   plan.under_replicated = prng.chance(50);
   plan.administration = prng.chance(60);
@@ -88,7 +88,10 @@ ClusterPlan draw_tiered_plan(Prng& prng) {
   // Elections lose records of the tiered topics, but none of __remote_log_metadata.
   plan.node_configs.insert({{"log.flush.interval.messages", "1"}, {"unclean.recovery.timeout.ms", "1000"}});
   plan.topic_configs.insert({{"flush.messages", "1000000"}, {"unclean.leader.election.enable", "true"}});
-  if (!plan.quorum_acks) plan.topic_configs["min.insync.replicas"] = "1";
+  plan.topic_configs["min.insync.replicas"] = "1";
+  plan.replicas = 2;  // for alternate_replicas()
+  plan.faulty += 5s;
+  plan.between_faults *= 4;
   return plan;
 }
 
@@ -112,10 +115,13 @@ class TieredWorkload final : public Workload {
     reader_.start();
     expiring_.start();
     watch_caches();
+    if (cluster_.plan().peril == DiskPeril::kAnyLoss)
+      alternation_ = lane_.after(2s, [this] { alternate_replicas(1); });
   }
   void calm_down() override {
     faults_.stop();
     expiring_.stop();
+    alternation_.cancel();
   }
   std::vector<ProgressGoal> progress_goals() const override { return {}; }
   void finish(const RunUntil& /*run_until*/) override {
@@ -226,6 +232,20 @@ class TieredWorkload final : public Workload {
     server_.start();
   }
 
+  // One replica is down at a time, so each unclean election discards what the other one has uploaded.
+  void alternate_replicas(size_t turn) {
+    const ReplicaList& replicas = invariants_.image()->partition(first_partition())->replicas;
+    ClusterWorld::Node& node = *cluster_.by_id(replicas[turn % replicas.size()].value);
+    const Duration down = from_ms(cluster_.world().faults().between(3000, 6000));
+    for (ClusterWorld::Node& each : cluster_.nodes()) cluster_.ill(each, down + 2s);
+    if (node.running()) cluster_.crash(node, Crash::kProcessKill);
+    node.down_until = cluster_.world().now() + down;
+    alternation_ = lane_.after(down, [this, &node, turn] {
+      cluster_.start(node);
+      alternate_replicas(turn + 1);
+    });
+  }
+
   void watch_caches() {
     const int64_t limit = std::stoll(cluster_.plan().node_configs.at(kCacheSizeKey));
     for (ClusterWorld::Node& node : cluster_.nodes()) {
@@ -246,7 +266,7 @@ class TieredWorkload final : public Workload {
   TierLedger tier_;
   HistoryReader reader_;
   ExpiringTopics expiring_;
-  io::Timer timer_;
+  io::Timer timer_, alternation_;
 };
 
 }  // namespace

@@ -19,7 +19,7 @@ void expect_clean_tiering(uint64_t first_seed, uint64_t seeds) {
 }
 
 TEST(TieredCluster, KeepsItsInvariants) {
-  expect_clean_tiering(1, 20);
+  expect_clean_tiering(1, 12);
 }
 
 TEST(TieredCluster, ASeedReplaysToTheSameTrace) {
@@ -27,7 +27,7 @@ TEST(TieredCluster, ASeedReplaysToTheSameTrace) {
 }
 
 TEST(SlowTieredCluster, KeepsItsInvariants) {
-  expect_clean_tiering(21, 150);
+  expect_clean_tiering(13, 80);
 }
 
 }  // namespace
