@@ -15,7 +15,7 @@ class Move:
     def __init__(self, context):
         settings = aiven.properties(bucket(context), chunk_bytes=1000, replicas=2) | {"rsm.config.compression.enabled": "true"}
         self.context, self.end = context, 0
-        self.cluster = Cluster(context, ["kafka", "kafka"], "kafka", settings, overrides=long_timeouts(30_000))
+        self.cluster = Cluster(context, ["kafka", "kafka"], "kafka", settings, overrides=long_timeouts(6000))
         self.cluster.controller.properties["remote.log.storage.system.enable"] = "true"
         for node in self.cluster.nodes.values():
             aiven.prepare(node)
