@@ -169,6 +169,8 @@ TEST_F(CredentialChainTest, KeysThatSeemExpiredOnArrivalAreUsed) {
 TEST_F(CredentialChainTest, AFileIsReadAgain) {
   open({}, {.source = config::CredentialOptions::Source::kFile, .file = "/keys"});
   EXPECT_TRUE(get().starts_with("no credentials from aws.credentials.file"));
+  write("/keys", "aws.access.key.id='a'\naws.secret.access.key='b'\n");
+  EXPECT_TRUE(get().contains("in quotes"));
   write("/keys", "aws.access.key.id=a\naws.secret.access.key=b\n");
   EXPECT_EQ(get(), "a/b/");
   write("/keys", "rsm.config.storage.aws.access.key.id=c\nrsm.config.storage.aws.secret.access.key=d\n");
@@ -177,7 +179,7 @@ TEST_F(CredentialChainTest, AFileIsReadAgain) {
 }
 
 TEST_F(CredentialChainTest, AnEmptiedProfileDoesNotLeadToAnotherIdentity) {
-  write("/profiles", "[default]\naws_access_key_id=a\naws_secret_access_key=b");
+  write("/profiles", "[default]\raws_access_key_id=a\raws_secret_access_key=b");
   open({});
   get();
   write("/profiles", "");

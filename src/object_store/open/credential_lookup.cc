@@ -28,6 +28,8 @@ std::string entry_of(const config::Properties& entries, std::string_view name,
 Status check_keys(const Credentials& keys) {
   if (keys.access_key_id.empty()) return invalid_config("the access key id is missing");
   if (keys.secret_access_key.empty()) return invalid_config("the secret access key is missing");
+  if (keys.access_key_id.find_first_of("\"'") == 0)
+    return invalid_config("the keys are in quotes; remove them");
   if (!std::ranges::all_of(keys.access_key_id + keys.session_token, absl::ascii_isgraph))
     return invalid_config(
         "the access key id or the session token has a blank or a character that is not ASCII");
@@ -37,7 +39,7 @@ Status check_keys(const Credentials& keys) {
 // Adds the entries of one profile. Those that are there already stay.
 void add_profile_entries(const std::string& text, const std::string& profile, config::Properties& entries) {
   bool is_inside = false;
-  for (std::string line : std::vector<std::string>(absl::StrSplit(text, '\n'))) {
+  for (std::string line : std::vector<std::string>(absl::StrSplit(text, absl::ByAnyChar("\r\n")))) {
     line = std::string(config::trim(line.substr(0, std::min(line.find(" #"), line.find(" ;")))));
     if (line.starts_with('[')) {
       const std::string_view name = config::trim(std::string_view(line).substr(1, line.find(']') - 1));
