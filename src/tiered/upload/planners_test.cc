@@ -55,6 +55,15 @@ TEST_F(RemoteRetention, ObjectsGoOnlyAfterTheIsrHasTheNewStart) {
   EXPECT_EQ(deleted(plan(119)), Starts{0});
 }
 
+TEST_F(RemoteRetention, AnAttemptAcrossTheLogStartGoesOnceItsRestIsUploaded) {
+  table_ = {};
+  view_.log_start = view_.agreed_start = Offset(20);
+  add(15, 25, 1, SegmentState::kCopyStarted);
+  EXPECT_EQ(deleted(plan()), Starts{});
+  add(20, 30, 1);
+  EXPECT_EQ(deleted(plan()), Starts{15});
+}
+
 TEST_F(RemoteRetention, SizeCountsNoDuplicateAndNoDiscardedSegment) {
   add(15, 25, 1);
   add(30, 90, 2);

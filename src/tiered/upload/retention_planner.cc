@@ -154,12 +154,19 @@ class RetentionPlanner {
       add_deletion(segment);
   }
 
-  // The catalog's sweeper deletes the abandoned attempts that later uploads replace.
+  // No later upload has the offsets below the log start, so the sweeper would wait for ever.
+  bool is_replaced_from_log_start(const RemoteSegment& attempt) const {
+    return attempt.start_offset < view_.log_start &&
+           table_.covered_until(view_.epochs, view_.log_start) > attempt.end_offset;
+  }
+
+  // The catalog's sweeper deletes the other abandoned attempts that later uploads replace.
   void delete_attempts() {
     table_.for_each_unfinished([this](const RemoteSegment& segment) {
       if (segment.state != SegmentState::kCopyStarted || delete_if_below_start(segment)) return;
-      if (may_discard(segment) && !segment.is_within(view_.epochs, view_.log_end) &&
-          shared_end(segment) <= view_.pending_start)
+      if (segment.is_within(view_.epochs, view_.log_end)
+              ? is_replaced_from_log_start(segment)
+              : may_discard(segment) && shared_end(segment) <= view_.pending_start)
         discard(segment);
     });
   }
