@@ -18,7 +18,7 @@ class S3Upload final : public Operation<void> {
         pace_(std::move(request.pace)),
         content_(std::make_shared<PutContent>(request)),
         part_bytes_(s3::part_size(content_->size(),
-                                  internal_limit("tier: part bytes", client_->options().part_bytes, 500))) {}
+                                  internal_limit("tier: part bytes", client_->options().part_bytes, 1500))) {}
 
  private:
   using Deliver = std::function<void(std::string)>;
