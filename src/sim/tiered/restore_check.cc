@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "record/batch_walk.h"
 #include "tiered/object_layout.h"
 #include "tiered/restore/restore_plan.h"
@@ -47,10 +49,11 @@ std::string find_restore_flaw(const S3Bucket& bucket, const tiered::NamedPartiti
   DirectBucketReader reader(bucket);
   auto plan = tiered::plan_restore(reader, kTierKeyPrefix, partition.topic, partition.id.topic_id);
   if (!plan) return plan.error().message;
-  const tiered::PartitionRestore& restored = plan->partitions[partition.id.partition];
+  tiered::PartitionRestore& restored = plan->partitions[partition.id.partition];
   if (restored.start.value > start || restored.end.value < end)
     return fmt::format("it restores {} to {}, and {} to {} are tiered", restored.start.value,
                        restored.end.value, start, end);
+  std::ranges::sort(restored.segments, {}, &tiered::RemoteSegment::start_offset);
   int64_t offset = restored.start.value;
   for (const tiered::RemoteSegment& segment : restored.segments) {
     BatchWalk walk(as_bytes(

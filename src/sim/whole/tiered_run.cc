@@ -48,6 +48,7 @@ void draw_tier_settings(Prng& prng, ClusterPlan& plan) {
       {"remote.log.manager.task.retry.backoff.ms", "100"},
       {"remote.log.manager.task.retry.backoff.max.ms", "1000"},
       {"follower.fetch.last.tiered.offset.enable", prng.chance(30) ? "true" : "false"},
+      {"share.coordinator.state.topic.min.isr", "2"},
       {"log.initial.task.delay.ms", "100"},
       {"log.segment.delete.delay.ms", "500"},
       {"log.retention.check.interval.ms", between(300, 1500)},
