@@ -9,6 +9,20 @@
 #include "tiered/upload/stream_check.h"
 
 namespace moldau::tiered {
+namespace {
+
+// If this fails, the sweeper finds the attempt abandoned.
+void withdraw_attempt(Catalog& catalog, const NamedPartition& name, RemoteSegment attempt) {
+  attempt.state = SegmentState::kDeleteStarted;
+  catalog.write(name, {attempt}, [&catalog, name, attempt](const Status& written) {
+    // The mark had no effect if a sweep had ended that this broker's table did not show yet.
+    const auto table = written ? catalog.table(name.id) : std::nullopt;
+    if (table && !table->get(attempt.end_offset, attempt.id))
+      catalog.write(name, {attempt}, [](const Status& /*written*/) {});
+  });
+}
+
+}  // namespace
 
 SegmentUpload::SegmentUpload(UploadContext& context, const LeaderLog& log, const ClosedSegment& segment,
                              LeaderLog::Done<void> done)
@@ -110,18 +124,20 @@ void SegmentUpload::commit() {
   remote_.state = SegmentState::kCopyFinished;
   remote_.custom_metadata = custom_metadata_;
   slot_.reset();
-  context_.catalog.write(log_.name(), {remote_}, lifetime_.guard([this](const Status& written) {
-    may_withdraw_ = !written && written.error().code == ErrorCode::kInvalidRecord;  // already deleted
-    if (!written && !may_withdraw_ && --commits_left_ > 0) return commit();
+  auto on_written = [this, watch = lifetime_.watch(), &catalog = context_.catalog, name = log_.name(),
+                     attempt = remote_](const Status& written) {
+    // The objects may be newer than the sweep, and this broker may have lost the leadership since.
+    const bool was_deleted = !written && written.error().code == ErrorCode::kInvalidRecord;
+    if (was_deleted) withdraw_attempt(catalog, name, attempt);
+    if (!watch.alive()) return;
+    if (!written && !was_deleted && --commits_left_ > 0) return commit();
     finish(written);
-  }));
+  };
+  context_.catalog.write(log_.name(), {remote_}, std::move(on_written));
 }
 
 void SegmentUpload::withdraw() {
-  if (!std::exchange(may_withdraw_, false)) return;
-  remote_.state = SegmentState::kDeleteStarted;
-  // If this fails, the sweeper finds the attempt abandoned.
-  context_.catalog.write(log_.name(), {remote_}, [](const Status& /*written*/) {});
+  if (std::exchange(may_withdraw_, false)) withdraw_attempt(context_.catalog, log_.name(), remote_);
 }
 
 void SegmentUpload::finish(const Status& status) {
