@@ -110,9 +110,11 @@ void TierLedger::follow_catalog(const PartitionLedger& ledger, const Log& log, c
 
 void TierLedger::apply(const tiered::SegmentRecord& record) {
   tiered::RemoteSegment& known = partitions_[record.partition.id].segments[record.segment.id].metadata;
-  if (known.id.is_zero()) known = record.segment;
-  if (record.segment.state <= known.state) return;  // a retry
   using enum tiered::SegmentState;
+  // The catalog forgets a deleted segment, so a late retry starts it again.
+  if (known.id.is_zero() || (known.state == kDeleteFinished && record.segment.state == kCopyStarted))
+    known = record.segment;
+  if (record.segment.state <= known.state) return;  // a retry
   if (record.segment.state == kCopyFinished) clients_.rare.met("tier: a segment was uploaded");
   if (record.segment.state == kDeleteStarted)
     clients_.rare.met(!invariants_.image()->partition(record.partition.id) ? "tier: a deleted topic was swept"
