@@ -42,7 +42,7 @@ class PoolSteps final : public Operation<T> {
             if (!result) return start();
             this->finish(*std::move(result));
           });
-        }));
+        }));  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): std::move_only_function frees its target
   }
 
   io::Lane& lane_;

@@ -42,7 +42,7 @@ class ControllerPort {
   template <protocol::Message Request>
   void submit(RequestContext context, Kept<Request> request, Answer<typename Request::Response> answer) {
     execute({std::move(context), to_any(std::move(request)), accept_any(std::move(answer))});
-  }
+  }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): std::move_only_function frees its target
 };
 
 }  // namespace moldau::ports

@@ -5,6 +5,7 @@
 #include "admin/health/storage_report.h"
 #include "config/value.h"
 #include "console/api/broker_requests.h"
+#include "metadata/cluster_image.h"
 #include "protocol/messages/describe_cluster.h"
 #include "protocol/reports.h"
 

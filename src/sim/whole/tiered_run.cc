@@ -81,7 +81,7 @@ ClusterPlan draw_tiered_plan(Prng& prng) {
   plan.clock_faults = prng.chance(15);
   plan.disk_full = prng.chance(50);
   plan.tiny_limit_percent = prng.chance(40) ? 50 : 0;
-  plan.faulty = from_seconds(prng.between(6, 12));
+  plan.faulty = std::chrono::seconds(prng.between(6, 12));
   plan.between_faults = from_ms(prng.between(300, 2000));
   draw_tier_settings(prng, plan);
   if (plan.shares) plan.node_configs.merge(ShareWorkload::draw_broker_configs(prng));
