@@ -207,7 +207,7 @@ class RemoteReaderTest : public ::testing::Test {
 
   SmallBlocks hooks_;
   sim::SimWorld world_{{}};
-  sim::SimNode& node_ = world_.add_node("node");
+  sim::SimNode& node_ = world_.add_node("node", {}, {.disk = {.cold_percent = 100}});
   io::Lane& lane_ = node_.runtime().tier_lane();
   object_store::MemoryStore store_{lane_};
   OneTable catalog_;
@@ -399,11 +399,7 @@ TEST_F(RemoteReaderTest, TheCacheIsBoundedAndDropsDeletedSegments) {
 TEST_F(RemoteReaderTest, ReadsOutlastADamagedCacheAndAFullDisk) {
   const std::string log = object(upload());
   EXPECT_EQ(read_all(), log);
-  for (const std::string& path : cache_files()) {
-    ASSERT_TRUE(node_.disk().open(path, io::OpenMode::kReadWrite).value()->sync());
-    node_.disk().flip_bit(path, 7);
-    node_.disk().drop_cache(path);
-  }
+  for (const std::string& path : cache_files()) node_.disk().flip_bit(path, 7);
   EXPECT_EQ(read_all(), log);
   restart();
   node_.disk().set_capacity(0);
