@@ -108,8 +108,8 @@ def tier_check_names_why_minio_refuses(context):
 
 
 def kill_leader_during_upload(cluster, store, topic, leader):
-    """The quota holds every upload until the leader is dead."""
-    alter_configs(cluster.any_alive().port, "", {COPY_RATE: "1"}, BROKER)
+    """The quota stretches the upload to a minute, and lets the small segments before it pass."""
+    alter_configs(cluster.any_alive().port, "", {COPY_RATE: "100000"}, BROKER)
     earlier = store.uploads()
     create(cluster, topic, [leader, *(n for n in cluster.brokers if n != leader)], configs=TWO_PARTS)
     write_large(cluster.brokers[leader], topic)
