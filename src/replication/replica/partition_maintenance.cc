@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "replication/replica/leading_epochs.h"
+
 namespace moldau {
 namespace {
 
@@ -19,6 +21,8 @@ void PartitionMaintenance::retain(io::Task done) {
     checked_high_watermark_ = role_.high_watermark();
     owner_.note_tier_event();
   }
+  if (owner_.options().log.tiered && owner_.available())
+    assign_leading_epochs(owner_, LeadingEpochs::kOnlyUploaded);
   if (!owner_.available() || !log().retention_due(now_ms(), role_.high_watermark(), uploaded(false)))
     return done();
   flush_and_retain({.done = std::move(done)});

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "replication/replica/leading_epochs.h"
+
 namespace moldau {
 namespace {
 
@@ -100,6 +102,8 @@ void PartitionTier::check(const ClosedSegment& segment, const std::shared_ptr<Se
     return done(fail(ErrorCode::kCorruptMessage, fmt::format("segment {} is damaged", segment.base.value)));
   if (work->outdated() || !is_current(role_.epoch(), segment)) return done(segment_outdated());
   if (work->done()) {
+    if (!assign_leading_epochs(owner_, LeadingEpochs::kAll))
+      return done(fail(ErrorCode::kReplicaNotAvailable, "the first leader epoch is not known yet"));
     return owner_.call([files = ClosedSegments::prepare_export(log(), segment),
                         now_ms]() mutable { return files.run(now_ms); },
                        std::move(done));
