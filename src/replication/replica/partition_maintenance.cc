@@ -33,6 +33,8 @@ void PartitionMaintenance::retain_unflushed() {
 }
 
 void PartitionMaintenance::evict_uploaded() {
+  if (role_.leader() && owner_.options().log.remote_copy_lag_ms != 0)
+    owner_.note_tier_event();  // the lag ends
   if (owner_.available() && log().retention_due(now_ms(), role_.high_watermark(), uploaded(true)))
     flush_and_retain({.evicts = true, .done = [] {}});
 }

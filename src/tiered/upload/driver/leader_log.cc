@@ -19,6 +19,12 @@ TierPolicy tier_policy_of(const LogOptions& log) {
           .copy_lag_bytes = lag(log.remote_copy_lag_bytes, log.local_retention_bytes, log.retention_bytes)};
 }
 
+// From here on, BrokerDisks evicts uploaded segments.
+bool is_short_of_space(const PartitionHost& host, const Log& log) {
+  const auto disk = host.reserves ? host.reserves->reserve_of(log.directory()) : nullptr;
+  return disk && disk->space().total_bytes > 0 && disk->space().usable_bytes / 2 < disk->reserve_bytes();
+}
+
 void add_replica_progress(Partition& partition, LeaderView& view) {
   const Leader& leader = *partition.leader();
   const std::vector<BrokerId> isr = leader.maximal_isr();
@@ -80,11 +86,13 @@ void LeaderLog::visit(Done<Value> done, Work work) const {
 }
 
 void LeaderLog::sample(Offset uploaded_end, Done<LeaderSample> done) const {
-  visit(std::move(done), [uploaded_end](Partition& partition, Done<LeaderSample> reply) {
+  visit(std::move(done), [uploaded_end, &owner = owner_](Partition& partition, Done<LeaderSample> reply) {
     // The log may have raised its start by itself. Deletions would then wait for the periodic checkpoint.
     if (partition.checkpoint().log_start() < partition.log().log_start())
       partition.checkpoint().write_log_start([] {});
-    reply(sample_leader(partition, uploaded_end));
+    LeaderSample sample = sample_leader(partition, uploaded_end);
+    if (is_short_of_space(*owner.host(), partition.log())) sample.view.policy.copy_lag_ms = 0;
+    reply(std::move(sample));
   });
 }
 
