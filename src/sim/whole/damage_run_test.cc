@@ -37,6 +37,10 @@ TEST(DamagedCluster, ACoordinatorDoesNotEndItsLoadAtARaisedOffset) {
   expect_repaired(1726393992286, 1);
 }
 
+TEST(DamagedCluster, AnOffsetThatMovedPastADamagedBatchIsFound) {
+  expect_repaired(939034765684, 1);
+}
+
 TEST(SlowDamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
   expect_repaired(21, 200);
 }
