@@ -234,20 +234,20 @@ io::IoStatus LogLoader::read_epochs() {
 }
 
 void LogLoader::take_epoch(const BatchFrame& frame) {
-  // One batch with an epoch above both neighbours' is damaged. In the history, it would hide all later epochs.
-  const Offset before = std::exchange(previous_batch_, frame.base_offset);
-  if (const auto entries = log_->epochs_.entries();
-      frame.leader_epoch.value >= 0 && !entries.empty() && entries.back().start == before &&
-      frame.leader_epoch < entries.back().epoch &&
-      (entries.size() == 1 || frame.leader_epoch >= entries[entries.size() - 2].epoch)) {
-    log_->epochs_.truncate_from_end(before);
-    log_->assign_epoch(frame.leader_epoch, before);
+  // Single batches with epochs above those before and after them are damaged. In the history, they would hide all later epochs.
+  const auto entries = log_->epochs_.entries();
+  const auto above = std::ranges::upper_bound(entries, frame.leader_epoch, {}, &EpochEntry::epoch);
+  if (frame.leader_epoch.value >= 0 && above != entries.end() && entries.end() - above <= lone_epochs_) {
+    const Offset first = above->start;
+    for (auto entry = above; entry != entries.end(); ++entry) log_->damage_.suspect(entry->start);
+    log_->epochs_.truncate_from_end(first);
+    log_->assign_epoch(frame.leader_epoch, first);
     ++log_->epochs_version_;
-    log_->damage_.suspect(before);
   }
   const auto latest = log_->epochs_.latest();
-  if (!latest || frame.leader_epoch > latest->epoch)
-    log_->assign_epoch(frame.leader_epoch, frame.base_offset);
+  const bool begins = !latest || frame.leader_epoch > latest->epoch;
+  if (begins) log_->assign_epoch(frame.leader_epoch, frame.base_offset);
+  lone_epochs_ = begins || latest->start == frame.base_offset ? lone_epochs_ + 1 : 0;
 }
 
 io::IoStatus LogLoader::rebuild_epochs(size_t segments) {

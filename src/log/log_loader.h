@@ -110,7 +110,7 @@ class LogLoader {
   std::set<std::string> names_;  // of the files in the directory
   Offset durable_end_{0};        // bad bytes below it are damage, not a torn write
   LeaderEpochs stored_epochs_;
-  Offset previous_batch_{-1};  // of take_epoch()
+  int64_t lone_epochs_ = 0;  // so many of the last batches each began an epoch
   std::optional<StoredEvidence> evidence_;
   RecoveryProgress progress_;
   Offset contiguous_from_{std::numeric_limits<int64_t>::max()};  // see ScanRules

@@ -41,6 +41,10 @@ TEST(DamagedCluster, AnOffsetThatMovedPastADamagedBatchIsFound) {
   expect_repaired(939034765684, 1);
 }
 
+TEST(DamagedCluster, TwoRaisedEpochsAtASegmentsEndAreFound) {
+  expect_repaired(939034766000, 1);
+}
+
 TEST(SlowDamagedCluster, RepairsEveryBatchWithAnIntactCopy) {
   expect_repaired(21, 200);
 }
