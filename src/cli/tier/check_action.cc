@@ -40,6 +40,9 @@ StoreDiagnosis diagnose_store(StoreError::Cause cause, bool is_directory) {
               "storage.ssl.truststore.location."};
     case kUnreachable:
     case kTimeout: return {"network", "Check storage.s3.endpoint.url, and that the store runs."};
+    case kNotFound:
+      if (!is_directory) return {"store", "Check that storage.s3.endpoint.url does not include the bucket."};
+      return {"store", "Check that nothing else deletes files in the directory."};
     case kNoSpace: return {"space", "Free space in the store, or raise its quota."};
     default:
       return {"store", "Check that the configuration names the right store, and read that store's log."};
