@@ -126,6 +126,9 @@ class NodeOptionsReader {
   Result<config::TierOptions> parse_tier() {
     TRY_ASSIGN(const config::Environment environment, config::read_environment(command_.environment));
     TRY_ASSIGN(const config::Properties given, resolve(environment));
+    if (!config::is_tiering_enabled(given))
+      warnings_.emplace_back(
+          "a node with this configuration uses no store: remote.log.storage.system.enable is not true");
     return config::read_tier_options(given, &warnings_);
   }
 

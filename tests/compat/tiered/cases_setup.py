@@ -20,7 +20,7 @@ from harness.waiting import wait_until
 def checked(context, properties, **variables):
     """The cause that `tier check` names, or None, and its standard error."""
     context.folder.mkdir(parents=True, exist_ok=True)
-    file = write_properties(context.folder / "store.properties", properties)
+    file = write_properties(context.folder / "store.properties", {"remote.log.storage.system.enable": "true", **properties})
     done = run([MOLDAU, "tier", "check", file, "--format", "json"], env=os.environ | variables)
     assert done.stdout and SECRET not in done.stdout + done.stderr, done
     cause = json.loads(done.stdout)["cause"]
