@@ -116,8 +116,8 @@ class S3Purge final : public Operation<void> {
   using Uploads = std::vector<ObjectStore::Upload>;
 
   void start() override {
-    call_ = store_.list_uploads(key_, on_success<Uploads>([this](Uploads uploads) {
-                                  uploads_ = std::move(uploads);
+    call_ = store_.list_uploads(key_, on_success<Uploads>([this](const Uploads& uploads) {
+                                  uploads_ = uploads;
                                   abort_next();
                                 }));
   }
