@@ -8,6 +8,7 @@ struct TierPolicy {  // of a topic; -1: no limit
   bool tiered = true;
   bool uploads = true;
   bool delete_on_disable = false;
+  bool compacts = false;
   int64_t retention_ms = -1;
   int64_t retention_bytes = -1;
   int64_t copy_lag_ms = 0;

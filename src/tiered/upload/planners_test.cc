@@ -114,6 +114,10 @@ TEST_F(RemoteRetention, DisablingSparesLaterUploads) {
   EXPECT_EQ(plan_disabling(view_, table_, then, 100).log_start, Offset(20));
   EXPECT_EQ(deleted(plan_disabling(view_, table_, then, 100)), Starts{});
   view_.agreed_start = view_.log_start = Offset(20);
+  EXPECT_EQ(deleted(plan_disabling(view_, table_, then, 100)), Starts{});
+  view_.policy.delete_on_disable = true;
+  EXPECT_EQ(deleted(plan_disabling(view_, table_, then, 100)), (Starts{0, 10}));
+  view_.policy.compacts = true;
   EXPECT_EQ(deleted(plan_disabling(view_, table_, then, 100)), (Starts{0, 10, 20}));
 }
 

@@ -29,8 +29,15 @@ class RetentionPlanner {
     plan_.awaits_replicas = view_.agreed_start < view_.local_start;
     if (plan_.awaits_replicas) return std::move(plan_);
     const auto visit = [&](const RemoteSegment& segment) {
-      if (then.get(segment.end_offset, segment.id) || segment.end_offset < view_.agreed_start)
-        add_deletion(segment);
+      if (segment.end_offset < view_.agreed_start) {
+        // Without the flag, a recovery of the metadata may have lost remote.storage.enable=true.
+        if (view_.policy.delete_on_disable) add_deletion(segment);
+      } else if (view_.policy.compacts && then.get(segment.end_offset, segment.id)) {
+        add_deletion(segment);  // it could bring back compacted records
+      } else {
+        // If tiering is turned on before a deletion is committed, replicas drop their copies of the segment.
+        plan_.awaits_replicas = true;
+      }
       return plan_.deletions.size() < max_deletions_;
     };
     table_.for_each_finished(Offset(0), visit);

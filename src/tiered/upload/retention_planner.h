@@ -24,7 +24,7 @@ struct RetentionPlan {
 RetentionPlan plan_retention(const LeaderView& view, const SegmentTable& table, WallMs now_ms,
                              size_t max_deletions);
 
-// After tiering was turned off with remote.log.delete.on.disable. `then` is the table of that moment: a later segment may be from a
+// After tiering was turned off. `then` is the table of that moment: a later segment may be from a
 // leader that has seen tiering turned on again.
 RetentionPlan plan_disabling(const LeaderView& view, const SegmentTable& table, const SegmentTable& then,
                              size_t max_deletions);

@@ -13,6 +13,7 @@ TierPolicy tier_policy_of(const LogOptions& log) {
   return {.tiered = log.tiered,
           .uploads = log.uploads(),
           .delete_on_disable = log.remote_delete_on_disable,
+          .compacts = log.cleanup_compact,
           .retention_ms = log.cleanup_delete ? log.retention_ms : -1,
           .retention_bytes = log.cleanup_delete ? log.retention_bytes : -1,
           .copy_lag_ms = lag(log.remote_copy_lag_ms, log.local_retention_ms, log.retention_ms),

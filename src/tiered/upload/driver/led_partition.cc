@@ -101,7 +101,7 @@ void LedPartition::review(const LeaderSample& sample, const SegmentTable& table)
   if (uploaded_end_ != view.pending_start) return wake();
   if (view.policy.tiered)
     at_disabling_.reset();
-  else if (view.policy.delete_on_disable && !at_disabling_)
+  else if (!at_disabling_)
     at_disabling_ = table;
   review_upload(sample);
   review_note(view, table);
@@ -150,8 +150,8 @@ void LedPartition::review_note(const LeaderView& view, const SegmentTable& table
       !view.policy.tiered ? std::nullopt
                           : make_leader_note(*context_.image, log_.name().id, view.epoch, view.log_start);
   if (note) note->lineage = view.epochs;
-  const bool due =
-      note ? probes_left_ > 0 || (note != stored_note_ && !table.empty()) : at_disabling_ && !notes_removed_;
+  const bool due = note ? probes_left_ > 0 || (note != stored_note_ && !table.empty())
+                        : at_disabling_ && view.policy.delete_on_disable && !notes_removed_;
   if (!due) return noting_.error.clear();
   if (!try_begin(noting_)) return;
   const auto done = [this, note](const ports::StoreStatus& stored) {
@@ -192,7 +192,7 @@ void LedPartition::review_retention(const LeaderView& view, const SegmentTable& 
 
   if (plan.deletions.empty()) return deleting_.error.clear();
   // Once the segments are gone, no later leader looks for the notes.
-  if (at_disabling_ && !notes_removed_ && noting_.failures == 0) return;
+  if (at_disabling_ && view.policy.delete_on_disable && !notes_removed_ && noting_.failures == 0) return;
   if (try_begin(deleting_))
     context_.catalog.write(log_.name(), std::move(plan.deletions),
                            lifetime_.guard([this](const Status& status) {
