@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
+#include "config/value.h"
 #include "controller/registration_fields.h"
 #include "controller/state/leader_and_isr.h"
 #include "metadata/registration_refusals.h"
@@ -162,6 +163,24 @@ Status check_features(const ClusterImage& image, const protocol::BrokerRegistrat
   return supported;
 }
 
+// An older release takes its first local offset for the log start offset, and the next leader deletes the objects below it.
+Status check_knows_tiering(const ClusterImage& image, const protocol::BrokerRegistrationRequest& request) {
+  Status knows;
+  if (std::ranges::none_of(request.features, [](const auto& feature) {
+        return feature.name == kMoldauFeature && feature.max_supported_version < kMoldauVersionWithTiering;
+      }))
+    return knows;
+  image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
+    const std::string* enabled = image.config(ConfigType::kTopic, topic.name, "remote.storage.enable");
+    if (knows && enabled && config::parse_boolean(*enabled) == true)
+      knows =
+          fail(ErrorCode::kUnsupportedVersion,
+               "The topic " + topic.name +
+                   " is tiered, but the broker runs a release of Moldau without tiered storage. Upgrade it.");
+  });
+  return knows;
+}
+
 // Whether the registered incarnation may be alive, so that another one must wait.
 bool may_still_run(const ControllerView& view, const BrokerRegistration& existing,
                    const protocol::BrokerRegistrationRequest& request, Instant now) {
@@ -217,6 +236,7 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
   if (version.directory_assignment) TRY(check_directories(image, id, request.log_dirs));
   TRY(check_listeners(request));
   TRY(check_features(image, request));
+  TRY(check_knows_tiering(image, request));
 
   Plan<protocol::BrokerRegistrationResponse> plan;
   plan.atomic = false;  // the ISR changes are good on their own, and may be many
