@@ -19,6 +19,7 @@ class S3Download final : public Operation<ObjectStore::Content> {
 
  private:
   static constexpr int64_t kWriteBytes = 512 << 10;
+  static constexpr int64_t kMaxReservedBytes = 32 << 20;  // on the server's word alone
   static constexpr size_t kMaxHeldParts = 1024;
 
   int64_t received_end() const { return request_.position + content_.length + held_bytes_; }
@@ -55,6 +56,9 @@ class S3Download final : public Operation<ObjectStore::Content> {
     if (!size || (content_.length > 0 && (*size != content_.object_size || tag != tag_))) return false;
     content_.object_size = *size;
     tag_ = tag;
+    if (!request_.into)
+      content_.bytes.reserve(
+          static_cast<size_t>(std::clamp<int64_t>(body_end() - request_.position, 0, kMaxReservedBytes)));
     head_checked_ = true;
     return true;
   }
