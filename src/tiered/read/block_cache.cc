@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/simulation_hooks.h"
 #include "log/state/checkpoint_files.h"
 
 namespace moldau::tiered {
@@ -13,6 +14,7 @@ namespace {
 constexpr int64_t kDefaultCacheBytes = int64_t{10} << 30;
 constexpr int64_t kCacheMemoryBytes = 24 << 20;
 constexpr size_t kMaxCachedBlocks = 8192;  // on each shelf
+constexpr size_t kMaxBlocksPassedOnce = 16;
 constexpr Duration kDiskSuspension = std::chrono::seconds(10);
 
 std::string cache_directory(const std::string& log_directory) {
@@ -166,6 +168,17 @@ void BlockCache::remove_files(Victims victims) {
         if (reserve) (void)reserve->measure();
       },
       lifetime_.guard([this, bytes = victims.bytes] { transit_bytes_ -= bytes; }));
+}
+
+void BlockCache::note_passed(const BlockKey& key) {
+  if (passed_.size() >= kMaxCachedBlocks) passed_.clear();
+  passed_once_.remove(key);
+  if (passed_.insert(key).second) passed_once_.push_back(key);
+  if (passed_once_.size() <= internal_limit("tier: blocks passed once", kMaxBlocksPassedOnce)) return;
+  Victims victims;
+  if (contains(passed_once_.front())) evict(passed_once_.front(), victims);
+  passed_once_.pop_front();
+  remove_files(std::move(victims));
 }
 
 void BlockCache::erase(const Uuid& segment) {

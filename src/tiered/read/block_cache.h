@@ -7,6 +7,7 @@
 #pragma once
 #include <list>
 #include <map>
+#include <set>
 
 #include "io/lifetime.h"
 #include "io/reserve/reserving_file_system.h"
@@ -34,6 +35,8 @@ class BlockCache {
   std::shared_ptr<const Block> use(const BlockKey& key);  // or null
   // The block is in the cache when `done` runs, which may be at once.
   void put(const BlockKey& key, Block block, io::Task done);
+  // A reader has reached the block's end. Unless that happens twice, the block soon goes, usually before it reaches the device.
+  void note_passed(const BlockKey& key);
   void erase(const Uuid& segment);
   void erase_unreadable(const BlockKey& key, const Block& block);
   // Gives space back to a disk that nears its reserve.
@@ -76,7 +79,9 @@ class BlockCache {
   int64_t limit_ = 0;
   std::map<BlockKey, Entry> entries_;
   Shelf disk_, memory_;
-  int64_t transit_bytes_ = 0;  // of files that are being written or removed
+  std::set<BlockKey> passed_;        // also blocks that have gone
+  std::list<BlockKey> passed_once_;  // oldest first
+  int64_t transit_bytes_ = 0;        // of files that are being written or removed
   uint64_t last_file_ = 0;
   Instant suspended_until_{};
   io::Lifetime lifetime_;

@@ -100,6 +100,7 @@ void OpenSegments::read_ahead(const BlockKey& key, bool read_to_end,
                               const std::function<const RemoteSegment*()>& next) {
   const auto found = segments_.find(key.segment);
   if (found == segments_.end()) return;
+  if (read_to_end) cache_.note_passed(key);
   Shared open = found->second;
   const auto own = open->start_from(key.position);
   if (own == open->starts.end()) return;

@@ -42,9 +42,12 @@ struct SmallBlocks : SimulationHooks {
   ~SmallBlocks() override { installed = nullptr; }
   int64_t limit(std::string_view name, int64_t normal, int64_t /*least*/) override {
     if (name == "tier: bytes between marks") return 150;
+    if (name == "tier: blocks passed once") return passed_once;
     return name == "tier: bytes of a block" ? 400 : normal;
   }
   void reached(std::string_view /*path*/) override {}
+
+  int64_t passed_once = 1000;
 };
 
 template <class Entry>
@@ -365,6 +368,18 @@ TEST_F(RemoteReaderTest, ReadersShareDownloadsAndPrefetchHidesLatency) {
   EXPECT_EQ(read_all(), log);
   EXPECT_LT((world_.now() - begin) / store_.delay, std::ssize(store_.calls) / 5);
   EXPECT_EQ(store_.calls.size(), cache_files().size() + 10);
+}
+
+TEST_F(RemoteReaderTest, OnlyBlocksThatAreReadTwiceStayCached) {
+  hooks_.passed_once = 2;
+  const std::string log = object(upload({.end = 200}));
+  EXPECT_EQ(read_all(), log);
+  world_.run_for(1s);  // the pool removes the files
+  EXPECT_EQ(cache_files().size(), 2U);
+  EXPECT_EQ(read_all(), log);
+  const size_t downloads = store_.calls.size();
+  EXPECT_EQ(read_all(), log);
+  EXPECT_EQ(store_.calls.size(), downloads);
 }
 
 TEST_F(RemoteReaderTest, ObeysTheQuota) {
