@@ -98,7 +98,7 @@ void RetentionScan::run() {
         deleted ? "log start is " + std::to_string(log_start_.value) : exceeded_limit(candidate, over);
     const bool expires = !reason.empty() && !options_.uploads();
     if (reason.empty() && uploaded && view.base < uploaded_.evict_below)
-      reason = "it is in tiered storage, and the disk is nearly full";
+      reason = "it is in tiered storage, and is evicted early";
     if (reason.empty()) break;
     reasons_.push_back(which + ": " + reason);
     active_expired_ = candidate.is_last;

@@ -35,12 +35,13 @@ Offset RemoteSegment::first_comparable(Lineage lineage) const {
 }
 
 Offset RemoteSegment::agrees_until(Lineage lineage, Offset from) const {
-  while (epoch_at(from) && epoch_at(from) == epoch_in_lineage(lineage, from)) {
-    Offset boundary = next_offset();
-    for (const Lineage each : {Lineage(epochs), lineage})
-      if (const auto next = first_epoch_after(each, from); next != each.end())
-        boundary = std::min(boundary, next->start);
-    from = boundary;
+  if (!epoch_at(from) || !epoch_in_lineage(lineage, from)) return from;
+  Offset end = next_offset();
+  for (auto own = epochs.rbegin(); own != epochs.rend() && end > from; ++own) {
+    const auto later = std::ranges::upper_bound(lineage, own->epoch, {}, &EpochEntry::epoch);
+    if (later != lineage.begin() && std::prev(later)->epoch == own->epoch)
+      return later == lineage.end() ? end : std::clamp(later->start, from, end);
+    end = std::min(end, own->start);
   }
   return from;
 }

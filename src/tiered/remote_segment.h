@@ -50,8 +50,9 @@ struct RemoteSegment {
   std::optional<LeaderEpoch> epoch_at(Offset offset) const;
   // The first offset whose epoch both the segment and the lineage know. It may lie after the segment.
   Offset first_comparable(Lineage lineage) const;
-  // The first offset from `from` on at which the segment ends or has another epoch than the lineage. After an unclean election
-  // only a segment's beginning may belong to the log: serve nothing from this offset on.
+  // Where the latest epoch of both the segment and the lineage ends in either, but at least `from`. They are one log below that
+  // offset, even if compaction has left them different starts of epochs. After an unclean election only a segment's beginning may
+  // belong to the log: serve nothing from this offset on.
   Offset agrees_until(Lineage lineage, Offset from) const;
   // True if the segment ends inside the log, and agrees with the lineage wherever both have offsets.
   bool is_within(Lineage lineage, Offset log_end) const;

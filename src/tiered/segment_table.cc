@@ -28,18 +28,13 @@ const RemoteSegment* SegmentTable::get(Offset end_offset, const Uuid& id) const 
   return found ? found : unfinished_.find(key);
 }
 
-const RemoteSegment* SegmentTable::find(LeaderEpoch epoch, Offset offset) const {
+const RemoteSegment* SegmentTable::find(Lineage lineage, Offset offset) const {
   const RemoteSegment* found = nullptr;
   for_each_finished(offset, [&](const RemoteSegment& segment) {
-    if (segment.epoch_at(offset) == epoch) found = &segment;
+    if (segment.agrees_until(lineage, offset) > offset) found = &segment;
     return !found && segment.end_offset - max_span_ <= offset;
   });
   return found;
-}
-
-const RemoteSegment* SegmentTable::find(Lineage lineage, Offset offset) const {
-  const auto epoch = epoch_in_lineage(lineage, offset);
-  return epoch ? find(*epoch, offset) : nullptr;
 }
 
 Offset SegmentTable::covered_until(Lineage lineage, Offset from) const {

@@ -24,8 +24,7 @@ class SegmentTable {
   size_t unfinished_count() const { return unfinished_.size(); }
   int64_t finished_bytes() const { return finished_bytes_; }  // of all lineages
 
-  // A finished segment that has `offset` in `epoch`, or nullptr.
-  const RemoteSegment* find(LeaderEpoch epoch, Offset offset) const;
+  // A finished segment that has `offset` in this lineage, or nullptr.
   const RemoteSegment* find(Lineage lineage, Offset offset) const;
   // The first offset from `from` on that no finished segment has in this lineage. Linear in the segments that it passes.
   Offset covered_until(Lineage lineage, Offset from) const;

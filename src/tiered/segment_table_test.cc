@@ -45,6 +45,15 @@ TEST(SegmentTableTest, LineageIgnoresEmptyEpochsAndDeletedRecords) {
   EXPECT_FALSE(kafkas.is_within(lineage({{0, 0}, {2, 10}, {3, 19}}), Offset(30)));
 }
 
+TEST(SegmentTableTest, ACommonEpochCoversTheOffsetsBeforeIt) {
+  SegmentTable table;
+  table.put(segment(1, 0, 19, lineage({{0, 0}, {1, 3}, {2, 5}})));
+  EXPECT_EQ(table.covered_until(lineage({{0, 0}, {2, 10}}), Offset(7)), Offset(20));
+  EXPECT_EQ(table.covered_until(lineage({{0, 0}, {2, 25}}), Offset(0)), Offset(20));
+  EXPECT_EQ(table.covered_until(lineage({{2, 0}, {3, 15}}), Offset(0)), Offset(15));
+  EXPECT_EQ(table.covered_until(lineage({{0, 0}, {3, 10}}), Offset(0)), Offset(3));
+}
+
 TEST(CatalogStateTest, StatesOnlyAdvance) {
   const NamedPartition partition{"t", {}};
   CatalogState state;

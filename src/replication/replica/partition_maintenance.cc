@@ -11,6 +11,16 @@ namespace {
 
 constexpr Duration kRetentionRetry = std::chrono::seconds(1);
 
+// A restarting follower finds its remote segment by the leader's epoch of the offset before the local start. In a gap from
+// compaction, the uploader may have had a later epoch there.
+bool blocks_restarts(const PartitionLog& owner, Offset local_start) {
+  const Offset last = local_start - 1;
+  const auto epoch = owner.log().leader_epochs().epoch_for_offset(last);
+  return epoch &&
+         owner.host().remote_logs->covered_end(owner.identity().id, {{last, *epoch}}, last) == last &&
+         owner.uploaded_end(last) > last;
+}
+
 }  // namespace
 
 // ---- retention
@@ -42,8 +52,16 @@ void PartitionMaintenance::evict_uploaded() {
 Uploaded PartitionMaintenance::uploaded(bool evicts) const {
   if (!log().options().tiered || owner_.lacks_history()) return {};
   const Offset start = log().local_start();
-  const Offset end = owner_.uploaded_end(start).value_or(start);
-  return {end, evicts ? start + (end - start + 1) / 2 : Offset(0)};
+  Offset end = owner_.uploaded_end(start).value_or(start);
+  if (end == start) return {end, Offset(0)};
+  for (auto segments = log().segments(); segments.size() > 1; segments.pop_back()) {
+    const Offset base = segments.back().base;
+    if (base > end) continue;
+    if (base <= start || !blocks_restarts(owner_, base)) break;
+    end = base - 1;
+  }
+  if (evicts) return {end, start + (end - start + 1) / 2};
+  return {end, blocks_restarts(owner_, start) ? start + 1 : Offset(0)};
 }
 
 // A closed segment is deleted only after its successor's producer snapshot is durable, unless the disk is too full for that.

@@ -39,8 +39,11 @@ void RemoteReplay::start() {
 void RemoteReplay::find_snapshot(int64_t distance) {
   if (distance > end_ - next_) return read();
   const Offset offset = end_ - distance;
-  tier_.restart_state(lane_, range_.partition, epochs_.epoch_for_offset(offset).value_or(kNoLeaderEpoch),
-                      offset,
+  const LeaderEpoch epoch = epochs_.epoch_for_offset(offset).value_or(kNoLeaderEpoch);
+  // In a gap from compaction, the uploader may have had another epoch.
+  if (tier_.covered_end(range_.partition, {{offset, epoch}}, offset) == offset)
+    return find_snapshot(4 * distance);
+  tier_.restart_state(lane_, range_.partition, epoch, offset,
                       [self = shared_from_this(), distance](const Result<ports::RestartState>& state) {
                         if (!state && state.error().code != ErrorCode::kCorruptMessage)
                           return self->done_(std::unexpected(state.error()));
