@@ -312,10 +312,15 @@ void PartitionFollower::truncate(LeaderEpoch epoch, Offset to, Done done) {
             return durable_position(epoch, std::move(done));
           if (!producers && producers.error().code != ErrorCode::kCorruptMessage)
             return postpone_restart(producers.error().message, std::move(done));
-          if (!producers)
-            host_.logger.error("replication", owner_.name() + ": continuing without the producer state: " +
-                                                  producers.error().message);
-          cut(restart_with({to, log().log_start(), log().leader_epochs(), producers.value_or("")}),
+          if (!producers) {
+            // An open transaction would be forgotten, and its abort would not be indexed.
+            host_.logger.warn(
+                "replication",
+                fmt::format("{}: cannot rebuild the producer state: {}; continuing like a new replica",
+                            owner_.name(), producers.error().message));
+            return cut(restart_at(log().log_start()), std::move(done));
+          }
+          cut(restart_with({to, log().log_start(), log().leader_epochs(), *std::move(producers)}),
               std::move(done));
         });
   };

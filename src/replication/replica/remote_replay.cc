@@ -37,7 +37,11 @@ void RemoteReplay::start() {
 
 // Looks further and further back for a segment that ends in this lineage.
 void RemoteReplay::find_snapshot(int64_t distance) {
-  if (distance > end_ - next_) return read();
+  if (distance > end_ - next_) {
+    if (next_ == range_.log_start) return read();
+    // The catalog may have lost the earlier segments, and with them an open transaction.
+    return done_(fail(ErrorCode::kCorruptMessage, "remote segments are missing"));
+  }
   const Offset offset = end_ - distance;
   const LeaderEpoch epoch = epochs_.epoch_for_offset(offset).value_or(kNoLeaderEpoch);
   // In a gap from compaction, the uploader may have had another epoch.
