@@ -153,20 +153,22 @@ void PartitionTier::restore_history() {
   if (!owner_.available() || downloads_history_) return;
   const Offset known = history_start();
   const auto first = log().leader_epochs().earliest();
-  const auto epoch = remote_epoch_at(owner_, known - 1, first ? first->epoch : role_.epoch());
+  const LeaderEpoch latest = first ? first->epoch : role_.epoch();
+  const auto epoch = remote_epoch_at(owner_, known - 1, latest);
   if (!epoch) return;
-  if (*epoch == kNoLeaderEpoch) return complete_history({});
   downloads_history_ = true;
   host_.remote_logs->restart_state(
       host_.lane, owner_.identity().id, *epoch, known - 1,
-      lifetime_.guard([this, known](const Result<ports::RestartState>& state) {
+      lifetime_.guard([this, known, latest](const Result<ports::RestartState>& state) {
         downloads_history_ = false;
-        if (!state)
-          host_.logger.limited(io::Level::kWarn, "tiered",
-                               fmt::format("{}: cannot download the leader epochs: {}; will try again",
-                                           owner_.name(), state.error().message));
-        else if (owner_.available() && history_start() == known)
-          complete_history(state->epochs);
+        if (!owner_.available() || history_start() != known) return;
+        if (state) return complete_history(state->epochs);
+        if (state.error().code == ErrorCode::kOffsetOutOfRange &&
+            remote_epoch_at(owner_, known - 1, latest) == kNoLeaderEpoch)
+          return complete_history({});
+        host_.logger.limited(io::Level::kWarn, "tiered",
+                             fmt::format("{}: cannot download the leader epochs: {}; will try again",
+                                         owner_.name(), state.error().message));
       }));
 }
 

@@ -7,6 +7,7 @@
 #include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 #include "metadata/cluster_image.h"
+#include "tiered/read/deletion_checks.h"
 
 namespace moldau::tiered {
 namespace {
@@ -33,12 +34,14 @@ std::move_only_function<void(Args...)> posting_to(io::Lane& lane,
 struct RemoteReader::Started {
   Started(RemoteReader& reader, ports::ObjectStore& store, Catalog& source)
       : catalog(source),
+        deletions(store, reader.key_prefix_),
         objects(reader.runtime_, store, reader.key_prefix_, kReadDownloadBytes, reader.report_),
         restart_objects(reader.runtime_, store, reader.key_prefix_, kRestartDownloadBytes, reader.report_),
         segments(reader.runtime_, objects, reader.cache_, reader.report_,
                  internal_limit("tier: bytes of a block", kReadBlockBytes, 256)) {}
 
   Catalog& catalog;
+  DeletionChecks deletions;
   SegmentObjects objects;
   SegmentObjects restart_objects;  // neither consumers nor their quota delay a follower
   OpenSegments segments;
@@ -124,6 +127,7 @@ void RemoteReader::close() {
   while (!searches_.empty()) end_search(searches_.begin()->first, {ErrorCode::kNotLeaderOrFollower});
   cache_.close();
   if (!started_) return;
+  started_->deletions.close();
   started_->segments.close();
   started_->objects.close();
   started_->restart_objects.close();
@@ -297,6 +301,12 @@ void RemoteReader::restart_state(io::Lane& from, const TopicPartition& partition
     const auto table = is_running() ? started_->catalog.table(partition) : std::nullopt;
     if (!topic || !table)
       return done(fail(ErrorCode::kReplicaNotAvailable, "the metadata of remote segments is not loaded yet"));
+    if (epoch == kNoLeaderEpoch)
+      return started_->deletions.start(
+          {*topic, partition}, *table, offset, [done = std::move(done)](const Status& deleted) mutable {
+            done(deleted ? fail(ErrorCode::kOffsetOutOfRange, "the offset has no leader epoch")
+                         : std::unexpected(deleted.error()));
+          });
     ++report_.counters(*topic).restart_requests;
     Restarting restart{*topic, {}, std::move(done)};
     const std::vector<EpochEntry> lineage{{epoch, offset}};
