@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "ports/confirmed_logs.h"
 #include "replication/replica/leading_epochs.h"
 
 namespace moldau {
@@ -52,7 +54,10 @@ void PartitionMaintenance::evict_uploaded() {
 Uploaded PartitionMaintenance::uploaded(bool evicts) const {
   if (!log().options().tiered || owner_.lacks_history()) return {};
   const Offset start = log().local_start();
-  Offset end = owner_.uploaded_end(start).value_or(start);
+  auto* tier = dynamic_cast<ports::ConfirmedLogs*>(host_.remote_logs);
+  const Offset confirmed =
+      tier ? tier->confirmed_end(owner_.identity().id, owner_.epoch_starts(), start) : start;
+  Offset end = std::min(confirmed, owner_.uploaded_end(start).value_or(start));
   if (end == start) return {end, Offset(0)};
   for (auto segments = log().segments(); segments.size() > 1; segments.pop_back()) {
     const Offset base = segments.back().base;

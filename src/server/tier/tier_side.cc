@@ -58,9 +58,9 @@ Status TierSide::start(const std::string& cluster_id) {
 void TierSide::apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<const ClusterDelta> delta) {
   const auto of_broker = [](const ConfigResource& resource) { return resource.type == ConfigType::kBroker; };
   if (delta->before->empty() || std::ranges::any_of(delta->configs, of_broker)) set_limits(*image);
-  lane_.post([&tier = *tier_, image = std::move(image), delta = std::move(delta)] {
+  lane_.post([&tier = *tier_, self = p_.self, image = std::move(image), delta = std::move(delta)] {
     if (!tier.led) return;
-    tier.reader.apply(image);
+    tier.reader.apply(image, self);
     tier.catalog->apply(image);
     tier.led->apply(image, *delta);
   });

@@ -74,7 +74,8 @@ RemoteReader::RemoteReader(Parts parts)
       key_prefix_(parts.options.key_prefix),
       cache_bytes_(parts.options.cache_bytes),
       log_directories_(std::move(parts.log_directories)),
-      cache_(runtime_, parts.reserves) {}
+      cache_(runtime_, parts.reserves),
+      confirmed_(runtime_, parts.options) {}
 
 RemoteReader::~RemoteReader() = default;
 
@@ -82,6 +83,7 @@ void RemoteReader::start(ports::ObjectStore& store, Catalog& catalog) {
   if (closed_) return;
   started_ = std::make_unique<Started>(*this, store, catalog);
   cache_.start(log_directories_, cache_bytes_);
+  confirmed_.start(store, catalog);
   set_limits(limits_);
   catalog.subscribe(
       [this](const TopicPartition& partition, const SegmentTable& before, const SegmentTable& now) {
@@ -102,7 +104,11 @@ void RemoteReader::set_topics(TopicNames names) {
   }
 }
 
-void RemoteReader::apply(std::shared_ptr<const ClusterImage> image) {
+void RemoteReader::apply(std::shared_ptr<const ClusterImage> image, BrokerId self) {
+  confirmed_.keep_partitions([&](const TopicPartition& id) {
+    const PartitionRegistration* partition = image->partition(id);
+    return partition && partition->replicas.contains(self);
+  });
   report_.keep_topics([&](const std::string& name) { return image->topic(name) != nullptr; });
   set_topics([image = std::move(image)](const Uuid& id) {
     const TopicImage* topic = image->topic(id);
@@ -117,6 +123,7 @@ void RemoteReader::set_limits(const config::TierLimits& limits) {
 
 void RemoteReader::add_status(ports::TierStatus& status) const {
   report_.add_to(status);
+  if (status.read_error.empty()) status.read_error = confirmed_.error();
   status.cache_bytes = cache_.disk_bytes();
   status.cache_limit_bytes = cache_.limit();
 }
@@ -126,6 +133,7 @@ void RemoteReader::close() {
   closed_ = true;
   while (!searches_.empty()) end_search(searches_.begin()->first, {ErrorCode::kNotLeaderOrFollower});
   cache_.close();
+  confirmed_.close();
   if (!started_) return;
   started_->deletions.close();
   started_->segments.close();
@@ -157,6 +165,17 @@ std::optional<Offset> RemoteReader::covered_end(const TopicPartition& partition,
     if (const auto loaded = started_->catalog.table(partition)) publish(partition, *loaded);
   }));
   return std::nullopt;
+}
+
+Offset RemoteReader::confirmed_end(const TopicPartition& partition, const ports::EpochStarts& epochs,
+                                   Offset local_start) {
+  if (is_planted(PlantedBug::kDeletesBeforeUpload)) return Offset(INT64_MAX);
+  const std::vector<EpochEntry> lineage = lineage_of(epochs);
+  lane_.post(lifetime_.guard([this, partition, lineage, local_start] {
+    const std::string* topic = topic_names_(partition.topic_id);
+    if (topic && is_running()) confirmed_.track({*topic, partition}, lineage, local_start);
+  }));
+  return confirmed_.table(partition).covered_until(lineage, local_start);
 }
 
 std::optional<RemoteView> RemoteReader::view_of(const ports::RemoteRange& range) {

@@ -7,7 +7,9 @@
 #pragma once
 #include <mutex>
 
+#include "ports/confirmed_logs.h"
 #include "tiered/catalog/catalog.h"
+#include "tiered/read/confirmed_segments.h"
 #include "tiered/read/remote_view.h"
 
 namespace moldau {
@@ -16,7 +18,7 @@ class ClusterImage;
 
 namespace moldau::tiered {
 
-class RemoteReader final : public ports::RemoteLogs {
+class RemoteReader final : public ports::ConfirmedLogs {
  public:
   struct Parts {
     io::Runtime& runtime;
@@ -32,13 +34,15 @@ class RemoteReader final : public ports::RemoteLogs {
   // Call it before the catalog loads. Until then, reads are pending.
   void start(ports::ObjectStore& store, Catalog& catalog);
   void set_topics(TopicNames names);
-  void apply(std::shared_ptr<const ClusterImage> image);
+  void apply(std::shared_ptr<const ClusterImage> image, BrokerId self);
   void set_limits(const config::TierLimits& limits);
   void add_status(ports::TierStatus& status) const;
   void close();
 
   std::optional<Offset> covered_end(const TopicPartition& partition, const ports::EpochStarts& epochs,
                                     Offset from) const override;
+  Offset confirmed_end(const TopicPartition& partition, const ports::EpochStarts& epochs,
+                       Offset local_start) override;
   void read(io::Lane& from, ports::RemoteRead request, ReadDone done, io::Task retry) override;
   void search(io::Lane& from, Search query, SearchDone done) override;
   // With kNoLeaderEpoch it fails: with OFFSET_OUT_OF_RANGE if the store shows that the catalog has lost nothing up to `offset`.
@@ -74,6 +78,7 @@ class RemoteReader final : public ports::RemoteLogs {
   TopicNames topic_names_ = [](const Uuid&) { return nullptr; };
   ReadReport report_{runtime_};
   BlockCache cache_;
+  ConfirmedSegments confirmed_;
   std::unique_ptr<Started> started_;
   std::vector<io::Task> early_retries_;
   std::map<uint64_t, std::unique_ptr<Searching>> searches_;

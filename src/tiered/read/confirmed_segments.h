@@ -1,0 +1,63 @@
+// ConfirmedSegments: the finished segments whose manifests this broker has seen in its own store. Brokers that were given different
+// stores share the catalog, so the catalog alone does not allow a replica to delete a local segment.
+//
+// Only segments that reach into a local log are looked up and remembered. Owner: the tier lane.
+#pragma once
+#include <deque>
+#include <map>
+#include <mutex>
+
+#include "config/tier/tier_options.h"
+#include "io/runtime.h"
+#include "ports/object_store.h"
+#include "tiered/catalog/catalog.h"
+
+namespace moldau::tiered {
+
+class ConfirmedSegments {
+ public:
+  ConfirmedSegments(io::Runtime& runtime, const config::TierOptions& options)
+      : runtime_(runtime), key_prefix_(options.key_prefix), retry_delay_(options.task_interval) {}
+
+  void start(ports::ObjectStore& store, Catalog& catalog);
+  void close();
+
+  // May be called on any lane.
+  SegmentTable table(const TopicPartition& partition) const;
+  // Looks up this log's segments, also those that are uploaded later.
+  void track(const NamedPartition& partition, std::vector<EpochEntry> lineage, Offset local_start);
+  void keep_partitions(const std::function<bool(const TopicPartition&)>& is_hosted);
+  // Empty unless a lookup fails repeatedly.
+  std::string error() const;
+
+ private:
+  struct Replica {
+    std::string topic;
+    std::vector<EpochEntry> lineage;
+    Offset next;        // the local offsets below it are confirmed
+    bool busy = false;  // queued, in a lookup, or waiting for a retry
+    size_t failures = 0;
+    std::string error;
+    io::Timer retry;
+  };
+
+  void put(const TopicPartition& partition, RemoteSegment segment, SegmentState state);
+  void wake(const TopicPartition& partition);
+  void start_lookups();
+  void look_up(const TopicPartition& partition, Replica& replica);
+  void on_found(const TopicPartition& partition, const RemoteSegment& segment);
+  void on_failed(const TopicPartition& partition, const ports::StoreError& error);
+
+  io::Runtime& runtime_;
+  const std::string key_prefix_;
+  const Duration retry_delay_;
+  ports::ObjectStore* store_ = nullptr;
+  Catalog* catalog_ = nullptr;
+  std::map<TopicPartition, Replica> replicas_;
+  std::deque<TopicPartition> queue_;
+  std::map<TopicPartition, ports::ObjectStore::Call> lookups_;
+  mutable std::mutex tables_mutex_;
+  std::map<TopicPartition, SegmentTable> tables_;
+};
+
+}  // namespace moldau::tiered
