@@ -6,6 +6,7 @@
 #include "config/tier/tier_options.h"
 #include "config/value.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "metadata/backup/lost_tiering.h"
 #include "metadata/quorum_acks.h"
 #include "metadata/quorum_opt_in.h"
 #include "metadata/topic_names.h"
@@ -111,17 +112,18 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   }
   // Replicas delete local segments on the strength of these records, so a power loss must not take them back.
   if (topic == kRemoteLogMetadataTopic) out.log.flush_messages = 1;
+  const bool paused = config::broker_value(*config::find_broker_key(kCleanupPaused), broker) == "true";
   // The policy stays, because replicas of a compacted topic must go on coordinating.
-  if (!is_internal_topic(topic) &&
-      config::broker_value(*config::find_broker_key(kCleanupPaused), broker) == "true") {
+  if (paused && !is_internal_topic(topic)) {
     out.log.retention_ms = out.log.retention_bytes = -1;
     out.log.remote_delete_on_disable = false;
-    // The metadata may have lost remote.storage.enable=true, and a log that is not tiered gives up its remote part.
-    if (!out.log.tiered && !out.log.cleanup_compact && topic != kRemoteLogMetadataTopic &&
-        config::is_tiering_enabled(options.given))
-      out.log.tiered = out.log.remote_copy_disabled = true;
     out.log.min_compaction_lag_ms = out.log.max_compaction_lag_ms = INT64_MAX;
   }
+  // A log that is not tiered gives up its remote part. After a recovery, that needs remote.log.delete.on.disable=true.
+  if ((paused || may_have_lost_tiering(image, topic)) && !out.log.tiered &&
+      !out.log.remote_delete_on_disable && !out.log.cleanup_compact && !is_internal_topic(topic) &&
+      topic != kRemoteLogMetadataTopic && config::is_tiering_enabled(options.given))
+    out.log.tiered = out.log.remote_copy_disabled = true;
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));
   out.quorum_required_acks = quorum_required_acks(image, topic);

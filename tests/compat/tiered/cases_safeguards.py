@@ -1,9 +1,11 @@
 """Mistakes in operating a tiered cluster lose no records, and are reported."""
 import shutil
 
-from compat.tiered.support import PATIENCE_S, TIERED, bucket, local_bases, tiered_cluster, wait_until_remote, write
+from compat.tiered.support import EARLIEST, PATIENCE_S, TIERED, bucket, check_records, listed, local_bases, tiered_cluster, wait_until_remote, write
+from harness.bodies_admin import BROKER
 from harness.cases import case
 from harness.commands import moldau
+from harness.processes import run
 from harness.topics import alter_configs, create
 from harness.waiting import wait_until
 
@@ -37,3 +39,30 @@ def a_follower_keeps_the_segments_that_its_own_store_lacks(context):
     alter_configs(two.port, "t", TIERED)
     wait_until_remote(two, "t", 20)
     assert local_bases(two, "t")[0] == 20
+
+
+@case()
+def metadata_from_before_tiering_keeps_the_remote_records(context):
+    cluster = tiered_cluster(context).start()
+    node = cluster.brokers[1]
+    for topic in ("t", "plain"):
+        create(cluster, topic, 1, configs=TIERED | {"remote.storage.enable": "false"})
+        write(node, topic, 0, 35)
+    moldau(node, "metadata", "backup", node.folder / "backup")
+    alter_configs(node.port, "t", TIERED)
+    wait_until_remote(node, "t", 30)
+    node.stop()
+    run([node.program, "metadata", "restore", node.folder / "backup", "--config", node.write_properties()], check=True)
+    node.start()
+    alter_configs(node.port, "", {"log.cleanup.paused": "false"}, BROKER)
+    alter_configs(node.port, "plain", {"retention.bytes": "1"})
+    wait_until(lambda: listed(node, "plain", EARLIEST) == 30, PATIENCE_S, "retention")
+    node.kill9()
+    node.start()
+    check_records(node, "t", 0, 35)
+    alter_configs(node.port, "t", TIERED)
+    write(node, "t", 35, 45)
+    wait_until_remote(node, "t", 40)
+    check_records(node, "t", 0, 45)
+    alter_configs(node.port, "t", {"remote.storage.enable": "false", "remote.log.delete.on.disable": "true"})
+    wait_until(lambda: listed(node, "t", EARLIEST) >= 40, PATIENCE_S, "the end of tiering")

@@ -4,6 +4,7 @@
 
 #include "config/value.h"
 #include "metadata/backup/cleanup_pause.h"
+#include "metadata/backup/lost_tiering.h"
 #include "metadata/backup/topic_restore.h"
 #include "metadata/topic_names.h"
 #include "tiered/upload/driver/led_partition.h"
@@ -68,7 +69,7 @@ bool LedPartitions::has_remote_part(const TopicImage& topic, const TopicPartitio
   const std::string* paused = context_.image->config(ConfigType::kBroker, "", kCleanupPaused);
   if (paused && config::parse_boolean(*paused) == true && context_.image->topic(kRemoteLogMetadataTopic))
     return true;
-  return table && !table->empty();
+  return (table && !table->empty()) || may_have_lost_tiering(*context_.image, topic.name);
 }
 
 void LedPartitions::wake(const TopicPartition& id) {

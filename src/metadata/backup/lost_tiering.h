@@ -1,0 +1,18 @@
+// A recovery of the metadata may lose a topic's remote.storage.enable=true.
+#pragma once
+#include "base/history_number.h"
+#include "metadata/cluster_image.h"
+#include "metadata/topic_names.h"
+
+namespace moldau {
+
+// True for a topic that went through a recovery in a cluster that uses tiered storage. A recovery raises the leader epochs by
+// kEpochsPerHistory, which tells such a topic from a later one.
+inline bool may_have_lost_tiering(const ClusterImage& image, std::string_view name) {
+  if (history_number(image.epoch()) == 0 || !image.topic(kRemoteLogMetadataTopic)) return false;
+  const TopicImage* topic = image.topic(name);
+  const PartitionRegistration* first = topic ? topic->partition(PartitionId(0)) : nullptr;
+  return first && history_number(first->leader_epoch) > 0;
+}
+
+}  // namespace moldau
