@@ -75,7 +75,7 @@ health::TierReport tier_report_of(const ports::TierStatus& status, const ports::
     if (!is_wanted(p.topic)) continue;
     if (!p.error.empty())
       failures.push_back(fmt::format("tiering of {}-{} fails: {}", p.topic, p.partition, p.error));
-    if (is_detailed)
+    if (is_detailed && p.log_end >= 0)  // a deleted topic has only its error
       report.partitions.push_back({p.topic, p.partition, p.is_loaded, p.log_start, p.local_start, p.log_end,
                                    p.last_tiered, p.local_bytes, p.remote_bytes, p.remote_segments,
                                    p.copy_lag_bytes, p.copy_lag_segments});

@@ -146,6 +146,15 @@ void SegmentSweeper::report(ports::TierStatus& status) const {
       if (partition.error.empty()) partition.error = sweep->second.error;
     }
   }
+  for (const auto& [id, sweep] : sweeps_) {
+    const NamedTable* named = tables_.state().tables().find(id);
+    if (!named || sweep.error.empty() || topic_.image().topic(id.topic_id)) continue;
+    status.partitions.push_back({.topic = named->topic,
+                                 .partition = id.partition.value,
+                                 .is_loaded = true,
+                                 .log_end = -1,  // it has no log
+                                 .error = "cannot delete the objects of the deleted topic: " + sweep.error});
+  }
 }
 
 }  // namespace moldau::tiered

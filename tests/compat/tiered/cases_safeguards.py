@@ -6,7 +6,7 @@ from harness.bodies_admin import BROKER
 from harness.cases import case
 from harness.commands import moldau
 from harness.processes import run
-from harness.topics import alter_configs, create
+from harness.topics import alter_configs, create, delete_on
 from harness.waiting import wait_until
 
 
@@ -66,3 +66,18 @@ def metadata_from_before_tiering_keeps_the_remote_records(context):
     check_records(node, "t", 0, 45)
     alter_configs(node.port, "t", {"remote.storage.enable": "false", "remote.log.delete.on.disable": "true"})
     wait_until(lambda: listed(node, "t", EARLIEST) >= 40, PATIENCE_S, "the end of tiering")
+
+
+@case()
+def failed_deletions_of_a_deleted_tiered_topic_are_reported(context):
+    cluster = tiered_cluster(context).start()
+    node = cluster.brokers[1]
+    create(cluster, "t", 1, configs=TIERED)
+    write(node, "t", 0, 15)
+    wait_until_remote(node, "t", 10)
+    root = bucket(context)
+    away = root.rename(root.with_name("away"))
+    delete_on(node, "t")
+    wait_for_problem(node, "the deleted topic")
+    away.rename(root)
+    wait_for_problem(node, "the deleted topic", present=False)
