@@ -100,4 +100,6 @@ class LargeRequest:
                 return {**entry, field.name: self._marked(field, entry[field.name])}
             if field.type in MARKED:
                 return {**entry, field.name: MARKED[field.type]}
+        if array.structure.fields[0].type == "int64":
+            return {**entry, array.structure.fields[0].name: MARKED["int32"]}
         raise ValueError(f"no field identifies an entry of {array.name}")
