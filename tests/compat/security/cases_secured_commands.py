@@ -71,6 +71,8 @@ STEPS = [
     ("topic trim", "orders --before end --dry-run", 0, "orders"),
     ("metadata backup", "{folder}/backup-{unused_port}", 0, "backup-"),
     ("migrate check", "", 0, "Nothing that was checked blocks"),
+    ("tier describe", "", 1, "no Moldau broker has tiered storage"),
+    ("topic restore", "lost --override rsm.config.storage.root={folder} --dry-run", 1, "the store has no topic"),
     ("topic delete", "orders", 0, "orders"),
 ]
 
