@@ -3,8 +3,8 @@ logs that were written under other limits."""
 import gzip
 import struct
 import time
-import zlib
 
+from compat.storage.old_formats import message, replace_log
 from harness import rdkafka
 from harness.cases import case
 from harness.client import call
@@ -18,26 +18,12 @@ from harness.waiting import wait_until
 GZIP, APPEND_TIME = 1, 8
 
 
-def message(magic, offset, key, value, timestamp=-1, attributes=0):
-    body = struct.pack(">bb", magic, attributes) + (struct.pack(">q", timestamp) if magic else b"")
-    for field in (key, value):
-        body += struct.pack(">i", -1) if field is None else struct.pack(">i", len(field)) + field
-    return struct.pack(">qiI", offset, len(body) + 4, zlib.crc32(body)) + body
-
-
 def wrapper(magic, inner, append_time=None):
     """`inner`: (offset, key, value, timestamp) each."""
     first = inner[0][0] if magic else 0
     plain = b"".join(message(magic, offset - first, *rest) for offset, *rest in inner)
     return message(magic, inner[-1][0], None, gzip.compress(plain), append_time or max(m[3] for m in inner),
                    GZIP | (APPEND_TIME if append_time else 0))
-
-
-def replace_log(folder, messages):
-    for path in folder.iterdir():
-        if path.name != "partition.metadata":
-            path.unlink()
-    (folder / f"{0:020}.log").write_bytes(messages)
 
 
 def write_old_segment(broker, topic):

@@ -1,7 +1,7 @@
 """Unusual logs and full disks do not stop uploads or local retention."""
 import time
 
-from compat.storage.cases_old_formats import message, replace_log
+from compat.storage.old_formats import message, replace_log
 from compat.tiered.support import EARLIEST, PATIENCE_S, TIERED, check_records, listed, tiered_cluster, value, wait_until_remote, write
 from harness import bodies
 from harness.batches import batch
