@@ -1,4 +1,6 @@
 """share.version and streams.version in a new cluster that has nodes of an older release."""
+import shutil
+
 from harness import released
 from harness.broker import MOLDAU
 from harness.cases import case
@@ -21,6 +23,13 @@ def a_new_mixed_quorum_gets_the_levels_by_an_upgrade(context):
     old.program, old.format_arguments = released.program(), released.FORMAT_ARGUMENTS
     old.properties["controller.quorum.election.timeout.ms"] = "60000"
     cluster.start()
+    for _ in range(10):  # a new quorum's first election does not wait for that timeout, so either node may win it
+        if quorum_leader(new) == 1:
+            break
+        for node in (new, old):
+            node.kill9()
+            shutil.rmtree(node.data)
+        cluster.start()
     assert (quorum_leader(new), levels(new)) == (1, (0, 0))
 
     upgrade = [MOLDAU, "features", "upgrade", "-b", new.bootstrap, "--feature", "share.version=2", "--feature", "streams.version=1"]
