@@ -148,7 +148,9 @@ void ClusterProducer::on_answer(int32_t operation, const protocol::ProduceRespon
   world_.rare.met("produce: " + std::string(error_name(error)));
   const bool out_of_order = error == ErrorCode::kOutOfOrderSequenceNumber;
   const bool follows_failure = out_of_order && batch != window_.begin();
-  if (out_of_order && !follows_failure && world_.has_lost_records(options_.target)) {
+  // Of the batches that only the remote tier has, a restarted broker knows just the last.
+  const bool maybe_forgotten = options_.tiered && batch->attempts > 1 && window_.size() > 1;
+  if (out_of_order && !follows_failure && (maybe_forgotten || world_.has_lost_records(options_.target))) {
     for (const Batch& each : std::exchange(window_, {})) give_up(each);
     id_ = kNoProducerId;
     return lose();

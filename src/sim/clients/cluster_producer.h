@@ -27,6 +27,7 @@ struct ClusterProducerOptions {
   uint64_t pause_percent = 70;         // of the batches are followed by a pause
   uint64_t uncompressed_percent = 80;  // the other batches draw their codec
   int16_t version = 9;                 // of Produce, at most 12
+  bool tiered = false;
 };
 
 class ClusterProducer final : public ClusterClient {

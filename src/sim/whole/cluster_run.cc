@@ -142,7 +142,7 @@ void ClusterRun::add_producers(const PartitionTarget& target) {
   Prng& prng = clients_.prng;
   const int producers = 1 + static_cast<int>(prng.below(static_cast<uint64_t>(plan().producers)));
   for (int i = 0; i < producers; ++i) {
-    ClusterProducerOptions options{.target = target};
+    ClusterProducerOptions options{.target = target, .tiered = plan().tiered};
     const uint64_t kind = prng.below(10);
     if (kind >= 7) options.kind = kind == 9 ? ProducerKind::kLeaderOnly : ProducerKind::kPlain;
     options.in_flight = 1 + static_cast<int>(prng.below(5));
