@@ -3,8 +3,9 @@ import shutil
 import time
 
 from compat.replication.quorum_acks import wait_for_slack
+from compat.storage.cases_old_formats import replace_log
 from compat.tiered.support import (EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING, LATEST_TIERED, PATIENCE_S, TIERED, check_records, listed,
-                                   local_bases, tiered_cluster, value, wait_until_remote, write)
+                                   local_bases, objects, tiered_cluster, value, wait_until_remote, write)
 from harness.batches import batch
 from harness.bodies_admin import BROKER, delete_records
 from harness.cases import case
@@ -126,8 +127,8 @@ def local_retention_overtakes_a_slow_quorum_member(context):
     wait_until_logged(three, RESTARTED)
 
 
-@case(full=True)
-def a_truncation_into_the_remote_part_keeps_the_records_below(context):
+def diverge_in_the_remote_part(context):
+    """Broker 3 leads. Broker 2 is down, and must truncate to offset 15."""
     cluster = with_metadata_on_broker_1(context, 3)
     _, two, three = cluster.brokers.values()
     two.start()
@@ -143,6 +144,23 @@ def a_truncation_into_the_remote_part_keeps_the_records_below(context):
     two.stop()
     three.start()
     write(three, "t", 15, 18)
+    return cluster, two
+
+
+@case(full=True)
+def a_truncation_into_a_damaged_object_keeps_the_producers(context):
+    cluster, two = diverge_in_the_remote_part(context)
+    objects(context, "t", ".log")[1].write_bytes(b"damaged")
+    two.start()
+    cluster.in_sync("t", 2)
+    move_leaders(cluster, "t", 2)
+    assert listed(two, "t", EARLIEST) == 0
+    assert producer_ids(two) == list(range(15))
+
+
+@case(full=True)
+def a_truncation_into_the_remote_part_keeps_the_records_below(context):
+    cluster, two = diverge_in_the_remote_part(context)
     two.start()
     cluster.in_sync("t", 2)
     move_leaders(cluster, "t", 2)
@@ -182,6 +200,23 @@ def lost_leader_epochs_come_back_from_the_bucket(context):
     write(node, "t", 55, 65)
     wait_until_remote(node, "t", 60)
     check_records(node, "t", 0, 65)
+
+
+@case(full=True)
+def without_epochs_and_metadata_the_store_decides_the_log_start(context):
+    node = single_node(context, TIERED)
+    wait_until_remote(node, "t", 30)
+    node.stop()
+    (node.data / "t-0" / "leader-epoch-checkpoint").unlink()
+    (node.data / "remote-log-metadata.cache").unlink(missing_ok=True)
+    for folder in node.data.glob("__remote_log_metadata-*"):
+        replace_log(folder, b"")
+    node.start()
+    wait_until_logged(node, "__remote_log_metadata lacks offset 29")
+    assert listed(node, "t", EARLIEST) == 0
+    for path in objects(context, "t"):
+        path.unlink()
+    wait_until(lambda: listed(node, "t", EARLIEST) == 30, PATIENCE_S, "the log start offset to rise")
 
 
 @case()

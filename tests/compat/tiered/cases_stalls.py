@@ -7,7 +7,7 @@ from harness import bodies
 from harness.batches import batch
 from harness.bodies_admin import BROKER
 from harness.cases import case
-from harness.topics import alter_configs, create
+from harness.topics import alter_configs, create, move_leaders, reassigned
 from harness.waiting import wait_until
 
 
@@ -61,6 +61,29 @@ def a_log_with_gaps_and_empty_segments_is_tiered(context):
     wait_for_bytes(node, 0, segments[3])
     wait_for_bytes(node, 8, segments[15])
     check_records(node, "t", 17, 45)
+
+
+@case(full=True)
+def replicas_may_disagree_on_the_start_of_an_epoch(context):
+    cluster = tiered_cluster(context, 3, controller="moldau").start()
+    one, two, three = cluster.brokers.values()
+    create(cluster, "t", [1, 2], configs=TIERED | {"remote.storage.enable": "false", "local.retention.bytes": "5500"})
+    write(one, "t", 0, 1)
+    head, compacted, tail = stored(range(5), 0), stored(range(5, 10), 1), stored(range(10, 20), 1)
+    for node, content in ((two, head), (one, head + compacted)):
+        node.stop()
+        replace_log(node.data / "t-0", content)
+        (node.data / "t-0" / f"{10:020}.log").write_bytes(tail)
+    one.start()
+    two.start()
+    cluster.in_sync("t", 2)
+    write(one, "t", 20, 45)
+    alter_configs(one.port, "t", {"remote.storage.enable": "true"})
+    wait_until_remote(two, "t", 20)  # its limit alone would stop at offset 10, where no follower could restart
+    move_leaders(cluster, "t", 2)
+    check_records(two, "t", 0, 45)
+    reassigned(cluster, "t", [3])
+    check_records(three, "t", 0, 45)
 
 
 @case(full=True)
