@@ -91,7 +91,9 @@ std::vector<ports::OffsetQuery> plan(const ClusterImage& image, const Access& ac
     if (topic.partitions.empty()) continue;
     const TopicImage* known = image.topic(topic.name);
     auto& answered = pending.response.topics[rows[i]];
-    if (!access.allows(AclOperation::kDescribe, ResourceType::kTopic, topic.name)) {
+    const bool from_follower =
+        request.replica_id >= 0 && access.allows_on_cluster_quietly(AclOperation::kClusterAction);
+    if (!from_follower && !access.allows(AclOperation::kDescribe, ResourceType::kTopic, topic.name)) {
       for (const auto& partition : topic.partitions) {
         auto& answer = answered.partitions.emplace_back();
         answer.partition_index = partition.partition_index;
