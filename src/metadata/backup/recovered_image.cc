@@ -68,6 +68,7 @@ class ImageRecovery {
   Result<RecoveredImage> run(WallMs now) {
     fence_brokers();
     pause_cleanup();
+    keep_remote_segments();
     for (const auto& [id, topic] : listed_)
       if (!source_.topic(id)) add_topic(id, topic);
     const auto topics = replay_.image().topics();
@@ -116,6 +117,17 @@ class ImageRecovery {
       record.resource_name = resource.name;
       if (!resource.name.empty() && source_.config(ConfigType::kBroker, resource.name, kCleanupPaused))
         write(record);
+    });
+  }
+
+  // The lost metadata may have turned tiering on again.
+  void keep_remote_segments() {
+    protocol::ConfigRecord record{.resource_type = static_cast<int8_t>(ConfigType::kTopic),
+                                  .name = "remote.log.delete.on.disable",
+                                  .value = std::nullopt};
+    source_.configs().for_each([&](const ConfigResource& resource, const ConfigValues&) {
+      record.resource_name = resource.name;
+      if (source_.config(ConfigType::kTopic, resource.name, record.name)) write(record);
     });
   }
 

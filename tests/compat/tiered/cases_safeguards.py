@@ -46,7 +46,7 @@ def metadata_from_before_tiering_keeps_the_remote_records(context):
     cluster = tiered_cluster(context).start()
     node = cluster.brokers[1]
     for topic in ("t", "plain"):
-        create(cluster, topic, 1, configs=TIERED | {"remote.storage.enable": "false"})
+        create(cluster, topic, 1, configs=TIERED | {"remote.storage.enable": "false", "remote.log.delete.on.disable": "true"})
         write(node, topic, 0, 35)
     moldau(node, "metadata", "backup", node.folder / "backup")
     alter_configs(node.port, "t", TIERED)
