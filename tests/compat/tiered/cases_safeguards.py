@@ -1,12 +1,15 @@
 """Mistakes in operating a tiered cluster lose no records, and are reported."""
 import shutil
 
-from compat.tiered.support import EARLIEST, PATIENCE_S, TIERED, bucket, check_records, listed, local_bases, tiered_cluster, wait_until_remote, write
+from compat.security.sasl_nodes import secured_cluster
+from compat.tiered.support import (EARLIEST, PATIENCE_S, TIERED, bucket, check_records, listed, local_bases, tier_properties, tiered_cluster,
+                                   wait_until_remote, write)
+from harness.acls import AUTHORIZER, CLUSTER, acl, create_acls
 from harness.bodies_admin import BROKER
 from harness.cases import case
 from harness.commands import moldau
 from harness.processes import run
-from harness.topics import alter_configs, create, delete_on
+from harness.topics import alter_configs, create, delete_on, reassigned
 from harness.waiting import wait_until
 
 
@@ -81,3 +84,21 @@ def failed_deletions_of_a_deleted_tiered_topic_are_reported(context):
     wait_for_problem(node, "the deleted topic")
     away.rename(root)
     wait_for_problem(node, "the deleted topic", present=False)
+
+
+@case(full=True)
+def brokers_with_only_cluster_action_start_a_tiered_replica(context):
+    properties = tier_properties(3) | AUTHORIZER | {"rsm.config.storage.root": str(bucket(context)), "super.users": "User:ANONYMOUS;User:b"}
+    cluster = secured_cluster(context, "PLAIN", {"username": "b", "password": "p", "user_b": "p"}, properties).start()
+    nodes = list(cluster.brokers.values())
+    create_acls([node.port for node in nodes], [acl("b", "ClusterAction", "Cluster", CLUSTER)])
+    for node in nodes:
+        node.stop()
+        node.properties["super.users"] = "User:ANONYMOUS;User:c"
+        node.properties["listener.name.controller.plain.sasl.jaas.config"] = (
+            'org.apache.kafka.common.security.plain.PlainLoginModule required username="c" password="p" user_c="p" user_b="p";')
+    create(cluster.start(), "t", [1], configs=TIERED)
+    write(nodes[0], "t", 0, 35)
+    wait_until_remote(nodes[0], "t", 30)
+    reassigned(cluster, "t", [3])
+    check_records(nodes[2], "t", 0, 35)
