@@ -27,7 +27,8 @@ MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
 FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
 THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed",
                           "console_logs_users_in_and_obeys_acls", "console_follows_a_reassignment",
-                          "share_acceptances_survive_a_killed_leader", "next_leader_writes_the_dead_letters_of_a_killed_one")
+                          "share_acceptances_survive_a_killed_leader", "next_leader_writes_the_dead_letters_of_a_killed_one",
+                          "a_new_replica_takes_epochs_and_producers_from_the_bucket", "a_new_leader_continues_the_uploads")
 CONSOLE_API_CASES = [f"tests/compat/console/cases_console_{name}.py" for name in ("driver", "gate", "groups", "reports", "topics")]
 
 
