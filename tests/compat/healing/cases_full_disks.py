@@ -63,6 +63,7 @@ def open_transaction(cluster):
 
 def check_everything_else_works(cluster, producer):
     node = cluster.any_alive()
+    producer.broker = leader(cluster, "__transaction_state")  # it moves if its disk is the first to fill
     producer.end(commit=True)
     wait_until(lambda: len(receive(node, "small", "-X", "isolation.level=read_committed")) == 1, 30, "the committed record")
     moldau_json(node, "group reset-offsets g --topic small --to-latest --execute")
@@ -78,7 +79,10 @@ def three_full_disks_stop_only_producers_until_a_trim(context):
     create(cluster, "t", [1, 2, 3], configs={"segment.bytes": "4000000"})
     first, second, third = (records(producer_id=77, producer_epoch=0, base_sequence=n) for n in range(3))
     append(node, "t", first)
-    produce_until_refused(node, "t")
+    data = records(200_000)
+    wait_until(lambda: send(leader(cluster, "t"), "t", data) == STORAGE_ERROR, 60, "a refusal")
+    wait_until(lambda: all("is full:" in each.process.output() for each in cluster.brokers.values()), 30, "three full disks")
+    node = leader(cluster, "t")
     assert send(node, "t", second) == STORAGE_ERROR
     assert gauge(node, "reserve") == DISK_BYTES / 8 > gauge(node, "free") >= DISK_BYTES / 16
     assert reasons(moldau_json(node, "cluster health", code=1)) == {"disk_full"}
