@@ -64,7 +64,7 @@ def a_hundred_random_damages_under_load_are_all_repaired(context):
     cluster = Cluster(context, ["moldau"] * 3, controller=None, properties=scrubbing, formatted=False).start()
     for topic, configs in TOPICS.items():
         create(cluster, topic, 3, configs={"internal.segment.bytes": "4000", "min.insync.replicas": "2", **configs})
-    loads = [SteadyLoad(cluster, topic, 1, enable_idempotence=True) for topic in TOPICS]
+    loads = [SteadyLoad(cluster, topic, 1, enable_idempotence=True, batch_size=2000) for topic in TOPICS]
     try:
         for load in loads:
             load.wait_for(2500)
