@@ -22,7 +22,10 @@ bool ReportedLog::contains(const ReportedLog& other, Offset up_to) const {
   up_to = std::min(up_to, other.end);
   if (end < up_to) return false;
   const std::optional<LeaderEpoch> wanted = epoch_below(other, up_to);
-  if (!wanted) return true;
+  // Retention has deleted those records, but their epochs were not above the first that remains.
+  if (!wanted)
+    return other.epochs.empty() || committed >= up_to ||
+           epoch_below(*this, up_to) <= other.epochs.front().epoch;
   // A replica that copied a compacted log sees an epoch begin late, or not at all. That lies below its high watermark.
   if (committed >= up_to && last_epoch() >= *wanted) return true;
   if (std::ranges::any_of(epochs, [&](const Epoch& e) { return e.epoch == *wanted && e.start >= up_to; }))

@@ -6,6 +6,7 @@
 #include "controller/state/partition_change.h"
 #include "controller/state/partition_states.h"
 #include "controller/state/replica_states.h"
+#include "controller/state/reported_log.h"
 
 namespace moldau {
 namespace {
@@ -200,6 +201,15 @@ TEST_F(PartitionChangeTest, eligible_leaders_of_another_time_are_cleared) {
   ASSERT_TRUE(r);
   EXPECT_TRUE(r->eligible_leader_replicas && r->eligible_leader_replicas->empty());
   EXPECT_FALSE(r->last_known_elr) << "as in Kafka: ClearElrRecord does that";
+}
+
+TEST(ReportedLogTest, ALogThatRetentionEmptiedStillShowsADivergence) {
+  const ReportedLog emptied{Offset(21), Offset(21), {{LeaderEpoch(0), Offset(21)}}};
+  const ReportedLog deposed{Offset(21), Offset(20), {{LeaderEpoch(1), Offset(20)}}};
+  const ReportedLog continued{
+      Offset(22), Offset(20), {{LeaderEpoch(0), Offset(9)}, {LeaderEpoch(1), Offset(21)}}};
+  EXPECT_FALSE(deposed.contains(emptied, emptied.end));
+  EXPECT_TRUE(continued.contains(emptied, emptied.end));
 }
 
 }  // namespace
