@@ -3,7 +3,7 @@ import shutil
 import time
 
 from compat.replication.quorum_acks import wait_for_slack
-from compat.storage.cases_old_formats import replace_log
+from compat.storage.old_formats import replace_log
 from compat.tiered.support import (EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING, LATEST_TIERED, PATIENCE_S, TIERED, check_records, listed,
                                    local_bases, objects, tiered_cluster, value, wait_until_remote, write)
 from harness.batches import batch
