@@ -1,0 +1,59 @@
+// Serde: turns a record's key or value into JSON and back, for the commands and the console.
+//
+// It knows the internal topics, the schemas of a registry (Confluent's wire format), and local .proto files.
+// Any thread may call it. A call that needs a schema which is not cached waits for the registry.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "record/record.h"
+
+namespace moldau::registry {
+
+enum class Part { kKey, kValue };
+
+struct Decoded {
+  std::string json;         // one line of UTF-8
+  std::string_view format;  // static text: avro, protobuf, json or internal
+  std::optional<int32_t> schema_id;
+};
+
+// Nothing: the part is null, or nothing says that it has a schema. An error says why it cannot be decoded.
+using Decoding = Result<std::optional<Decoded>>;
+
+struct DecodeOptions {
+  std::string message;           // of the local .proto files; empty: the record names its schema
+  bool may_ask_registry = true;  // false: a schema that is not cached is an error
+};
+
+// An id, or a subject, or only a message of the local .proto files.
+struct SchemaChoice {
+  std::optional<int32_t> id;
+  std::string subject;
+  std::optional<int32_t> version;  // of the subject; default: the latest
+  std::string message;             // Protobuf, as in shop.Order; default: the schema's first
+
+  bool is_set() const { return id || !subject.empty() || version || !message.empty(); }
+};
+
+class Serde {
+ public:
+  virtual ~Serde() = default;
+
+  virtual Decoding decode(std::string_view topic, const RecordView& record, Part part,
+                          const DecodeOptions& options) = 0;
+  // Checks the choice, and replaces a subject by the id that it has now.
+  // Errors: BROKER_NOT_AVAILABLE if the registry does not serve us, otherwise INVALID_REQUEST.
+  virtual Result<SchemaChoice> resolve(const SchemaChoice& choice) = 0;
+  // The choice need not be resolved. Errors: as above.
+  virtual Result<std::string> encode(const SchemaChoice& choice, std::string_view json) = 0;
+
+  virtual bool has_registry() const = 0;
+  virtual std::vector<std::string> local_messages() const = 0;
+};
+
+}  // namespace moldau::registry
