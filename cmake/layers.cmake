@@ -3,7 +3,7 @@
 # A folder that doesn't exist yet, or that has only headers, becomes an interface library.
 
 # Static where the distribution has such a build.
-foreach(name boost_json boost_url ssl crypto re2 cjose jansson pugixml)
+foreach(name boost_json boost_url ssl crypto re2 cjose jansson pugixml protobuf)
   find_library(STATIC_${name} NAMES lib${name}.a ${name} REQUIRED)
 endforeach()
 
@@ -22,6 +22,8 @@ set(EXTERNAL_coordinator_transaction_driver ${STATIC_re2})
 set(EXTERNAL_telemetry ${STATIC_re2})  # protozero has only headers
 set(EXTERNAL_sim_s3 ${STATIC_crypto})
 set(EXTERNAL_object_store_s3 ${STATIC_pugixml} ${STATIC_crypto})
+set(EXTERNAL_registry_protobuf ${STATIC_protobuf})
+set(EXTERNAL_registry_json ${STATIC_re2} ${STATIC_boost_url})
 set(EXTERNAL_http ${STATIC_boost_url})
 
 function(moldau_target_name folder out)
@@ -30,11 +32,11 @@ function(moldau_target_name folder out)
 endfunction()
 
 # With their subfolders.
-set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver net/login admin/health server client cli console cmd)
+set(COLD_FOLDERS http telemetry security/sasl/mechanisms security/sasl/driver net/login admin/health server client registry cli console cmd)
 list(JOIN COLD_FOLDERS "|" cold_pattern)
 # UBSan's checks of each pointer double the compile time. Only the folders that parse raw bytes keep them; elsewhere ASan finds
 # most of the same errors.
-set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner)
+set(PARSING_FOLDERS http telemetry security/sasl/mechanisms base base/json protocol record log/state log/cleaner registry/avro)
 set(FEWER_POINTER_CHECKS $<$<BOOL:${MOLDAU_FUZZ}>:-fno-sanitize=alignment,function,null,object-size,pointer-overflow,vptr>)
 # Most tests link sim, and its subfolders need the whole server. The console's assets change with every edit of a page.
 set(UNMERGED_FOLDERS sim sim/s3 console/assets cmd)

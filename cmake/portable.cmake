@@ -21,5 +21,5 @@ add_executable(moldau_portable EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/generated/em
 add_dependencies(moldau_portable ${own_libraries})
 target_link_libraries(moldau_portable PRIVATE -Wl,--start-group ${own_archives} ${static_folder}/libisal.a ${static_folder}/libfmt.a
                       ${absl_archives} -l:libboost_json.a -l:libboost_url.a -l:libz.a -l:libzstd.a -l:liblz4.a -l:libsnappy.a -l:libre2.a
-                      -l:libcjose.a -l:libjansson.a -l:libpugixml.a -l:libssl.a -l:libcrypto.a -Wl,--end-group)
+                      -l:libcjose.a -l:libjansson.a -l:libpugixml.a -l:libprotobuf.a -l:libssl.a -l:libcrypto.a -Wl,--end-group)
 target_link_options(moldau_portable PRIVATE -static-libstdc++ -static-libgcc LINKER:--build-id,--gc-sections,-z,relro,-z,now,-z,noexecstack)

@@ -1,0 +1,51 @@
+// Codec: converts between the payloads of one schema and JSON text.
+// An error is INVALID_REQUEST. Its message names the field, and is safe for one line of a terminal.
+//
+// Invariants
+//   C1  encode() accepts what decode() returns for a valid payload, and the result decodes to the same value
+//   C2  the time and memory of a call are bounded by the limits below, for any schema and any input
+#pragma once
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace moldau::registry {
+
+inline constexpr size_t kMaxSchemaBytes = 2 << 20;  // a schema with all its references
+inline constexpr size_t kMaxSchemaReferences = 200;
+inline constexpr size_t kMaxValueBytes = 16 << 20;  // a payload, and its JSON
+inline constexpr size_t kMaxValueDepth = 64;
+
+enum class SchemaType { kAvro, kProtobuf, kJson };
+
+struct SchemaText {
+  std::string name;  // as other schemas refer to it: an Avro name, an import path or the URL of a $ref
+  std::string text;
+};
+
+struct SchemaSource {
+  SchemaType type = SchemaType::kAvro;
+  SchemaText root;                     // its name may be empty
+  std::vector<SchemaText> references;  // direct and indirect ones, in any order
+
+  // Protobuf only. The message that is encoded, with or without its package. Empty: the first of `root`.
+  std::string message;
+  // Protobuf only. Whether a payload starts with Confluent's message indexes. If not, it is a bare `message`.
+  bool message_indexes = true;
+};
+
+// Immutable: several threads may use one codec. A payload is what follows the magic byte and the schema id.
+class Codec {
+ public:
+  virtual ~Codec() = default;
+
+  // One line of JSON in valid UTF-8, without control characters.
+  virtual Result<std::string> decode(Bytes payload) const = 0;
+  virtual Result<std::string> encode(std::string_view json_text) const = 0;
+};
+
+}  // namespace moldau::registry
