@@ -208,10 +208,11 @@ void Console::run_handler(http::Request request, Admitted admitted, Done done) {
   auto parameters = router_.parameters(*admitted.route, request.head.path, request.head.query);
   if (!parameters) return done(api_error(parameters.error()));
   auto work = [handler = admitted.route->handler, image = std::move(admitted.view.image),
-               parameters = std::move(*parameters), body = std::move(request.body),
+               parameters = std::move(*parameters), body = std::move(request.body), serde = options_.serde,
                now = lane_.clock().wall_ms()](client::Cluster& cluster) -> Result<std::string> {
     TRY_ASSIGN(json::Value parsed, parse_body(body));
-    TRY_ASSIGN(json::Object result, handler(Call{cluster, *image, parameters, std::move(parsed), now}));
+    TRY_ASSIGN(json::Object result,
+               handler(Call{cluster, *image, parameters, std::move(parsed), now, serde.get()}));
     return json::serialize(json::Value(std::move(result)));
   };
   clients_.run(std::move(admitted.view.target), std::move(admitted.identity), std::move(work),

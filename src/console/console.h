@@ -29,6 +29,7 @@ struct ConsoleOptions {
   BrokerId node_id;
   std::string version;
   GuardOptions guards;
+  std::shared_ptr<registry::Serde> serde;
 };
 
 struct ClusterView {

@@ -9,6 +9,7 @@
 
 #include "base/json/json.h"
 #include "client/cluster.h"
+#include "registry/serde/serde.h"
 
 namespace moldau {
 class ClusterImage;
@@ -25,6 +26,7 @@ struct Call {
   Parameters parameters;  // of the path and the query, decoded
   json::Value body;       // null if there is none
   WallMs now = 0;
+  registry::Serde* serde = nullptr;
 };
 
 }  // namespace moldau::console
