@@ -1,7 +1,7 @@
 // Arena: keeps strings alive for views that point to them, such as those of a protocol message that is being put
 // together. Move it along with the message.
 #pragma once
-#include <deque>
+#include <forward_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,11 +16,11 @@ class Arena {
   Arena(Arena&&) = default;  // a copy would leave its views behind
   Arena& operator=(Arena&&) = default;
 
-  std::string_view keep(std::string text) { return texts_.emplace_back(std::move(text)); }
-  Bytes keep_bytes(std::string bytes) { return as_bytes(texts_.emplace_back(std::move(bytes))); }
+  std::string_view keep(std::string text) { return texts_.emplace_front(std::move(text)); }
+  Bytes keep_bytes(std::string bytes) { return as_bytes(texts_.emplace_front(std::move(bytes))); }
 
  private:
-  std::deque<std::string> texts_;  // elements never move
+  std::forward_list<std::string> texts_;  // elements never move, and an empty list allocates nothing
 };
 
 }  // namespace moldau

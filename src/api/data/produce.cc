@@ -31,12 +31,12 @@ struct PendingProduce {
   };
 
   explicit PendingProduce(Call&& asked) : call(std::move(asked)) {}
-  std::string_view keep(std::string text) { return (texts ? *texts : texts.emplace()).keep(std::move(text)); }
+  std::string_view keep(std::string text) { return texts.keep(std::move(text)); }
 
   Call call;
   absl::InlinedVector<Topic, 1> topics;
   absl::InlinedVector<std::pair<uint32_t, uint32_t>, 2> places;  // of each appended part: topic, partition
-  std::optional<Arena> texts;                                    // even an empty Arena allocates
+  Arena texts;
 };
 
 void refuse(ProduceResponse::PartitionProduceResponse& partition, ErrorCode error) {

@@ -1,5 +1,7 @@
 // PartitionLedger: all that the replicas of one partition have ever shown, together: I1 to I8 and I11 of docs/internals/simulation.md.
 #pragma once
+#include <deque>
+
 #include <functional>
 #include <map>
 #include <memory>

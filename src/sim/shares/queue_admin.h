@@ -2,6 +2,8 @@
 // the group runs it may add a partition, create the dead-letter topic late, and delete records.
 // Owner: one lane of a client node. It does one thing at a time.
 #pragma once
+#include <deque>
+
 #include "sim/shares/queue_observer.h"
 
 namespace moldau::sim {

@@ -7,6 +7,8 @@
 //
 // Owner: one lane of a client node.
 #pragma once
+#include <deque>
+
 #include "sim/clients/topic_requests.h"
 #include "sim/tiered/tier_ledger.h"
 

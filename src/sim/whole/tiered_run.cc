@@ -1,5 +1,7 @@
 #include "sim/whole/tiered_run.h"
 
+#include <deque>
+
 #include <fmt/format.h>
 
 #include <sstream>

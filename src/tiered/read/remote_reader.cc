@@ -1,5 +1,7 @@
 #include "tiered/read/remote_reader.h"
 
+#include <deque>
+
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -2,6 +2,8 @@
 // one task, and those that arrive while a broker is busy, share a request if they have the same group and action.
 // Owner: one lane.
 #pragma once
+#include <deque>
+
 #include "coordinator/runtime/leader_channel.h"
 #include "coordinator/share/driver/hosted_states.h"
 #include "ports/share_coordinator.h"

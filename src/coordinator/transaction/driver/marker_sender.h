@@ -2,6 +2,8 @@
 // until its leader acknowledges the marker, the topic is deleted, or the shard that sent it is unloaded.
 // Owner: one lane.
 #pragma once
+#include <deque>
+
 #include "coordinator/runtime/leader_channel.h"
 #include "coordinator/transaction/transaction_counts.h"
 #include "ports/transactions.h"

@@ -2,6 +2,8 @@
 // (KIP-890). A leader needs this before the first write of each transaction.
 // Owner: one lane.
 #pragma once
+#include <deque>
+
 #include "coordinator/runtime/leader_channel.h"
 #include "coordinator/transaction/transaction_counts.h"
 #include "ports/transactions.h"
