@@ -2,6 +2,7 @@
 // runs on it, at once where nothing has to wait.
 #pragma once
 #include <absl/container/btree_map.h>
+#include <absl/container/inlined_vector.h>
 
 #include <memory>
 #include <set>
@@ -59,7 +60,7 @@ class PartitionLane {
   }
 
   // `parts` are indexes into request.parts.
-  using Indexes = std::vector<uint32_t>;
+  using Indexes = absl::InlinedVector<uint32_t, 14>;
   // `first`: not one that has waited, and looks again. `watch` is told of the partitions' later changes.
   void fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
              const std::shared_ptr<FetchWatch>& watch, ports::FetchDone done);

@@ -144,7 +144,7 @@ void Partitions::append(io::Lane& from, ports::AppendRequest request, ports::App
 void Partitions::scatter_append(io::Lane& from, ports::AppendRequest request, ports::AppendDone done) {
   auto by_lane = split(request.parts, *this);
   const size_t count = request.parts.size();
-  auto lanes = std::ranges::count_if(by_lane, [](const auto& parts) { return !parts.empty(); });
+  const size_t lanes = by_lane.size();
   scatter<ports::AppendOutcome>(
       from, *this, std::move(by_lane), count, std::move(done),
       [request = std::move(request), lanes_left = lanes](

@@ -1,6 +1,9 @@
 // Splitting a request's parts among the lanes that own them, and gathering what they answer. What a lane allocates and
 // another frees costs both of them dearly, so a scattered request is one object that the lanes hand to each other.
 #pragma once
+#include <absl/container/inlined_vector.h>
+
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -9,11 +12,21 @@
 
 namespace moldau {
 
-// For each lane the indexes of its parts.
+struct LaneParts {
+  size_t lane = 0;
+  PartitionLane::Indexes parts;
+};
+using PartsByLane = absl::InlinedVector<LaneParts, 2>;  // only the lanes that have parts, in ascending order
+
 template <class Parts>
-std::vector<PartitionLane::Indexes> split(const Parts& parts, const Partitions& partitions) {
-  std::vector<PartitionLane::Indexes> by_lane(partitions.lanes());
-  for (uint32_t i = 0; i < parts.size(); ++i) by_lane[partitions.lane_of(parts[i].partition)].push_back(i);
+PartsByLane split(const Parts& parts, const Partitions& partitions) {
+  PartsByLane by_lane;
+  for (uint32_t i = 0; i < parts.size(); ++i) {
+    const size_t lane = partitions.lane_of(parts[i].partition);
+    auto* at = std::ranges::lower_bound(by_lane, lane, {}, &LaneParts::lane);
+    if (at == by_lane.end() || at->lane != lane) at = by_lane.insert(at, LaneParts{.lane = lane});
+    at->parts.push_back(i);
+  }
   return by_lane;
 }
 
@@ -29,8 +42,8 @@ struct Scattered {
   io::Lane& from;
   OnLane on_lane;
   std::move_only_function<void(std::vector<Outcome>)> done;
-  std::vector<Share> shares;  // of the lanes that have parts
-  size_t lanes_left = 0;      // like the rest below, used on `from` only
+  absl::InlinedVector<Share, 2> shares;  // of the lanes that have parts
+  size_t lanes_left = 0;                 // like the rest below, used on `from` only
   std::vector<Outcome> outcomes;
 
   // Each lambda holds one pointer, so that no function needs memory of its own.
@@ -57,17 +70,15 @@ struct Scattered {
 // Runs `on_lane(lane, indexes, lane_done)` on every lane that has parts, and `done` on `from` with all
 // `count` outcomes.
 template <class Outcome, class OnLane>
-void scatter(io::Lane& from, Partitions& partitions, std::vector<PartitionLane::Indexes> by_lane,
-             size_t count, std::move_only_function<void(std::vector<Outcome>)> done, OnLane on_lane) {
+void scatter(io::Lane& from, Partitions& partitions, PartsByLane by_lane, size_t count,
+             std::move_only_function<void(std::vector<Outcome>)> done, OnLane on_lane) {
   using Whole = Scattered<Outcome, OnLane>;
   auto whole = std::make_shared<Whole>(Whole{from, std::move(on_lane), std::move(done), {}, 0, {}});
-  size_t used = 0;
-  for (const auto& parts : by_lane) used += parts.empty() ? 0 : 1;
+  const size_t used = by_lane.size();
   if (used == 0) return whole->finish({});
   whole->shares.reserve(used);
-  for (size_t i = 0; i < by_lane.size(); ++i)
-    if (!by_lane[i].empty())
-      whole->shares.push_back({whole.get(), &partitions.lane(i), std::move(by_lane[i]), {}});
+  for (auto& [lane, parts] : by_lane)
+    whole->shares.push_back({whole.get(), &partitions.lane(lane), std::move(parts), {}});
   if (used > 1) whole->lanes_left = used, whole->outcomes.resize(count);
   for (auto& share : whole->shares) Whole::start({whole, &share});
 }

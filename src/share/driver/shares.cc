@@ -102,7 +102,7 @@ void Shares::acknowledge(io::Lane& from, ports::ShareMember member,
     size_t missing;
     AcknowledgeDone done;
   };
-  std::vector<PartitionLane::Indexes> by_lane = split(parts, parts_.partitions);
+  PartsByLane by_lane = split(parts, parts_.partitions);
   const size_t count = parts.size();
   scatter<Status>(
       from, parts_.partitions, std::move(by_lane), count, std::move(done),
