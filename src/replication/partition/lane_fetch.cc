@@ -40,10 +40,9 @@ LaneFetch::LaneFetch(PartitionLane& lane, std::shared_ptr<const ports::FetchRequ
 }
 
 void LaneFetch::run() {
-  PartitionLane::Finder finder(lane_);
   while (outcomes_.size() < parts_.size()) {
-    const auto* partition = finder.find(request_->parts[parts_[outcomes_.size()]].partition);
-    if (!read_next(partition ? *partition : nullptr, nullptr)) return;
+    const auto partition = lane_.find(request_->parts[parts_[outcomes_.size()]].partition);
+    if (!read_next(partition, nullptr)) return;
   }
   warm(0);
 }

@@ -21,17 +21,19 @@ void PartitionLane::add(std::shared_ptr<Partition> partition) {
   const TopicPartition id = partition->identity().id;
   remove(id);
   offline_.erase(id);
+  by_id_.emplace(id, partition);
   partitions_.emplace(id, std::move(partition));
 }
 
 void PartitionLane::remove(const TopicPartition& id) {
   ++host_->news;
+  by_id_.erase(id);
   if (const auto removed = partitions_.extract(id)) removed.mapped()->watches().release_fetches();
 }
 
 std::shared_ptr<Partition> PartitionLane::find(const TopicPartition& id) const {
-  const auto at = partitions_.find(id);
-  return at == partitions_.end() ? nullptr : at->second;
+  const auto at = by_id_.find(id);
+  return at == by_id_.end() ? nullptr : at->second;
 }
 
 void PartitionLane::set_offline(const TopicPartition& id, bool offline) {
@@ -60,12 +62,11 @@ void PartitionLane::start_watching_followers() {
 void PartitionLane::fetch(std::shared_ptr<const ports::FetchRequest> request, Indexes parts, bool first,
                           const std::shared_ptr<FetchWatch>& watch, ports::FetchDone done) {
   ASSERT(lane().inside());
-  Finder finder(*this);
   for (const uint32_t index : parts) {
     const TopicPartition& id = request->parts[index].partition;
     if (!watch->before_read(id)) continue;
-    if (const auto* partition = finder.find(id))
-      (*partition)->watches().add_watch(watch);
+    if (const auto partition = find(id))
+      partition->watches().add_watch(watch);
     else
       watch->note_change(id, FetchWatch::kAnyBytes, true);  // it may be there when its turn comes
   }

@@ -2,6 +2,7 @@
 // runs on it, at once where nothing has to wait.
 #pragma once
 #include <absl/container/btree_map.h>
+#include <absl/container/flat_hash_map.h>
 #include <absl/container/inlined_vector.h>
 
 #include <memory>
@@ -26,19 +27,6 @@ class PartitionLane {
   void add(std::shared_ptr<Partition> partition);  // which is online from here on
   void remove(const TopicPartition& id);
   std::shared_ptr<Partition> find(const TopicPartition& id) const;
-  // Finds many, without searching for those that come in the table's order. While it is used nothing is added or removed.
-  class Finder {
-   public:
-    explicit Finder(const PartitionLane& lane) : all_(lane.partitions_), next_(all_.end()) {}
-    const std::shared_ptr<Partition>* find(const TopicPartition& id) {  // null: it isn't there
-      if (next_ == all_.end() || next_->first != id) next_ = all_.find(id);
-      return next_ == all_.end() ? nullptr : &(next_++)->second;
-    }
-
-   private:
-    const Table& all_;
-    Table::const_iterator next_;
-  };
   // A replica that is this broker's, but whose log can't be made just now.
   void set_offline(const TopicPartition& id, bool offline);
   // What a request gets that find() has nothing for.
@@ -68,6 +56,7 @@ class PartitionLane {
  private:
   std::shared_ptr<PartitionHost> host_;
   Table partitions_;
+  absl::flat_hash_map<TopicPartition, std::shared_ptr<Partition>> by_id_;  // the same, for find()
   std::set<TopicPartition> offline_;
   io::Timer upkeep_;
   io::Timer lag_timer_;
