@@ -50,6 +50,9 @@ struct FileRange {  // bytes of a file that are to be sent; keeps the file open,
   std::shared_ptr<const File> file;
   int64_t position = 0;
   int64_t length = 0;
+  bool seen_cached = false;  // its maker has just asked File::cached, which walks every page
+
+  bool cached() const { return seen_cached || file->cached(position, length); }
 };
 
 // Reads the range so that a send finds it in memory. Waits for the disk: only in the pool. What can't be read, the send tells.

@@ -341,7 +341,8 @@ Result<bool> Log::read_segment(size_t index, const ReadRequest& request, Offset 
     if (!file) return read_error(name(), Miss{file.error(), missing});
     out.range.file = std::move(*file);
     const bool after_gap = batch.base_offset > request.offset;
-    if (after_gap || !verifier.is_hot(out.range)) TRY(verifier.verify(after_gap, answered, out));
+    out.range.seen_cached = !after_gap && verifier.is_hot(out.range);
+    if (!out.range.seen_cached) TRY(verifier.verify(after_gap, answered, out));
     if (out.cold) return true;
   }
   out.first_batch_bytes = batch.size;

@@ -88,8 +88,7 @@ bool LaneFetch::add(ports::FetchOutcome&& outcome, bool copies) {
     left_to_inline_ -= records.length;
   } else if (copies) {
     return copy_last();
-  } else if (records.length <= std::min(left_to_inline_, kMaxReadInline) &&
-             records.file->cached(records.position, records.length)) {
+  } else if (records.length <= std::min(left_to_inline_, kMaxReadInline) && records.cached()) {
     left_to_inline_ -= records.length;
     copy_records(outcomes_.back());
   } else if (request_->files) {
@@ -106,7 +105,7 @@ io::BlockingPool& LaneFetch::pool_of(size_t outcome) const {
 bool LaneFetch::copy_last() {
   ports::FetchOutcome& outcome = outcomes_.back();
   left_to_copy_ -= outcome.records.length;
-  if (outcome.records.file->cached(outcome.records.position, outcome.records.length)) {
+  if (outcome.records.cached()) {
     copy_records(outcome);
     return true;
   }
@@ -122,7 +121,7 @@ bool LaneFetch::copy_last() {
 void LaneFetch::warm(size_t from) {
   for (size_t i = from; i < outcomes_.size(); ++i) {
     const io::FileRange& range = outcomes_[i].records;
-    if (!range.file || range.file->cached(range.position, range.length)) continue;
+    if (!range.file || range.cached()) continue;
     pool_of(i).run(
         lane_.lane(), [range] { io::read_into_cache(range); },
         [self = shared_from_this(), i] { self->warm(i + 1); });
