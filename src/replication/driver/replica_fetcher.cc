@@ -1,5 +1,7 @@
 #include "replication/driver/replica_fetcher.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -35,7 +37,7 @@ struct ReplicaFetcher::Batch {
     PartitionFollower::Fetched fetched;
   };
   size_t lane = 0;
-  std::vector<Work> works;
+  absl::InlinedVector<Work, 4> works;
   size_t missing = 0;
   std::shared_ptr<ReplicaFetcher> fetcher;
 
@@ -237,6 +239,7 @@ ports::Kept<FetchRequest> ReplicaFetcher::request(const ReplicaFetchSession::Req
   for (const auto& [id, point] : wanted.fetch) {
     if (request.topics.empty() || request.topics.back().topic_id != id.topic_id)
       request.topics.emplace_back().topic_id = id.topic_id;
+    if (request.topics.size() == 1) request.topics.back().partitions.reserve(wanted.fetch.size());
     auto& partition = request.topics.back().partitions.emplace_back();
     partition.partition = id.partition.value;
     partition.current_leader_epoch = point.current_epoch.value;
