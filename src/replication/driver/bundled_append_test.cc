@@ -72,9 +72,17 @@ TEST(BundledAppend, LargeAndSmallBatchesKeepTheirOrder) {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     BrokerBench b(seed);
     add_topics(b);
-    EXPECT_EQ(send_together(b, {{}, {}, {.bytes = 10'000}, {}, {.topic = "other"}, {}, {}}),
+    EXPECT_EQ(send_together(b, {{}, {}, {.bytes = 40'000}, {}, {.topic = "other"}, {}, {}}),
               (Offsets{1, 2, 3, 4, 1, 5, 6}));
   }
+}
+
+TEST(BundledAppend, BatchesBeyondOneWriteGoIntoTheNext) {
+  BrokerBench b(1);
+  add_topics(b);
+  const Sent large{.bytes = 30'000};
+  EXPECT_EQ(send_together(b, {{}, large, large, {}, large, large, large, large}),
+            (Offsets{1, 2, 3, 4, 5, 6, 7, 8}));
 }
 
 TEST(BundledAppend, CorruptBatchFailsAlone) {

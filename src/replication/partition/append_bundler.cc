@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "log/state/tail_cache.h"
 #include "replication/partition/partitions.h"
 
 namespace moldau {
@@ -14,13 +15,16 @@ bool is_small(const ports::AppendRequest& request) {
          !request.transactional_id;
 }
 
-// The first appends that go to one partition and fit one write.
+// The first appends that go to one partition and fit one write. Small ones must fit the tail cache too.
 std::span<BundledAppend> first_run(std::span<BundledAppend> appends) {
+  constexpr size_t kCacheable = TailCache::kMaxAppend;
+  const size_t limit =
+      appends.front().call.batches.size() <= kCacheable / 4 ? kCacheable : PartitionAppender::kMaxWriteBytes;
   size_t count = 0;
   size_t bytes = 0;
   for (const BundledAppend& append : appends) {
     bytes += append.call.batches.size();
-    if (append.partition != appends.front().partition || bytes > PartitionAppender::kMaxWriteBytes) break;
+    if (append.partition != appends.front().partition || bytes > limit) break;
     ++count;
   }
   return appends.first(count);

@@ -17,7 +17,7 @@ class Partitions;
 
 class AppendBundler : public std::enable_shared_from_this<AppendBundler> {
  public:
-  static constexpr size_t kMaxBatchBytes = 4 << 10;  // larger ones gain too little to be copied
+  static constexpr size_t kMaxBatchBytes = 32 << 10;  // larger ones gain too little to be copied
 
   AppendBundler(io::Lane& lane, Partitions& partitions) : lane_(lane), partitions_(partitions) {}
 

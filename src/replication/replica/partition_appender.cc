@@ -8,14 +8,10 @@
 #include <utility>
 
 #include "base/simulation_hooks.h"
-#include "log/state/tail_cache.h"
 #include "record/control_record.h"
 
 namespace moldau {
 namespace {
-
-static_assert(PartitionAppender::kMaxWriteBytes <= TailCache::kMaxAppend,
-              "joined batches must stay cacheable");
 
 // Batches that are written together go into one segment. These bounds keep it close to segment.bytes and segment.ms. Its indexes
 // may exceed segment.index.bytes by the entries of one write, as on a follower.

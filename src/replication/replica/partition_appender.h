@@ -30,7 +30,7 @@ std::string build_marker_batch(const TransactionMarker& marker, WallMs now_ms);
 
 class PartitionAppender {
  public:
-  static constexpr size_t kMaxWriteBytes = 16 << 10;  // of batches that are written together
+  static constexpr size_t kMaxWriteBytes = 136 << 10;  // of batches that are written together
 
   PartitionAppender(PartitionLog& owner, PartitionRole& role, const PartitionCheckpoint& checkpoint)
       : owner_(owner), role_(role), checkpoint_(checkpoint) {}
