@@ -287,12 +287,12 @@ void ReplicaFetcher::on_response(Result<Response> response) {
       answered.push_back({topic.topic_id, PartitionId(data.partition_index)});
   if (!session_.on_answer(static_cast<ErrorCode>(message.error_code), message.session_id, answered))
     return wake();
-  std::vector<std::shared_ptr<Batch>> batches(all_.lanes());
+  std::vector<std::shared_ptr<Batch>> batches;  // ordered by lane
+  batches.reserve(std::min(count, all_.lanes()));
   const Instant now = lane_.clock().now();
   for (const auto& topic : message.responses)
     for (const auto& data : topic.partitions)
       take({topic.topic_id, PartitionId(data.partition_index)}, data, *response, now, batches);
-  std::erase(batches, nullptr);
   if (batches.empty()) return round();
   appending_ += batches.size();  // the last one to finish starts the next round
   // Other lanes get theirs first, and append while this lane does.
@@ -317,9 +317,11 @@ void ReplicaFetcher::take(const TopicPartition& id, const FetchResponse::Partiti
       it->leader_high_watermark = Offset(data.high_watermark);
       if (options_.quota && data.records && options_.quota->is_throttled(id))
         options_.quota->record(static_cast<int64_t>(data.records->bytes().size()), now);
-      if (!batches[lane]) batches[lane] = std::make_shared<Batch>();
-      batches[lane]->lane = lane;
-      batches[lane]->works.push_back(
+      auto batch = std::ranges::lower_bound(batches, lane, {}, &Batch::lane);
+      if (batch == batches.end() || (*batch)->lane != lane)
+        batch = batches.insert(batch, std::make_shared<Batch>());
+      (*batch)->lane = lane;
+      (*batch)->works.push_back(
           {{id, epoch, {}},
            {epoch, asked->offset, data.records ? data.records->bytes() : Bytes(), from.frame,
             Offset(data.high_watermark), Offset(data.log_start_offset), Offset(data.removal_bound)}});
