@@ -50,10 +50,14 @@ void CheckpointSchedule::write(Task& task) {
   writer_.write(task.kinds, [this, &task] { wait(task, task.interval_ms); });
 }
 
-// A lane's counter grows with every high watermark of its partitions.
+// A lane's counter grows with every high watermark of its partitions. Idle lanes are not woken. The survey leaves out a
+// stalled lane's counter, so that its changes are written when it resumes.
 void CheckpointSchedule::write_if_changed(Task& task) {
+  uint64_t all_changes = 0;
+  for (size_t i = 0; i < partitions_.lanes(); ++i) all_changes += partitions_.lane(i).host()->news;
+  if (changes_written_ == all_changes) return wait(task, task.interval_ms);
   survey_lanes<uint64_t>(
-      lane_, partitions_, survey_timer_, [](PartitionLane& lane) { return lane.host()->news; },
+      lane_, partitions_, survey_timer_, [](PartitionLane& lane) { return lane.host()->news.load(); },
       [this, &task](const std::vector<std::optional<uint64_t>>& lanes) {
         uint64_t changes = 0;
         for (const auto& lane : lanes) changes += lane.value_or(0);

@@ -49,7 +49,7 @@ struct PartitionHost {
   // There was no room for what it should have appended; called on the lane, each time.
   std::function<void(const TopicPartition&, const Error&)> on_no_room{};
   std::function<void(const TopicPartition&)> on_room{};  // with its first append after that
-  uint64_t news = 0;                  // counts changes of the partitions, for the checkpoints
+  std::atomic<uint64_t> news{0};      // counts changes of the partitions; the control lane reads it too
   metrics::ProduceTraffic traffic{};  // of all its partitions, those that are gone too
 
   // ---- damage
