@@ -13,7 +13,7 @@ void PosixPool::run(Lane& back, Task work, Task done) {
 }
 
 bool PosixPool::try_run(Lane& back, Task work, Task done) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (finishing_) return true;
   if (free_ <= static_cast<int>(jobs_.size()) && static_cast<int>(threads_.size()) < most_threads_) {
     try {
@@ -23,6 +23,7 @@ bool PosixPool::try_run(Lane& back, Task work, Task done) {
     }
   }
   jobs_.push_back({&back, std::move(work), std::move(done)});
+  lock.unlock();  // all lanes share the lock, and waking a thread is a system call
   wanted_.notify_one();
   return true;
 }
