@@ -5,8 +5,11 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
+#include <random>
 
 #include "base/assert.h"
 #include "io/kept_memory.h"
@@ -21,6 +24,7 @@ constexpr const char* kKeptDirectory = "/dev/shm/";
 constexpr size_t kKeptPageBytes = sizeof(KeptMemory::Page);
 constexpr size_t kMaxKeptBytes = size_t{64} << 20;  // of address space; only added pages take memory
 constexpr size_t kKeptFilesBeforeCleanup = 64;
+constexpr size_t kKeptFilesChecked = 8;           // in one start, which adds at most one
 constexpr unsigned kStatxUniqueMountId = 0x4000;  // Linux 6.8; newer than our C library
 
 // The file's first page holds the path of the directory that it belongs to.
@@ -80,13 +84,16 @@ IoResult<std::string> kept_file_of(const char* directory) {
 }
 
 // Removes the files of killed processes whose directories are gone. While there are few, they stay: containers that share
-// /dev/shm cannot see each other's directories.
+// /dev/shm cannot see each other's directories. A random sample keeps the start quick.
 void remove_abandoned_kept_files(FileSystem& files) {
   auto entries = files.list(kKeptDirectory);
   if (!entries) return;
   std::erase_if(*entries,
                 [prefix = kept_file_prefix()](const auto& e) { return !e.name.starts_with(prefix); });
   if (entries->size() < kKeptFilesBeforeCleanup) return;
+  const auto seed = static_cast<uint32_t>(std::chrono::steady_clock::now().time_since_epoch().count());
+  std::ranges::shuffle(*entries, std::minstd_rand(seed));
+  entries->resize(kKeptFilesChecked);
   for (const DirectoryEntry& entry : *entries) {
     const std::string path = kKeptDirectory + entry.name;
     std::array<char, kKeptPageBytes + 1> directory{};
