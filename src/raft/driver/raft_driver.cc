@@ -83,7 +83,9 @@ void RaftDriver::start(std::function<void(const Error&)> on_fault) {
                   "If the cluster is not new and no leader can be elected, start the other voters. If most "
                   "of them have lost their logs, see docs/operate/recover.md");
   core_.enter([] {});
-  log_.owner().flush();  // a killed process has left in the page cache what a power loss would take
+  // A killed process has left in the page cache what a power loss would take. A new log has only its directory, which
+  // FlushedEnd::open has synced.
+  if (log_.end().offset > Offset(0) || log_.flushed_end() != OffsetAndEpoch{}) log_.owner().flush();
 }
 
 void RaftDriver::stop(io::Task done) {

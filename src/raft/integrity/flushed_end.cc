@@ -48,8 +48,8 @@ io::IoResult<FlushedEnd> FlushedEnd::open(io::FileSystem& files, const std::stri
   FlushedEnd opened;
   opened.end_ = stored.value_or(OffsetAndEpoch{});
   auto file = files.open(flushed_end_path(directory), io::OpenMode::kCreate);
-  if (!file && file.error().kind == io::IoError::Kind::kNoSpace) return opened;
-  TRY_ASSIGN(opened.file_, std::move(file));
+  if (!file && file.error().kind != io::IoError::Kind::kNoSpace) return std::unexpected(file.error());
+  opened.file_ = file.value_or(nullptr);
   if (opened.end_ == OffsetAndEpoch{}) TRY(files.sync_dir(directory));
   return opened;
 }
