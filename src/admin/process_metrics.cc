@@ -99,6 +99,13 @@ void write_node(PrometheusText& out, BrokerId id, const NodeInfo& node) {
   out.gauge("moldau_ready", "1 while clients are served", int64_t{node.running});
 }
 
+void write_hops(PrometheusText& out, io::Runtime& runtime) {
+  int64_t hops = 0;
+  for (const io::Lane* lane : runtime.all_lanes()) hops += lane->hops();
+  out.family("moldau_lane_hops_total", "counter", "tasks that lanes received from other lanes and threads");
+  out.sample().value(hops);
+}
+
 Writer sample_stalls(const io::StallWatch& watch) {
   PrometheusText out(0);
   out.family("moldau_lane_stalled", "gauge", "1 while the lane is blocked by a disk");
@@ -128,6 +135,8 @@ void add_process_metrics(Registry& registry, std::function<NodeInfo()> node) {
       write_node(out, scrape.node_id, info);
     };
   });
+  registry.add(
+      [&runtime](const Scrape&) { return [&runtime](PrometheusText& out) { write_hops(out, runtime); }; });
   if (const io::StallWatch* watch = runtime.stall_watch())
     registry.add([watch](const Scrape&) { return sample_stalls(*watch); });
 }

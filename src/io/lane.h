@@ -37,6 +37,9 @@ class Lane {
   virtual void post(Task task) = 0;  // from any lane or thread; first in, first out from each sender
   virtual Timer at(Instant when, Task task) = 0;  // only from inside; never early
   virtual const Clock& clock() const = 0;
+  virtual int64_t hops() const {
+    return 0;
+  }  // from any thread: the tasks that other lanes and threads have sent
 
   Timer after(Duration delay, Task task) { return at(clock().now() + delay, std::move(task)); }
   // Runs now if already inside, otherwise posts.

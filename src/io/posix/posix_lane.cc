@@ -133,7 +133,9 @@ void PosixLane::run_queued() {
 }
 
 void PosixLane::turn() {
+  const size_t own = queue_.size();
   mailbox_.take(queue_);
+  hops_.store(hops() + static_cast<int64_t>(queue_.size() - own), std::memory_order_relaxed);
   run_queued();
   send_all();
 }

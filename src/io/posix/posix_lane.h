@@ -57,6 +57,7 @@ class PosixLane final : public Lane {
   void post(Task task) override;
   Timer at(Instant when, Task task) override;
   const Clock& clock() const override { return clock_; }
+  int64_t hops() const override { return hops_.load(std::memory_order_relaxed); }
 
   static PosixLane* current() { return current_; }  // null outside any lane
   // From another thread. Unlike post() from a lane, it sends the task at once, ahead of what that lane has batched.
@@ -119,6 +120,7 @@ class PosixLane final : public Lane {
 
   // The rest belongs to the thread that holds the lane.
   alignas(64) Thread* thread_ = nullptr;
+  std::atomic<int64_t> hops_{0};  // others only read it
   TimerQueue timers_;
   TaskRing queue_;
   Poller poller_{queue_};
