@@ -60,18 +60,21 @@ class BrokerChanges {
   }
   void unregister() {
     leave_isrs();
-    shift_eligible({.removed = broker_.id});
+    shift_eligible({.removed = broker_.id}, view_.index.carried_by(broker_.id));
     if (more_) return;
     records_.add(
         protocol::UnregisterBrokerRecord{.broker_id = broker_.id.value, .broker_epoch = broker_.epoch.value},
         0);
   }
-  // The incarnation before has ended. Only a clean end lets it stay eligible to lead.
-  void end_incarnation(bool clean) {
+  // The incarnation before has ended. After an unclean end, only its `synced` replicas stay eligible to lead.
+  void end_incarnation(bool clean, const ClusterIndex::Partitions& synced) {
     const bool elr = view_.image.feature_level(kEligibleLeaderReplicasFeature) > 0;
     if (clean || is_planted(PlantedBug::kUncleanStaysEligible)) return leave_isrs();
-    shift_members({.unclean_shutdown = broker_.id});
-    if (elr) shift_eligible({.unclean_shutdown = broker_.id});
+    ClusterIndex::Partitions unsynced = view_.index.carried_by(broker_.id);
+    for (const TopicPartition& id : synced) unsynced.erase(id);
+    shift_members({.removed = broker_.id}, synced);
+    shift_members({.unclean_shutdown = broker_.id}, unsynced);
+    if (elr) shift_eligible({.unclean_shutdown = broker_.id}, unsynced);
   }
   // Directories that it has lost since its registration, or last said so.
   void lose_directories(const std::vector<Uuid>& offline) {
@@ -99,15 +102,13 @@ class BrokerChanges {
     if (!more_)
       more_ = !add_leader_and_isr_changes(view_, shift, partitions, concerned, changes_per_pass(), changes_);
   }
-  void shift_members(const BrokerShift& how) {
-    shift(how, view_.index.carried_by(broker_.id),
-          [this](const PartitionRegistration& p) { return p.isr.contains(broker_.id); });
+  void shift_members(const BrokerShift& how, const ClusterIndex::Partitions& partitions) {
+    shift(how, partitions, [this](const PartitionRegistration& p) { return p.isr.contains(broker_.id); });
   }
-  void shift_eligible(const BrokerShift& how) {
-    shift(how, view_.index.carried_by(broker_.id),
-          [this](const PartitionRegistration& p) { return p.elr.contains(broker_.id); });
+  void shift_eligible(const BrokerShift& how, const ClusterIndex::Partitions& partitions) {
+    shift(how, partitions, [this](const PartitionRegistration& p) { return p.elr.contains(broker_.id); });
   }
-  void leave_isrs() { shift_members({.removed = broker_.id}); }
+  void leave_isrs() { shift_members({.removed = broker_.id}, view_.index.carried_by(broker_.id)); }
   ChangeRecord change(ChangeRecord record) const {
     record.broker_id = broker_.id.value;
     record.broker_epoch = broker_.epoch.value;
@@ -193,6 +194,19 @@ bool may_still_run(const ControllerView& view, const BrokerRegistration& existin
   return !same_directories || !view.sessions.is_silent_since_failover(existing.id, now);
 }
 
+// The replicas that have synced every record that the registered incarnation acknowledged (docs/internals/power-loss.md).
+ClusterIndex::Partitions synced_replicas(const ControllerView& view, const BrokerRegistration* existing,
+                                         const protocol::BrokerRegistrationRequest& request) {
+  ClusterIndex::Partitions synced;
+  if (!existing || std::ranges::count(request.synced_incarnations, existing->incarnation) == 0) return synced;
+  const ClusterIndex::Partitions& carried = view.index.carried_by(existing->id);
+  for (const auto& topic : request.synced_topics)
+    for (const int32_t index : topic.partitions)
+      if (const TopicPartition id{topic.topic_id, PartitionId(index)}; carried.contains(id))
+        synced.insert(id);
+  return synced;
+}
+
 protocol::RegisterBrokerRecord registration_record(const protocol::BrokerRegistrationRequest& request,
                                                    const MetadataVersion& version) {
   protocol::RegisterBrokerRecord record;
@@ -249,7 +263,8 @@ Result<Plan<protocol::BrokerRegistrationResponse>> plan_broker_registration(
     BrokerRegistration former;  // also of one that was unregistered something may be left
     former.id = id;
     BrokerChanges(view, former, plan)
-        .end_incarnation(existing && existing->epoch.value == request.previous_broker_epoch);
+        .end_incarnation(existing && existing->epoch.value == request.previous_broker_epoch,
+                         synced_replicas(view, existing, request));
     if (plan.more) return plan;
     record.broker_epoch = next.value;
   }

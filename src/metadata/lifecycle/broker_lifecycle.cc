@@ -51,6 +51,7 @@ void BrokerLifecycle::set_ready(Instant now) {
 void BrokerLifecycle::register_as_unclean(Instant now, const Uuid& incarnation) {
   ASSERT(!ready_, "an incarnation that wrongly counts as clean is never unfenced");
   options_.incarnation = incarnation;
+  options_.synced_topics.clear();
   options_.previous_epoch = epoch_ = BrokerEpoch(-1);
   registered_ = false;
   superseded_ = true;
@@ -173,6 +174,8 @@ protocol::BrokerRegistrationRequest BrokerLifecycle::registration() const {
   request.rack = options_.rack;
   request.log_dirs = options_.log_dirs;
   request.previous_broker_epoch = options_.previous_epoch.value;
+  request.synced_topics = options_.synced_topics;
+  request.synced_incarnations = options_.synced_incarnations;
   return request;
 }
 

@@ -53,6 +53,9 @@ struct BrokerLifecycleOptions {
   Duration session_timeout = std::chrono::seconds(9);        // broker.session.timeout.ms
   Duration registration_timeout = std::chrono::seconds(60);  // initial.broker.registration.timeout.ms
   bool has_tiered_store = false;
+  // These replicas have lost no acknowledged record, if the controller has one of these incarnations registered.
+  std::vector<protocol::BrokerRegistrationRequest::SyncedTopic> synced_topics = {};
+  std::vector<Uuid> synced_incarnations = {};
 };
 
 class BrokerLifecycle {
