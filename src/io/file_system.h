@@ -72,7 +72,8 @@ struct DirectoryEntry {
 
 struct FileStatus {
   int64_t size = 0;
-  WallMs modified_ms = 0;  // of the last write or truncation
+  WallMs modified_ms = 0;     // of the last write or truncation
+  uint64_t change_stamp = 0;  // differs in a copy of the file, and survives a reboot
 };
 
 struct DiskSpace {

@@ -139,7 +139,7 @@ IoResult<io::FileStatus> SimFileSystem::status(const std::string& path) {
   TRY(enter(DiskCall::kStat, path));
   const Node node = find(path);
   if (!node) return disk_error(IoError::Kind::kNotFound, path);
-  return io::FileStatus{node->content().size(), node->modified_ms};
+  return io::FileStatus{node->content().size(), node->modified_ms, static_cast<uint64_t>(node->id())};
 }
 
 IoStatus SimFileSystem::set_modified(const std::string& path, WallMs modified_ms) {

@@ -84,7 +84,9 @@ IoResult<FileStatus> PosixFileSystem::status(const std::string& path) {
   if (::stat(path.c_str(), &state) != 0) return system_error(errno, path);
   constexpr int64_t kMaxSeconds = INT64_MAX / 1000 - 1;
   const int64_t seconds = std::clamp<int64_t>(state.st_mtim.tv_sec, 0, kMaxSeconds);
-  return FileStatus{state.st_size, seconds * 1000 + state.st_mtim.tv_nsec / 1'000'000};
+  const uint64_t changed_ns = static_cast<uint64_t>(state.st_ctim.tv_sec) * 1'000'000'000 +
+                              static_cast<uint64_t>(state.st_ctim.tv_nsec);
+  return FileStatus{state.st_size, seconds * 1000 + state.st_mtim.tv_nsec / 1'000'000, changed_ns};
 }
 
 IoStatus PosixFileSystem::set_modified(const std::string& path, WallMs modified_ms) {
