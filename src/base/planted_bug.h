@@ -68,6 +68,10 @@ enum class PlantedBug : int {
   kIgnoresLaterAborts = 123,            // B123 WORLD=tiered
   kStoreFailureIsOutOfRange = 124,      // B124 WORLD=tiered
   kKeepsAbandonedUpload = 125,          // B125 WORLD=tiered
+  kListsUnflushedTopic = 126,           // B126 WORLD=power
+  kKeepsUnsyncedTopicListed = 127,      // B127 WORLD=power
+  kSkipsJournalSync = 128,              // B128 WORLD=power
+  kReplaysTruncatedRecords = 129,       // B129 WORLD=power
 };
 
 #ifdef MOLDAU_PLANTED_BUGS

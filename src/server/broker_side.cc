@@ -81,7 +81,7 @@ BrokerSide::BrokerSide(Parts parts, Events events)
       home_(runtime_.control_lane()),
       options_(parts_.options),
       producer_ids_(runtime_, parts_.controller, parts_.follower.images(), options_.node_id),
-      incarnation_(runtime_.random().uuid()) {
+      incarnation_(parts_.storage.incarnation) {
   build_partitions();
   build_upkeep();
   build_lifecycle();
@@ -126,11 +126,13 @@ void BrokerSide::build_partitions() {
                                 [this] {
                                   if (ready_) lifecycle_->heartbeat_soon();
                                 });
+  synced_ = std::make_unique<SyncedTopics>(
+      SyncedTopics::Parts{home_, runtime_.logger(), *directories_, *partitions_, options_.node_id,
+                          std::bind_front(topic_options, std::cref(options_))},
+      incarnation_, parts_.storage.synced.file);
   assignment_ = std::make_unique<Assignment>(Assignment::Parts{
       home_, runtime_.logger(), runtime_.random(), *directories_, *partitions_, options_.node_id,
-      [this](const ClusterImage& image, std::string_view topic) {
-        return topic_options(options_, image, topic);
-      },
+      [this](const ClusterImage& image, std::string_view topic) { return synced_->options_of(image, topic); },
       [this](size_t root, const Error& error) { on_root_failed(root, error); }, replication_->following(),
       [this](const ClusterImage& image, const TopicPartition& id) {
         const TopicImage* topic = image.topic(id.topic_id);
@@ -260,6 +262,12 @@ void BrokerSide::build_lifecycle() {
   const BrokerEpoch crashed_in = directories_->witness().claimed_epoch();
   claim_open_ = crashed_in.value >= 0;
   lifecycle.previous_epoch = claim_open_ ? crashed_in : epoch_of_clean_stop(*directories_);
+  if (SyncedClaim& synced = parts_.storage.synced;
+      lifecycle.previous_epoch.value < 0 && !synced.replicas.empty()) {
+    claim_open_ = true;
+    lifecycle.synced_topics = std::move(synced.replicas);
+    lifecycle.synced_incarnations = synced.file.incarnations;
+  }
   lifecycle.heartbeat_interval = from_ms(options_.integer("broker.heartbeat.interval.ms"));
   lifecycle.session_timeout = from_ms(options_.integer("broker.session.timeout.ms"));
   lifecycle.registration_timeout = from_ms(options_.integer("initial.broker.registration.timeout.ms"));
@@ -370,7 +378,9 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
   }
   if (tier_) tier_->apply(change.image, change.delta);
   replication_->apply(*change.image, *change.delta);
+  synced_->begin_image();
   assignment_->apply(change.image, change.delta, [this, change, done = std::move(done)]() mutable {
+    synced_->end_image(change.image, *change.delta);
     report_directories(*change.image, *change.delta);
     if (ready_ && assignment_->log_ends().has_unsent()) lifecycle_->heartbeat_soon();
     drain_->on_image(*change.image);
@@ -415,12 +425,16 @@ void BrokerSide::get_ready(const ClusterImage& image) {
 void BrokerSide::settle_crash_claim() {
   claim_open_ = false;
   const std::string& doubt = directories_->witness().doubt();
+  if (doubt.empty() && directories_->witness().claimed_epoch().value < 0)
+    return runtime_.logger().info("log",
+                                  "the replicas of topics with flush.messages=1 were registered as synced");
   if (doubt.empty())
     return runtime_.logger().info("log", "the logs are whole after the crash in broker epoch " +
                                              std::to_string(directories_->witness().claimed_epoch().value));
   runtime_.logger().warn("log", "the last stop counts as unclean: " + doubt +
                                     ". Registering again when the session has expired");
   incarnation_ = runtime_.random().uuid();
+  synced_->set_incarnation(incarnation_);
   lifecycle_->register_as_unclean(incarnation_);
 }
 
@@ -457,6 +471,7 @@ void BrokerSide::stop_upkeep() {
 }
 
 void BrokerSide::close(std::function<void()> done) {
+  synced_->stop();
   if (!tier_) return close_logs(std::move(done));
   tier_->close([this, done = std::move(done)] { close_logs(done); });
 }

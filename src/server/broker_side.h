@@ -28,6 +28,7 @@
 #include "replication/logs/stray_logs.h"
 #include "replication/partition/slack_drain.h"
 #include "replication/repair/driver/repairs.h"
+#include "replication/synced/synced_topics.h"
 #include "server/disks/broker_disks.h"
 #include "server/replication_side.h"
 #include "server/storage.h"
@@ -118,6 +119,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<TierSide> tier_;
   std::unique_ptr<ReplicationSide> replication_;
   std::unique_ptr<Repairs> repairs_;
+  std::unique_ptr<SyncedTopics> synced_;
   std::unique_ptr<Assignment> assignment_;
   std::unique_ptr<BrokerDisks> disks_;
   std::unique_ptr<CheckpointSchedule> checkpoints_;
@@ -139,7 +141,8 @@ class BrokerSide final : public ImageSubscriber {
   bool follows_ = false;  // an image has this process: from then on changes are followed
   bool ready_ = false;
   bool stopping_ = false;
-  bool claim_open_ = false;  // it registers as clean after a crash, and recovery has yet to confirm that
+  bool claim_open_ =
+      false;  // it claims replicas as complete after a crash, and recovery has yet to confirm that
   io::Lifetime lifetime_;
 };
 

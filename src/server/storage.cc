@@ -264,8 +264,12 @@ Result<Storage> open_storage(io::Runtime& runtime, const NodeOptions& options,
   raft.peers = peers;
   TRY_ASSIGN(storage.metadata_damage, repair_metadata_files(runtime, raft));
   TRY_ASSIGN(storage.raft, RaftDriver::open(runtime, raft));
-  if (options.is_broker && storage.directories.size() == options.log_dirs.size())
+  storage.incarnation = runtime.random().uuid();
+  if (options.is_broker && storage.directories.size() == options.log_dirs.size()) {
     storage.witness = CrashWitness(storage.directories, runtime.logger());
+    storage.synced =
+        take_over_synced_file(storage.directories, storage.witness, storage.incarnation, runtime.logger());
+  }
   return storage;
 }
 

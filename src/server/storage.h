@@ -9,6 +9,7 @@
 #include "raft/metadata/node_identity.h"
 #include "raft/metadata/stored_metadata.h"
 #include "replication/logs/crash_witness.h"
+#include "replication/synced/synced_file.h"
 #include "server/node_options.h"
 
 namespace moldau::server {
@@ -17,6 +18,8 @@ struct Storage {
   std::vector<std::unique_ptr<LogDirectory>> directories;  // in the order of log.dirs, those that work
   std::unique_ptr<io::FileLock> metadata_lock;             // of a metadata.log.dir that is not among them
   CrashWitness witness;
+  Uuid incarnation;  // of the broker
+  SyncedClaim synced;
   IdentityOptions identity_options;
   NodeIdentity identity;
   RecordBuffer bootstrap;

@@ -165,6 +165,10 @@ class Scenario : public PartitionCommands {
     if (rack) request.rack = *rack;
     if (const BrokerRegistration* b = image().broker(BrokerId(id())); b && value("previous") == "clean")
       request.previous_broker_epoch = b->epoch.value;
+    if (const auto topic = value("synced")) {  // partition 0, and one that does not exist
+      request.synced_topics = {{image().topic(*topic)->id, {0, 99}}};
+      request.synced_incarnations = {Uuid{77, static_cast<uint64_t>(number("by", 1))}};
+    }
     request.is_migrating_zk_broker = has("zk");
     if (has("unnamed")) request.listeners = {{"", "host", 9092, 0}};
     request.log_dirs = directories(value("dirs").value_or(std::to_string(1000 + id())));

@@ -34,6 +34,8 @@ class CrashWitness {
   BrokerEpoch claimed_epoch() const { return claimed_; }
   // The page cache has survived the last process, so only the last write to each log can be torn.
   bool follows_process_crash() const { return follows_process_crash_; }
+  // Damage in this log raises a doubt, even if the memory is lost.
+  void expect_undamaged(const TopicPartition& id) { expected_.try_emplace(id); }
   void check_loaded(const TopicPartition& id, const Log& log);
   // Why the claim has turned out to be wrong; empty if it has not.
   const std::string& doubt() const { return doubt_; }
