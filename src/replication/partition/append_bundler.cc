@@ -88,17 +88,19 @@ void AppendBundler::send_waiting() {
 
 void AppendBundler::send_bundles(std::span<Waiting> appends) {
   shares_.resize(partitions_.lanes());
-  const auto share_of = [this](const Waiting& append) -> Share& {
-    return shares_[partitions_.lane_of(append.request.parts.front().partition)];
+  const auto lane_of = [this](const Waiting& append) {
+    return partitions_.lane_of(append.request.parts.front().partition);
   };
-  for (const Waiting& append : appends) ++share_of(append).size;
+  used_lanes_.clear();
+  for (const Waiting& append : appends)
+    if (const size_t lane = lane_of(append); shares_[lane].size++ == 0) used_lanes_.push_back(lane);
   for (Waiting& append : appends) {
-    Share& share = share_of(append);
+    Share& share = shares_[lane_of(append)];
     share.bundle.reserve(share.size);
     share.bundle.emplace_back(lane_, std::move(append.request), std::move(append.done));
   }
-  for (size_t i = 0; i < shares_.size(); ++i) {
-    if (std::exchange(shares_[i].size, 0) == 0) continue;
+  for (const size_t i : used_lanes_) {
+    shares_[i].size = 0;
     PartitionLane& lane = partitions_.lane(i);
     lane.lane().run([&lane, bundle = std::exchange(shares_[i].bundle, {})]() mutable {
       append_and_return(lane, std::move(bundle));

@@ -44,7 +44,8 @@ class AppendBundler : public std::enable_shared_from_this<AppendBundler> {
   std::vector<Waiting> waiting_;
   std::vector<Waiting> sending_;  // during send_waiting(); a member for its capacity
   std::vector<Share> shares_;
-  bool busy_ = false;  // send_waiting() is posted or running
+  std::vector<size_t> used_lanes_;  // those with a share
+  bool busy_ = false;               // send_waiting() is posted or running
 };
 
 }  // namespace moldau
