@@ -1,4 +1,4 @@
-#include "bench/sockets.h"
+#include "bench/programs/sockets.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

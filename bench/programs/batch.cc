@@ -1,4 +1,4 @@
-#include "bench/batch.h"
+#include "bench/programs/batch.h"
 
 #include <chrono>
 #include <random>

@@ -1,4 +1,4 @@
-#include "bench/latencies.h"
+#include "bench/programs/latencies.h"
 
 #include <algorithm>
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "bench/sockets.h"
+#include "bench/programs/sockets.h"
 
 namespace moldau::bench {
 

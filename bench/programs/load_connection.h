@@ -3,9 +3,9 @@
 #include <deque>
 #include <optional>
 
-#include "bench/latencies.h"
-#include "bench/requests.h"
-#include "bench/sockets.h"
+#include "bench/programs/latencies.h"
+#include "bench/programs/requests.h"
+#include "bench/programs/sockets.h"
 
 namespace moldau::bench {
 

@@ -3,9 +3,9 @@
 #include <string>
 #include <vector>
 
-#include "bench/latencies.h"
-#include "bench/load_connection.h"
-#include "bench/requests.h"
+#include "bench/programs/latencies.h"
+#include "bench/programs/load_connection.h"
+#include "bench/programs/requests.h"
 
 namespace moldau::bench {
 

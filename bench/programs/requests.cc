@@ -1,4 +1,4 @@
-#include "bench/requests.h"
+#include "bench/programs/requests.h"
 
 #include <unistd.h>
 

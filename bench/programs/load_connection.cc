@@ -1,4 +1,4 @@
-#include "bench/load_connection.h"
+#include "bench/programs/load_connection.h"
 
 #include <sys/socket.h>
 
@@ -6,7 +6,7 @@
 #include <cstring>
 
 #include "base/endian.h"
-#include "bench/batch.h"
+#include "bench/programs/batch.h"
 
 namespace moldau::bench {
 namespace {

@@ -1,11 +1,11 @@
-#include "bench/tail.h"
+#include "bench/programs/tail.h"
 
 #include <poll.h>
 
 #include <algorithm>
 
 #include "base/endian.h"
-#include "bench/batch.h"
+#include "bench/programs/batch.h"
 
 namespace moldau::bench {
 namespace {

@@ -12,11 +12,11 @@
 #include <memory>
 #include <thread>
 
-#include "bench/batch.h"
-#include "bench/load_connection.h"
-#include "bench/requests.h"
-#include "bench/sockets.h"
-#include "bench/tail.h"
+#include "bench/programs/batch.h"
+#include "bench/programs/load_connection.h"
+#include "bench/programs/requests.h"
+#include "bench/programs/sockets.h"
+#include "bench/programs/tail.h"
 
 namespace moldau::bench {
 namespace {

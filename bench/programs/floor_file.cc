@@ -1,4 +1,4 @@
-#include "bench/floor_file.h"
+#include "bench/programs/floor_file.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -7,8 +7,8 @@
 
 #include "base/crc32c.h"
 #include "base/endian.h"
-#include "bench/batch.h"
-#include "bench/sockets.h"
+#include "bench/programs/batch.h"
+#include "bench/programs/sockets.h"
 
 namespace moldau::bench {
 

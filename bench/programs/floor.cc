@@ -14,9 +14,9 @@
 
 #include "base/reader.h"
 #include "base/writer.h"
-#include "bench/floor_file.h"
-#include "bench/requests.h"
-#include "bench/sockets.h"
+#include "bench/programs/floor_file.h"
+#include "bench/programs/requests.h"
+#include "bench/programs/sockets.h"
 
 namespace moldau::bench {
 namespace {
