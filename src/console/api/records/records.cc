@@ -9,7 +9,7 @@
 #include "client/sender.h"
 #include "console/api/handlers.h"
 #include "console/api/input.h"
-#include "console/api/record_search.h"
+#include "console/api/records/record_search.h"
 #include "console/api/topic_lookup.h"
 #include "protocol/base64.h"
 

@@ -1,4 +1,4 @@
-#include "console/api/record_search.h"
+#include "console/api/records/record_search.h"
 
 #include <gtest/gtest.h>
 

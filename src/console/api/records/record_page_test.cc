@@ -1,4 +1,4 @@
-#include "console/api/record_page.h"
+#include "console/api/records/record_page.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "console/api/record_search.h"
+#include "console/api/records/record_search.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include <limits>
 
 #include "client/aborted_filter.h"
-#include "console/api/record_page.h"
+#include "console/api/records/record_page.h"
 #include "record/batch_walk.h"
 #include "record/record_reader.h"
 
