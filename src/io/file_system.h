@@ -63,6 +63,8 @@ enum class OpenMode {
   kReadWrite,  // must exist
   kCreate,     // read and write; created if it isn't there
   kTruncate,   // read and write; created or emptied
+  // Like kReadWrite, but bypasses the page cache where the file system can. Positions, lengths and addresses must be multiples of 4096.
+  kDirect,
 };
 
 struct DirectoryEntry {

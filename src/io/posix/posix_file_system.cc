@@ -62,6 +62,7 @@ IoResult<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, O
     descriptor = Descriptor(::open(path.c_str(), flags, 0640));
   } while (!descriptor && errno == EINTR);
   if (!descriptor) return system_error(errno, path);
+  if (mode == OpenMode::kDirect) (void)::fcntl(descriptor.get(), F_SETFL, O_DIRECT);
   if (mode == OpenMode::kRead) {  // the only mode in which a directory opens
     struct stat state;
     if (::fstat(descriptor.get(), &state) != 0) return system_error(errno, path);
