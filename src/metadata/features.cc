@@ -59,7 +59,7 @@ constexpr SupportedFeature kRegisteredFeatures[] = {
     {kEligibleLeaderReplicasFeature, 0, 1},
     {kGroupFeature, 0, 1},
     {kKraftFeature, 0, 1},
-    {kMoldauFeature, 0, kMoldauVersionWithTiering},
+    {kMoldauFeature, 0, kMoldauVersionWithJournal},
     {kQuorumAcksFeature, 0, 1},
     {kShareFeature, 0, 2},
     {kStreamsFeature, 0, 1},

@@ -51,6 +51,7 @@ inline constexpr int16_t kMoldauVersion = 1;  // of moldau.version: can run at k
 // Of moldau.version: can replay ACLs, SCRAM credentials and delegation tokens. Apache Kafka's nodes can, too.
 inline constexpr int16_t kMoldauVersionWithSecurity = 2;
 inline constexpr int16_t kMoldauVersionWithTiering = 6;
+inline constexpr int16_t kMoldauVersionWithJournal = 7;
 // A broker registers with it if it has a store for tiered storage. Never finalized.
 inline constexpr std::string_view kTieredStoreFeature = "moldau.tiered.store";
 
