@@ -9,6 +9,7 @@ config::Properties single_node_properties(const std::string& host) {
   properties["listeners"] = "PLAINTEXT://" + host + ":9092,CONTROLLER://" + host + ":9093";
   properties["controller.quorum.voters"] = "1@" + host + ":9093";
   properties["log.dirs"] = "/data";
+  properties["moldau.journal.bytes"] = "131072";
   return properties;
 }
 

@@ -98,6 +98,7 @@ class ClusterRun {
   void stall_disks();
   void be_unsafe();
   std::set<int> choose_core();
+  void calm_down();
   void live();
   void check_epochs_rest(const std::set<int>& core);
   void keep_alive(const std::set<int>& core);
@@ -333,12 +334,16 @@ std::vector<ClusterRun::Goal> ClusterRun::liveness_goals() {
   return goals;
 }
 
-void ClusterRun::live() {
-  faults_.stop();
+void ClusterRun::calm_down() {
   admin_->calm_down();
   for (const auto& workload : workloads_) workload->calm_down();
   if (plan().loses_disks()) admin_->elect_uncleanly_if([this] { return cluster_.awaits_operator(); });
   if (compaction_) compaction_->stop_changing();
+}
+
+void ClusterRun::live() {
+  faults_.stop();
+  calm_down();
   cluster_.world().run_for(6100ms);  // until pauses, planned crashes and what else was on its way are over
   cluster_.bury();
   const std::set<int> core = choose_core();
@@ -446,6 +451,7 @@ ClusterRunResult ClusterRun::run(const ClusterScript& script) {
     if (plan().compaction) start_compaction();
     if (script) {
       script(cluster_, records_.producers());
+      calm_down();
     } else {
       if (!plan().tiered) start_fetchers();  // they expect records without a wait
       if (plan().disk_stalls) stall_disks();

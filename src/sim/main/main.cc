@@ -1,4 +1,4 @@
-// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage|tiered] [WITH=text] [LOG=1] [TRACE=1] [BUG=n]:
+// moldau_sim_run [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] [WORLD=cluster|start|node|search|scenario|damage|tiered|power|sweep] [WITH=text] [LOG=1] [TRACE=1] [BUG=n]:
 // simulates a range of seeds, in several processes if JOBS says so, or replays one. MINUTES starts at a random seed, uses all cores and prints the
 // range. The last line says how many seeds, how many failed and by what, and the time.
 // WITH skips the seeds of WORLD=cluster whose plan does not mention the text, such as "shares".
@@ -20,6 +20,7 @@
 #include "sim/history/history_checker.h"
 #include "sim/history/history_text.h"
 #include "sim/invariants/coverage.h"
+#include "sim/power/power_run.h"
 #include "sim/search/quorum_search.h"
 #include "sim/seed_jobs.h"
 #include "sim/whole/cluster_run.h"
@@ -81,9 +82,9 @@ Command parse(int argc, char** argv) {
       command.from = number;
     else if (key == "JOBS")
       command.jobs = static_cast<int>(number);
-    else if (key == "WORLD" &&
-             (value == "cluster" || value == "start" || value == "node" || value == "search" ||
-              value == "scenario" || value == "damage" || value == "tiered"))
+    else if (key == "WORLD" && (value == "cluster" || value == "start" || value == "node" ||
+                                value == "search" || value == "scenario" || value == "damage" ||
+                                value == "tiered" || value == "power" || value == "sweep"))
       command.world = value;
     else if (key == "HISTORY" && !value.empty())
       command.history = value;
@@ -137,6 +138,8 @@ Outcome run(const Command& command, uint64_t seed) {
                             : command.world == "scenario" ? run_scenario(options)
                             : command.world == "damage"   ? run_damage(options)
                             : command.world == "tiered"   ? run_tiered(options)
+                            : command.world == "power"    ? run_power(options)
+                            : command.world == "sweep"    ? run_power_sweep(options)
                                                           : run_cluster(options);
   outcome.trace_hash = result.trace_hash;
   for (const Violation& v : result.violations) outcome.violations.push_back(v.invariant + ": " + v.text);
@@ -208,7 +211,7 @@ int main(int argc, char** argv) {
   if (!command.valid)
     return std::fprintf(stderr,
                         "usage: ./dev sim [SEEDS=n | MINUTES=n] [FROM=s] [JOBS=n] [SEED=s] "
-                        "[WORLD=cluster|start|node|search|scenario|damage|tiered] "
+                        "[WORLD=cluster|start|node|search|scenario|damage|tiered|power|sweep] "
                         "[WITH=text] [LOG=1] [TRACE=1] | HISTORY=file\n"),
            2;
   if (!command.history.empty()) return check_history_file(command.history);
