@@ -4,7 +4,9 @@
 // Any thread may call it. A call that needs a schema which is not cached waits for the registry.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +17,15 @@
 namespace moldau::registry {
 
 enum class Part { kKey, kValue };
+
+inline std::optional<Bytes> bytes_of(const RecordView& record, Part part) {
+  return part == Part::kKey ? record.key : record.value;
+}
+
+// The header that may name a part's schema, in place of an id in front of the payload.
+constexpr std::string_view schema_header(Part part) {
+  return part == Part::kKey ? "__key_schema_id" : "__value_schema_id";
+}
 
 struct Decoded {
   std::string json;         // one line of UTF-8
@@ -28,6 +39,8 @@ using Decoding = Result<std::optional<Decoded>>;
 struct DecodeOptions {
   std::string message;           // of the local .proto files; empty: the record names its schema
   bool may_ask_registry = true;  // false: a schema that is not cached is an error
+  // If set, it gets the subjects of a registry's schema, and may refuse its use.
+  std::function<Status(std::span<const std::string> subjects)> check_subjects = {};
 };
 
 // An id, or a subject, or only a message of the local .proto files.
