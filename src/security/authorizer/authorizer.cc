@@ -78,7 +78,9 @@ void Authorizer::match(const Rules* rules, const Requester& requester, Matches& 
   for (const std::string_view principal : {std::string_view(requester.principal), kAnyPrincipal}) {
     rules->for_each_from(principal, [&](const RuleKey& key, const Rule& rule) {
       if (key.principal != principal) return false;
-      if (rule.host.matches(requester.address)) (rule.allows ? into.allowed : into.denied) |= rule.operations;
+      if (!rule.host.matches(requester.address)) return true;
+      (rule.allows ? into.allowed : into.denied) |= rule.operations;
+      if (into.acls) into.acls->push_back(key.acl);
       return true;
     });
   }
@@ -106,15 +108,39 @@ void Authorizer::match_prefixes(ResourceType type, std::string_view name, const 
   }
 }
 
+void Authorizer::match_resource(ResourceType type, std::string_view name, const Requester& requester,
+                                Matches& into) const {
+  match(literal_.find(ResourceView{type, name}), requester, into);
+  match(literal_.find(ResourceView{type, kAnyResource}), requester, into);
+  match_prefixes(type, name, requester, into);
+}
+
 Verdict Authorizer::decide(const Requester& requester, ResourceType type, std::string_view name) const {
   if (is_super_user(requester.principal)) return {kAllOperations, 0};
   if (!loaded_) return {};
   Matches matches;
-  match(literal_.find(ResourceView{type, name}), requester, matches);
-  match(literal_.find(ResourceView{type, kAnyResource}), requester, matches);
-  match_prefixes(type, name, requester, matches);
+  match_resource(type, name, requester, matches);
   if (!matches.resource_has_acls) return {options_->allow_if_no_acl ? kAllOperations : 0, 0};
   return {with_implied(matches.allowed) & ~matches.denied, matches.denied};
+}
+
+Explanation Authorizer::explain(const Requester& requester, AclOperation operation, ResourceType type,
+                                std::string_view name) const {
+  if (is_super_user(requester.principal)) return {Reason::kSuperUser};
+  const bool allowed = (decide(requester, type, name).allowed & bit(operation)) != 0;
+  std::vector<Uuid> ids;
+  Matches matches{.acls = &ids};
+  match_resource(type, name, requester, matches);
+  if (!matches.resource_has_acls) return {allowed ? Reason::kAllowedWithoutAcls : Reason::kDeniedWithoutAcls};
+  Explanation explanation{allowed ? Reason::kAllowAcl : Reason::kDenyAcl};
+  for (const Uuid& id : std::set<Uuid>(ids.begin(), ids.end())) {  // a name of `*` finds its ACLs twice
+    const StandardAcl* acl = acls_.find(id);
+    const bool allows = acl->permission_type == kAllowPermission;
+    const Operations covered = allows ? with_implied(operations_of(*acl)) : operations_of(*acl);
+    if (allows == allowed && (covered & bit(operation)) != 0) explanation.acls.push_back(acl);
+  }
+  if (explanation.acls.empty()) return {Reason::kNoAllowAcl};
+  return explanation;
 }
 
 bool Authorizer::allows_on_any(const Requester& requester, AclOperation operation, ResourceType type) const {

@@ -39,6 +39,26 @@ struct Verdict {
       0;  // a DENY ACL applies; the other operations that are not allowed lack an ALLOW ACL
 };
 
+// What decided on an operation. The numbers are those of DescribeAcls' field `access_reason`.
+enum class Reason : int8_t {
+  kSuperUser = 1,
+  kAllowAcl = 2,
+  kAllowedWithoutAcls = 3,  // A6
+  kDenyAcl = 4,
+  kNoAllowAcl = 5,
+  kDeniedWithoutAcls = 6,  // A6
+};
+
+constexpr bool is_allowed(Reason reason) {
+  return reason == Reason::kSuperUser || reason == Reason::kAllowAcl || reason == Reason::kAllowedWithoutAcls;
+}
+
+struct Explanation {
+  Reason reason;
+  std::vector<const StandardAcl*> acls =
+      {};  // those that allow or deny the operation; they point into the authorizer
+};
+
 class Authorizer {
  public:
   using Acls = PersistentMap<Uuid, StandardAcl>;
@@ -52,6 +72,9 @@ class Authorizer {
 
   bool is_super_user(std::string_view principal) const { return options_->super_users.contains(principal); }
   Verdict decide(const Requester& requester, ResourceType type, std::string_view name) const;
+  // Why decide() allows or denies the operation.
+  Explanation explain(const Requester& requester, AclOperation operation, ResourceType type,
+                      std::string_view name) const;
   // Whether the operation is allowed on some resource of the type (KIP-679). Visits all resources of the type at worst.
   bool allows_on_any(const Requester& requester, AclOperation operation, ResourceType type) const;
   // Appends the ids of the literal and prefixed ACLs that have exactly this name.
@@ -66,6 +89,7 @@ class Authorizer {
   struct Matches {
     Operations allowed = 0, denied = 0;
     bool resource_has_acls = false;
+    std::vector<Uuid>* acls = nullptr;  // if set, it gets the ids of the ACLs that apply
   };
   struct RuleKey {
     std::string principal;
@@ -81,6 +105,8 @@ class Authorizer {
   void remove(const Uuid& id, const StandardAcl& acl);
   Resources* resources_of(const StandardAcl& acl);
   static void match(const Rules* rules, const Requester& requester, Matches& into);
+  void match_resource(ResourceType type, std::string_view name, const Requester& requester,
+                      Matches& into) const;
   void match_prefixes(ResourceType type, std::string_view name, const Requester& requester,
                       Matches& into) const;
 

@@ -54,6 +54,10 @@ TEST(Authorizer, AgreesWithKafka) {
           << requests << ": " << line;
       ASSERT_EQ(cache.allows_on_any(sender, static_cast<AclOperation>(small(6)), type), small(7) == 1)
           << requests << ": " << line;
+      const auto operation = static_cast<AclOperation>(small(6));
+      ASSERT_EQ(is_allowed(authorizer.explain(sender.requester(), operation, type, fields[4]).reason),
+                (std::stoi(fields[5]) & bit(operation)) != 0)
+          << requests << ": " << line;
       ++requests;
       continue;
     }
@@ -70,6 +74,24 @@ TEST(Authorizer, AgreesWithKafka) {
     cache.replace(authorizer);
   }
   EXPECT_EQ(requests, other ? 100'000 : 1000);
+}
+
+TEST(Authorizer, AnExplanationHasOnlyTheAclsThatDecide) {
+  using enum AclOperation;
+  const std::vector acls{on_topic("t", kRead, kAllow), on_topic("t", kRead, kDeny),
+                         on_topic("t", kWrite, kAllow, "10.0.0.2")};
+  const Authorizer authorizer = with_acls(acls, {{}, true});
+  const auto expect = [&](AclOperation operation, std::string_view topic, Reason reason,
+                          const std::vector<StandardAcl>& deciding) {
+    const Explanation found = authorizer.explain(kAlice.requester(), operation, ResourceType::kTopic, topic);
+    EXPECT_EQ(found.reason, reason);
+    ASSERT_EQ(found.acls.size(), deciding.size());
+    for (size_t i = 0; i < deciding.size(); ++i) EXPECT_EQ(*found.acls[i], deciding[i]);
+  };
+  expect(kRead, "t", Reason::kDenyAcl, {acls[1]});
+  expect(kDescribe, "t", Reason::kAllowAcl, {acls[0]});
+  expect(kWrite, "t", Reason::kNoAllowAcl, {});
+  expect(kWrite, "other", Reason::kAllowedWithoutAcls, {});
 }
 
 TEST(Authorizer, OnlySuperUsersAreAllowedBeforeLoading) {
