@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <utility>
 
 #include "api/access.h"
 #include "api/authorization.h"
@@ -48,6 +49,28 @@ protocol::DescribeAclsResponse describe_acls(const SecurityImage& security,
   return response;
 }
 
+bool names_one_access(const AclFilter& filter) {
+  return filter.resource_name && filter.principal && filter.host && filter.resource_type > kAclAny &&
+         is_known(AclField::kResourceType, filter.resource_type) &&
+         filter.operation > std::to_underlying(AclOperation::kAll) &&
+         is_known(AclField::kOperation, filter.operation);
+}
+
+// The response has the ACLs that decide, and points into the index.
+protocol::DescribeAclsResponse explain_access(const authorizer::Authorizer& index, const AclFilter& access) {
+  const authorizer::Explanation explanation = index.explain(
+      {std::string(*access.principal), authorizer::Address::parse(*access.host)},
+      AclOperation{access.operation}, ResourceType{access.resource_type}, *access.resource_name);
+  protocol::DescribeAclsResponse response;
+  response.access_reason = std::to_underlying(explanation.reason);
+  for (const StandardAcl* acl : explanation.acls) {
+    response.resources.push_back({acl->resource_type, acl->resource_name, acl->pattern_type});
+    response.resources.back().acls.push_back(
+        {acl->principal, acl->host, acl->operation, acl->permission_type});
+  }
+  return response;
+}
+
 }  // namespace
 
 void handle_describe_acls(Services& services, Call call) {
@@ -55,9 +78,14 @@ void handle_describe_acls(Services& services, Call call) {
   if (!request) return;
   if (has_unknown(*request)) return call.close("a DescribeAcls request with an unknown element");
   if (!Access(services, call).has_authorizer()) return call.refuse(*request, no_authorizer());
-  call.reply(describe_acls(services.image(call.lane()).security(),
-                           services.authorization->decisions(call.lane()).authorizer(),
-                           AclFilter::of(*request)));
+  const authorizer::Authorizer& index = services.authorization->decisions(call.lane()).authorizer();
+  const AclFilter filter = AclFilter::of(*request);
+  if (!request->check_access)
+    return call.reply(describe_acls(services.image(call.lane()).security(), index, filter));
+  if (!names_one_access(filter))
+    return call.refuse(
+        *request, {ErrorCode::kInvalidRequest, "A check needs one principal, host, operation and resource."});
+  call.reply(explain_access(index, filter));
 }
 
 void handle_create_acls(Services& services, Call call) {
