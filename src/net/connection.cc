@@ -25,7 +25,8 @@ size_t size_of(const api::Response& response) {
 
 Connection::Connection(ConnectionHost& host, std::unique_ptr<io::Socket> socket,
                        std::shared_ptr<api::ConnectedClient> client)
-    : host_(host),
+    : meter(host.lane().clock().now()),
+      host_(host),
       socket_(std::move(socket)),
       client_(std::move(client)),
       reader_(host.chunks(), host.max_frame_size()),
@@ -359,6 +360,7 @@ void Connection::record(const Slot& slot, Instant finished) {
     key = entry.kind == ConnectionLimits::Kind::kNode ? metrics::RequestMetrics::kFollowerFetch
                                                       : metrics::RequestMetrics::kConsumerFetch;
   host_.metrics().answered(key, slot.frame_size + 4, sent_of_front_, times);
+  meter.count(finished, slot.frame_size + 4, sent_of_front_);
   if (!slot.text) return;
   host_.logger().debug(
       kRequestLogger,

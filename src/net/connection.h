@@ -30,6 +30,7 @@
 #include "api/exchange.h"
 #include "io/blocking_pool.h"
 #include "io/logger.h"
+#include "net/client_meter.h"
 #include "net/connection_limits.h"
 #include "net/frame_reader.h"
 #include "net/memory_budget.h"
@@ -102,6 +103,8 @@ class Connection final : public api::ResponseSink, public std::enable_shared_fro
   // The table's links: where it stands in the order of last activity.
   std::list<std::shared_ptr<Connection>>::iterator place;
   ConnectionLimits::Entry entry;  // the table's too
+  std::string client_id;          // likewise; of the first request
+  ClientMeter meter;
 
  private:
   struct Slot {    // one request, from its arrival to the last byte of its answer

@@ -86,7 +86,25 @@ void ConnectionTable::close_later(std::unique_ptr<io::Socket> socket, Duration d
   place->second = lane_.after(delay, [this, place] { closing_.erase(place); });
 }
 
+std::vector<ports::ClientSample> ConnectionTable::sample_clients() {
+  const Instant now = lane_.clock().now();
+  const auto shortened = [](const std::string& text) {
+    return text.substr(0, ports::ClientSample::kMaxTextBytes);
+  };
+  std::vector<ports::ClientSample> samples;
+  samples.reserve(connections_.size());
+  for (const auto& connection : connections_) {
+    const api::ConnectedClient& client = connection->client();
+    samples.push_back({{connection->client_id, shortened(client.principal.name), client.address.host,
+                        client.listener, shortened(client.client_software), shortened(client.client_version)},
+                       connection->meter.rates(now),
+                       now - connection->meter.opened()});
+  }
+  return samples;
+}
+
 void ConnectionTable::first_request(Connection& connection, Bytes frame) {
+  connection.client_id = header_client_id(frame).substr(0, ports::ClientSample::kMaxTextBytes);
   identify(connection, is_from_node(frame, options_.kind));
 }
 

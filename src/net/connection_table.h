@@ -51,6 +51,7 @@ class ConnectionTable final : public ConnectionHost {
   bool has_unsent_responses() const;
   // Closes the least recently active clients while the node has more connections than max.connections.
   void close_excess();
+  std::vector<ports::ClientSample> sample_clients();
   size_t size() const { return connections_.size(); }
   const std::map<std::string, int64_t>& by_listener() const { return by_listener_; }
   const std::map<std::string, metrics::AuthenticationCounts>& authentications() const { return sasl_.counts; }

@@ -27,13 +27,16 @@ bool is_of_broker(std::string_view id) {
 
 }  // namespace
 
-bool is_from_node(Bytes frame, protocol::ListenerKind kind) {
+std::string_view header_client_id(Bytes frame) {
   protocol::Decoder in(frame);
   in.i16(), in.i16(), in.i32();  // API key, version, correlation id
   std::optional<std::string_view> client_id;
   in.string(false, true, client_id);
-  if (!in.ok() || !client_id) return false;
-  std::string_view id = *client_id;
+  return in.ok() ? client_id.value_or("") : "";
+}
+
+bool is_from_node(Bytes frame, protocol::ListenerKind kind) {
+  std::string_view id = header_client_id(frame);
   if (kind == protocol::ListenerKind::kBroker) return is_of_broker(id);
   return take_numbered(id, id.starts_with('r') ? "raft-client-" : "") && id.empty();
 }

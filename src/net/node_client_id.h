@@ -6,6 +6,8 @@
 
 namespace moldau::net {
 
+std::string_view header_client_id(Bytes frame);  // empty if the header has none
+
 // On a broker's listener: broker-N-fetcher-M, broker-N-txn-marker-sender, AddPartitionsManager-client-N,
 // Persister-client-N or ShareGroupDLQManager-client-N.
 // On a controller's listener: raft-client-N, or N.
