@@ -64,11 +64,20 @@ GroupLag::GroupLag(Parts parts)
 
 void GroupLag::add_metrics(metrics::Registry& registry) {
   registry.add_async([this](const metrics::Scrape&, const metrics::Reply& reply) {
-    ASSERT(!reply_, "scrapes do not overlap");
-    reply_ = reply;
-    if (closed_ || !groups_.image()) return finish({});
-    sample();
+    collect([reply](std::optional<Collected> result) {
+      if (!result) return reply(nullptr);
+      reply([found = *std::move(result)](metrics::PrometheusText& out) {
+        out.append(lag_text(found.groups, found.high_watermarks, kMaxTextBytes) + streams_text(found.groups));
+      });
+    });
   });
+}
+
+void GroupLag::collect(Done done) {
+  ASSERT(!done_, "collections do not overlap");
+  done_ = std::move(done);
+  if (closed_ || !groups_.image()) return finish({});
+  sample();
 }
 
 void GroupLag::close() {
@@ -110,33 +119,32 @@ void GroupLag::resolve(std::vector<ShareStateCalls::Summary> summaries) {
         collection_->groups = std::move(resolved.first);
         const auto read_log_starts = [this, image](HighWatermarks found) {
           const QueriesByLeader queries = log_start_queries(collection_->groups, found, *image);
-          if (queries.empty()) return render(std::move(found));
+          if (queries.empty()) return drop_deleted_topics(std::move(found));
           collection_->lookup.emplace(lookup_parts_, image, queries, kStepTimeout,
                                       [this, ends = std::move(found)](const auto& log_starts) mutable {
                                         skip_deleted_records(collection_->groups, log_starts);
-                                        render(std::move(ends));
+                                        drop_deleted_topics(std::move(ends));
                                       });
         };
         collection_->lookup.emplace(lookup_parts_, image, resolved.second, kStepTimeout, read_log_starts);
       }));
 }
 
-void GroupLag::render(HighWatermarks high_watermarks) {
+void GroupLag::drop_deleted_topics(HighWatermarks high_watermarks) {
   runtime_.pool().call(
       home_,
       [groups = std::move(collection_->groups), found = std::move(high_watermarks),
        image = groups_.image()]() mutable {
         // ListOffsets uses names. If a topic was deleted meanwhile, the result may be that of a new topic.
         absl::erase_if(found, [&](const auto& entry) { return !image->topic(entry.first.topic_id); });
-        return lag_text(groups, found, kMaxTextBytes) + streams_text(groups);
+        return Collected{std::move(groups), std::move(found)};
       },
-      collection_->lifetime.guard([this](std::string text) { finish(std::move(text)); }));
+      collection_->lifetime.guard([this](Collected result) { finish(std::move(result)); }));
 }
 
-void GroupLag::finish(std::string text) {
+void GroupLag::finish(std::optional<Collected> result) {
   collection_.reset();
-  if (const metrics::Reply reply = std::exchange(reply_, nullptr))
-    reply([text = std::move(text)](metrics::PrometheusText& out) { out.append(text); });
+  if (const Done done = std::exchange(done_, nullptr)) done(std::move(result));
 }
 
 }  // namespace moldau

@@ -1,9 +1,9 @@
-// GroupLag: collects the metrics of the groups that this broker coordinates. It works only during a scrape:
+// GroupLag: collects the metrics of the groups that this broker coordinates. It works only on request:
 //
 //   1  The shards copy their groups and committed offsets. The share coordinators then add the start offsets of share groups.
 //   2  The pool lists the partitions by leader.
 //   3  The leaders return their high watermarks. They are read after the offsets, so a fast consumer has no negative lag.
-//   4  The pool writes the text.
+//   4  For a scrape, the pool writes the text.
 //
 // Both parts of step 1, and step 3, have a timeout each. Whatever is missing then is left out; no value of an earlier scrape is used.
 // Owner: the control lane.
@@ -36,10 +36,18 @@ class GroupLag {
     std::string listener;  // inter.broker.listener.name
   };
 
+  struct Collected {
+    std::vector<GroupSample> groups;
+    HighWatermarks high_watermarks;
+  };
+  using Done = std::function<void(std::optional<Collected>)>;
+
   explicit GroupLag(Parts parts);
 
+  // One at a time. There is no result before the first image and after close().
+  void collect(Done done);
   void add_metrics(metrics::Registry& registry);
-  // Ends a collection and all later ones with an empty text.
+  // Ends a collection and all later ones without a result.
   void close();
 
  private:
@@ -55,15 +63,15 @@ class GroupLag {
   void sample();
   void read_share_state();
   void resolve(std::vector<ShareStateCalls::Summary> summaries);
-  void render(HighWatermarks high_watermarks);
-  void finish(std::string text);
+  void drop_deleted_topics(HighWatermarks high_watermarks);
+  void finish(std::optional<Collected> result);
 
   io::Runtime& runtime_;
   io::Lane& home_;
   GroupCoordinator& groups_;
   ports::ShareStatePort& share_state_;
   const HighWatermarkLookup::Parts lookup_parts_;
-  metrics::Reply reply_;  // null between scrapes
+  Done done_;  // null between collections
   std::unique_ptr<Collection> collection_;
   bool closed_ = false;
 };
