@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/client_report.h"
 #include "base/assert.h"
-#include "base/json/json.h"
 #include "io/fan_out.h"
 
 namespace moldau::admin {
@@ -17,36 +17,6 @@ std::unexpected<Error> node_is_stopping() {
 // A sum over the other lanes would look like a reset of the counters.
 std::unexpected<Error> lane_is_stalled() {
   return fail(ErrorCode::kRequestTimedOut, "One of its threads is blocked, probably by a disk.");
-}
-
-json::Array filled_buckets(const metrics::Histogram& histogram) {
-  json::Array buckets;
-  uint64_t below = 0;
-  for (size_t i = 0; i < metrics::Histogram::kBuckets && below < histogram.count(); ++i) {
-    const uint64_t end_us = metrics::Histogram::bucket_end(i);
-    const uint64_t up_to = histogram.count_up_to(end_us);
-    if (up_to > below) buckets.push_back(json::Object{{"up_to_us", end_us}, {"count", up_to - below}});
-    below = up_to;
-  }
-  return buckets;
-}
-
-std::string traffic_json(BrokerId node, WallMs started_ms, Duration uptime,
-                         const std::vector<TrafficSample>& lanes) {
-  TrafficSample sum;
-  for (const TrafficSample& lane : lanes) {
-    sum.records_in += lane.records_in;
-    sum.bytes_in += lane.bytes_in;
-    sum.bytes_out += lane.bytes_out;
-    sum.produce_times.merge(lane.produce_times);
-  }
-  return json::serialize(json::Object{{"id", node.value},
-                                      {"started_ms", started_ms},
-                                      {"uptime_ms", to_ms(uptime)},
-                                      {"records_in", sum.records_in},
-                                      {"bytes_in", sum.bytes_in},
-                                      {"bytes_out", sum.bytes_out},
-                                      {"produce_times", filled_buckets(sum.produce_times)}});
 }
 
 }  // namespace
@@ -71,7 +41,7 @@ void NodeReports::stop() {
   ASSERT(home_.inside());
   stopped_ = true;
   lifetime_.end();
-  lane_timeout_.cancel();
+  next_reading_.cancel();
   probes_.stop();
   for (auto& [kind, queue] : std::exchange(queues_, {}))
     for (Job& job : queue.jobs)
@@ -86,9 +56,8 @@ void NodeReports::respond(Waiter waiter, Report report) {
 
 void NodeReports::enqueue(ports::ReportRequest request, Waiter waiter) {
   if (stopped_) return respond(std::move(waiter), node_is_stopping());
-  if (request.kind == ReportKind::kTraffic && lane_is_overdue_)
-    return respond(std::move(waiter), lane_is_stalled());
   Queue& queue = queues_[request.kind];
+  if (queue.lane_is_overdue) return respond(std::move(waiter), lane_is_stalled());
   if (queue.waiting == kMaxWaiting)
     return respond(std::move(waiter),
                    fail(ErrorCode::kThrottlingQuotaExceeded, "Too many requests wait for this report."));
@@ -100,9 +69,36 @@ void NodeReports::enqueue(ports::ReportRequest request, Waiter waiter) {
   if (was_idle) start(job->request);
 }
 
+template <class Sample, class ToJson>
+void NodeReports::sample_lanes(ReportKind kind, const std::function<Sample(size_t)>& source, ToJson to_json) {
+  Queue& queue = queues_.at(kind);
+  queue.lane_timeout = home_.after(kLaneTimeout, [this, kind, &queue] {
+    queue.lane_is_overdue = true;
+    finish(kind, lane_is_stalled());
+  });
+  io::gather<Sample>(
+      home_, runtime_.lanes(), [&source](size_t lane, const auto& reply) { reply(source(lane)); },
+      lifetime_.guard([this, kind, &queue, to_json](std::vector<Sample> lanes) {
+        queue.lane_timeout.cancel();
+        if (std::exchange(queue.lane_is_overdue, false)) return;  // the other lanes' samples are outdated
+        write(kind, [to_json, uptime = home_.clock().now() - started_, lanes = std::move(lanes)] {
+          return to_json(lanes, uptime);
+        });
+      }));
+}
+
 void NodeReports::start(const ports::ReportRequest& request) {
   const ReportKind kind = request.kind;
-  if (kind == ReportKind::kTraffic) return sample_lanes();
+  if (kind == ReportKind::kTraffic)
+    return sample_lanes(kind, sources_.traffic,
+                        [node = sources_.node, started_ms = started_ms_](const auto& lanes, Duration uptime) {
+                          return traffic_json(node, started_ms, uptime, TrafficSample::sum(lanes));
+                        });
+  if (kind == ReportKind::kClients)
+    return sample_lanes(kind, sources_.clients,
+                        [](const auto& lanes, Duration /*uptime*/) { return clients_json(lanes); });
+  if (kind == ReportKind::kTrafficHistory)
+    return write(kind, [history = history_, now = home_.clock().now()] { return history.to_json(now); });
   if (kind == ReportKind::kHealth)
     return probes_.health(
         [this](http::Response verdict) { finish(ReportKind::kHealth, std::move(verdict.body)); });
@@ -111,19 +107,12 @@ void NodeReports::start(const ports::ReportRequest& request) {
   home_.post(lifetime_.guard([this, kind, error = writer.error()] { finish(kind, std::unexpected(error)); }));
 }
 
-void NodeReports::sample_lanes() {
-  lane_timeout_ = home_.after(kLaneTimeout, [this] {
-    lane_is_overdue_ = true;
-    finish(ReportKind::kTraffic, lane_is_stalled());
-  });
+void NodeReports::record_traffic() {
   io::gather<TrafficSample>(
       home_, runtime_.lanes(), [this](size_t lane, const auto& reply) { reply(sources_.traffic(lane)); },
-      lifetime_.guard([this](std::vector<TrafficSample> lanes) {
-        lane_timeout_.cancel();
-        if (std::exchange(lane_is_overdue_, false)) return;  // the other lanes' samples are outdated
-        write(ReportKind::kTraffic,
-              [node = sources_.node, started_ms = started_ms_, uptime = home_.clock().now() - started_,
-               lanes = std::move(lanes)] { return traffic_json(node, started_ms, uptime, lanes); });
+      lifetime_.guard([this](const std::vector<TrafficSample>& lanes) {
+        history_.add(home_.clock().now(), TrafficSample::sum(lanes));
+        next_reading_ = home_.after(TrafficHistory::kInterval, [this] { record_traffic(); });
       }));
 }
 

@@ -3,7 +3,7 @@
 // Invariants
 //   R1  At most one report of each kind is being made. Equal requests share it, also those that arrive after it has begun.
 //   R2  At most kMaxWaiting requests wait for the reports of one kind.
-//   R3  A stalled lane has at most one task of this class in its queue, and delays no request beyond kLaneTimeout.
+//   R3  A stalled lane has at most one task for each kind in its queue, and delays no request beyond kLaneTimeout.
 //   R4  Each request gets one result, also after stop().
 // Owner: the control lane. The JSON is written in the pool.
 #pragma once
@@ -14,18 +14,13 @@
 #include <vector>
 
 #include "admin/health_probes.h"
-#include "base/metrics/histogram.h"
+#include "admin/traffic_history.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
+#include "ports/client_sample.h"
 #include "ports/reports.h"
 
 namespace moldau::admin {
-
-struct TrafficSample {  // of one lane
-  uint64_t records_in = 0, bytes_in = 0;
-  uint64_t bytes_out = 0;  // to consumers
-  metrics::Histogram produce_times;
-};
 
 class NodeReports final : public ports::ReportsPort {
  public:
@@ -37,16 +32,19 @@ class NodeReports final : public ports::ReportsPort {
     BrokerId node;
     int32_t min_insync_replicas = 1;  // in this node's configuration file
     NodeSurvey::Sources survey;
-    // For kControllerStatus and kPartitionHistory. Called on the control lane.
+    // For the kinds without a source of their own. Called on the control lane.
     std::function<Result<Writer>(const ports::ReportRequest&)> controller;
-    // Called on the data lane with this index.
+    // These are called on the data lane with this index.
     std::function<TrafficSample(size_t lane)> traffic;
+    std::function<std::vector<ports::ClientSample>(size_t lane)> clients;
   };
 
   NodeReports(io::Runtime& runtime, Sources sources);
 
   void report(io::Lane& from, ports::ReportRequest request, Done done) override;
-  // From now on no source is called, apart from `traffic` in tasks that the lanes already have.
+  // Reads the traffic now, and then at every TrafficHistory::kInterval. A running broker calls it once.
+  void record_traffic();
+  // From now on no source is called, apart from those in tasks that the lanes already have.
   void stop();
 
  private:
@@ -61,12 +59,16 @@ class NodeReports final : public ports::ReportsPort {
   struct Queue {
     std::list<Job> jobs;  // the first is running
     size_t waiting = 0;
+    io::Timer lane_timeout;
+    bool lane_is_overdue = false;
   };
 
   static void respond(Waiter waiter, Report report);
   void enqueue(ports::ReportRequest request, Waiter waiter);
   void start(const ports::ReportRequest& request);
-  void sample_lanes();
+  // `to_json` gets the samples of all lanes, and the uptime at which they were taken.
+  template <class Sample, class ToJson>
+  void sample_lanes(ReportKind kind, const std::function<Sample(size_t)>& source, ToJson to_json);
   void write(ReportKind kind, Writer writer);
   void finish(ReportKind kind, Result<std::string> json);
 
@@ -77,8 +79,8 @@ class NodeReports final : public ports::ReportsPort {
   const Instant started_;
   HealthProbes probes_;
   std::map<ReportKind, Queue> queues_;
-  io::Timer lane_timeout_;
-  bool lane_is_overdue_ = false;
+  TrafficHistory history_;
+  io::Timer next_reading_;
   bool stopped_ = false;
   io::Lifetime lifetime_;
 };

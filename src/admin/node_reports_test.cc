@@ -2,8 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "admin/client_report.h"
 #include "api/test_image.h"
 #include "api/test_runtime.h"
+#include "base/json/json.h"
 
 namespace moldau::admin {
 namespace {
@@ -32,6 +34,13 @@ class NodeReportsTest : public ::testing::Test, io::Runtime, io::Lane, ports::Qu
                     sample.produce_times.add(lane == 0 ? 2 : 1000);
                     sample.produce_times.add(1000);
                     return sample;
+                  },
+              .clients =
+                  [](size_t lane) {
+                    std::vector<ports::ClientSample> samples{{{"busy"}, {1, 5, 5}}};
+                    for (size_t i = 0; lane == 0 && i < kMaxReportedClients; ++i)
+                      samples.push_back({{std::to_string(i)}});
+                    return samples;
                   }});
     });
   }
@@ -108,6 +117,37 @@ TEST_F(NodeReportsTest, StalledLaneFailsTrafficAndGetsOneTask) {
   EXPECT_EQ(held_.size(), 1u);
   resume_lane();
   EXPECT_TRUE(send(ReportKind::kTraffic)->contains(R"("records_in":2)"));
+}
+
+TEST_F(NodeReportsTest, TheBusiestClientsAreReportedWithTheConnectionsOfAllLanes) {
+  const json::Value report = json::parse(*send(ReportKind::kClients)).value();
+  EXPECT_EQ(report.at("total").as_int64(), 1001);
+  const json::Array& clients = report.at("clients").as_array();
+  ASSERT_EQ(clients.size(), kMaxReportedClients);
+  EXPECT_EQ(json::as_string(&clients[0].at("client_id")), "busy");
+  EXPECT_EQ(clients[0].at("connections").as_int64(), 2);
+}
+
+TEST_F(NodeReportsTest, AnIdleTimeIsOneIntervalAndAStalledLaneIsReadOnce) {
+  on_control_lane([this] { reports_->record_traffic(); });
+  for (int reading = 0; reading < 8; ++reading) {
+    stalled_ = reading >= 5;
+    base_.advance(TrafficHistory::kInterval);
+  }
+  EXPECT_EQ(held_.size(), 1u);
+  EXPECT_EQ(*send(ReportKind::kTrafficHistory),
+            R"({"intervals":[{"start_age_ms":80000,"end_age_ms":30000,)"
+            R"("records_in":0,"bytes_in":0,"bytes_out":0,"produce_times":[]}]})");
+  on_control_lane([this] { reports_->stop(); });
+}
+
+TEST(TrafficHistory, KeepsAnHour) {
+  TrafficHistory history;
+  Instant now{};
+  for (uint64_t i = 0; i < 1000; ++i) history.add(now += TrafficHistory::kInterval, {i, 3 * i, 0, {}});
+  const json::Value oldest = json::parse(history.to_json(now)).value().at("intervals").as_array().back();
+  EXPECT_EQ(oldest.at("end_age_ms").as_int64(), 3'600'000);
+  EXPECT_EQ(oldest.at("bytes_in").as_int64(), 3);
 }
 
 TEST_F(NodeReportsTest, EqualRequestsShareOneReport) {

@@ -9,12 +9,18 @@
 #include "io/lane.h"
 #include "protocol/reports.h"
 
+namespace moldau {
+struct TopicAccess;
+}
+
 namespace moldau::ports {
 
 struct ReportRequest {
   ReportKind kind{};
   std::string topic = {};  // these two are for kPartitionHistory
   PartitionId partition{0};
+  std::string group = {};                                // these two are for kLagHistory
+  std::shared_ptr<const TopicAccess> topic_access = {};  // null: all topics
 
   bool operator==(const ReportRequest&) const = default;
 };

@@ -7,6 +7,8 @@ namespace moldau {
 
 // Of moldau.version: the node responds to requests for reports.
 inline constexpr int16_t kMoldauVersionWithReports = 3;
+// Likewise for the reports from kClients on, and for DescribeAcls' field `check_access`.
+inline constexpr int16_t kMoldauVersionWithClientReports = 7;
 
 // The values of the requests' field `report`.
 enum class ReportKind : int8_t {
@@ -15,6 +17,9 @@ enum class ReportKind : int8_t {
   kHealth = 3,            // DescribeCluster, on a broker listener
   kTraffic = 4,           // likewise
   kMetadataBackup = 5,    // likewise; not JSON, but metadata/backup/node_backup.h
+  kClients = 6,           // DescribeCluster, on a broker listener
+  kTrafficHistory = 7,    // likewise
+  kLagHistory = 8,        // likewise
 };
 
 // The values of DescribeCluster's field `storage.action`. Each is followed by the node's report about damage.

@@ -168,9 +168,15 @@ void BrokerSide::build_partitions() {
       GroupCoordinator::Parts{runtime_, *partitions_, parts_.peers, *share_state_, options_.node_id,
                               options_.inter_broker_listener_name},
       coordinator_options(options_));
-  group_lag_ = std::make_unique<GroupLag>(GroupLag::Parts{runtime_, *groups_, *partitions_, parts_.peers,
-                                                          *share_state_, options_.node_id,
-                                                          options_.inter_broker_listener_name});
+  const GroupLag::Parts lag_parts{runtime_,
+                                  *groups_,
+                                  *partitions_,
+                                  parts_.peers,
+                                  *share_state_,
+                                  options_.node_id,
+                                  options_.inter_broker_listener_name};
+  group_lag_ = std::make_unique<GroupLag>(lag_parts);
+  lag_recorder_ = std::make_unique<LagRecorder>(lag_parts);
   transactions_ = std::make_unique<TransactionCoordinator>(
       TransactionCoordinator::Parts{runtime_, *partitions_, groups_->shards(), parts_.peers, producer_ids_,
                                     options_.node_id, transaction_options(options_)});
@@ -439,6 +445,7 @@ void BrokerSide::settle_crash_claim() {
 }
 
 void BrokerSide::start_upkeep() {
+  lag_recorder_->start();
   checkpoints_->start();
   retention_->start();
   cleaner_->start();
@@ -478,6 +485,7 @@ void BrokerSide::close(std::function<void()> done) {
 
 void BrokerSide::close_logs(std::function<void()> done) {
   group_lag_->close();
+  lag_recorder_->close();
   // Each lane runs these before the tasks of the next step.
   shares_->close();
   dead_letters_->close();

@@ -13,6 +13,7 @@
 #include "api/services.h"
 #include "coordinator/group/driver/group_coordinator.h"
 #include "coordinator/group/lag/group_lag.h"
+#include "coordinator/group/lag/lag_recorder.h"
 #include "coordinator/share/driver/share_coordinator.h"
 #include "coordinator/share/driver/state_client.h"
 #include "coordinator/transaction/driver/transaction_coordinator.h"
@@ -74,6 +75,7 @@ class BrokerSide final : public ImageSubscriber {
   const share::DeadLetterSender& dead_letters() const { return *dead_letters_; }
   TierSide* tier() { return tier_.get(); }  // null: tiered storage is off
   GroupLag& group_lag() { return *group_lag_; }
+  LagRecorder& lag_recorder() { return *lag_recorder_; }
   Partitions& partitions() { return *partitions_; }
   const DataDirectories& directories() const { return *directories_; }
   const ports::UnknownLogsPort& unknown_logs() const { return *strays_; }
@@ -132,6 +134,7 @@ class BrokerSide final : public ImageSubscriber {
   std::unique_ptr<delivery::Shares> shares_;
   std::unique_ptr<GroupCoordinator> groups_;
   std::unique_ptr<GroupLag> group_lag_;
+  std::unique_ptr<LagRecorder> lag_recorder_;
   std::unique_ptr<TransactionCoordinator> transactions_;
   std::unique_ptr<BrokerLifecycleDriver> lifecycle_;
   std::unique_ptr<DirectoryReports> reports_;

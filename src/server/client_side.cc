@@ -297,6 +297,11 @@ metrics::ConnectionSample ClientSide::sample(size_t lane) const {
   return into;
 }
 
+std::vector<ports::ClientSample> ClientSide::sample_clients(size_t lane) const {
+  const Table& table = lanes_[lane]->clients;
+  return table ? table->sample_clients() : std::vector<ports::ClientSample>();
+}
+
 void ClientSide::close(io::Task done) {
   static constexpr Duration kMaxSendAtClose = std::chrono::milliseconds(100);
   listeners_.clear();

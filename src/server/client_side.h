@@ -47,6 +47,7 @@ class ClientSide {
   quota::QuotaUpdater& quotas() { return quotas_; }
   // What a lane's connections did; call it on that lane.
   metrics::ConnectionSample sample(size_t lane) const;
+  std::vector<ports::ClientSample> sample_clients(size_t lane) const;  // likewise; of the broker listeners
   // Stops listening and closes all connections; `done` on the control lane.
   void close(io::Task done);
 

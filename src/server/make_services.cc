@@ -1,7 +1,9 @@
 #include "server/make_services.h"
 
+#include "base/json/json.h"
 #include "controller/status/controller_status.h"
 #include "metadata/backup/node_backup.h"
+#include "metadata/topic_access.h"
 #include "server/coordinator_options.h"
 #include "telemetry/driver/collector.h"
 
@@ -19,9 +21,24 @@ admin::NodeReports::Writer backup_report(const ReportParts& parts) {
   return [backup = std::move(backup)] { return encode_backup(backup); };
 }
 
+admin::NodeReports::Writer lag_report(const ReportParts& parts, const ports::ReportRequest& request) {
+  ASSERT(parts.broker, "only broker listeners accept requests for the lag");
+  return [history = parts.broker->lag_recorder().history(),
+          now = parts.services.runtime.control_lane().clock().now(), request] {
+    const auto is_visible = [&](std::string_view topic) {
+      return !request.topic_access || request.topic_access->describe(topic);
+    };
+    json::Array points;
+    for (const auto& [at, lag] : history->of(request.group, is_visible))
+      points.push_back(json::Object{{"age_ms", to_ms(now - at)}, {"lag", json::or_null(lag)}});
+    return json::serialize(json::Object{{"points", std::move(points)}});
+  };
+}
+
 Result<admin::NodeReports::Writer> controller_report(const ReportParts& parts,
                                                      const ports::ReportRequest& request) {
   if (request.kind == ReportKind::kMetadataBackup) return backup_report(parts);
+  if (request.kind == ReportKind::kLagHistory) return lag_report(parts, request);
   if (!parts.controller) return fail(ErrorCode::kNotLeaderOrFollower);
   if (request.kind == ReportKind::kControllerStatus) {
     auto status = parts.controller->status();
@@ -98,7 +115,8 @@ std::unique_ptr<admin::NodeReports> make_reports(const ReportParts& parts, const
                      std::bind_front(&admin::StorageService::survey, &storage)},
           .controller =
               [parts](const ports::ReportRequest& request) { return controller_report(parts, request); },
-          .traffic = [parts](size_t lane) { return lane_traffic(parts, lane); }});
+          .traffic = [parts](size_t lane) { return lane_traffic(parts, lane); },
+          .clients = [parts](size_t lane) { return parts.clients.sample_clients(lane); }});
 }
 
 std::unique_ptr<admin::StorageService> make_storage_service(const ReportParts& parts,

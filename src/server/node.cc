@@ -386,6 +386,7 @@ void Node::Core::running() {
                 *controller_peers_, *storage_service_});
   storage_service_->start();
   if (broker_) broker_->start_upkeep();
+  if (broker_) reports_->record_traffic();
   if (events_.on_running) events_.on_running();
 }
 

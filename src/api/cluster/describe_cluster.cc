@@ -78,6 +78,24 @@ void wait_for_cluster(Services& services, Call call) {
   });
 }
 
+void handle_report_request(Services& services, Call call, const DescribeClusterRequest& request) {
+  using enum ReportKind;
+  ports::ReportRequest report{ReportKind{request.report}};
+  if (report.kind == kLagHistory) {
+    if (!require(services, call, AclOperation::kDescribe, ResourceType::kGroup, request.report_group)) return;
+    report.group = request.report_group;
+    report.topic_access = Access(services, call).visible_topics();
+  } else {
+    // A backup has the credentials, so it needs the same permission as fetching the metadata log.
+    const auto operation =
+        report.kind == kMetadataBackup ? AclOperation::kClusterAction : AclOperation::kDescribe;
+    if (!require(services, call, operation, ResourceType::kCluster, kClusterResource)) return;
+  }
+  reply_with_report<DescribeClusterResponse>(
+      services, std::move(call), report,
+      {kHealth, kTraffic, kMetadataBackup, kClients, kTrafficHistory, kLagHistory});
+}
+
 }  // namespace
 
 void handle_broker_describe_cluster(Services& services, Call call) {
@@ -86,16 +104,7 @@ void handle_broker_describe_cluster(Services& services, Call call) {
   if (const Status fits = check(*request, call.version(), EndpointType::kBroker); !fits)
     return call.refuse_whole(fits.error());
   if (request->storage.action != 0) return handle_storage_request(services, std::move(call), *request);
-  if (request->report != 0) {
-    // A backup has the credentials, so it needs the same permission as fetching the metadata log.
-    const bool is_backup = ReportKind{request->report} == ReportKind::kMetadataBackup;
-    if (!require(services, call, is_backup ? AclOperation::kClusterAction : AclOperation::kDescribe,
-                 ResourceType::kCluster, kClusterResource))
-      return;
-    return reply_with_report<DescribeClusterResponse>(
-        services, std::move(call), {ReportKind{request->report}},
-        {ReportKind::kHealth, ReportKind::kTraffic, ReportKind::kMetadataBackup});
-  }
+  if (request->report != 0) return handle_report_request(services, std::move(call), *request);
   DescribeClusterResponse response;
   std::vector<BrokerId> unfenced;
   services.image(call.lane()).brokers().for_each([&](BrokerId id, const BrokerRegistration& broker) {
