@@ -2,10 +2,10 @@
 #include <gtest/gtest.h>
 
 #include "admin/health/test_clusters.h"
-#include "cli/operate/drain_step.h"
 #include "cli/operate/election_scope.h"
 #include "cli/operate/voter_change.h"
 #include "client/admin/throttles.h"
+#include "client/operate/drain_step.h"
 
 namespace moldau::cli {
 namespace {

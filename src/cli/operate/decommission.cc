@@ -4,12 +4,11 @@
 
 #include <utility>
 
-#include "cli/operate/drain_step.h"
-#include "cli/operate/healing_exclusion.h"
-#include "cli/operate/survey.h"
 #include "client/admin/throttles.h"
 #include "client/admin/transfer.h"
-#include "protocol/messages/unregister_broker.h"
+#include "client/operate/drain.h"
+#include "client/operate/healing_exclusion.h"
+#include "client/operate/survey.h"
 
 namespace moldau::cli {
 namespace {
@@ -32,9 +31,9 @@ class Decommission {
                         options_.broker));
       if (options_.dry_run) return print_result("dry run: nothing was changed", step.moves);
       if (step.kind == kFinished)
-        end_healing_exclusion(session_, options_.broker);
+        end_healing_exclusion(cluster_, options_.broker, warn_);
       else if (first)
-        exclude_from_healing(session_, options_.broker);
+        exclude_from_healing(cluster_, options_.broker, warn_);
       if (step.kind == kStartMoves) {
         TRY(start_moves(step.moves));
         continue;
@@ -68,21 +67,14 @@ class Decommission {
     return state;
   }
 
-  // A reassignment that completes during a survey can show its old and new replicas together. A plan made from that would
-  // raise the replication factor, or fail for lack of brokers. So two surveys in a row must agree on new moves and on errors.
   Result<DrainStep> settled_step(bool first) {
-    for (std::optional<Result<DrainStep>> previous;; first = false) {
-      TRY_ASSIGN(const health::ClusterState state, survey(first));
-      if (first && state.quorum.voter(options_.broker))
+    return settled_drain_step(options_.broker, [&] {
+      Result<health::ClusterState> state = survey(first);
+      if (std::exchange(first, false) && state && state->quorum.voter(options_.broker))
         session_.warn(fmt::format("node {0} is also a voter, and stays one until `moldau quorum remove {0}`",
                                   options_.broker));
-      Result<DrainStep> step = next_drain_step(state, options_.broker);
-      if (step && step->moves.empty()) return step;
-      if (previous && previous->has_value() == step.has_value() &&
-          (!step || (*previous)->moves == step->moves))
-        return step;
-      previous = std::move(step);
-    }
+      return state;
+    });
   }
 
   void report(std::string line) {
@@ -91,23 +83,15 @@ class Decommission {
   }
 
   Status start_moves(const std::vector<Move>& moves) {
-    std::vector<ReassignmentWish> targets;
-    targets.reserve(moves.size());
-    for (const Move& move : moves) targets.push_back({move.topic, move.partition, move.replicas});
-    TRY(throttle(targets));
-    TRY_ASSIGN(const auto results, alter_reassignments(cluster_, targets, true));
-    for (const ReassignmentAnswer& result : results)
-      if (result.error != ErrorCode::kNone &&
-          result.error != ErrorCode::kUnknownTopicOrPartition)  // deleted meanwhile
-        return fail(ErrorCode::kInvalidReplicaAssignment,
-                    result.message + " (moves that have started go on)");
+    TRY(start_drain_moves(cluster_, moves, options_.throttle));
+    throttled_ = options_.throttle != 0;
     started_.insert(started_.end(), moves.begin(), moves.end());
     report(fmt::format("moving {} replicas off broker {}", moves.size(), options_.broker));
     return {};
   }
 
   Status await_moves(const DrainStep& step) {
-    if (!throttled_) TRY(throttle({}));  // moves of an earlier run get this run's rate
+    if (!throttled_) TRY(throttle_running_moves());  // moves of an earlier run get this run's rate
     if (step.stopped_destination)
       report(
           fmt::format("waiting for broker {}, which is down. If it will not return, undo its moves with "
@@ -118,10 +102,10 @@ class Decommission {
     return {};
   }
 
-  Status throttle(std::span<const ReassignmentWish> targets) {
+  Status throttle_running_moves() {
     if (options_.throttle == 0) return {};
     throttled_ = true;
-    return set_throttles(cluster_, targets, options_.throttle);
+    return set_throttles(cluster_, {}, options_.throttle);
   }
 
   // With --throttle it also removes the throttle of an earlier run that was interrupted.
@@ -135,13 +119,7 @@ class Decommission {
   }
 
   Status unregister() {
-    TRY_ASSIGN(const auto reply,
-               cluster_.ask(protocol::UnregisterBrokerRequest{.broker_id = options_.broker}));
-    const auto error = static_cast<ErrorCode>(reply->error_code);
-    if (error != ErrorCode::kNone && error != ErrorCode::kBrokerIdNotRegistered)
-      return std::unexpected(
-          answer_error(fmt::format("broker {}", options_.broker), reply->error_code, reply->error_message));
-    end_healing_exclusion(session_, options_.broker);
+    TRY(unregister_drained(cluster_, options_.broker, warn_));
     return print_result("unregistered", started_);
   }
 
@@ -156,6 +134,7 @@ class Decommission {
   Session& session_;
   Cluster& cluster_;
   const DecommissionOptions& options_;
+  const Warn warn_ = [this](const std::string& line) { session_.warn(line); };
   std::vector<Move> started_;
   std::string reported_;
   bool throttled_ = false, removed_throttle_ = false;

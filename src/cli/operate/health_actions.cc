@@ -5,8 +5,8 @@
 #include <ostream>
 
 #include "admin/health/verdict.h"
-#include "cli/operate/survey.h"
 #include "cli/storage/storage_nodes.h"
+#include "client/operate/survey.h"
 
 namespace moldau::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "cli/endpoints.h"
-#include "cli/operate/survey.h"
 #include "cli/operate/voter_change.h"
+#include "client/operate/survey.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/add_raft_voter.h"
 #include "protocol/messages/describe_quorum.h"

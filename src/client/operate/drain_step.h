@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "admin/health/cluster_state.h"
-#include "cli/client_names.h"
 #include "client/admin/reassign_plan.h"
 #include "client/admin/reassignments.h"
+#include "client/cluster.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct DrainStep {
   enum class Kind : uint8_t {
@@ -29,4 +29,4 @@ struct DrainStep {
 // LEADER_NOT_AVAILABLE: a partition has no leader, and an unclean election could replace its data with an empty log.
 Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t broker);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

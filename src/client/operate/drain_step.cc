@@ -1,8 +1,8 @@
-#include "cli/operate/drain_step.h"
+#include "client/operate/drain_step.h"
 
 #include <fmt/format.h>
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // With the replicas that each partition has once its reassignment is complete.
@@ -52,4 +52,4 @@ Result<DrainStep> next_drain_step(const health::ClusterState& state, int32_t bro
   return step;
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

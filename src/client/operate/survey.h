@@ -7,9 +7,9 @@
 #include <set>
 
 #include "admin/health/cluster_state.h"
-#include "cli/client_names.h"
+#include "client/cluster.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 
 struct QuorumSurvey {
   health::QuorumView view;       // confirmed
@@ -20,4 +20,4 @@ struct QuorumSurvey {
 Result<QuorumSurvey> survey_quorum(Cluster& cluster);
 Result<health::ClusterState> survey_cluster(Cluster& cluster);
 
-}  // namespace moldau::cli
+}  // namespace moldau::client

@@ -1,4 +1,4 @@
-#include "cli/operate/survey.h"
+#include "client/operate/survey.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 #include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/list_partition_reassignments.h"
 
-namespace moldau::cli {
+namespace moldau::client {
 namespace {
 
 // Followers of an idle metadata log fetch every 500 ms.
@@ -250,4 +250,4 @@ Result<health::ClusterState> survey_cluster(Cluster& cluster) {
   return StateReader(cluster, *source, quorum).read();
 }
 
-}  // namespace moldau::cli
+}  // namespace moldau::client
