@@ -12,10 +12,9 @@
 
 #include "cli/command_line.h"
 #include "cli/usage/sizes.h"
+#include "client/access/quotas.h"
 #include "config/suggestion.h"
 #include "io/ip_address.h"
-#include "protocol/messages/alter_client_quotas.h"
-#include "protocol/messages/describe_client_quotas.h"
 #include "security/quota/client_quota.h"
 
 namespace moldau::cli {
@@ -23,9 +22,6 @@ namespace {
 
 constexpr std::array<std::string_view, 3> kEntityTypes = {kQuotaUser, kQuotaClientId, kQuotaIp};
 constexpr std::string_view kDefaultName = "<default>";
-
-using StoredQuotas = std::map<QuotaEntity, std::map<std::string, double, std::less<>>>;
-using Changes = std::vector<protocol::AlterClientQuotasRequest::OpData>;
 
 struct QuotaOptions {
   QuotaEntity entity;
@@ -56,28 +52,6 @@ Status check_key(const QuotaEntity& entity, std::string_view key) {
   return invalid_request(fmt::format("{} is not a quota of {}; use {}{}", key, entity_text(entity),
                                      fmt::join(keys, ", "),
                                      config::did_you_mean(key, config::Words(keys.begin(), keys.end()))));
-}
-
-// The entities that have all parts of `filter`.
-Result<StoredQuotas> read_quotas(Cluster& cluster, const QuotaEntity& filter) {
-  protocol::DescribeClientQuotasRequest request;
-  for (const auto& [type, name] : filter) {
-    auto& component = request.components.emplace_back();
-    component.entity_type = type;
-    component.match_type = name ? 0 : 1;  // exact, or the default
-    component.match = name;
-  }
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error("the quotas", reply->error_code, reply->error_message));
-  StoredQuotas stored;
-  if (!reply->entries) return stored;
-  for (const auto& entry : *reply->entries) {
-    QuotaEntity entity;
-    for (const auto& part : entry.entity) entity[std::string(part.entity_type)] = part.entity_name;
-    for (const auto& value : entry.values) stored[entity][std::string(value.key)] = value.value;
-  }
-  return stored;
 }
 
 Table quota_table() {
@@ -141,17 +115,9 @@ Status describe_quotas(Session& session, const QuotaOptions& options) {
   return {};
 }
 
-Status alter_quotas(Session& session, const QuotaOptions& options, const Changes& changes) {
-  protocol::AlterClientQuotasRequest request;
-  request.validate_only = options.dry_run;
-  auto& entry = request.entries.emplace_back();
-  for (const auto& [type, name] : options.entity) entry.entity.push_back({type, name});
-  entry.ops = changes;
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
+Status alter_quotas(Session& session, const QuotaOptions& options, const QuotaOperations& changes) {
   const std::string entity = entity_text(options.entity);
-  for (const auto& result : reply->entries)
-    if (result.error_code != 0)
-      return std::unexpected(answer_error(entity, result.error_code, result.error_message));
+  TRY(change_quotas(session.cluster, {options.entity, changes, options.dry_run}, entity));
   for (const auto& change : changes) {
     session.out << fmt::format("{} of {} {} {}.\n", change.key, entity, options.dry_run ? "can be" : "is",
                                change.remove ? "deleted" : fmt::format("set to {}", change.value));
@@ -162,7 +128,7 @@ Status alter_quotas(Session& session, const QuotaOptions& options, const Changes
 
 Status set_quotas(Session& session, const QuotaOptions& options) {
   TRY(require_entity(options.entity));
-  Changes changes;
+  QuotaOperations changes;
   for (const std::string& argument : options.arguments) {
     TRY_ASSIGN(const auto pair, split_pair("the quota", argument));
     const auto [key, text] = pair;
@@ -191,7 +157,7 @@ Status delete_quotas(Session& session, const QuotaOptions& options) {
       return invalid_request(fmt::format("{} has no {}", entity_text(options.entity), key));
   }
   if (values.empty()) return invalid_request(fmt::format("{} has no quota", entity_text(options.entity)));
-  Changes changes;
+  QuotaOperations changes;
   for (const auto& [key, value] : values) {
     if (options.arguments.empty() || std::ranges::count(options.arguments, key) > 0)
       changes.push_back({key, 0, true});

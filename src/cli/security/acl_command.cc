@@ -9,42 +9,16 @@
 #include "cli/security/acl_selection.h"
 #include "cli/security/option_checks.h"
 #include "cli/security/security_commands.h"
-#include "protocol/messages/create_acls.h"
-#include "protocol/messages/delete_acls.h"
-#include "protocol/messages/describe_acls.h"
+#include "client/access/acls.h"
 #include "security/authorizer/host_pattern.h"
 
 namespace moldau::cli {
 namespace {
 
-using AclSet = std::set<StandardAcl>;
-
 struct AclOptions {
   AclSelection selection;
   bool dry_run = false, yes = false;
 };
-
-// The command line was valid, so a broker's INVALID_REQUEST must not give the exit code of a wrong use.
-Error acl_error(std::string_view subject, int16_t code, const std::optional<std::string_view>& message) {
-  Error error = answer_error(subject, code, message);
-  if (error.code == ErrorCode::kSecurityDisabled) error.message += " Set authorizer.class.name on all nodes.";
-  if (error.code == ErrorCode::kInvalidRequest) error.code = ErrorCode::kPolicyViolation;
-  return error;
-}
-
-template <class Fields>
-Fields filter_fields(const AclFilter& f) {
-  return {f.resource_type, f.resource_name, f.pattern_type,   f.principal,
-          f.host,          f.operation,     f.permission_type};
-}
-
-template <class Resource, class Entry>
-StandardAcl acl_from(const Resource& resource, const Entry& entry) {
-  return {resource.resource_type,  std::string(resource.resource_name),
-          resource.pattern_type,   std::string(entry.principal),
-          std::string(entry.host), entry.operation,
-          entry.permission_type};
-}
 
 void print_acls(Session& session, const AclSet& acls) {
   Table table{
@@ -59,30 +33,10 @@ void print_acls(Session& session, const AclSet& acls) {
   print(session.out, session.format, table);
 }
 
-Result<AclSet> find_acls(Cluster& cluster, const std::vector<AclFilter>& filters) {
-  AclSet found;
-  for (const AclFilter& filter : filters) {
-    TRY_ASSIGN(const auto reply, cluster.ask(filter_fields<protocol::DescribeAclsRequest>(filter)));
-    if (reply->error_code != 0)
-      return std::unexpected(acl_error("cannot list ACLs", reply->error_code, reply->error_message));
-    for (const auto& resource : reply->resources)
-      for (const auto& entry : resource.acls) found.insert(acl_from(resource, entry));
-  }
-  return found;
-}
-
-// So that the next command finds the change on this broker. Gives up silently, as the change itself has succeeded.
-void wait_until_listed(Cluster& cluster, const AclSet& changed, bool exists) {
-  if (changed.empty()) return;
-  const StandardAcl& a = *changed.begin();  // a request's records are published together
-  const AclFilter filter{a.resource_type, a.resource_name, a.pattern_type,   a.principal,
-                         a.host,          a.operation,     a.permission_type};
-  for (Retry retry(cluster, cluster.short_timeout());;) {
-    const auto found = find_acls(cluster, {filter});
-    if (!found || found->empty() != exists ||
-        !retry.again(ErrorCode::kUnknownTopicOrPartition, "the broker to apply the change"))
-      return;
-  }
+Result<AclSet> with_failures_printed(Session& session, Result<AclChanges> result) {
+  TRY_ASSIGN(AclChanges changes, std::move(result));
+  for (const Error& failure : changes.failures) session.failed(failure);
+  return std::move(changes.done);
 }
 
 Status run_acl_list(Session& session, const AclSelection& selection) {
@@ -116,45 +70,9 @@ Status run_acl_add(Session& session, const AclOptions& options) {
     session.note_dry_run();
     return {};
   }
-  protocol::CreateAclsRequest request;
-  for (const StandardAcl& a : acls)
-    request.creations.push_back({a.resource_type, a.resource_name, a.pattern_type, a.principal, a.host,
-                                 a.operation, a.permission_type});
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
-  if (reply->results.size() != acls.size())
-    return fail(ErrorCode::kUnknownServerError, "the CreateAcls response lacks results");
-  AclSet added;
-  for (size_t i = 0; i < acls.size(); ++i) {
-    const auto& result = reply->results[i];
-    if (result.error_code == 0)
-      added.insert(acls[i]);
-    else
-      session.failed(acl_error(acl_text(acls[i]), result.error_code, result.error_message));
-  }
-  wait_until_listed(session.cluster, added, true);
+  TRY_ASSIGN(const AclSet added, with_failures_printed(session, create_acls(session.cluster, acls)));
   if (!added.empty() || session.format == Format::kJson) print_acls(session, added);
   return {};
-}
-
-Result<AclSet> delete_acls(Session& session, const std::vector<AclFilter>& filters) {
-  protocol::DeleteAclsRequest request;
-  for (const AclFilter& filter : filters)
-    request.filters.push_back(filter_fields<protocol::DeleteAclsRequest::DeleteAclsFilter>(filter));
-  TRY_ASSIGN(const auto reply, session.cluster.ask(request));
-  AclSet removed;
-  std::set<int16_t> reported;  // an error of the whole request is repeated for each filter
-  for (const auto& result : reply->filter_results) {
-    if (result.error_code != 0 && reported.insert(result.error_code).second)
-      session.failed(acl_error("cannot remove ACLs", result.error_code, result.error_message));
-    for (const auto& match : result.matching_acls) {
-      if (match.error_code == 0)
-        removed.insert(acl_from(match, match));
-      else
-        session.failed(acl_error(acl_text(acl_from(match, match)), match.error_code, match.error_message));
-    }
-  }
-  wait_until_listed(session.cluster, removed, false);
-  return removed;
 }
 
 Status run_acl_remove(Session& session, const AclOptions& options) {
@@ -166,7 +84,8 @@ Status run_acl_remove(Session& session, const AclOptions& options) {
       return fail(ErrorCode::kPolicyViolation, "cancelled; no ACL was removed");
   }
   TRY_ASSIGN(const AclSet removed,
-             options.dry_run ? find_acls(session.cluster, filters) : delete_acls(session, filters));
+             options.dry_run ? find_acls(session.cluster, filters)
+                             : with_failures_printed(session, delete_acls(session.cluster, filters)));
   if (!removed.empty() || session.format == Format::kJson) print_acls(session, removed);
   if (removed.empty() && session.exit_code == kDone)
     session.warn(

@@ -9,18 +9,12 @@
 #include "cli/security/option_checks.h"
 #include "cli/security/password_input.h"
 #include "cli/security/security_commands.h"
-#include "io/posix/posix_sources.h"
-#include "protocol/messages/alter_user_scram_credentials.h"
-#include "protocol/messages/describe_user_scram_credentials.h"
-#include "security/sasl/scram_keys.h"
-#include "security/sasl/scram_salt.h"
+#include "client/access/users.h"
 
 namespace moldau::cli {
 namespace {
 
 using sasl::ScramMechanism;
-using Credentials = std::map<ScramMechanism, int32_t>;  // the iterations
-using Users = std::map<std::string, Credentials>;
 
 struct UserOptions {
   std::vector<std::string> names;
@@ -32,51 +26,6 @@ struct UserOptions {
     return {sasl::kScramMechanisms.begin(), sasl::kScramMechanisms.end()};
   }
 };
-
-// Without names: all users. A named user without credentials is left out.
-Result<Users> find_users(Cluster& cluster, const std::set<std::string>& names) {
-  protocol::DescribeUserScramCredentialsRequest request;
-  request.users.emplace();
-  for (const std::string& name : names) request.users->push_back({name});
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
-  if (reply->error_code != 0)
-    return std::unexpected(answer_error("cannot describe users", reply->error_code, reply->error_message));
-  Users users;
-  for (const auto& result : reply->results) {
-    if (result.error_code != 0 && static_cast<ErrorCode>(result.error_code) != ErrorCode::kResourceNotFound)
-      return std::unexpected(
-          answer_error(fmt::format("user {}", result.user), result.error_code, result.error_message));
-    for (const auto& info : result.credential_infos)
-      if (const auto mechanism = sasl::scram_mechanism_of_type(info.mechanism))
-        users[std::string(result.user)][*mechanism] = info.iterations;
-  }
-  return users;
-}
-
-// The user's credentials, once this broker shows a change or the short timeout is over. Empty if they cannot be described.
-template <class Predicate>
-Credentials wait_for_credentials(Cluster& cluster, const std::string& name, const Predicate& shows_change) {
-  for (Retry retry(cluster, cluster.short_timeout());;) {
-    auto users = find_users(cluster, {name});
-    if (!users) return {};
-    const Credentials& now = (*users)[name];
-    if (shows_change(now) ||
-        !retry.again(ErrorCode::kUnknownTopicOrPartition, "the broker to apply the change"))
-      return now;
-  }
-}
-
-// A request can change only one credential of a user.
-Status alter_credential(Cluster& cluster, const std::string& name, ScramMechanism mechanism,
-                        const protocol::AlterUserScramCredentialsRequest& request) {
-  TRY_ASSIGN(const auto reply, cluster.ask(request));
-  if (reply->results.empty())
-    return fail(ErrorCode::kUnknownServerError, "the AlterUserScramCredentials response lacks user " + name);
-  const auto& result = reply->results.front();
-  if (result.error_code == 0) return {};
-  return std::unexpected(answer_error(fmt::format("user {}, {}", name, sasl::name_of(mechanism)),
-                                      result.error_code, result.error_message));
-}
 
 void print_credentials(Session& session, const Users& users) {
   Table table{"credentials", {"user", "mechanism", "iterations"}, {}};
@@ -120,12 +69,8 @@ Status run_user_set(Session& session, const UserOptions& options) {
   TRY_ASSIGN(const std::string password, read_new_password(session, options.password_file));
   Credentials changed;
   for (const ScramMechanism mechanism : options.mechanisms()) {
-    const std::string salt = sasl::scram_salt(io::PosixRandom().uuid().text());
-    const std::string salted = sasl::salted_password(mechanism, password, salt, options.iterations);
-    protocol::AlterUserScramCredentialsRequest request;
-    request.upsertions.push_back(
-        {name, static_cast<int8_t>(mechanism), options.iterations, as_bytes(salt), as_bytes(salted)});
-    if (const Status done = alter_credential(session.cluster, name, mechanism, request); !done) {
+    if (const Status done = set_credential(session.cluster, name, mechanism, password, options.iterations);
+        !done) {
       session.failed(done.error());
       break;
     }
@@ -147,9 +92,7 @@ Status run_user_delete(Session& session, const UserOptions& options) {
   for (const std::string& name : std::set<std::string>(options.names.begin(), options.names.end())) {
     size_t missing = 0, deleted = 0;
     for (const ScramMechanism mechanism : mechanisms) {
-      protocol::AlterUserScramCredentialsRequest request;
-      request.deletions.push_back({name, static_cast<int8_t>(mechanism)});
-      const Status done = alter_credential(session.cluster, name, mechanism, request);
+      const Status done = delete_credential(session.cluster, name, mechanism);
       if (done) {
         ++deleted;
         table.rows.push_back({name, sasl::name_of(mechanism)});
