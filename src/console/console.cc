@@ -8,6 +8,8 @@
 #include "console/api/input.h"
 #include "console/assets/assets.h"
 #include "console/gate/responses.h"
+#include "metadata/cluster_image.h"
+#include "security/sasl/scram_keys.h"
 
 namespace moldau::console {
 namespace {
@@ -66,6 +68,15 @@ Result<Identity> read_credentials(std::string_view body) {
 
 Identity identity_of(const Login& login) {
   return {login.user, login.password, login.mechanism};
+}
+
+// Nothing if the user has no such credential. Empty for PLAIN, whose passwords are not in the metadata.
+std::optional<std::string> credential_hash(const Identity& identity, const ClusterView& view) {
+  const auto mechanism = sasl::scram_mechanism_named(identity.mechanism);
+  if (!mechanism) return "";
+  const auto* stored = view.image->security().scram_credential(std::to_underlying(*mechanism), identity.user);
+  if (!stored) return std::nullopt;
+  return sasl::scram_hash(*mechanism, stored->stored_key);
 }
 
 }  // namespace
@@ -145,8 +156,7 @@ Console::Admission Console::admit_call(const http::Request& request, const Route
   Admitted admitted{&route, std::move(*view), std::nullopt,
                     restriction(is_local(request.head, request.peer), needs_login, options_.guards)};
   const std::string_view token = bearer_token(request.head);
-  if (const Login* login = needs_login ? sessions_.use(token, lane_.clock().now()) : nullptr)
-    admitted.identity = identity_of(*login);
+  if (needs_login) admitted.identity = use_session(token, admitted.view);
 
   if (route.path == kSessionPath && route.method == "GET") return admitted;
   if (route.path == kSessionPath && route.method == "POST") {
@@ -175,7 +185,7 @@ void Console::handle(http::Request request, Done done) {
   if (route->path != kSessionPath)
     return run_handler(std::move(request), std::move(*admitted), std::move(done));
   if (route->method == "GET") return done(describe_session(*admitted));
-  if (route->method == "POST") return log_in(request.body, std::move(admitted->view.target), std::move(done));
+  if (route->method == "POST") return log_in(request.body, std::move(admitted->view), std::move(done));
   end_session(bearer_token(request.head));
   done(api_response(R"({"warnings":[]})"));
 }
@@ -235,30 +245,42 @@ http::Response Console::describe_session(const Admitted& admitted) const {
       {"restriction", json::or_null(admitted.restriction)}}));
 }
 
-void Console::log_in(const std::string& body, Target target, Done done) {
+void Console::log_in(const std::string& body, ClusterView view, Done done) {
   auto credentials = read_credentials(body);
   if (!credentials) return done(api_error(credentials.error()));
   if (logins_ >= kMaxLogins) return done(refusal(429, "Too many logins are under way. Try again."));
   ++logins_;
+  Target target = view.target;
   clients_.log_in(std::move(target), std::move(credentials->user), std::move(credentials->password),
-                  [this, done = std::move(done)](Result<Identity> identity) mutable {
+                  [this, view = std::move(view), done = std::move(done)](Result<Identity> identity) mutable {
                     --logins_;
                     if (!identity) return done(api_error(identity.error()));
-                    const auto token = start_session(*identity);
+                    const auto token = start_session(*identity, view);
                     done(token ? api_response(json::serialize(json::Object{{"token", *token}}))
                                : api_error(token.error()));
                   });
 }
 
-Result<std::string> Console::start_session(const Identity& identity) {
+Result<std::string> Console::start_session(const Identity& identity, const ClusterView& view) {
   std::string token;
   for (int part = 0; part < 4; ++part) token += fmt::format("{:016x}", runtime_.random().next());
-  const Status added =
-      sessions_.add(token, {identity.user, identity.password, identity.mechanism}, lane_.clock().now());
+  const Status added = sessions_.add(
+      token,
+      {identity.user, identity.password, identity.mechanism, credential_hash(identity, view).value_or("")},
+      lane_.clock().now());
   on_sessions_changed();
   if (added) return token;
   clients_.forget(identity);
   return std::unexpected(added.error());
+}
+
+std::optional<Identity> Console::use_session(std::string_view token, const ClusterView& view) {
+  const Login* login = sessions_.use(token, lane_.clock().now());
+  if (!login) return std::nullopt;
+  Identity identity = identity_of(*login);
+  if (credential_hash(identity, view) == login->credential) return identity;
+  end_session(token);
+  return std::nullopt;
 }
 
 void Console::end_session(std::string_view token) {

@@ -4,6 +4,7 @@
 // 2. Handlers run on the threads of Clients, and their JSON is parsed and written there. Only a login, of at most
 //    kMaxLoginBytes, is parsed on the lane.
 // 3. There is a timer only while there are sessions.
+// 4. A SCRAM session is valid only while this node's image has the credential that it had before the login.
 //
 // Owner: the admin lane.
 #pragma once
@@ -64,8 +65,9 @@ class Console final : public http::Handler {
   void serve_asset(const http::RequestHead& head, Done done);
   void run_handler(http::Request request, Admitted admitted, Done done);
   http::Response describe_session(const Admitted& admitted) const;
-  void log_in(const std::string& body, Target target, Done done);
-  Result<std::string> start_session(const Identity& identity);
+  void log_in(const std::string& body, ClusterView view, Done done);
+  Result<std::string> start_session(const Identity& identity, const ClusterView& view);
+  std::optional<Identity> use_session(std::string_view token, const ClusterView& view);
   void end_session(std::string_view token);
   void on_sessions_changed();
 

@@ -16,6 +16,7 @@ namespace moldau::console {
 
 struct Login {
   std::string user, password, mechanism;
+  std::string credential = {};  // a hash of the stored SCRAM credential at the login
   bool operator==(const Login&) const = default;
 };
 
