@@ -1,6 +1,7 @@
 #include "console/routes.h"
 
 #include "console/api/handlers.h"
+#include "console/api/history/handlers.h"
 
 namespace moldau::console {
 namespace {
@@ -14,6 +15,8 @@ constexpr Route kRoutes[] = {
     {"GET", "/cluster", get_cluster},
     {"GET", "/health", get_health},
     {"GET", "/traffic", get_traffic},
+    {"GET", "/traffic/history", get_traffic_history},
+    {"GET", "/group/history", get_lag_history},
     {"GET", "/topics", list_topics},
     {"POST", "/topics", create_topic, kRestricted},
     {"GET", "/topics/{topic}", get_topic},

@@ -1,0 +1,36 @@
+// Requests reports (protocol/reports.h) from brokers. Only nodes that have registered for a report are sent its request.
+#pragma once
+#include <functional>
+
+#include "console/api/call.h"
+#include "console/api/warnings.h"
+#include "metadata/cluster_image.h"
+#include "protocol/messages/describe_cluster.h"
+#include "protocol/reports.h"
+
+namespace moldau::console {
+
+// `level` is of moldau.version.
+bool announces_reports(const FeatureRanges& features, int16_t level = kMoldauVersionWithReports);
+bool broker_reports(const ClusterImage& image, BrokerId id, int16_t level = kMoldauVersionWithReports);
+std::unexpected<Error> lacks_report(std::string_view node, std::string_view subject);
+std::unexpected<Error> report_denied();
+Result<json::Object> parse_report(Bytes report);
+
+// The unfenced brokers. The first is the one that has just responded, which is this node if possible.
+Result<std::vector<BrokerId>> report_brokers(const Call& call);
+protocol::DescribeClusterRequest broker_report_request(ReportKind kind);
+// Each error but a denial on the cluster is BROKER_NOT_AVAILABLE.
+Result<json::Object> read_broker_report(
+    BrokerId broker, const Result<client::Reply<protocol::DescribeClusterResponse>>& reply);
+
+struct WantedReport {
+  ReportKind kind;
+  int16_t level;
+  std::string subject;  // for the warnings
+};
+// In the order of the unfenced brokers' ids. A broker without the report gets a warning.
+Status for_each_broker_report(const Call& call, const WantedReport& wanted, Warnings& warnings,
+                              const std::function<void(json::Object)>& take);
+
+}  // namespace moldau::console
