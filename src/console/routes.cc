@@ -1,5 +1,6 @@
 #include "console/routes.h"
 
+#include "console/api/brokers/handlers.h"
 #include "console/api/handlers.h"
 #include "console/api/history/handlers.h"
 
@@ -17,6 +18,13 @@ constexpr Route kRoutes[] = {
     {"GET", "/traffic", get_traffic},
     {"GET", "/traffic/history", get_traffic_history},
     {"GET", "/group/history", get_lag_history},
+    {"GET", "/brokers/{broker}", get_broker},
+    {"GET", "/brokers/{broker}/disks", list_disks},
+    {"GET", "/brokers/{broker}/clients", list_clients},
+    {"GET", "/brokers/{broker}/configs", get_broker_configs},
+    {"PATCH", "/brokers/{broker}/configs", alter_broker_configs, kRestricted},
+    {"GET", "/brokers/{broker}/decommission", get_decommission},
+    {"POST", "/brokers/{broker}/decommission", advance_decommission, kRestricted},
     {"GET", "/topics", list_topics},
     {"POST", "/topics", create_topic, kRestricted},
     {"GET", "/topics/{topic}", get_topic},

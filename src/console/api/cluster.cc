@@ -1,12 +1,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/cluster_metadata.h"
 #include "client/admin/disk_space.h"
 #include "console/api/handlers.h"
 #include "console/api/topic_lookup.h"
 #include "console/api/warnings.h"
+#include "metadata/cluster_image.h"
 #include "protocol/messages/describe_quorum.h"
 
 namespace moldau::console {
@@ -94,6 +96,7 @@ Result<json::Object> get_cluster(const Call& call) {
                       {"brokers", std::move(brokers)},
                       {"topics", counts.topics - counts.internal_topics},
                       {"partitions", counts.partitions},
+                      {"hides_topics", std::cmp_less(counts.topics, call.image.topics().size())},
                       {"quorum", std::move(quorum)},
                       {"warnings", warnings.to_json()}};
 }

@@ -24,9 +24,11 @@ Result<json::Object> create_topic(const Call& call);
 Result<json::Object> delete_topic(const Call& call);
 Result<json::Object> add_partitions(const Call& call);
 
-// topic_configs.cc
+// configs.cc
 Result<json::Object> get_topic_configs(const Call& call);
 Result<json::Object> alter_topic_configs(const Call& call);
+Result<json::Object> get_broker_configs(const Call& call);
+Result<json::Object> alter_broker_configs(const Call& call);
 
 // records.cc
 Result<json::Object> read_records(const Call& call);

@@ -58,6 +58,23 @@ json::Object broker_to_json(const protocol::DescribeClusterResponse::DescribeClu
           {"fenced", broker.is_fenced}};
 }
 
+Result<json::Object> broker_of_call(const Call& call) {
+  TRY_ASSIGN(const int64_t id, integer_parameter(call, "broker", {}));
+  TRY_ASSIGN(const auto registered, describe_registrations(call.cluster));
+  for (const auto& broker : registered->brokers)
+    if (broker.broker_id == id) return broker_to_json(broker);
+  return fail(ErrorCode::kResourceNotFound, fmt::format("Broker {} is not registered.", id));
+}
+
+Result<BrokerId> unfenced_broker_of_call(const Call& call) {
+  TRY_ASSIGN(const int64_t number, integer_parameter(call, "broker", {}));
+  const BrokerId id(static_cast<int32_t>(number));
+  TRY(call.cluster.learn_brokers());
+  if (call.cluster.brokers().contains(id)) return id;
+  TRY(broker_of_call(call));
+  return fail(ErrorCode::kBrokerNotAvailable, fmt::format("Broker {} is fenced.", number));
+}
+
 BrokerId responsive_broker(client::Cluster& cluster) {
   if (const auto address = cluster.reachable())
     for (const auto& [id, broker] : cluster.brokers())

@@ -53,6 +53,9 @@ Result<client::TopicInfo> topic_of_call(const Call& call);
 
 Result<client::Reply<protocol::DescribeClusterResponse>> describe_registrations(client::Cluster& cluster);
 json::Object broker_to_json(const protocol::DescribeClusterResponse::DescribeClusterBroker& broker);
+// The registered broker that the parameter `broker` names, as from broker_to_json().
+Result<json::Object> broker_of_call(const Call& call);
+Result<BrokerId> unfenced_broker_of_call(const Call& call);
 
 // The broker that has responded to the cluster's last Metadata request, if its id is known. Otherwise any unfenced one.
 BrokerId responsive_broker(client::Cluster& cluster);

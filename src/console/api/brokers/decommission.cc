@@ -1,0 +1,78 @@
+// The next step follows from the cluster's state, so the console keeps nothing between calls, and the command can take over.
+#include <fmt/format.h>
+
+#include <array>
+#include <utility>
+
+#include "client/operate/drain.h"
+#include "client/operate/survey.h"
+#include "console/api/brokers/handlers.h"
+#include "console/api/input.h"
+#include "console/api/warnings.h"
+
+namespace moldau::console {
+namespace {
+
+using client::DrainStep;
+
+std::string_view drain_step_name(const DrainStep& step) {
+  constexpr std::array kNames{"move", "await_moves", "await_stop", "unregister", "finished"};
+  return kNames.at(std::to_underlying(step.kind));
+}
+
+Result<int32_t> drained_broker(const Call& call) {
+  TRY_ASSIGN(const int64_t id, integer_parameter(call, "broker", {}));
+  return static_cast<int32_t>(id);
+}
+
+Result<DrainStep> find_drain_step(client::Cluster& cluster, int32_t broker) {
+  auto step = client::settled_drain_step(broker, [&] { return client::survey_cluster(cluster); });
+  if (step) return step;
+  const auto& [code, message] = step.error();
+  if (code == ErrorCode::kClusterAuthorizationFailed || code == ErrorCode::kTopicAuthorizationFailed)
+    return fail(code,
+                "You may not plan a decommissioning. That needs Describe on the cluster, and Describe and "
+                "DescribeConfigs on all topics.");
+  if (code == ErrorCode::kInvalidReplicationFactor)
+    return fail(code,
+                "Too few other brokers are running to take the replicas. Add a broker, or lower the "
+                "replication factor with a reassignment.");
+  return fail(code, fmt::format("Broker {} cannot be decommissioned now: {}.", broker, message));
+}
+
+}  // namespace
+
+Result<json::Object> get_decommission(const Call& call) {
+  TRY_ASSIGN(const int32_t broker, drained_broker(call));
+  TRY_ASSIGN(const DrainStep step, find_drain_step(call.cluster, broker));
+  return json::Object{{"step", drain_step_name(step)},
+                      {"to_move", step.moves.size()},
+                      {"moving", step.running.size()},
+                      {"stopped_destination", json::or_null(step.stopped_destination)},
+                      {"voter", step.is_voter}};
+}
+
+Result<json::Object> advance_decommission(const Call& call) {
+  TRY_ASSIGN(const int32_t broker, drained_broker(call));
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"step", "throttle"}));
+  TRY_ASSIGN(const std::string confirmed, body.text("step"));
+  if (confirmed != "move" && confirmed != "unregister")
+    return invalid_request("step must be move or unregister.");
+  TRY_ASSIGN(const auto throttle,
+             body.optional_integer("throttle", {1, std::numeric_limits<int64_t>::max()}));
+  TRY_ASSIGN(const DrainStep step, find_drain_step(call.cluster, broker));
+  if (drain_step_name(step) != confirmed)
+    return invalid_request(fmt::format("The next step for broker {} is {}, so nothing was changed.", broker,
+                                       drain_step_name(step)));
+  Warnings warnings;
+  const client::Warn warn = [&](const std::string& line) { warnings.add(fmt::format("Healing: {}.", line)); };
+  if (step.kind == DrainStep::Kind::kUnregister) {
+    TRY(client::unregister_drained(call.cluster, broker, warn));
+  } else {
+    client::exclude_from_healing(call.cluster, broker, warn);
+    TRY(client::start_drain_moves(call.cluster, step.moves, throttle.value_or(0)));
+  }
+  return warnings.done();
+}
+
+}  // namespace moldau::console

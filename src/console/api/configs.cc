@@ -1,0 +1,135 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/admin/configs.h"
+#include "console/api/handlers.h"
+#include "console/api/input.h"
+#include "console/api/topic_lookup.h"
+#include "console/api/warnings.h"
+#include "protocol/messages/incremental_alter_configs.h"
+
+namespace moldau::console {
+namespace {
+
+constexpr int8_t kSetConfigKey = 0, kDeleteConfigKey = 1;  // operations of IncrementalAlterConfigs
+
+Error config_error(std::string_view action, const client::ConfigResource& resource, ErrorCode code,
+                   std::optional<std::string_view> message = std::nullopt) {
+  if (resource.kind == client::ConfigKind::kTopic) return topic_error(action, resource.name, code, message);
+  if (code == ErrorCode::kClusterAuthorizationFailed)
+    return {code, fmt::format("You may not {} broker {}.", action, resource.name)};
+  return {code, fmt::format("Could not {} broker {}: {}", action, resource.name,
+                            message.value_or(error_name(code)))};
+}
+
+Result<std::vector<client::ConfigEntry>> config_entries_of(client::Cluster& cluster,
+                                                           const client::ConfigResource& resource,
+                                                           bool details) {
+  TRY_ASSIGN(auto described,
+             client::describe_configs(cluster, std::span(&resource, 1), {.details = details}));
+  if (const auto& error = described.front().error)
+    return std::unexpected(config_error("read the configuration of", resource, error->code));
+  return std::move(described.front().entries);
+}
+
+json::Object config_entry_to_json(const client::ConfigEntry& entry) {
+  json::Array synonyms;
+  for (const client::ConfigSynonym& synonym : entry.synonyms)
+    synonyms.push_back(json::Object{{"name", synonym.name},
+                                    {"value", json::or_null(synonym.value)},
+                                    {"source", client::source_name(synonym.source)}});
+  return {{"name", entry.name},
+          {"value", json::or_null(entry.value)},
+          {"source", client::source_name(entry.source)},
+          {"sensitive", entry.sensitive},
+          {"read_only", entry.read_only},
+          {"documentation", json::or_null(entry.documentation)},
+          {"synonyms", std::move(synonyms)}};
+}
+
+std::optional<std::string_view> own_config_value(const client::ConfigResource& resource,
+                                                 const std::vector<client::ConfigEntry>& entries,
+                                                 std::string_view key) {
+  const auto entry = std::ranges::find(entries, key, &client::ConfigEntry::name);
+  const auto own =
+      resource.kind == client::ConfigKind::kTopic ? config::Source::kTopic : config::Source::kDynamicBroker;
+  if (entry == entries.end() || entry->source != own) return std::nullopt;
+  return entry->value;
+}
+
+// A broker may spell a value differently than the request, so any change of a key counts.
+void wait_until_configs_shown(client::Cluster& cluster, const client::ConfigResource& resource,
+                              const std::vector<ConfigValue>& changes,
+                              const std::vector<client::ConfigEntry>& before) {
+  for (client::Retry retry(cluster, kBrokerWait);;) {
+    const auto now = config_entries_of(cluster, resource, false);
+    const auto is_shown = [&](const ConfigValue& change) {
+      const auto value = own_config_value(resource, *now, change.key);
+      return value == change.value || value != own_config_value(resource, before, change.key);
+    };
+    if (!now || std::ranges::all_of(changes, is_shown) || !retry.again(ErrorCode::kRequestTimedOut)) return;
+  }
+}
+
+// Only the broker itself can validate its values.
+Status send_config_change(client::Cluster& cluster, const client::ConfigResource& resource,
+                          const protocol::IncrementalAlterConfigsRequest& request) {
+  TRY_ASSIGN(const auto broker, client::broker_of(resource));
+  TRY_ASSIGN(const auto reply,
+             broker ? cluster.ask_broker(*broker, request) : request_topic_change(cluster, request));
+  if (reply->responses.empty())
+    return std::unexpected(config_error("configure", resource, ErrorCode::kUnknownServerError));
+  const auto& result = reply->responses.front();
+  if (result.error_code == 0) return {};
+  return std::unexpected(
+      config_error("configure", resource, ErrorCode{result.error_code}, result.error_message));
+}
+
+Result<json::Object> get_configs_of(const Call& call, const client::ConfigResource& resource) {
+  TRY_ASSIGN(const auto entries, config_entries_of(call.cluster, resource, true));
+  json::Array configs;
+  for (const client::ConfigEntry& entry : entries) configs.push_back(config_entry_to_json(entry));
+  return json::Object{{"configs", std::move(configs)}};
+}
+
+Result<json::Object> alter_configs_of(const Call& call, const client::ConfigResource& resource) {
+  TRY_ASSIGN(const Fields fields, Fields::of(call.body, {"configs"}));
+  const json::Value* configs = fields.find("configs");
+  if (!configs) return invalid_request("configs is missing.");
+  TRY_ASSIGN(const auto changes, config_values(*configs));
+  if (changes.empty()) return invalid_request("configs has no key.");
+  protocol::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({static_cast<int8_t>(resource.kind), resource.name});
+  for (const ConfigValue& change : changes)
+    request.resources.back().configs.push_back(
+        {change.key, change.value ? kSetConfigKey : kDeleteConfigKey, change.value});
+  const auto before = config_entries_of(call.cluster, resource, false);
+  TRY(send_config_change(call.cluster, resource, request));
+  if (before) wait_until_configs_shown(call.cluster, resource, changes, *before);
+  return Warnings().done();
+}
+
+}  // namespace
+
+Result<json::Object> get_topic_configs(const Call& call) {
+  TRY_ASSIGN(const std::string topic, topic_parameter(call));
+  return get_configs_of(call, {client::ConfigKind::kTopic, topic});
+}
+
+Result<json::Object> alter_topic_configs(const Call& call) {
+  TRY_ASSIGN(const std::string topic, topic_parameter(call));
+  return alter_configs_of(call, {client::ConfigKind::kTopic, topic});
+}
+
+Result<json::Object> get_broker_configs(const Call& call) {
+  TRY_ASSIGN(const BrokerId broker, unfenced_broker_of_call(call));
+  return get_configs_of(call, {client::ConfigKind::kBroker, std::to_string(broker.value)});
+}
+
+Result<json::Object> alter_broker_configs(const Call& call) {
+  TRY_ASSIGN(const BrokerId broker, unfenced_broker_of_call(call));
+  return alter_configs_of(call, {client::ConfigKind::kBroker, std::to_string(broker.value)});
+}
+
+}  // namespace moldau::console
