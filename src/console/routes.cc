@@ -1,5 +1,6 @@
 #include "console/routes.h"
 
+#include "console/api/access/handlers.h"
 #include "console/api/brokers/handlers.h"
 #include "console/api/handlers.h"
 #include "console/api/history/handlers.h"
@@ -25,6 +26,15 @@ constexpr Route kRoutes[] = {
     {"PATCH", "/brokers/{broker}/configs", alter_broker_configs, kRestricted},
     {"GET", "/brokers/{broker}/decommission", get_decommission},
     {"POST", "/brokers/{broker}/decommission", advance_decommission, kRestricted},
+    {"GET", "/users", list_users},
+    {"PUT", "/user", set_user, kRestricted},
+    {"DELETE", "/user", delete_user, kRestricted},
+    {"GET", "/acls", list_acls},
+    {"POST", "/acls", create_acls, kRestricted},
+    {"POST", "/acls/delete", delete_acls, kRestricted},
+    {"POST", "/acls/check", check_access},
+    {"GET", "/quotas", list_quotas},
+    {"PATCH", "/quotas", alter_quotas, kRestricted},
     {"GET", "/topics", list_topics},
     {"POST", "/topics", create_topic, kRestricted},
     {"GET", "/topics/{topic}", get_topic},

@@ -1,0 +1,74 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/access/users.h"
+#include "console/api/access/denial.h"
+#include "console/api/access/handlers.h"
+#include "console/api/input.h"
+#include "console/api/warnings.h"
+
+namespace moldau::console {
+namespace {
+
+Result<std::string> user_parameter(const Call& call) {
+  TRY_ASSIGN(std::string name, text_parameter(call, "name"));
+  if (name.empty() || name.contains('\0')) return invalid_request("name must not be empty or contain NUL.");
+  return name;
+}
+
+}  // namespace
+
+Result<json::Object> list_users(const Call& call) {
+  TRY_ASSIGN(const client::Users users,
+             with_worded_denial(client::find_users(call.cluster, {}), "list users", "Describe"));
+  json::Array rows;
+  for (const auto& [name, credentials] : users) {
+    json::Array listed;
+    for (const auto& [mechanism, iterations] : credentials)
+      listed.push_back(json::Object{{"mechanism", sasl::name_of(mechanism)}, {"iterations", iterations}});
+    rows.push_back(json::Object{{"name", name}, {"credentials", std::move(listed)}});
+  }
+  return json::Object{{"users", std::move(rows)}};
+}
+
+// Sets both mechanisms, so that no former password stays valid.
+Result<json::Object> set_user(const Call& call) {
+  TRY_ASSIGN(const std::string name, user_parameter(call));
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"password", "iterations"}));
+  TRY_ASSIGN(const std::string password, body.text("password"));
+  if (password.empty() || password.contains('\0'))
+    return invalid_request("password must not be empty or contain NUL.");
+  TRY_ASSIGN(const auto given,
+             body.optional_integer("iterations", {sasl::kMinScramIterations, sasl::kMaxScramIterations}));
+  const auto iterations = static_cast<int32_t>(given.value_or(sasl::kMinScramIterations));
+  client::Credentials changed;
+  for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
+    TRY(with_worded_denial(client::set_credential(call.cluster, name, mechanism, password, iterations),
+                           "change users", "Alter"));
+    changed[mechanism] = iterations;
+  }
+  client::wait_for_credentials(call.cluster, name,
+                               [&](const client::Credentials& now) { return now == changed; });
+  Warnings warnings;
+  if (name.starts_with("User:"))
+    warnings.add("User: is now part of the name. Only ACLs and super.users take that prefix.");
+  return warnings.done();
+}
+
+Result<json::Object> delete_user(const Call& call) {
+  TRY_ASSIGN(const std::string name, user_parameter(call));
+  bool existed = false;
+  for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
+    const Status deleted = client::delete_credential(call.cluster, name, mechanism);
+    if (!deleted && deleted.error().code == ErrorCode::kResourceNotFound) continue;
+    TRY(with_worded_denial(deleted, "delete users", "Alter"));
+    existed = true;
+  }
+  if (!existed) return fail(ErrorCode::kResourceNotFound, fmt::format("User {} does not exist.", name));
+  client::wait_for_credentials(call.cluster, name,
+                               [](const client::Credentials& now) { return now.empty(); });
+  return Warnings().done();
+}
+
+}  // namespace moldau::console
