@@ -1,0 +1,95 @@
+// Journal: makes appends to many logs of one log directory durable with one sync (docs/internals/journal.md).
+//
+// Shared by the lanes. Each hands over its writes once per turn. One task in the pool commits all that have arrived, and posts
+// one task per commit back to each lane. A write that the journal cannot take is refused, and its log syncs the segment instead.
+#pragma once
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "io/blocking_pool.h"
+#include "io/logger.h"
+#include "log/journal/driver/journal_file.h"
+
+namespace moldau {
+
+class Journal : public std::enable_shared_from_this<Journal> {
+ public:
+  struct Parts {
+    io::FileSystem& files;
+    io::BlockingPool& pool;  // its own, so that no commit queues behind flushes
+    io::Logger& logger;
+    size_t lanes = 1;
+    std::string root;
+    int64_t file_bytes = 0;
+    uint64_t random = 0;
+  };
+  struct Write {
+    JournalPlace place;
+    int64_t length = 0;
+    std::shared_ptr<const io::File> segment;                // the batches are read from here
+    std::move_only_function<void(const JournalPin&)> done;  // on the lane; without a pin, it was refused
+  };
+  struct Counts {
+    std::atomic<uint64_t> commits{0}, entries{0}, bytes{0}, fallbacks{0};
+  };
+
+  explicit Journal(Parts parts);  // touches no file
+
+  void set_allowed(bool allowed) { allowed_ = allowed; }
+  // For good. The entries stay as they are, whatever happens to their pins.
+  void stop() { state_ = State::kStopped; }
+  bool ready() const { return allowed_ && state_ == State::kReady; }
+  int64_t max_write_bytes() const;
+  JournalToken new_token() { return make_journal_token(p_.random + ++tokens_); }
+  const Counts& counts() const { return counts_; }
+
+  // ---- on `lane`
+
+  void add(io::Lane& lane, Write write);  // after ready() was true
+  // A log syncs its own segment. Once that has happened often enough, the file is created.
+  void note_fallback(io::Lane& lane);
+  // Posts `task` when the pin's half is full, and the journal needs the pin back.
+  void when_full(const JournalPin& pin, io::Lane& lane, io::Task task);
+
+ private:
+  enum class State : uint8_t { kAbsent, kCreating, kReady, kStopped };
+  struct Queued {
+    io::Lane* lane = nullptr;
+    Write write;
+    bool copied = false;
+  };
+  struct alignas(64) Staged {
+    std::vector<Queued> writes;
+  };
+
+  void hand_over(io::Lane& lane);
+  // In the pool.
+  void create_file();
+  bool take_queue(std::vector<Queued>& into);
+  void commit_queued();
+  size_t commit_some(std::span<Queued> writes);
+  bool make_space(int64_t length);
+  void fail(const io::IoError& error);
+  static void reply(std::span<Queued> writes, const JournalPin& pin);
+
+  Parts p_;
+  std::atomic<State> state_{State::kAbsent};
+  std::atomic<bool> allowed_{false};
+  std::atomic<uint64_t> tokens_{0};
+  std::atomic<uint64_t> create_at_fallbacks_;
+  Counts counts_;
+  std::vector<Staged> staged_;         // each belongs to its lane
+  std::unique_ptr<JournalFile> file_;  // belongs to the task in the pool
+
+  std::mutex mutex_;  // for the rest
+  std::vector<Queued> queue_;
+  bool committing_ = false;
+  int64_t filling_ = 0;  // the value of the current pin
+  std::vector<std::pair<io::Lane*, io::Task>> when_full_;
+};
+
+}  // namespace moldau

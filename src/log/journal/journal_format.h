@@ -1,0 +1,80 @@
+// The bytes of a log directory's journal (docs/internals/journal.md). Pure. Numbers are big-endian.
+//
+//   file     header block | first half | second half | copy of the header block
+//   header   crc32c | magic uint32 | id uint64 | file size int64
+//   commit   crc32c | length uint32 | id uint64 | sequence int64 | oldest needed sequence int64 | entries | zeros to a block's end
+//   entry    token int64 | segment base int64 | position uint32 | length uint32 | batches
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "log/state/batch_frame.h"
+
+namespace moldau {
+
+inline constexpr std::string_view kJournalFile = "journal";
+inline constexpr std::string_view kNewJournalFile = "journal.tmp";
+inline constexpr std::string_view kDamagedJournalFile = "journal.damaged";
+
+inline constexpr int64_t kJournalBlockBytes =
+    4096;  // no two commits share a block, so a torn one spares the others
+inline constexpr int64_t kMinJournalBytes = 64 << 10;
+inline constexpr int64_t kMaxJournalBytes = 1 << 30;
+inline constexpr int64_t kJournalCommitOverhead = 32;
+inline constexpr int64_t kJournalEntryOverhead = 24;
+
+// Ties entries to one segment of one log, for as long as the log's directory has the token's mark.
+enum class JournalToken : int64_t { kNone = 0 };
+JournalToken make_journal_token(uint64_t random);
+// The mark is an empty file. Every release of Moldau and of Kafka deletes such a name when it loads the log.
+std::string journal_mark_name(JournalToken token);
+std::optional<JournalToken> parse_journal_mark_name(std::string_view name);
+
+struct JournalHeader {
+  uint64_t id = 0;  // random, so that no record's content passes for a commit
+  int64_t file_bytes = 0;
+};
+void store_journal_header(const JournalHeader& header, MutableBytes block);
+
+struct JournalPlace {
+  JournalToken token = JournalToken::kNone;
+  Offset segment{0};
+  int64_t position = 0;
+};
+
+// The last batch, if the bytes are whole batches with valid checksums.
+std::optional<BatchFrame> last_of_valid_batches(Bytes batches);
+
+// Builds one commit in a buffer of whole blocks.
+class JournalCommitBuilder {
+ public:
+  explicit JournalCommitBuilder(MutableBytes buffer) : buffer_(buffer) {}
+
+  bool fits(int64_t length) const { return size_ + kJournalEntryOverhead + length <= std::ssize(buffer_); }
+  // Where the caller puts the batches of the next entry, before it calls add().
+  MutableBytes space_for(int64_t length) const;
+  void add(const JournalPlace& place, int64_t length);
+  Bytes finish(uint64_t id, int64_t sequence, int64_t oldest_needed);
+
+ private:
+  MutableBytes buffer_;
+  int64_t size_ = kJournalCommitOverhead;
+};
+
+struct JournalEntry {
+  JournalPlace place;
+  Bytes batches;
+  OffsetAndEpoch end;
+};
+
+struct JournalContent {
+  std::map<JournalToken, std::vector<JournalEntry>> entries;  // by rising position
+  std::string damage;  // why committed entries may be missing; empty: none are
+};
+// Finds all intact commits, also those behind damage. The result points into `file`.
+JournalContent parse_journal(Bytes file);
+
+}  // namespace moldau

@@ -1,0 +1,40 @@
+// JournalLink: what a log knows of its entries in the journal. Pure. Owner: the log.
+//
+// Invariants
+//   MarkedBytesStay  while a token's mark exists, its segment only grows. So replaying an entry is always right, however old it is
+//   SyncBeforeUnmark a mark is removed only after its segment was synced
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "log/journal/journal_format.h"
+
+namespace moldau {
+
+// The number of one filling of one half of the journal. The half is not written again while a log holds its pin.
+using JournalPin = std::shared_ptr<const int64_t>;
+
+struct JournalLink {
+  struct Held {
+    JournalPin pin;
+    Offset end;  // of the log's last entry in that half
+  };
+
+  JournalPlace next;  // after the last committed entry; without a token, the log has no mark
+  JournalToken spare = JournalToken::kNone;  // for the next mark
+  Offset end{0};                             // the records below it are in the journal, or synced
+  std::vector<Held> held;
+
+  bool marked() const { return next.token != JournalToken::kNone; }
+  void hold(const JournalPin& pin, Offset entry_end) {
+    if (held.empty() || held.back().pin != pin) held.push_back({pin, entry_end});
+    end = held.back().end = entry_end;
+  }
+  // The segments themselves are durable below `synced`.
+  void release(Offset synced) {
+    std::erase_if(held, [&](const Held& each) { return each.end <= synced; });
+  }
+};
+
+}  // namespace moldau
