@@ -144,6 +144,7 @@ Result<bool> Log::advance_log_start(Offset to, Offset high_watermark) {
 
 void Log::on_renamed(const std::string& directory) {
   directory_ = directory;
+  journal_ = {.next = {}, .end = journal_.end, .held = {}};  // a copy is synced, and has no mark
   ++layout_;  // cold reads that are under way use the old paths
   for (auto& segment : segments_) segment->files.reset();
 }

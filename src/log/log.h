@@ -41,6 +41,7 @@
 #include "log/cold_read.h"
 #include "log/damage/log_damage.h"
 #include "log/file_cache.h"
+#include "log/journal/journal_link.h"
 #include "log/log_options.h"
 #include "log/log_works.h"
 #include "log/segment_search.h"
@@ -93,6 +94,7 @@ struct LogOpen {
   Shortage* shortage = nullptr;  // set when opening fails
   WitnessSlot witness = {};
   bool after_process_crash = false;  // the page cache has survived, so only the last write can be torn
+  Offset journaled_end{0};           // the journal shows that the records below it were durable
 };
 
 // ---- appending
@@ -211,10 +213,11 @@ class Log {
   bool is_remote(Offset offset) const { return offset >= log_start_ && offset < local_start_; }
   Offset log_end() const { return log_end_; }
   Offset recovery_point() const { return recovery_point_; }
-  int64_t unflushed() const { return log_end_ - recovery_point_; }  // offsets not yet known to be durable
+  // Offsets that neither a flush nor the journal has made durable.
+  int64_t unflushed() const { return log_end_ - std::max(recovery_point_, journal_.end); }
   // Records below it survive a power loss. Beyond the recovery point if a flush has synced them and then found no space
-  // for indexes or epochs, which recovery rebuilds.
-  Offset synced_end() const { return std::max(recovery_point_, synced_end_); }
+  // for indexes or epochs, which recovery rebuilds, or if they are in the journal.
+  Offset synced_end() const { return std::max({recovery_point_, synced_end_, journal_.end}); }
   Offset active_base() const;
   int64_t size() const { return size_; }  // bytes of all segments
   int32_t segment_count() const;
@@ -327,6 +330,7 @@ class Log {
 
  private:
   friend class ClosedSegments;
+  friend class JournaledLog;
   friend class LogExaminer;
   friend class LogLoader;
   friend class LogRepair;
@@ -421,6 +425,7 @@ class Log {
   Offset log_end_{0};
   Offset recovery_point_{0};
   Offset synced_end_{0};
+  JournalLink journal_;
   int64_t size_ = 0;
   WitnessSlot witness_;  // gets extent_of() after each change of the log end or the size
   LeaderEpochs epochs_;
@@ -456,6 +461,27 @@ class Log {
 };
 
 LogExtent extent_of(const Log& log);
+
+// JournaledLog: a log's side of the journal. A flush creates the active segment's mark if the link has a spare token, and removes
+// the mark of a closed segment. The invariants are in log/journal/journal_link.h.
+class JournaledLog {
+ public:
+  struct Tail {  // all bytes of the log that are not durable yet
+    JournalPlace place;
+    int64_t length = 0;
+    Offset end{0};
+    std::shared_ptr<const io::File> file;
+  };
+  static JournalLink& link(Log& log) { return log.journal_; }
+  static std::optional<Tail> tail(const Log& log);  // nullopt: only a flush will do
+  static Status complete(Log& log, const Tail& committed, const JournalPin& pin);
+
+ private:
+  friend class Log;
+  static void plan_marks(const Log& log, FlushWork& work, bool closing);
+  static void on_flushed(Log& log, const FlushWork& work);
+  static Status leave(Log& log);  // blocking; before a truncation
+};
 
 // LogRestart: gives a log the state of records that only the remote tier has.
 //

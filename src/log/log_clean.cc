@@ -101,6 +101,7 @@ std::unique_ptr<LogCleaning> Log::prepare_cleaning(const DirtySection& section, 
   if (fenced_ || closed_ || cleaning_ || retaining_ > 0 || damage_.any()) return nullptr;
   Offset durable = recovery_point_;
   if (!pending_snapshots_.empty()) durable = std::min(durable, pending_snapshots_.front().offset - 1);
+  if (journal_.marked()) durable = std::min(durable, journal_.next.segment);  // MarkedBytesStay
   size_t count = 0;
   while (count + 1 < segments_.size() && end_of(count) <= std::min(section.end, durable) &&
          !segments_[count]->growing)

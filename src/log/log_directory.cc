@@ -169,6 +169,11 @@ io::IoStatus LogDirectory::read_checkpoints() {
 
 io::IoStatus LogDirectory::list() {
   TRY_ASSIGN(const auto entries, files_.list(root_));
+  if (std::ranges::any_of(entries, [](const io::DirectoryEntry& entry) {
+        return !entry.is_directory && entry.name.starts_with(kJournalFile);
+      })) {
+    TRY_ASSIGN(journal_, replay_journal(files_, logger_, root_));
+  }
   for (const io::DirectoryEntry& entry : entries) {
     if (!entry.is_directory || entry.name == kRemoteIndexCache) continue;
     auto parsed = parse_partition_directory_name(entry.name);
@@ -227,6 +232,8 @@ Result<std::unique_ptr<Log>> LogDirectory::load(const FoundLog& which, LogOpen h
   how.recovery_point = find(CheckpointKind::kRecoveryPoint);
   how.cleaned_to = find(CheckpointKind::kCleaner);
   how.clean_shutdown = clean_shutdown_;
+  if (const auto end = journal_.ends.find(which.name); end != journal_.ends.end())
+    how.journaled_end = end->second.offset;
   return Log::open(files_, logger_, how);
 }
 
@@ -305,6 +312,8 @@ Status LogDirectory::write_checkpoint(CheckpointKind kind, const OffsetCheckpoin
 }
 
 Status LogDirectory::write_clean_shutdown(int64_t broker_epoch) {
+  if (const auto removed = remove_journal(files_, root_); !removed)
+    return std::unexpected(broken("remove the journal", removed.error()));
   const auto written =
       files_.replace(path_of(std::string(kCleanShutdownFile)), as_bytes(format_clean_shutdown(broker_epoch)));
   if (!written) return std::unexpected(broken("write the clean-shutdown marker", written.error()));

@@ -18,6 +18,7 @@
 
 #include "io/file_system.h"
 #include "io/logger.h"
+#include "log/journal/driver/journal_replay.h"
 #include "log/log.h"
 #include "log/state/checkpoint_files.h"
 
@@ -58,7 +59,7 @@ class LogDirectory {
     std::string metadata_topic = "__cluster_metadata";  // its directory belongs to Raft: not listed
   };
   // Creates the root if need be, locks it, reads meta.properties, the clean-shutdown marker and the
-  // checkpoints and lists the partitions. What is in meta.properties isn't judged: the node compares its directories.
+  // checkpoints, lists the partitions and replays the journal. What is in meta.properties isn't judged: the node compares its directories.
   // INVALID_CONFIG: another node has it. KAFKA_STORAGE_ERROR: it can't be used; a node with others may do without.
   static Result<std::unique_ptr<LogDirectory>> open(io::FileSystem& files, io::Logger& logger,
                                                     const Options& options);
@@ -73,6 +74,8 @@ class LogDirectory {
 
   bool clean_shutdown() const { return clean_shutdown_; }  // of the last stop
   std::optional<int64_t> clean_shutdown_broker_epoch() const { return clean_broker_epoch_; }  // KIP-966
+  // Records that were acknowledged as synced may be missing. It stays so until a clean stop.
+  bool journal_damaged() const { return journal_.damaged; }
   const std::vector<FoundLog>& found() const { return found_; }
   const std::vector<std::string>& rejected() const {
     return rejected_;
@@ -129,6 +132,7 @@ class LogDirectory {
   std::optional<int64_t> clean_broker_epoch_;
   std::map<CheckpointKind, OffsetCheckpoint> checkpoints_;
   std::vector<FoundLog> found_;
+  JournalSummary journal_;
   std::vector<std::string> rejected_;
   Shortage shortage_ = Shortage::kNone;
 };

@@ -65,7 +65,16 @@ io::IoStatus FlushWork::write_and_sync(Part& part) {
   return synced;
 }
 
+// SyncBeforeUnmark: the records are synced by now. A log whose mark cannot be created does without the journal.
+io::IoStatus FlushWork::change_marks() {
+  const auto path = [&](JournalToken token) { return directory_ + "/" + journal_mark_name(token); };
+  if (new_mark_.token != JournalToken::kNone && !files_->open(path(new_mark_.token), io::OpenMode::kCreate))
+    new_mark_ = {};
+  return old_mark_ == JournalToken::kNone ? io::IoStatus() : files_->remove_all(path(old_mark_));
+}
+
 io::IoStatus FlushWork::write_rest() {
+  TRY(change_marks());
   for (Part& part : parts_) TRY(write_and_sync(part));
   for (const SmallFile& file : small_files_)
     TRY(file.content.empty() ? files_->remove_all(file.path)
@@ -159,6 +168,7 @@ std::unique_ptr<FlushWork> Log::make_flush(Offset up_to, bool everything) {
     work->small_files_.push_back(
         {directory_ + "/" + std::string(kLeaderEpochFile), format_leader_epochs(epochs_.entries())});
   work->sync_directory_ |= names_pending_ || damage_changed;
+  JournaledLog::plan_marks(*this, *work, everything);
   names_pending_ = false;
   flushing_ = true;
   ++works_outstanding_;
@@ -193,6 +203,7 @@ Status Log::complete_flush(std::unique_ptr<FlushWork> work) {
     // Without the snapshot of a segment's base, recovery takes a gap that compaction has left before it for a hole.
     const bool gaps = options_.cleanup_compact && !pending_snapshots_.empty();
     if (work->records_durable_ && !gaps) synced_end_ = std::max(synced_end_, work->up_to_);
+    journal_.release(synced_end_);
     names_pending_ = true;
     return storage_error("flush", work->outcome_.error(),
                          work->sync_failed_ || !may_heal(work->outcome_.error()));
@@ -222,6 +233,7 @@ Status Log::complete_flush(std::unique_ptr<FlushWork> work) {
   damage_written_ = work->damage_version_;
   segment_list_sum_ = work->segment_list_sum_;
   recovery_point_ = std::max(recovery_point_, std::min(work->up_to_, log_end_));
+  JournaledLog::on_flushed(*this, *work);
   return {};
 }
 
@@ -240,6 +252,66 @@ Status Log::close(WallMs) {
   TRY(complete_flush(std::move(work)));
   for (auto& each : segments_) each->files.reset();
   closed_ = true;
+  return {};
+}
+
+// ---- JournaledLog
+
+std::optional<JournaledLog::Tail> JournaledLog::tail(const Log& log) {
+  const Segment& segment = log.active();
+  JournalPlace place = log.journal_.next;
+  if (!log.journal_.marked() || place.segment != segment.base || !log.usable()) return std::nullopt;
+  // With damage, the segment's file may be a new one, whose name is not durable.
+  if (!segment.files || !segment.files->log.open_file() || log.damage_.any()) return std::nullopt;
+  place.position = std::max(place.position, segment.unsynced_from);
+  if (place.position >= segment.size) return std::nullopt;
+  return Tail{place, segment.size - place.position, log.log_end_, segment.files->log.open_file()};
+}
+
+Status JournaledLog::complete(Log& log, const Tail& committed, const JournalPin& pin) {
+  TRY(log.usable());
+  ASSERT(committed.end <= log.log_end_, "MarkedBytesStay");
+  JournalLink& link = log.journal_;
+  if (link.next.token == committed.place.token)
+    link.next.position = committed.place.position + committed.length;
+  link.hold(pin, committed.end);
+  link.release(log.recovery_point_);  // a flush may have overtaken the commit
+  return {};
+}
+
+void JournaledLog::plan_marks(const Log& log, FlushWork& work, bool closing) {
+  const JournalLink& link = log.journal_;
+  const Offset active = log.active().base;
+  if (!closing && (work.up_to_ < active || (link.marked() && link.next.segment == active))) return;
+  work.old_mark_ = link.next.token;
+  if (!closing) work.new_mark_ = {link.spare, active};
+  work.sync_directory_ |= link.marked() || work.new_mark_.token != JournalToken::kNone;
+}
+
+void JournaledLog::on_flushed(Log& log, const FlushWork& work) {
+  JournalLink& link = log.journal_;
+  link.release(log.recovery_point_);
+  if (work.old_mark_ != JournalToken::kNone) link.next = {};
+  if (work.new_mark_.token == JournalToken::kNone) return;
+  link.next = work.new_mark_;
+  link.spare = JournalToken::kNone;
+}
+
+// Not a whole flush, because a truncation must work on a full disk.
+Status JournaledLog::leave(Log& log) {
+  if (log.journal_.marked()) {
+    FlushWork work;
+    work.files_ = &log.files_;
+    work.directory_ = log.directory_;
+    log.add_segment(work, log.segment_floor(log.journal_.next.segment));
+    work.parts_.clear();
+    plan_marks(log, work, true);
+    work.run();
+    if (!work.outcome_)
+      return log.storage_error("truncate", work.outcome_.error(),
+                               work.sync_failed_ || !may_heal(work.outcome_.error()));
+  }
+  log.journal_ = {};
   return {};
 }
 

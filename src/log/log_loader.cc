@@ -49,6 +49,7 @@ io::IoStatus LogLoader::load_files() {
   TRY(find_segments());
   durable_end_ = how_.clean_shutdown || how_.after_process_crash ? kBeyondAnyOffset
                                                                  : how_.recovery_point.value_or(Offset(0));
+  durable_end_ = std::max(durable_end_, how_.journaled_end);
   TRY(evidence_.emplace(*log_, how_, names_).read());
   // The checkpoint lags. We write a snapshot after the flush and Kafka before it, but Kafka lists no segments.
   for (size_t i = 1; i < log_->segments_.size() && !how_.never_compacted; ++i) {

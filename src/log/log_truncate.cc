@@ -112,6 +112,7 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
   recent_.clear();
   if (truncation_ != Truncation::kSegmentCut) {
     truncation_ = Truncation::kBegun;
+    TRY(JournaledLog::leave(*this));
     const size_t keep = segment_floor(to);
     if (const auto dropped = drop_segments_from(keep + 1); !dropped)
       return truncation_failed(dropped.error());
@@ -275,6 +276,7 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
   ++generation_, ++layout_;
   recent_.clear();
   truncation_ = Truncation::kBegun;
+  TRY(JournaledLog::leave(*this));
   // What retention has dropped must not come back in front of the new segment, or behind it.
   for (; !dropped_.empty(); dropped_.pop_front()) {
     SegmentRemoval removal;

@@ -12,6 +12,7 @@
 #include "base/time.h"
 #include "io/file_system.h"
 #include "log/damage/batch_judge.h"
+#include "log/journal/journal_format.h"
 #include "log/log_options.h"
 #include "log/segment_search.h"
 
@@ -47,6 +48,7 @@ class FlushWork {
   Offset up_to() const { return up_to_; }
 
  private:
+  friend class JournaledLog;
   friend class Log;
   struct Records {  // a segment's .log
     Offset base;
@@ -76,6 +78,7 @@ class FlushWork {
   io::IoStatus sync_records(Records& records);
   io::IoStatus rewrite(const Records& records, io::File& file);
   io::IoStatus write_and_sync(Part& part);
+  io::IoStatus change_marks();
   io::IoStatus write_rest();
   io::IoStatus sync_directory();
 
@@ -91,6 +94,8 @@ class FlushWork {
   uint64_t epochs_version_ = 0;
   uint64_t damage_version_ = 0;
   uint32_t segment_list_sum_ = 0;
+  JournalToken old_mark_ = JournalToken::kNone;
+  JournalPlace new_mark_;
   bool sync_directory_ = false;
   bool sync_failed_ = false;
   bool records_durable_ = false;  // with their names, whatever failed afterwards

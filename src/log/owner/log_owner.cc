@@ -129,6 +129,7 @@ void LogOwner::acquire(Purpose purpose, io::Task granted) {
   granted_ = std::move(granted);
   if (purpose == Purpose::kTruncation && !flush_callers_.empty())  // O4; the flush itself stays due
     complete_all(std::exchange(flush_callers_, std::vector<Done>(1)), fail(ErrorCode::kNotLeaderOrFollower));
+  if (purpose == Purpose::kTruncation) journal_sync_.fail_waiting();
   advance();
 }
 
@@ -169,6 +170,7 @@ void LogOwner::release(io::Task first) {
   state_ = State::kOpen;
   granted_ = nullptr;
   start_flush();
+  journal_sync_.start();
   if (first) first();
   while (state_ == State::kOpen && !when_open_.empty()) {  // each of them may acquire the log again
     io::Task task = std::move(when_open_.front());
@@ -207,6 +209,7 @@ void LogOwner::drop_callbacks() {
   flush_timer_.cancel();
   retry_timer_.cancel();
   flush_callers_.clear();
+  journal_sync_.drop_callbacks();
   open_callers_.clear();
   when_open_.clear();
   granted_ = nullptr;

@@ -26,6 +26,7 @@
 #include "io/lifetime.h"
 #include "log/log.h"
 #include "log/owner/damage_watch.h"
+#include "log/owner/journal_sync.h"
 
 namespace moldau {
 
@@ -39,7 +40,7 @@ class LogOwner {
     io::BlockingPool& pool;  // of the log's disk
     io::Logger& logger;
     FileCache& files;  // outlives the owner
-    // Runs after every flush that has used the disk, before the callbacks of its callers.
+    // Runs after every flush or sync that has used the disk, before the callbacks of its callers.
     std::function<void(const Status&)> on_flushed;
   };
   LogOwner(Parts parts, std::unique_ptr<Log> log);
@@ -65,6 +66,9 @@ class LogOwner {
   // Makes all appended records durable. `done` may be empty, and runs at once if nothing is left to do. NOT_LEADER_OR_FOLLOWER: O4,
   // or the owner has retired. A flush that fails without fencing the log is repeated after a second.
   void flush(Done done = {});
+  // Like flush(), but through the journal where possible. Then only the records become durable, and the recovery point stays.
+  void sync(Done done = {}) { journal_sync_.sync(std::move(done)); }
+  void set_journal(std::shared_ptr<Journal> journal) { journal_sync_.set_journal(std::move(journal)); }
   // Flushes after at most this long. The shortest of several delays counts.
   void flush_within(int64_t ms);
 
@@ -163,6 +167,7 @@ class LogOwner {
   std::list<io::Task> when_open_;
   io::Task retired_;
   DamageWatch damage_watch_{*this, lane_, logger_};
+  JournalSync journal_sync_{*this, lane_, on_flushed_};
   io::Lifetime lifetime_;
 };
 
