@@ -105,7 +105,11 @@ void BrokerSide::build_partitions() {
   const size_t missing = options_.log_dirs.size() - parts_.storage.directories.size();
   directories_ = std::make_unique<DataDirectories>(runtime_, std::move(parts_.storage.directories), threads,
                                                    missing, std::move(parts_.storage.witness));
-  for (size_t i = 0; i < directories_->roots(); ++i) directories_->set_id(i, directory_id(i));
+  for (size_t i = 0; i < directories_->roots(); ++i) {
+    directories_->set_id(i, directory_id(i));
+    directories_->journals().add(runtime_, directories_->root(i).root(),
+                                 options_.integer("moldau.journal.bytes"));
+  }
   strays_ = std::make_unique<StrayLogs>(home_, *directories_);
   std::vector<std::unique_ptr<PartitionLane>> lanes;
   for (io::Lane* lane : runtime_.lanes()) {
@@ -152,6 +156,7 @@ void BrokerSide::build_partitions() {
     host.directory_pool = [&runtime = runtime_](std::string_view directory) -> io::BlockingPool& {
       return runtime.directory_pool(directory);
     };
+    host.journal_of = [this](std::string_view directory) { return directories_->journals().of(directory); };
     host.on_broken = [this](const TopicPartition& id, const Error& error) {
       home_.post([this, id, error] { assignment_->on_broken(id, error); });
     };
@@ -382,6 +387,7 @@ void BrokerSide::apply(ImageChange change, io::Task done) {
     const auto threads = config::parse_integer(text_of("num.recovery.threads.per.data.dir", values));
     directories_->set_recovery_threads(static_cast<int>(threads.value_or(1)));
   }
+  if (!change.delta->brokers.empty()) directories_->journals().apply(*change.image);
   if (tier_) tier_->apply(change.image, change.delta);
   replication_->apply(*change.image, *change.delta);
   synced_->begin_image();

@@ -63,6 +63,7 @@ size_t DataDirectories::emptiest_root(std::span<const size_t> planned) const {
 }
 
 bool DataDirectories::fail_root(size_t index) {
+  journals_.stop(root(index).root());  // its logs are dropped without a flush
   witness_.spoil(root(index).root() + " is offline");
   return !std::exchange(roots_[index].failed, true);
 }
@@ -259,6 +260,7 @@ void DataDirectories::close(Closing closing, Done done) {
     size_t left = 0;
     Status status;
   };
+  journals_.stop(root(closing.root).root());
   auto logs = std::exchange(closing.logs, {});
   if (logs.empty() || roots_[closing.root].failed)
     return write_last_files(std::move(closing), std::move(done));

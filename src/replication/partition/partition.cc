@@ -42,7 +42,7 @@ void Partition::on_flushed(const Status& status) {
   }
   role_.on_synced();
   if (!status) return;
-  role_.show(log().recovery_point());
+  role_.show(log().log_end() - log().unflushed());
   follower_.on_flushed();
   tier_.on_flushed();
 }
@@ -55,7 +55,7 @@ void Partition::pause(io::Task idle) {
 
 void Partition::resume() {
   if (!owner_.moving()) return;
-  owner_.set_pool(host_->pool_of(log()));
+  owner_.use_directory();
   owner_.release();
   watches().release_fetches();
   watches().tell_listeners();

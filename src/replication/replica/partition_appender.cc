@@ -338,7 +338,7 @@ Result<Offset> PartitionAppender::append_own(MutableBytes batch, VerificationGua
   if (!appended) return std::unexpected(appended.error());
   const Offset end = appended->last_offset + int64_t{1};
   if (owner_.must_flush_first())
-    owner_.flush();
+    owner_.sync();
   else
     role_.show(end);
   return end;
@@ -386,7 +386,7 @@ std::optional<ports::AppendOutcome> PartitionAppender::acknowledge(const AppendC
     return std::nullopt;
   }
   // The batch is neither acknowledged nor visible before it is durable. That holds for a duplicate of it too.
-  owner_.flush([this, ack, outcome = std::move(outcome), done = later.take()](const Status& flushed) mutable {
+  owner_.sync([this, ack, outcome = std::move(outcome), done = later.take()](const Status& flushed) mutable {
     if (!flushed) outcome.error = flushed.error().code, outcome.message = flushed.error().message;
     if (!flushed || !ack || is_decided(*ack, outcome)) return done(std::move(outcome));
     role_.ack_waits().add(*ack, std::move(outcome), std::move(done));

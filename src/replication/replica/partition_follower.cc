@@ -158,7 +158,7 @@ void PartitionFollower::append_batches(Fetched fetched, OpenFiles open_files, Do
   follow_offsets(fetched);
   if (!owner_.must_flush_first()) return done(followed());
   // The next fetch tells the leader that this replica has it: durably, if that is demanded.
-  owner_.flush([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
+  owner_.sync([this, epoch = fetched.epoch, done = std::move(done)](Status flushed) mutable {
     if (!flushed) return done({.error = flushed.error().code});
     if (!role_.follows(epoch)) return done({.error = ErrorCode::kNotLeaderOrFollower});
     done(followed());

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "log/state/segment_names.h"
 #include "metadata/topic_names.h"
 
 namespace moldau {
@@ -12,8 +13,13 @@ PartitionLog::PartitionLog(PartitionHost& host, Identity identity, const TopicOp
       host_(host),
       identity_(std::move(identity)),
       options_(options) {
-  set_pool(host_.pool_of(log()));
+  use_directory();
   if (log().unflushed() > 0) flush_within(options_.log.flush_ms);
+}
+
+void PartitionLog::use_directory() {
+  set_pool(host_.pool_of(log()));
+  if (host_.journal_of) set_journal(host_.journal_of(parent_directory(log().directory())));
 }
 
 void PartitionLog::set_options(const TopicOptions& options) {

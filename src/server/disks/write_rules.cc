@@ -1,5 +1,6 @@
 #include "server/disks/write_rules.h"
 
+#include "log/journal/journal_format.h"
 #include "log/state/segment_names.h"
 #include "metadata/topic_names.h"
 
@@ -8,6 +9,7 @@ namespace moldau::server {
 io::WriteRule write_rule_of(std::string_view path) {
   using io::Urgency;
   if (path.starts_with("remote-log-metadata.cache")) return {};  // large, and disposable
+  if (path == kNewJournalFile) return {.use = io::SpaceUse::kNewData};
   const size_t slash = path.find('/');
   if (slash == std::string_view::npos) return {.urgency = Urgency::kNode};
   const std::string_view directory = path.substr(0, slash), name = path.substr(slash + 1);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "log/journal/driver/journal_replay.h"
 #include "log/state/segment_names.h"
 #include "metadata/image_replay.h"
 #include "metadata/topic_names.h"
@@ -190,6 +191,7 @@ Status list_partition_logs(io::FileSystem& files, const std::string& root, Uuid 
                            NodeBackup& into) {
   TRY_ASSIGN(const auto entries, list_if_present(files, root));
   const OffsetCheckpoint ends = known_log_ends(files, root);
+  TRY_ASSIGN(const auto journaled, with_storage_error(read_journal_ends(files, root)));
   for (const io::DirectoryEntry& entry : entries) {
     const auto name = entry.is_directory ? parse_partition_directory_name(entry.name) : std::nullopt;
     if (!name || name->kind != LogDirectoryKind::kLog || name->topic == kClusterMetadataTopic ||
@@ -205,8 +207,10 @@ Status list_partition_logs(io::FileSystem& files, const std::string& root, Uuid 
                                         topic_id.error().message));
     const auto known = ends.find({name->topic, name->partition});
     TRY_ASSIGN(
-        const OffsetAndEpoch end,
+        OffsetAndEpoch end,
         find_log_end(files, directory, known == ends.end() ? std::nullopt : std::optional(known->second)));
+    if (const auto at = journaled.find(entry.name); at != journaled.end() && at->second.offset > end.offset)
+      end = at->second;
     into.logs.push_back({name->topic, {*topic_id, name->partition}, directory_id, end});
   }
   return {};
