@@ -6,54 +6,14 @@
 #include <deque>
 
 #include "log/testdata/log_fixture.h"
+#include "log/testdata/manual_runtime.h"
 
 namespace moldau {
 namespace {
 
 using State = LogOwner::State;
 using Purpose = LogOwner::Purpose;
-
-// A lane and a pool that run nothing until the test says so.
-class ManualRuntime final : public io::Lane, public io::BlockingPool, public io::Clock {
- public:
-  int index() const override { return 0; }
-  bool inside() const override { return true; }
-  const io::Clock& clock() const override { return *this; }
-  Instant now() const override { return {}; }
-  WallMs wall_ms() const override { return 5000; }
-  void post(io::Task task) override { posted.push_back(std::move(task)); }
-  io::Timer at(Instant, io::Task task) override {
-    auto timer = std::make_unique<ManualTimer>();
-    timer->task = std::make_shared<io::Task>(std::move(task));
-    timers_.push_back(timer->task);
-    return io::Timer(std::move(timer));
-  }
-  void run(io::Lane&, io::Task work, io::Task done) override {
-    jobs.emplace_back([work = std::move(work), done = std::move(done)]() mutable { work(), done(); });
-  }
-
-  static void run_one(std::deque<io::Task>& tasks, size_t index) {
-    io::Task task = std::move(tasks[index]);
-    tasks.erase(tasks.begin() + static_cast<ptrdiff_t>(index));
-    task();
-  }
-  void finish() {
-    while (!jobs.empty() || !posted.empty()) run_one(jobs.empty() ? posted : jobs, 0);
-  }
-  void fire_timers() {
-    for (const auto& timer : std::exchange(timers_, {}))
-      if (const auto task = timer.lock()) (*task)();
-  }
-
-  std::deque<io::Task> posted;
-  std::deque<io::Task> jobs;
-
- private:
-  struct ManualTimer final : io::Timer::State {
-    std::shared_ptr<io::Task> task;
-  };
-  std::vector<std::weak_ptr<io::Task>> timers_;
-};
+using test::ManualRuntime;
 
 enum class Request : uint8_t { kFlush, kTask, kRoll, kTruncate, kMove, kRetire };
 
