@@ -52,6 +52,8 @@ io::IoResult<SyncedFile> load_trusted_synced_file(const CrashWitness::Directorie
                                                   const std::vector<std::string>& roots,
                                                   const CrashWitness& witness) {
   TRY_ASSIGN(SyncedFile content, load_synced_file(directories.front()->files(), roots));
+  if (std::ranges::any_of(directories, [](const auto& each) { return each->journal_damaged(); }))
+    return synced_file_doubt("a journal is damaged");
   // The witness lets this process inherit a page cache, which may hold records that an older release has not synced.
   if (witness.follows_process_crash() && witness.claimed_epoch() != content.epoch)
     return synced_file_doubt("a log is incomplete, or the last process did not write this file");
