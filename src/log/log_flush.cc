@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/planted_bug.h"
 #include "log/log.h"
 #include "log/log_examiner.h"
 #include "log/segment.h"
@@ -299,7 +300,7 @@ void JournaledLog::on_flushed(Log& log, const FlushWork& work) {
 
 // Not a whole flush, because a truncation must work on a full disk.
 Status JournaledLog::leave(Log& log) {
-  if (log.journal_.marked()) {
+  if (log.journal_.marked() && !is_planted(PlantedBug::kReplaysTruncatedRecords)) {
     FlushWork work;
     work.files_ = &log.files_;
     work.directory_ = log.directory_;

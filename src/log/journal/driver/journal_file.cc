@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/planted_bug.h"
 #include "base/simulation_hooks.h"
 
 namespace moldau {
@@ -64,7 +65,7 @@ io::IoResult<int64_t> JournalFile::commit(JournalCommitBuilder& builder) {
   const Bytes blocks = builder.finish(header_.id, sequence_++, oldest_needed_);
   ASSERT(used_ + std::ssize(blocks) <= half_bytes(), "PinnedHalfStays");
   TRY(file_->write_at(kJournalBlockBytes + *pin_ % 2 * half_bytes() + used_, blocks));
-  TRY(file_->sync());
+  if (!is_planted(PlantedBug::kSkipsJournalSync)) TRY(file_->sync());
   used_ += std::ssize(blocks);
   return std::ssize(blocks);
 }
