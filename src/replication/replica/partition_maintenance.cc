@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "ports/confirmed_logs.h"
 #include "replication/replica/leading_epochs.h"
 
 namespace moldau {
@@ -52,11 +51,10 @@ void PartitionMaintenance::evict_uploaded() {
 }
 
 Uploaded PartitionMaintenance::uploaded(bool evicts) const {
-  if (!log().options().tiered || owner_.lacks_history()) return {};
+  if (!log().options().tiered || !host_.remote_logs || owner_.lacks_history()) return {};
   const Offset start = log().local_start();
-  auto* tier = dynamic_cast<ports::ConfirmedLogs*>(host_.remote_logs);
   const Offset confirmed =
-      tier ? tier->confirmed_end(owner_.identity().id, owner_.epoch_starts(), start) : start;
+      host_.remote_logs->confirmed_end(owner_.identity().id, owner_.epoch_starts(), start);
   Offset end = std::min(confirmed, owner_.uploaded_end(start).value_or(start));
   if (end == start) return {end, Offset(0)};
   for (auto segments = log().segments(); segments.size() > 1; segments.pop_back()) {

@@ -7,7 +7,7 @@
 #pragma once
 #include <mutex>
 
-#include "ports/confirmed_logs.h"
+#include "ports/remote_logs.h"
 #include "tiered/catalog/catalog.h"
 #include "tiered/read/confirmed_segments.h"
 #include "tiered/read/remote_view.h"
@@ -18,7 +18,7 @@ class ClusterImage;
 
 namespace moldau::tiered {
 
-class RemoteReader final : public ports::ConfirmedLogs {
+class RemoteReader final : public ports::RemoteLogs {
  public:
   struct Parts {
     io::Runtime& runtime;
