@@ -90,10 +90,10 @@ class ObjectReader {
   explicit ObjectReader(ObjectStore::Get request) : request_(std::move(request)) {}
 
   PoolStep<ObjectStore::Content> operator()(ObjectDirectory& directory) {
-    const int64_t before = content_.length;
+    const int64_t before = length();
     const StoreStatus status = read(directory);
-    const int64_t bytes = content_.length - before;
-    if (status && content_.length < request_.length) return {bytes};
+    const int64_t bytes = length() - before;
+    if (status && length() < request_.length) return {bytes};
     file_.reset();
     if (!status) return {0, std::unexpected(status.error())};
     return {bytes, std::move(content_)};
@@ -105,27 +105,20 @@ class ObjectReader {
       TRY_ASSIGN(file_, directory.open(request_.key));
       TRY_ASSIGN(content_.object_size, in_directory(file_->size()));
       request_.length = std::clamp<int64_t>(content_.object_size - request_.position, 0, request_.length);
-      if (!request_.into) content_.bytes.reserve(static_cast<size_t>(request_.length));
+      content_.bytes.reserve(static_cast<size_t>(request_.length));
     }
-    const int64_t end = std::min(request_.length, content_.length + kPieceBytes);
-    const Buffer buffer = Buffer::allocate(static_cast<size_t>(std::min(request_.length, kBlockBytes)));
-    while (content_.length < end)
-      TRY(copy(buffer.span().first(static_cast<size_t>(std::min(end - content_.length, kBlockBytes)))));
+    const int64_t begin = length();
+    content_.bytes.resize(static_cast<size_t>(std::min(request_.length, begin + kPieceBytes)));
+    const MutableBytes piece(reinterpret_cast<uint8_t*>(content_.bytes.data()) + begin,
+                             static_cast<size_t>(length() - begin));
+    if (piece.empty()) return {};
+    TRY_ASSIGN(const size_t count, in_directory(file_->read_at(request_.position + begin, piece)));
+    if (count < piece.size())
+      return store_failure(StoreError::Cause::kUnavailable, file_->path() + " was truncated during a read");
     return {};
   }
 
-  StoreStatus copy(MutableBytes block) {
-    TRY_ASSIGN(const size_t count, in_directory(file_->read_at(request_.position + content_.length, block)));
-    if (count < block.size())
-      return store_failure(StoreError::Cause::kUnavailable, file_->path() + " was truncated during a read");
-    if (!request_.into)
-      content_.bytes += as_text(block);
-    else if (const auto written = request_.into->write_at(request_.into_position + content_.length, block);
-             !written)
-      return store_failure(StoreError::Cause::kLocalFile, written.error().message);
-    content_.length += std::ssize(block);
-    return {};
-  }
+  int64_t length() const { return std::ssize(content_.bytes); }
 
   ObjectStore::Get request_;
   std::shared_ptr<io::File> file_;

@@ -32,7 +32,7 @@ struct StoreError {
     kNoSpace,      // in the store
     kBadResponse,
     kRejected,   // any other refusal, such as of an invalid key
-    kLocalFile,  // the caller's file could not be read or written
+    kLocalFile,  // the caller's file could not be read
   };
   Cause cause = Cause::kUnavailable;
   std::string message;  // names the operation, the key and the reason; contains no credentials
@@ -64,15 +64,11 @@ class ObjectStore {
     std::string key;
     int64_t position = 0;
     int64_t length = 64 << 20;  // above 0; fewer bytes come only at the end of the object, and none behind it
-    // If set, the bytes are written here in the pool, not synced. One write may still happen after a cancellation.
-    std::shared_ptr<io::File> into{};
-    int64_t into_position = 0;
     Pace pace{};
   };
   struct Content {
-    std::string bytes;  // empty with Get::into
-    int64_t length = 0;
-    int64_t object_size = -1;  // may be -1 if `length` is 0
+    std::string bytes;
+    int64_t object_size = -1;  // may be -1 if there are no bytes
   };
 
   struct List {

@@ -43,10 +43,8 @@ class MemoryStore : public ports::ObjectStore {
       const std::string& all = found->second;
       const std::string bytes = all.substr(std::min(all.size(), static_cast<size_t>(request.position)),
                                            static_cast<size_t>(request.length));
-      if (request.into && !request.into->write_at(request.into_position, as_bytes(bytes)))
-        return file_failure();
       if (request.pace) request.pace(std::ssize(bytes), [] {});
-      return Content{request.into ? "" : bytes, std::ssize(bytes), std::ssize(all)};
+      return Content{bytes, std::ssize(all)};
     });
   }
   Call remove(std::string key, Done<void> done) override {

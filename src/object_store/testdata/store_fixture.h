@@ -65,9 +65,9 @@ class StoreFixture : public ::testing::Test {
     EXPECT_EQ(get({"a b/ü+&%.log", 2, 3}).value().bytes, "234");
     EXPECT_EQ(get({"a b/ü+&%.log", 2, 3}).value().object_size, 10);
     EXPECT_EQ(get({"a b/ü+&%.log", 8, INT64_MAX}).value().bytes, "89");
-    EXPECT_EQ(get({"a b/ü+&%.log", 10}).value().length, 0);
+    EXPECT_EQ(get({"a b/ü+&%.log", 10}).value().bytes, "");
     ASSERT_TRUE(put({"empty"}));
-    EXPECT_EQ(get({"empty"}).value().length, 0);
+    EXPECT_EQ(get({"empty"}).value().bytes, "");
     for (int i = 0; i < 2; ++i) EXPECT_TRUE(call(&ObjectStore::remove, "empty"));
     EXPECT_EQ(cause(get({"empty"})), Cause::kNotFound);
     EXPECT_EQ(cause(call(&ObjectStore::remove, "")), Cause::kRejected);
@@ -96,12 +96,9 @@ class StoreFixture : public ::testing::Test {
     const auto inspect = [&](Bytes bytes) { return inspected += as_text(bytes), Status(); };
     ASSERT_TRUE(put({"k", "", {file, 7, std::ssize(text)}, pace, inspect}));
     EXPECT_TRUE(inspected == text);
-    ASSERT_TRUE(file->truncate(0));
-    EXPECT_EQ(get({.key = "k", .into = file, .into_position = 3, .pace = pace}).value().length,
-              std::ssize(text));
-    EXPECT_TRUE(node_.disk().read_whole("/local").value().substr(3) == text);
+    EXPECT_TRUE(get({.key = "k", .pace = pace}).value().bytes == text);
     EXPECT_EQ(paced, 2 * std::ssize(text));
-    EXPECT_EQ(cause(put({"short", "", {file, 4, std::ssize(text)}})), Cause::kLocalFile);
+    EXPECT_EQ(cause(put({"short", "", {file, 8, std::ssize(text)}})), Cause::kLocalFile);
     on_lane([&] { pause.cancel(); });
   }
 

@@ -63,7 +63,7 @@ void DownloadQueue::begin(Download download) {
   running_[id] = store_.get(
       std::move(download.request),
       [this, id, charged, bytes = download.bytes, done = std::move(download.done)](Content content) mutable {
-        debt_bytes_ += static_cast<double>((content ? content->length : 0) - charged);
+        debt_bytes_ += static_cast<double>((content ? std::ssize(content->bytes) : 0) - charged);
         std::exchange(done, nullptr)(std::move(content), [this, id, bytes] {
           running_.erase(id);
           running_bytes_ -= bytes;

@@ -73,7 +73,7 @@ void SegmentObjects::get(const NamedSegment& named, ObjectKind kind, ObjectSpan 
                ports::TierCounters& counters = report_.counters(topic);
                ++counters.fetch_requests;
                if (content) {
-                 counters.fetch_bytes += content->length;
+                 counters.fetch_bytes += std::ssize(content->bytes);
                  report_.note_success();
                  return done(std::move(*content), std::move(release));
                }
