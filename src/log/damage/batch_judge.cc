@@ -20,12 +20,24 @@ void BatchJudge::add(const ScannedBatch& batch) {
   // The page cache may still show what the disk has lost.
   for (const DamagedRange& range : rules_.known)
     if (batch.position >= range.begin_byte && batch.position < range.end_byte) return;
+  if (batch.position == damaged_end_position_ && batch.frame.base_offset <= damaged_base_)
+    return add_bad_bytes(batch.position, "the base offset is wrong");
   waiting_.push_back(batch);
   if (waiting_.size() > 2) decide();
 }
 
 void BatchJudge::add_bad_bytes(int64_t position, std::string_view reason) {
   if (reasons_.size() < 8) reasons_.emplace_back(position, reason);  // only the first of a range is shown
+}
+
+void BatchJudge::add_damaged(const BatchFrame& frame, int64_t position) {
+  if (frame.magic != kMagic2 || !may_follow(frame)) return;
+  damaged_base_ = frame.base_offset;
+  damaged_end_position_ = position + frame.size;
+  if (waiting_.empty() || waiting_.back().end_position() != position) return;
+  if (frame.base_offset > waiting_.back().frame.last_offset || frame.base_offset == next_) return;
+  add_bad_bytes(waiting_.back().position, "the base offset is wrong");
+  waiting_.pop_back();
 }
 
 void BatchJudge::finish(int64_t position) {

@@ -35,6 +35,8 @@ class BatchJudge {
   bool may_follow(const BatchFrame& frame) const;  // the accepted batches, within the segment
   void add(const ScannedBatch& batch);
   void add_bad_bytes(int64_t position, std::string_view reason);
+  // The header of a batch whose checksum is wrong. In a compacted log, it may be all that shows a neighbour's moved offset.
+  void add_damaged(const BatchFrame& frame, int64_t position);
   // The batches end here. With an unknown end offset, a last range is empty.
   void finish(int64_t position);
 
@@ -59,6 +61,8 @@ class BatchJudge {
   Offset next_;
   int64_t position_;
   int64_t end_position_ = 0;
+  Offset damaged_base_{-1};  // of the last damaged batch
+  int64_t damaged_end_position_ = -1;
   LeaderEpoch epoch_;
   bool last_differed_ = false;
   bool history_differs_ = false;

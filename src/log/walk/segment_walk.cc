@@ -98,22 +98,7 @@ io::IoResult<std::string_view> SegmentWalk::take_batch() {
     TRY_ASSIGN(const Bytes whole, bytes_at(position_, frame->size));
     if (std::ssize(whole) >= frame->size) batch.marker = end_transaction_marker(BatchHeader(whole.data()));
   }
-  // The judge sees only intact batches. In a compacted log, the header of a damaged neighbour may be all that shows a moved offset.
-  const auto has_passed = [&](int64_t at) -> io::IoResult<bool> {
-    if (limit_ != INT64_MAX) return false;
-    TRY_ASSIGN(const Bytes other_head, bytes_at(at, kBatchHeaderSize));
-    const auto other = parse_batch_frame(other_head);
-    if (!other || other->magic != kMagic2 || !judge_.may_follow(*other)) return false;
-    if (at < position_) return frame->base_offset <= other->base_offset;
-    if (other->base_offset > frame->last_offset || other->base_offset == judge_.next()) return false;
-    TRY_ASSIGN(const bool intact, sum_matches(kMagic2, at, at + other->size, stored_sum(*other, other_head)));
-    return !intact;
-  };
-  TRY_ASSIGN(bool moved, has_passed(batch.end_position()));
-  if (!moved && bad_ && bad_->end == position_) {
-    TRY_ASSIGN(moved, has_passed(bad_->position));
-  }
-  if (moved || (rejects_ && rejects_(batch)))
+  if (rejects_ && rejects_(batch))
     judge_.add_bad_bytes(position_, "the base offset is wrong");
   else
     judge_.add(batch);
@@ -133,6 +118,7 @@ io::IoStatus SegmentWalk::step() {
   BadBatch bad{.position = position_};
   TRY_ASSIGN(const Bytes head, bytes_at(position_, kBatchHeaderSize));
   if (const auto frame = parse_batch_frame(head)) {
+    judge_.add_damaged(*frame, position_);
     bad.crc = stored_sum(*frame, head), bad.magic = frame->magic;
     TRY_ASSIGN(const bool lands, is_boundary(position_ + frame->size));
     if (lands) bad.end = position_ + frame->size;
