@@ -87,5 +87,20 @@ TEST_F(DirectoryStoreTest, RejectsKeysOutsideTheRoot) {
   }
 }
 
+TEST_F(DirectoryStoreTest, SplitsNamesThatAreTooLongForAFile) {
+  const std::string fits(255, 'n');
+  const Names keys{fits + "/k", fits + "n/k", fits + fits + fits};
+  for (const std::string& key : keys) ASSERT_TRUE(put({key, key}));
+  EXPECT_EQ(disk_.after_power_loss(1)->read_whole("/root/" + fits.substr(5) + "+more/nnnnnn/k").value(),
+            keys[1]);
+  EXPECT_EQ(list_all({.limit = 1}), keys);
+  EXPECT_EQ(list_all({.prefix = fits + "n", .delimited = true}), (Names{keys[2], fits + "n/"}));
+  for (const std::string& key : keys) {
+    EXPECT_EQ(get({key}).value().bytes, key);
+    ASSERT_TRUE(call(&ObjectStore::remove, key));
+  }
+  EXPECT_EQ(disk_.list("/root").value().size(), 1U);
+}
+
 }  // namespace
 }  // namespace moldau::object_store

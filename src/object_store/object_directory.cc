@@ -13,6 +13,9 @@ namespace {
 constexpr std::string_view kUploadsFolder = ".moldau-uploads";
 constexpr int64_t kStaleUploadMs = 24 * 3600 * 1000;
 constexpr int kMaxRenames = 8;
+constexpr size_t kMaxFileNameBytes = 255;
+constexpr std::string_view kNameContinues = "+more";
+constexpr size_t kNameHeadBytes = kMaxFileNameBytes - kNameContinues.size();
 
 bool is_missing(const auto& result) {
   return !result && result.error().kind == io::IoError::Kind::kNotFound;
@@ -20,6 +23,40 @@ bool is_missing(const auto& result) {
 
 std::string_view folder_of(std::string_view key) {
   return key.substr(0, key.contains('/') ? key.rfind('/') : 0);
+}
+
+// A name that is too long for a file system becomes HEAD+more/REST.
+std::string split_long_names(std::string_view key) {
+  std::string path;
+  while (!key.empty()) {
+    const size_t length = std::min(key.find('/'), key.size());
+    const bool fits = length <= kMaxFileNameBytes;
+    const std::string_view taken = key.substr(0, fits ? length + 1 : kNameHeadBytes);
+    path += taken;
+    if (!fits) path.append(kNameContinues).push_back('/');
+    key.remove_prefix(taken.size());
+  }
+  return path;
+}
+
+// Undoes split_long_names(). A missing folder is empty.
+StoreResult<std::vector<io::DirectoryEntry>> list_whole_names(io::FileSystem& files,
+                                                              const std::string& path) {
+  std::vector<io::DirectoryEntry> whole;
+  auto listed = files.list(path);
+  if (is_missing(listed)) return whole;
+  TRY_ASSIGN(auto entries, in_directory(std::move(listed)));
+  for (io::DirectoryEntry& entry : entries) {
+    if (!entry.is_directory || entry.name.size() != kMaxFileNameBytes ||
+        !entry.name.ends_with(kNameContinues)) {
+      whole.push_back(std::move(entry));
+      continue;
+    }
+    TRY_ASSIGN(const auto rests, list_whole_names(files, path + "/" + entry.name));
+    for (const io::DirectoryEntry& rest : rests)
+      whole.emplace_back(rest).name.insert(0, entry.name, 0, kNameHeadBytes);
+  }
+  return whole;
 }
 
 std::string upload_prefix(std::string_view key) {
@@ -50,7 +87,7 @@ ObjectDirectory::ObjectDirectory(io::FileSystem& files, DirectoryOptions options
     : files_(files), options_(std::move(options)), uploads_(path_of(kUploadsFolder)) {}
 
 std::string ObjectDirectory::path_of(std::string_view key) const {
-  return key.empty() ? options_.root : fmt::format("{}/{}", options_.root, key);
+  return key.empty() ? options_.root : fmt::format("{}/{}", options_.root, split_long_names(key));
 }
 
 StoreResult<bool> ObjectDirectory::check_root() {
@@ -115,15 +152,16 @@ void ObjectDirectory::remove_stale_uploads(WallMs now_ms) {
 
 StoreStatus ObjectDirectory::complete(const ObjectStore::Upload& upload) {
   TRY(check_root());
-  const std::string from = uploads_ + "/" + upload.id, to = path_of(upload.key);
+  const std::string stored = split_long_names(upload.key);
+  const std::string from = uploads_ + "/" + upload.id, to = path_of(stored);
   io::IoStatus moved = files_.rename(from, to);
   // Any node may remove an empty folder between these calls.
   for (int i = 0; i < kMaxRenames && is_missing(moved) && files_.exists(from).value_or(false); ++i) {
-    moved = files_.create_directories(path_of(folder_of(upload.key)));
+    moved = files_.create_directories(path_of(folder_of(stored)));
     if (moved) moved = files_.rename(from, to);
   }
   TRY(in_directory(moved));
-  for (std::string_view name = upload.key; !name.empty(); name = folder_of(name))
+  for (std::string_view name = stored; !name.empty(); name = folder_of(name))
     TRY(in_directory(files_.sync_dir(path_of(folder_of(name)))));
   return in_directory(files_.sync_dir(uploads_));
 }
@@ -163,10 +201,11 @@ StoreStatus ObjectDirectory::remove(const std::string& key) {
     TRY(confirm_absence());
     (void)files_.create_directories(uploads_);
   }
-  const io::IoStatus removed = files_.remove(path_of(key));
+  const std::string stored = split_long_names(key);
+  const io::IoStatus removed = files_.remove(path_of(stored));
   TRY(is_missing(removed) ? confirm_absence() : in_directory(removed));
   // Removes the folders that are empty now, as Aiven's plugin does. The slash protects files and symbolic links.
-  for (std::string_view folder = folder_of(key); !folder.empty(); folder = folder_of(folder)) {
+  for (std::string_view folder = folder_of(stored); !folder.empty(); folder = folder_of(folder)) {
     if (files_.remove(path_of(folder) + "/")) continue;
     if (const io::IoStatus synced = files_.sync_dir(path_of(folder)); !is_missing(synced))
       return in_directory(synced);
@@ -186,9 +225,7 @@ StoreResult<ObjectStore::Page> ObjectDirectory::list(const ObjectStore::List& re
 // `folder` is empty or ends with a slash. A token is the first key of its page.
 StoreStatus ObjectDirectory::walk(const std::string& folder, const ObjectStore::List& request,
                                   ObjectStore::Page& page) {
-  auto listed = files_.list(path_of(folder_of(folder)));
-  if (is_missing(listed)) return {};
-  TRY_ASSIGN(auto entries, in_directory(std::move(listed)));
+  TRY_ASSIGN(auto entries, list_whole_names(files_, path_of(folder_of(folder))));
   for (io::DirectoryEntry& entry : entries)
     if (entry.is_directory) entry.name += '/';
   std::ranges::sort(entries, {}, &io::DirectoryEntry::name);
