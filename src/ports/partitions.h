@@ -87,8 +87,9 @@ inline constexpr Duration kClientCheckInterval = std::chrono::seconds(1);
 // A fetch of another replica that repairs damage (docs/internals/repair.md).
 enum class RepairFetch : int8_t {
   kNone = 0,
-  kRead = 1,   // from any replica, up to its log end
-  kCheck = 2,  // returns no records, and makes the replica check the segment at the offset
+  kRead = 1,    // from any replica, up to its log end
+  kCheck = 2,   // returns no records, and makes the replica check the segment at the offset
+  kUpload = 3,  // returns no records, and ends the copy lag of tiered storage up to the offset
 };
 
 struct FetchRequest {

@@ -433,7 +433,7 @@ void handle_fetch(Services& services, Call call) {
   if (!request) return;
   if (request->isolation_level != kReadUncommitted && request->isolation_level != kReadCommitted)
     return call.refuse(*request, {ErrorCode::kInvalidRequest});
-  if (request->repair < 0 || request->repair > static_cast<int8_t>(ports::RepairFetch::kCheck))
+  if (request->repair < 0 || request->repair > static_cast<int8_t>(ports::RepairFetch::kUpload))
     return call.refuse(*request, {ErrorCode::kInvalidRequest});
   const auto lanes = services.runtime.lanes();
   const bool in_session = request->session_id > 0;

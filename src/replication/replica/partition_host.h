@@ -68,6 +68,8 @@ struct PartitionHost {
   // A partition that is or was tiered has a new role, new options, a new log start offset or a segment to upload, or it retires.
   // The partition is in the middle of that change, so look at it in a later task.
   std::function<void(const TopicPartition&)> on_tier_event{};
+  // A follower is short of disk space, and needs its leader to upload up to this offset.
+  std::function<void(const TopicPartition&, BrokerId leader, Offset)> request_upload{};
   // follower.fetch.last.tiered.offset.enable. Any lane may use it.
   std::atomic<bool> start_at_pending_upload{false};
 

@@ -72,6 +72,11 @@ std::optional<Offset> PartitionLog::uploaded_end(Offset from) const {
   return end ? std::optional(std::min(*end, log().log_end())) : std::nullopt;
 }
 
+void PartitionLog::on_upload_request(Offset last) {
+  requested_upload_ = std::max(requested_upload_, last);
+  note_tier_event();
+}
+
 void PartitionLog::report_broken(const Error& error) const {
   if (host_.on_broken) host_.on_broken(identity_.id, error);
 }

@@ -62,6 +62,9 @@ class PartitionLog : public LogOwner {
   bool lacks_history() const;
   // The first offset from `from` on that the remote tier lacks. nullopt: unknown.
   std::optional<Offset> uploaded_end(Offset from) const;
+  // A follower that is short of disk space waits for the uploads up to this offset.
+  Offset requested_upload() const { return requested_upload_; }
+  void on_upload_request(Offset last);
   void note_tier_event() const {
     if (options_.log.tiered && host_.on_tier_event) host_.on_tier_event(identity_.id);
   }
@@ -71,6 +74,7 @@ class PartitionLog : public LogOwner {
   Identity identity_;
   TopicOptions options_;
   UncommittedBytes uncommitted_;
+  Offset requested_upload_{-1};
   bool lacks_disk_space_ = false;
 };
 

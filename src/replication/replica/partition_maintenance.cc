@@ -44,10 +44,19 @@ void PartitionMaintenance::retain_unflushed() {
 }
 
 void PartitionMaintenance::evict_uploaded() {
-  if (role_.leader() && owner_.options().log.remote_copy_lag_ms != 0)
-    owner_.note_tier_event();  // the lag ends
+  if (owner_.options().log.uploads() && owner_.options().log.remote_copy_lag_ms != 0) end_copy_lag();
   if (owner_.available() && log().retention_due(now_ms(), role_.high_watermark(), uploaded(true)))
     flush_and_retain({.evicts = true, .done = [] {}});
+}
+
+void PartitionMaintenance::end_copy_lag() {
+  constexpr Duration kBetweenRequests = std::chrono::seconds(10);
+  if (role_.leader()) return owner_.note_tier_event();  // the uploader looks at the disk
+  const Instant now = host_.lane.clock().now();
+  if (!host_.request_upload || !owner_.available() || now < next_upload_request_) return;
+  if (owner_.uploaded_end(log().local_start()).value_or(log().local_start()) >= log().active_base()) return;
+  next_upload_request_ = now + kBetweenRequests;
+  host_.request_upload(owner_.identity().id, role_.known_leader().id, log().active_base() - 1);
 }
 
 Uploaded PartitionMaintenance::uploaded(bool evicts) const {

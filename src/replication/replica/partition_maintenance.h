@@ -41,6 +41,7 @@ class PartitionMaintenance {
   Log& log() const { return owner_.log(); }
   WallMs now_ms() const { return host_.lane.clock().wall_ms(); }
   Uploaded uploaded(bool evicts) const;
+  void end_copy_lag();
   void flush_and_retain(Retention check);
   void retain_once(Retention check);
   void on_scanned(std::unique_ptr<RetentionScan> scan, Retention check);
@@ -56,6 +57,7 @@ class PartitionMaintenance {
   PartitionHost& host_ = owner_.host();
   PartitionRole& role_;
   Offset checked_high_watermark_{-1};  // of a tiered leader, at the last retain()
+  Instant next_upload_request_{};
   bool retaining_ = false;
   bool uncleanable_ = false;   // compaction has found damage; until the log is reopened
   io::Timer retention_timer_;  // after a shortage

@@ -94,6 +94,8 @@ PartitionReader::Read PartitionReader::read_for_repair(const ports::FetchRequest
                     .intact_from = log().damage().next_from(part.offset)->end};
   else if (request.repair == ports::RepairFetch::kCheck)
     log().damage().suspect(part.offset);
+  else if (request.repair == ports::RepairFetch::kUpload)
+    owner_.on_upload_request(part.offset);
   else
     read_log(wanted, part, limits, answered, read);
   return read;

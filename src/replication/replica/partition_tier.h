@@ -24,6 +24,8 @@ class PartitionTier {
   bool ready() const;
   // The segments that end above `from` and may be uploaded, oldest first. Empty unless ready(), or if the topic does not upload.
   std::vector<ClosedSegment> uploadable(Offset from, size_t max_count = SIZE_MAX);
+  // Whether a follower that is short of disk space waits for the upload of this offset.
+  bool is_upload_requested(Offset offset) const { return offset <= owner_.requested_upload(); }
   // Checks the segment and opens it. CORRUPT_MESSAGE: an event follows its repair. Other errors may pass. `done` may run at once.
   using Opened = std::move_only_function<void(Result<ExportedSegment>)>;
   void open(const ClosedSegment& segment, Opened done);

@@ -18,8 +18,8 @@ void LaneRepairs::on_damage(const TopicPartition& id) {
   if (is_new || at->second.retry) enqueue(id);
 }
 
-void LaneRepairs::on_bad_batch(const TopicPartition& id, BrokerId leader, Offset offset) {
-  if (leaders_) leaders_->request_check(leader, id, offset);
+void LaneRepairs::notify_leader(BrokerId leader, const RepairPeers::Request& request) {
+  if (leaders_) leaders_->notify(leader, request);
 }
 
 void LaneRepairs::stop() {

@@ -17,8 +17,8 @@ class LaneRepairs {
 
   // The partition's damaged ranges have changed.
   void on_damage(const TopicPartition& id);
-  // A follower on this lane has received a bad batch.
-  void on_bad_batch(const TopicPartition& id, BrokerId leader, Offset offset);
+  // For a follower on this lane.
+  void notify_leader(BrokerId leader, const RepairPeers::Request& request);
   void stop();
 
  private:

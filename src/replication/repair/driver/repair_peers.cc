@@ -82,9 +82,9 @@ void RepairPeers::fetch(BrokerId broker, const Request& wanted,
       kRepairFetchVersions);
 }
 
-void RepairPeers::request_check(BrokerId broker, const TopicPartition& id, Offset offset) {
+void RepairPeers::notify(BrokerId broker, const Request& request) {
   if (!has_healing_version(p_.images.current(lane_), broker)) return;
-  fetch(broker, {.id = id, .offset = offset, .kind = ports::RepairFetch::kCheck}, [](const Response&) {});
+  fetch(broker, request, [](const Response&) {});
 }
 
 }  // namespace moldau

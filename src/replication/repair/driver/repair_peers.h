@@ -39,8 +39,8 @@ class RepairPeers {
   };
   // `done` may run at once. It does not run after this object is gone.
   void fetch(BrokerId broker, const Request& wanted, std::move_only_function<void(Response)> done);
-  // Makes the broker check its segment at this offset, if it can.
-  void request_check(BrokerId broker, const TopicPartition& id, Offset offset);
+  // Sends a request that returns no records, if the broker understands it.
+  void notify(BrokerId broker, const Request& request);
 
  private:
   ports::Peer* connection(BrokerId broker);

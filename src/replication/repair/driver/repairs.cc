@@ -15,7 +15,10 @@ Repairs::Repairs(io::Lane& home, Partitions& partitions, const RepairPeers::Part
       home.post([this, id, damaged = host.damaged.contains(id)] { set_damaged(id, damaged); });
     };
     host.on_bad_batch = [&repairs](const TopicPartition& id, BrokerId leader, Offset offset) {
-      repairs.on_bad_batch(id, leader, offset);
+      repairs.notify_leader(leader, {.id = id, .offset = offset, .kind = ports::RepairFetch::kCheck});
+    };
+    host.request_upload = [&repairs](const TopicPartition& id, BrokerId leader, Offset offset) {
+      repairs.notify_leader(leader, {.id = id, .offset = offset, .kind = ports::RepairFetch::kUpload});
     };
   }
 }

@@ -92,7 +92,9 @@ void LeaderLog::sample(Offset uploaded_end, Done<LeaderSample> done) const {
     if (partition.checkpoint().log_start() < partition.log().log_start())
       partition.checkpoint().write_log_start([] {});
     LeaderSample sample = sample_leader(partition, uploaded_end);
-    if (is_short_of_space(*owner.host(), partition.log())) sample.view.policy.copy_lag_ms = 0;
+    if (is_short_of_space(*owner.host(), partition.log()) ||
+        partition.tier().is_upload_requested(sample.view.pending_start))
+      sample.view.policy.copy_lag_ms = 0;
     reply(std::move(sample));
   });
 }
