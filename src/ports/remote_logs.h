@@ -60,6 +60,8 @@ class RemoteLogs {
   // Like covered_end(), but counts only the segments that this broker has seen in its own store. It starts to look for the others.
   virtual Offset confirmed_end(const TopicPartition& partition, const EpochStarts& epochs,
                                Offset local_start) = 0;
+  // Whether a finished segment of any lineage ends at or after `from`. nullopt: the metadata is not loaded.
+  virtual std::optional<bool> has_segments(const TopicPartition& partition, Offset from) const = 0;
 
   // `done` never waits for the store. If its result is kPending, `retry` runs after it, when another read is worthwhile.
   using ReadDone = std::move_only_function<void(RemoteRecords)>;

@@ -121,8 +121,8 @@ TopicOptions topic_options(const NodeOptions& options, const ClusterImage& image
   }
   // A log that is not tiered gives up its remote part. After a recovery, that needs remote.log.delete.on.disable=true.
   if ((paused || may_have_lost_tiering(image, topic)) && !out.log.tiered &&
-      !out.log.remote_delete_on_disable && !out.log.cleanup_compact && !is_internal_topic(topic) &&
-      topic != kRemoteLogMetadataTopic && config::is_tiering_enabled(options.given))
+      !out.log.remote_delete_on_disable && !is_internal_topic(topic) && topic != kRemoteLogMetadataTopic &&
+      config::is_tiering_enabled(options.given))
     out.log.tiered = out.log.remote_copy_disabled = true;
   out.rules = produce_rules(values, out.log.cleanup_compact);
   out.min_insync_replicas = static_cast<int32_t>(values.integer("min.insync.replicas"));

@@ -17,6 +17,9 @@ bool assign_leading_epochs(PartitionLog& owner, LeadingEpochs which) {
     return false;
   const Offset end = std::min(first.start, log.active_base());
   if (at >= end) return false;
+  if (which == LeadingEpochs::kOnlyUploaded &&
+      owner.host().remote_logs->has_segments(owner.identity().id, at) != true)
+    return false;
 
   LeaderEpochs leading;
   for (LeaderEpoch epoch(0); epoch <= first.epoch && at < end; ++epoch.value) {

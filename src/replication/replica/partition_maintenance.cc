@@ -22,6 +22,21 @@ bool blocks_restarts(const PartitionLog& owner, Offset local_start) {
          owner.uploaded_end(last) > last;
 }
 
+// Compaction waits for this, because a remote segment could bring back a key whose tombstone is gone.
+bool has_left_remote_tier(const PartitionLog& owner) {
+  if (!owner.host().remote_logs) return true;
+  const auto has_segments =
+      owner.host().remote_logs->has_segments(owner.identity().id, owner.log().log_start());
+  const bool keeps_them = owner.options().log.tiered;  // only after a recovery of the metadata
+  if (keeps_them && has_segments == true)
+    owner.host().logger.limited(
+        io::Level::kWarn, "tiered",
+        owner.name() +
+            " is not compacted, because it has remote segments. To keep them, set cleanup.policy=delete and "
+            "remote.storage.enable=true. To delete them, set remote.log.delete.on.disable=true");
+  return !has_segments.value_or(keeps_them);
+}
+
 }  // namespace
 
 // ---- retention
@@ -180,7 +195,8 @@ void PartitionMaintenance::remove_later(std::shared_ptr<SegmentRemoval> removal,
 // ---- compaction
 
 void PartitionMaintenance::find_dirty(CandidateDone done) {
-  if (!owner_.available() || uncleanable_ || log().cleaning()) return done(std::nullopt);
+  if (!owner_.available() || uncleanable_ || log().cleaning() || !has_left_remote_tier(owner_))
+    return done(std::nullopt);
   const WallMs now = now_ms();
   auto scan = log().prepare_dirty_scan(now);
   if (!scan) return done(std::nullopt);

@@ -150,23 +150,38 @@ void RemoteReader::publish(const TopicPartition& partition, const SegmentTable& 
   tables_[partition] = table;
 }
 
-std::optional<Offset> RemoteReader::covered_end(const TopicPartition& partition,
-                                                const ports::EpochStarts& epochs, Offset from) const {
-  std::optional<SegmentTable> table;
+std::optional<SegmentTable> RemoteReader::published(const TopicPartition& partition) const {
   {
     const std::lock_guard lock(tables_mutex_);
-    if (const auto found = tables_.find(partition); found != tables_.end()) table = found->second;
+    if (const auto found = tables_.find(partition); found != tables_.end()) return found->second;
   }
-  if (table && is_planted(PlantedBug::kDeletesBeforeUpload))
-    table->for_each_unfinished(
-        [&](const RemoteSegment& segment) { from = std::max(from, segment.next_offset()); });
-  if (table) return table->covered_until(lineage_of(epochs), from);
   // The catalog does not announce empty tables.
   lane_.post(lifetime_.guard([this, partition] {
     if (!is_running()) return;
     if (const auto loaded = started_->catalog.table(partition)) publish(partition, *loaded);
   }));
   return std::nullopt;
+}
+
+std::optional<Offset> RemoteReader::covered_end(const TopicPartition& partition,
+                                                const ports::EpochStarts& epochs, Offset from) const {
+  const std::optional<SegmentTable> table = published(partition);
+  if (!table) return std::nullopt;
+  if (is_planted(PlantedBug::kDeletesBeforeUpload))
+    table->for_each_unfinished(
+        [&](const RemoteSegment& segment) { from = std::max(from, segment.next_offset()); });
+  return table->covered_until(lineage_of(epochs), from);
+}
+
+std::optional<bool> RemoteReader::has_segments(const TopicPartition& partition, Offset from) const {
+  const std::optional<SegmentTable> table = published(partition);
+  if (!table) return std::nullopt;
+  bool found = false;
+  table->for_each_finished(from, [&](const RemoteSegment& /*segment*/) {
+    found = true;
+    return false;
+  });
+  return found;
 }
 
 Offset RemoteReader::confirmed_end(const TopicPartition& partition, const ports::EpochStarts& epochs,

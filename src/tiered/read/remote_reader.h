@@ -43,6 +43,7 @@ class RemoteReader final : public ports::RemoteLogs {
                                     Offset from) const override;
   Offset confirmed_end(const TopicPartition& partition, const ports::EpochStarts& epochs,
                        Offset local_start) override;
+  std::optional<bool> has_segments(const TopicPartition& partition, Offset from) const override;
   void read(io::Lane& from, ports::RemoteRead request, ReadDone done, io::Task retry) override;
   void search(io::Lane& from, Search query, SearchDone done) override;
   // With kNoLeaderEpoch it fails: with OFFSET_OUT_OF_RANGE if the store shows that the catalog has lost nothing up to `offset`.
@@ -57,6 +58,7 @@ class RemoteReader final : public ports::RemoteLogs {
 
   bool is_running() const { return started_ && !closed_; }
   void publish(const TopicPartition& partition, const SegmentTable& table) const;
+  std::optional<SegmentTable> published(const TopicPartition& partition) const;
   std::optional<RemoteView> view_of(const ports::RemoteRange& range);
 
   void advance_read(Reading reading);
