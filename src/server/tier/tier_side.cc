@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/value.h"
 #include "object_store/open/open_store.h"
 #include "ports/configs.h"
 #include "replication/partition/partitions.h"
@@ -15,6 +16,19 @@ struct TierSide::OnTierLane {
   explicit OnTierLane(const Parts& parts)
       : options(config::read_tier_options(parts.given).value()),
         reader({parts.runtime, options, parts.directories, &parts.reserves}) {}
+
+  void note_tiering_changes(const ClusterImage& image, const ClusterDelta& delta) {
+    for (const ConfigResource& resource : delta.configs) {
+      const auto is_tiered_in = [&](const ClusterImage& each) {
+        const std::string* enabled = each.config(resource.type, resource.name, "remote.storage.enable");
+        return enabled && config::parse_boolean(*enabled) == true;
+      };
+      const TopicImage* topic = image.topic(resource.name);
+      if (topic && delta.before->topic(topic->id) && is_tiered_in(image) != is_tiered_in(*delta.before))
+        reader.await_deletions(topic->id, static_cast<int32_t>(topic->partitions.size()),
+                               catalog->late_write_window());
+    }
+  }
 
   const config::TierOptions options;
   std::unique_ptr<ports::ObjectStore> store;
@@ -60,6 +74,7 @@ void TierSide::apply(std::shared_ptr<const ClusterImage> image, std::shared_ptr<
   if (delta->before->empty() || std::ranges::any_of(delta->configs, of_broker)) set_limits(*image);
   lane_.post([&tier = *tier_, self = p_.self, image = std::move(image), delta = std::move(delta)] {
     if (!tier.led) return;
+    tier.note_tiering_changes(*image, *delta);
     tier.reader.apply(image, self);
     tier.catalog->apply(image);
     tier.led->apply(image, *delta);

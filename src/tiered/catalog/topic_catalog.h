@@ -20,6 +20,7 @@ class TopicCatalog final : public Catalog {
   void apply(std::shared_ptr<const ClusterImage> image);
   void set_limits(const config::TierLimits& limits);
   void close();
+  Duration late_write_window() const { return parts_.late_write_window(); }
   // Adds the topic's error, and the deletions of the partitions that `status` lists.
   void report(ports::TierStatus& status) const;
 

@@ -23,6 +23,7 @@ void ConfirmedSegments::start(ports::ObjectStore& store, Catalog& catalog) {
 }
 
 void ConfirmedSegments::close() {
+  holds_.clear();
   keep_partitions([](const TopicPartition&) { return false; });
 }
 
@@ -64,6 +65,32 @@ void ConfirmedSegments::keep_partitions(const std::function<bool(const TopicPart
   std::erase_if(tables_, is_gone);
 }
 
+void ConfirmedSegments::await_deletions(const Uuid& topic, int32_t partitions, Duration window) {
+  keep_partitions([&](const TopicPartition& id) { return id.topic_id != topic; });
+  for (TopicPartition id{topic, PartitionId(0)}; id.partition.value < partitions; ++id.partition.value) {
+    const auto listed = catalog_->table(id);
+    if (!listed || listed->empty()) continue;
+    holds_.erase(id);
+    holds_[id].segments = *listed;
+    catch_up(id, [this, id, window] {
+      holds_.at(id).window =
+          runtime_.tier_lane().after(window, [this, id] { catch_up(id, [this, id] { release(id); }); });
+    });
+  }
+}
+
+void ConfirmedSegments::catch_up(const TopicPartition& partition, io::Task next) {
+  auto done = [this, partition, next = std::move(next)](const Status& status) mutable {
+    status ? next() : catch_up(partition, std::move(next));
+  };
+  catalog_->catch_up(partition, holds_.at(partition).lifetime.guard(std::move(done)));
+}
+
+void ConfirmedSegments::release(const TopicPartition& partition) {
+  holds_.erase(partition);
+  if (replicas_.contains(partition)) wake(partition);
+}
+
 std::string ConfirmedSegments::error() const {
   for (const auto& [partition, replica] : replicas_)
     if (!replica.error.empty()) return replica.error;
@@ -86,7 +113,9 @@ void ConfirmedSegments::look_up(const TopicPartition& partition, Replica& replic
   const SegmentTable listed = catalog_->table(partition).value_or(SegmentTable());
   replica.next = confirmed.covered_until(replica.lineage, replica.next);
   auto candidates = segments_at(listed, replica.lineage, replica.next);
+  const auto hold = holds_.find(partition);
   std::erase_if(candidates, [&](const RemoteSegment* each) {
+    if (hold != holds_.end() && hold->second.segments.get(each->end_offset, each->id)) return true;
     return confirmed.get(each->end_offset, each->id) != nullptr;
   });
   if (candidates.empty()) {

@@ -8,6 +8,7 @@
 #include <mutex>
 
 #include "config/tier/tier_options.h"
+#include "io/lifetime.h"
 #include "io/runtime.h"
 #include "ports/object_store.h"
 #include "tiered/catalog/catalog.h"
@@ -27,6 +28,9 @@ class ConfirmedSegments {
   // Looks up this log's segments, also those that are uploaded later.
   void track(const NamedPartition& partition, std::vector<EpochEntry> lineage, Offset local_start);
   void keep_partitions(const std::function<bool(const TopicPartition&)>& is_hosted);
+  // Tiering was turned on or off, so deletions of the topic's present segments may be on their way. These segments count again once
+  // the catalog has responded, `window` has passed, and this broker has caught up.
+  void await_deletions(const Uuid& topic, int32_t partitions, Duration window);
   // Empty unless a lookup fails repeatedly.
   std::string error() const;
 
@@ -41,6 +45,14 @@ class ConfirmedSegments {
     io::Timer retry;
   };
 
+  struct Hold {
+    SegmentTable segments;
+    io::Timer window;
+    io::Lifetime lifetime;
+  };
+
+  void catch_up(const TopicPartition& partition, io::Task next);
+  void release(const TopicPartition& partition);
   void put(const TopicPartition& partition, RemoteSegment segment, SegmentState state);
   void wake(const TopicPartition& partition);
   void start_lookups();
@@ -54,6 +66,7 @@ class ConfirmedSegments {
   ports::ObjectStore* store_ = nullptr;
   Catalog* catalog_ = nullptr;
   std::map<TopicPartition, Replica> replicas_;
+  std::map<TopicPartition, Hold> holds_;
   std::deque<TopicPartition> queue_;
   std::map<TopicPartition, ports::ObjectStore::Call> lookups_;
   mutable std::mutex tables_mutex_;

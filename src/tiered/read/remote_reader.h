@@ -35,6 +35,10 @@ class RemoteReader final : public ports::RemoteLogs {
   void start(ports::ObjectStore& store, Catalog& catalog);
   void set_topics(TopicNames names);
   void apply(std::shared_ptr<const ClusterImage> image, BrokerId self);
+  // See ConfirmedSegments.
+  void await_deletions(const Uuid& topic, int32_t partitions, Duration window) {
+    confirmed_.await_deletions(topic, partitions, window);
+  }
   void set_limits(const config::TierLimits& limits);
   void add_status(ports::TierStatus& status) const;
   void close();

@@ -26,7 +26,7 @@ struct OneTable : Catalog {
     return loaded ? std::optional(segments) : std::nullopt;
   }
   void subscribe(Listener added) override { listener = std::move(added); }
-  void catch_up(const TopicPartition& /*partition*/, Done /*done*/) override { ADD_FAILURE(); }
+  void catch_up(const TopicPartition& /*partition*/, Done done) override { caught_up = std::move(done); }
   void write(const NamedPartition& /*partition*/, std::vector<RemoteSegment> /*segments*/,
              Done /*done*/) override {
     ADD_FAILURE();
@@ -35,6 +35,7 @@ struct OneTable : Catalog {
   SegmentTable segments;
   bool loaded = true;
   Listener listener;
+  Done caught_up;
 };
 
 struct SmallBlocks : SimulationHooks {
@@ -194,6 +195,14 @@ class RemoteReaderTest : public ::testing::Test {
     });
     world_.run_until([&] { return result.has_value(); }, 3s);
     return result.value();
+  }
+
+  // The first call starts the lookups.
+  Offset confirmed_end() {
+    Offset end;
+    for (int i = 0; i < 3; ++i)
+      run([&] { end = reader_->confirmed_end(kPartition.id, range_.epochs, Offset(0)); });
+    return end;
   }
 
   ports::TierStatus status() const {
@@ -459,6 +468,19 @@ TEST_F(RemoteReaderTest, ARestartTakesTheStateOfAnIntactSegment) {
   EXPECT_EQ(restored.epochs, range_.epochs);
   EXPECT_EQ(parse_producer_snapshot(as_bytes(restored.producer_snapshot))->at(0).state.transaction_start,
             Offset(6));
+}
+
+TEST_F(RemoteReaderTest, EarlierSegmentsCountOnlyAfterTheirDeletionsCouldArrive) {
+  upload();
+  EXPECT_EQ(confirmed_end(), Offset(40));
+  run([&] { reader_->await_deletions(kPartition.id.topic_id, 1, 10s); });
+  upload({.end = 10});
+  for (const Status& response : {Status(fail(ErrorCode::kRequestTimedOut)), Status(), Status()}) {
+    world_.run_for(11s);
+    EXPECT_EQ(confirmed_end(), Offset(10));
+    run([&] { std::exchange(catalog_.caught_up, nullptr)(response); });
+  }
+  EXPECT_EQ(confirmed_end(), Offset(40));
 }
 
 }  // namespace
