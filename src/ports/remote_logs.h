@@ -78,6 +78,8 @@ class RemoteLogs {
   using SearchDone = std::move_only_function<void(OffsetAnswer)>;
   virtual void search(io::Lane& from, Search query, SearchDone done) = 0;
 
+  // Whether every broker finds a segment for restart_state().
+  virtual bool has_restart_state(const TopicPartition& partition, LeaderEpoch epoch, Offset offset) const = 0;
   // From the segment that has `offset` in `epoch`. Any error may pass, so the caller retries.
   using RestartDone = std::move_only_function<void(Result<RestartState>)>;
   virtual void restart_state(io::Lane& from, const TopicPartition& partition, LeaderEpoch epoch,

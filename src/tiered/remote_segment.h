@@ -40,6 +40,7 @@ struct RemoteSegment {
   SegmentState state = SegmentState::kCopyStarted;
   bool txn_index_empty = false;
   // Not empty. Epochs rise. Kafka also lists epochs without records, so neighbours may have the same start.
+  // Entries that start after the segment stem from Catalog::add_later_epoch().
   std::vector<EpochEntry> epochs;
   std::string custom_metadata;  // see object_layout.h
 

@@ -13,12 +13,11 @@ namespace {
 constexpr Duration kRetentionRetry = std::chrono::seconds(1);
 
 // A restarting follower finds its remote segment by the leader's epoch of the offset before the local start. In a gap from
-// compaction, the uploader may have had a later epoch there.
+// compaction, the uploader may have had another epoch there.
 bool blocks_restarts(const PartitionLog& owner, Offset local_start) {
   const Offset last = local_start - 1;
   const auto epoch = owner.log().leader_epochs().epoch_for_offset(last);
-  return epoch &&
-         owner.host().remote_logs->covered_end(owner.identity().id, {{last, *epoch}}, last) == last &&
+  return epoch && !owner.host().remote_logs->has_restart_state(owner.identity().id, *epoch, last) &&
          owner.uploaded_end(last) > last;
 }
 

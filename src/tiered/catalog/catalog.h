@@ -24,6 +24,9 @@ class Catalog {
   virtual std::optional<SegmentTable> table(const TopicPartition& partition) const = 0;
   // The listener is called when a loaded table changes, and when a table with segments is loaded.
   virtual void subscribe(Listener listener) = 0;
+  // Notes, only on this broker, that the segment is a part of every log that has `epoch`. The listeners run inside this call.
+  virtual void add_later_epoch(const NamedPartition& partition, const RemoteSegment& segment,
+                               LeaderEpoch epoch) = 0;
 
   // The calls below retry for 30 seconds and then fail with the cause. A write that failed may still be committed later.
 

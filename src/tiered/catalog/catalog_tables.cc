@@ -58,6 +58,18 @@ std::string CatalogTables::error() const {
   return {};
 }
 
+void CatalogTables::add_later_epoch(const NamedPartition& partition, const RemoteSegment& segment,
+                                    LeaderEpoch epoch) {
+  const RemoteSegment* known = is_loaded(partition.id) ? state_.find(partition.id, segment.id) : nullptr;
+  if (!known) return;
+  RemoteSegment extended = *known;
+  extended.epochs.push_back({epoch, extended.next_offset()});
+  if (!extended.is_valid()) return;
+  const SegmentTable before = state_.table(partition.id);
+  state_.put(partition, std::move(extended));
+  listener_(partition.id, before, state_.table(partition.id));
+}
+
 void CatalogTables::catch_up(const TopicPartition& partition, Catalog::Done done) {
   requests_.submit({.where = partition,
                     .is_ready = [this, partition] { return is_loaded(partition); },
@@ -94,6 +106,8 @@ std::vector<std::string> CatalogTables::records_for(const NamedPartition& partit
   std::vector<std::string> records;
   for (RemoteSegment& segment : segments) {
     ASSERT(segment.is_valid(), "Kafka can read every record that is written");
+    while (segment.epochs.size() > 1 && segment.epochs.back().start > segment.end_offset)
+      segment.epochs.pop_back();  // from add_later_epoch()
     segment.broker = parts_.self;
     segment.event_timestamp = parts_.runtime.clock().wall_ms();
     const SegmentState state = std::exchange(segment.state, SegmentState::kCopyStarted);

@@ -121,6 +121,11 @@ void TopicCatalog::subscribe(Listener listener) {
   listeners_.push_back(std::move(listener));
 }
 
+void TopicCatalog::add_later_epoch(const NamedPartition& partition, const RemoteSegment& segment,
+                                   LeaderEpoch epoch) {
+  if (running_) running_->tables.add_later_epoch(partition, segment, epoch);
+}
+
 void TopicCatalog::catch_up(const TopicPartition& partition, Done done) {
   if (running_) running_->tables.catch_up(partition, std::move(done));
 }

@@ -26,6 +26,8 @@ class TopicCatalog final : public Catalog {
 
   std::optional<SegmentTable> table(const TopicPartition& partition) const override;
   void subscribe(Listener listener) override;
+  void add_later_epoch(const NamedPartition& partition, const RemoteSegment& segment,
+                       LeaderEpoch epoch) override;
   void catch_up(const TopicPartition& partition, Done done) override;
   void write(const NamedPartition& partition, std::vector<RemoteSegment> segments, Done done) override;
 

@@ -116,7 +116,8 @@ void ConfirmedSegments::look_up(const TopicPartition& partition, Replica& replic
   const auto hold = holds_.find(partition);
   std::erase_if(candidates, [&](const RemoteSegment* each) {
     if (hold != holds_.end() && hold->second.segments.get(each->end_offset, each->id)) return true;
-    return confirmed.get(each->end_offset, each->id) != nullptr;
+    const RemoteSegment* seen = confirmed.get(each->end_offset, each->id);
+    return seen && seen->epochs == each->epochs;
   });
   if (candidates.empty()) {
     replica.busy = false;

@@ -10,6 +10,7 @@
 #include "base/simulation_hooks.h"
 #include "metadata/cluster_image.h"
 #include "tiered/read/deletion_checks.h"
+#include "tiered/read/disputed_segments.h"
 
 namespace moldau::tiered {
 namespace {
@@ -47,6 +48,7 @@ struct RemoteReader::Started {
   SegmentObjects objects;
   SegmentObjects restart_objects;  // neither consumers nor their quota delay a follower
   OpenSegments segments;
+  DisputedSegments disputes{catalog, restart_objects};
 };
 
 struct RemoteReader::Reading {
@@ -90,8 +92,10 @@ void RemoteReader::start(ports::ObjectStore& store, Catalog& catalog) {
   catalog.subscribe(
       [this](const TopicPartition& partition, const SegmentTable& before, const SegmentTable& now) {
         publish(partition, now);
-        now.for_each_removed_since(
-            before, [this](const RemoteSegment& segment) { started_->segments.forget(segment.id); });
+        now.for_each_removed_since(before, [this](const RemoteSegment& segment) {
+          started_->segments.forget(segment.id);
+          started_->disputes.forget(segment.id);
+        });
       });
   for (io::Task& retry : std::exchange(early_retries_, {})) retry();
 }
@@ -190,7 +194,9 @@ Offset RemoteReader::confirmed_end(const TopicPartition& partition, const ports:
   const std::vector<EpochEntry> lineage = lineage_of(epochs);
   lane_.post(lifetime_.guard([this, partition, lineage, local_start] {
     const std::string* topic = topic_names_(partition.topic_id);
-    if (topic && is_running()) confirmed_.track({*topic, partition}, lineage, local_start);
+    if (!topic || !is_running()) return;
+    confirmed_.track({*topic, partition}, lineage, local_start);
+    started_->disputes.examine({*topic, partition}, lineage, local_start);
   }));
   return confirmed_.table(partition).covered_until(lineage, local_start);
 }
@@ -200,7 +206,8 @@ std::optional<RemoteView> RemoteReader::view_of(const ports::RemoteRange& range)
   const std::string* topic = topic_names_(range.partition.topic_id);
   auto table = started_->catalog.table(range.partition);
   if (!topic || !table) return std::nullopt;
-  return RemoteView(started_->segments, report_, {*topic, range.partition}, std::move(*table), range);
+  return RemoteView(started_->segments, started_->disputes, report_, {*topic, range.partition},
+                    std::move(*table), range);
 }
 
 // ---- fetches
@@ -328,6 +335,16 @@ void RemoteReader::end_search(uint64_t id, ports::OffsetAnswer answer) {
 }
 
 // ---- restarts of followers
+
+bool RemoteReader::has_restart_state(const TopicPartition& partition, LeaderEpoch epoch,
+                                     Offset offset) const {
+  const SegmentTable table = published(partition).value_or(SegmentTable());
+  const std::vector<EpochEntry> lineage{{epoch, offset}};
+  // Only this broker may know a segment's later epochs.
+  return std::ranges::any_of(segments_at(table, lineage, offset), [&](const RemoteSegment* segment) {
+    return segment->epoch_at(segment->end_offset) >= epoch;
+  });
+}
 
 void RemoteReader::restart_state(io::Lane& from, const TopicPartition& partition, LeaderEpoch epoch,
                                  Offset offset, RestartDone done) {

@@ -26,6 +26,12 @@ struct OneTable : Catalog {
     return loaded ? std::optional(segments) : std::nullopt;
   }
   void subscribe(Listener added) override { listener = std::move(added); }
+  void add_later_epoch(const NamedPartition& /*partition*/, const RemoteSegment& segment,
+                       LeaderEpoch epoch) override {
+    RemoteSegment extended = segment;
+    extended.epochs.push_back({epoch, segment.next_offset()});
+    segments.put(extended);
+  }
   void catch_up(const TopicPartition& /*partition*/, Done done) override { caught_up = std::move(done); }
   void write(const NamedPartition& /*partition*/, std::vector<RemoteSegment> /*segments*/,
              Done /*done*/) override {
@@ -481,6 +487,21 @@ TEST_F(RemoteReaderTest, EarlierSegmentsCountOnlyAfterTheirDeletionsCouldArrive)
     run([&] { std::exchange(catalog_.caught_up, nullptr)(response); });
   }
   EXPECT_EQ(confirmed_end(), Offset(40));
+}
+
+TEST_F(RemoteReaderTest, TheNextUploadTellsADisputedSegmentFromADiscardedOne) {
+  range_.epochs = {{Offset(0), LeaderEpoch(1)}, {Offset(6), LeaderEpoch(2)}};
+  for (const int64_t uploaders_start : {6, 10, 14}) {
+    catalog_.segments = {};
+    store_.objects.clear();
+    restart();
+    upload({.end = 10});
+    upload(
+        {.start = 10, .lineage = {{LeaderEpoch(1), Offset(0)}, {LeaderEpoch(2), Offset(uploaders_start)}}});
+    const bool discarded = uploaders_start == 6;
+    EXPECT_EQ(read(6).state, discarded ? State::kPending : State::kRead);
+    EXPECT_EQ(confirmed_end(), Offset(discarded ? 6 : 40));
+  }
 }
 
 }  // namespace

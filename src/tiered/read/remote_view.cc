@@ -40,6 +40,7 @@ RemoteView::Lookup<void> RemoteView::try_segments(
   const RemoteSegment* preferred = table_.find(lineage_, offset);
   if (!preferred) {  // the metadata or the replica's log start offset may lag
     met_hole_ = true;
+    disputes_.examine(partition_, lineage_, offset);
     report_.note_hole(partition_, offset);
     return std::unexpected(OpenSegments::Miss{});
   }

@@ -1,6 +1,7 @@
 // RemoteView: the remote part of one replica's log, by offset. It chooses among overlapping segments, and avoids damaged ones.
 // It lives for one task of the tier lane.
 #pragma once
+#include "tiered/read/disputed_segments.h"
 #include "tiered/read/open_segments.h"
 #include "tiered/segment_table.h"
 
@@ -13,9 +14,10 @@ class RemoteView {
   template <class T>
   using Lookup = OpenSegments::Lookup<T>;
 
-  RemoteView(OpenSegments& segments, ReadReport& report, NamedPartition partition, SegmentTable table,
-             const ports::RemoteRange& range)
+  RemoteView(OpenSegments& segments, DisputedSegments& disputes, ReadReport& report, NamedPartition partition,
+             SegmentTable table, const ports::RemoteRange& range)
       : segments_(segments),
+        disputes_(disputes),
         report_(report),
         partition_(std::move(partition)),
         table_(std::move(table)),
@@ -45,6 +47,7 @@ class RemoteView {
   Lookup<void> try_segments(Offset offset, const std::function<Lookup<void>(const RemoteSegment&)>& attempt);
 
   OpenSegments& segments_;
+  DisputedSegments& disputes_;
   ReadReport& report_;
   NamedPartition partition_;
   SegmentTable table_;
