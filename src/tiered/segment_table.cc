@@ -51,6 +51,31 @@ bool SegmentTable::covers(const RemoteSegment& segment) const {
   return true;
 }
 
+const RemoteSegment* SegmentTable::find_longest(Lineage lineage, Offset offset) const {
+  const RemoteSegment* found = nullptr;
+  for_each_finished(offset, [&](const RemoteSegment& segment) {
+    const Offset end = segment.agrees_until(lineage, offset);
+    if (end > offset && (!found || end >= found->agrees_until(lineage, offset))) found = &segment;
+    return segment.end_offset - max_span_ <= offset;
+  });
+  return found;
+}
+
+std::vector<RemoteSegment> SegmentTable::replacements(const RemoteSegment& segment) const {
+  std::vector<RemoteSegment> found;
+  for (Offset at = segment.first_comparable(segment.epochs); at <= segment.end_offset;) {
+    const RemoteSegment* next = find_longest(segment.epochs, at);
+    if (!next) return {};
+    at = found.emplace_back(*next).agrees_until(segment.epochs, at);
+  }
+  while (!found.empty()) {
+    const RemoteSegment* next = find_longest(found.back().epochs, found.back().end_offset);
+    if (!next || next->end_offset == found.back().end_offset) break;
+    found.push_back(*next);
+  }
+  return found;
+}
+
 std::optional<Offset> SegmentTable::first_covered(Lineage lineage, Offset from) const {
   std::optional<Offset> lowest;
   for_each_finished(from, [&](const RemoteSegment& segment) {

@@ -30,6 +30,9 @@ class SegmentTable {
   Offset covered_until(Lineage lineage, Offset from) const;
   // True if finished segments have all records of `segment`.
   bool covers(const RemoteSegment& segment) const;
+  // Finished segments that together have all records of `segment`, and those that overlap their end, in order.
+  // Empty unless covers().
+  std::vector<RemoteSegment> replacements(const RemoteSegment& segment) const;
   // The lowest offset from `from` on that a finished segment has in this lineage.
   std::optional<Offset> first_covered(Lineage lineage, Offset from) const;
   // The highest offset below `log_end` that a finished segment has in this lineage. There may be gaps below it.
@@ -63,6 +66,8 @@ class SegmentTable {
  private:
   using Key = std::pair<Offset, Uuid>;
   using Map = PersistentMap<Key, RemoteSegment>;
+
+  const RemoteSegment* find_longest(Lineage lineage, Offset offset) const;
 
   Map finished_;
   Map unfinished_;

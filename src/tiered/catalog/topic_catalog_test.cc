@@ -325,5 +325,16 @@ TEST_F(TopicCatalogTest, KeepsATopicThatARecoveryOfTheMetadataLost) {
   EXPECT_TRUE(store_.calls.empty());
 }
 
+TEST_F(TopicCatalogTest, RepeatsTheReplacementsOfAnUploadThatFinishedBeforeItsMark) {
+  const RemoteSegment late = segment(3, 0, 14), overlapping = segment(4, 17, 29), next = segment(5, 30, 39);
+  for (const RemoteSegment& each : {first_, second_, overlapping, next}) upload(each);
+  run([&] { catalog_->write(partition_, {in_state(late, kCopyStarted), late}, [](const Status&) {}); });
+  write(late, kDeleteStarted);
+  const std::string& batch = shard_.batches.rbegin()->second;
+  EXPECT_EQ(BatchHeader(as_bytes(batch).data()).record_count(), 3);
+  for (const RemoteSegment& each : {first_, second_, overlapping})
+    EXPECT_TRUE(batch.contains(encode_update_record(partition_, *table().get(each.end_offset, each.id))));
+}
+
 }  // namespace
 }  // namespace moldau::tiered::samples
