@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "config/value.h"
+#include "controller/tiering/tiered_configs.h"
 #include "metadata/topic_names.h"
 #include "protocol/metadata/remove_topic_record.h"
 
@@ -24,7 +24,7 @@ class Deletion {
     for (std::string_view name : names_) take_name(name);
     if (chosen_.size() > kMaxRecordsPerPlan) return too_many_records();
     for (const auto& [id, name] : chosen_) {
-      if (name == kRemoteLogMetadataTopic && has_tiered_topic()) {
+      if (name == kRemoteLogMetadataTopic && any_tiered_topic(view_.image)) {
         answer(name, id, ErrorCode::kPolicyViolation,
                "This topic locates the remote records of all tiered topics. Delete those topics first, and "
                "wait until their objects are gone.");
@@ -41,16 +41,6 @@ class Deletion {
   }
 
  private:
-  bool has_tiered_topic() const {
-    bool found = false;
-    view_.image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
-      const std::string* enabled =
-          view_.image.config(ConfigType::kTopic, topic.name, "remote.storage.enable");
-      found = found || (enabled && config::parse_boolean(*enabled) == true);
-    });
-    return found;
-  }
-
   // Which names and ids are asked for, each once; what is contradictory or repeated is answered here.
   void sort_out() {
     std::set<std::string_view> repeated_names;

@@ -118,4 +118,13 @@ Status validate_tiered_configs(std::string_view topic, const TopicConfigs& confi
   return settings.check_limits("ms");
 }
 
+const TopicImage* any_tiered_topic(const ClusterImage& image) {
+  const TopicImage* found = nullptr;
+  image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
+    const std::string* enabled = image.config(ConfigType::kTopic, topic.name, "remote.storage.enable");
+    if (!found && enabled && config::parse_boolean(*enabled) == true) found = &topic;
+  });
+  return found;
+}
+
 }  // namespace moldau

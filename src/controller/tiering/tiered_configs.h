@@ -9,4 +9,7 @@ namespace moldau {
 Status validate_tiered_configs(std::string_view topic, const TopicConfigs& configs, const ClusterImage& image,
                                const ControllerOptions& options);
 
+// Null if no topic is tiered.
+const TopicImage* any_tiered_topic(const ClusterImage& image);
+
 }  // namespace moldau
