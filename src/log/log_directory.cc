@@ -169,11 +169,6 @@ io::IoStatus LogDirectory::read_checkpoints() {
 
 io::IoStatus LogDirectory::list() {
   TRY_ASSIGN(const auto entries, files_.list(root_));
-  if (std::ranges::any_of(entries, [](const io::DirectoryEntry& entry) {
-        return !entry.is_directory && entry.name.starts_with(kJournalFile);
-      })) {
-    TRY_ASSIGN(journal_, replay_journal(files_, logger_, root_));
-  }
   for (const io::DirectoryEntry& entry : entries) {
     if (!entry.is_directory || entry.name == kRemoteIndexCache) continue;
     auto parsed = parse_partition_directory_name(entry.name);
@@ -188,6 +183,12 @@ io::IoStatus LogDirectory::list() {
     FoundLog found{.name = entry.name, .parsed = std::move(*parsed)};
     TRY(read_topic_id(found));
     found_.push_back(std::move(found));
+  }
+  const auto is_journal = [](const io::DirectoryEntry& entry) {
+    return !entry.is_directory && entry.name.starts_with(kJournalFile);
+  };
+  if ((!clean_shutdown_ && !found_.empty()) || std::ranges::any_of(entries, is_journal)) {
+    TRY_ASSIGN(journal_, replay_journal(files_, logger_, root_));
   }
   // A killed process may have renamed a directory without the sync. If its files were removed first, a power loss could bring
   // back the old name with a part of them.

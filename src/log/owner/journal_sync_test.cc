@@ -239,6 +239,15 @@ TEST(JournalTest, DamagedCommitIsReportedUntilACleanStop) {
   EXPECT_FALSE(b.start(*image)->journal_damaged());
 }
 
+TEST(JournalTest, MissingJournalIsDamage) {
+  JournalBench b;
+  const auto image = b.without_unsynced();
+  ASSERT_TRUE(image->remove(kJournalPath));
+  EXPECT_TRUE(b.start(*image)->journal_damaged());
+  image->power_loss();
+  EXPECT_TRUE(b.start(*image)->journal_damaged());
+}
+
 TEST(JournalTest, OneHeaderIsEnough) {
   JournalBench b;
   b.append_to_all(1);

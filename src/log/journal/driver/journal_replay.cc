@@ -39,11 +39,21 @@ class StoredJournal {
     if (!bytes && bytes.error().kind == io::IoError::Kind::kNotFound) return false;
     TRY_ASSIGN(bytes_, std::move(bytes));
     content_ = parse_journal(as_bytes(bytes_));
+    return true;
+  }
+
+  io::IoStatus find_marks() {
     TRY_ASSIGN(const auto entries, files_.list(root_));
     for (const io::DirectoryEntry& entry : entries)
       if (entry.is_directory && entry.name.contains('-') && !entry.name.ends_with("-delete"))
-        TRY(find_marks(entry.name));
-    return true;
+        TRY(find_marks_of(entry.name));
+    return {};
+  }
+
+  io::IoStatus remove_marks() {
+    for (const std::string& mark : marks_) TRY(files_.remove(mark));
+    for (const std::string& mark : marks_) TRY(files_.sync_dir(parent_directory(mark)));
+    return {};
   }
 
   io::IoStatus write_segments() {
@@ -60,15 +70,19 @@ class StoredJournal {
     return ends;
   }
 
-  std::string damage() const { return has_marks_ ? content_.damage : ""; }
+  std::string damage() const { return is_needed_ ? content_.damage : ""; }
 
  private:
-  io::IoStatus find_marks(const std::string& log) {
-    TRY_ASSIGN(const auto names, files_.list(journal_path(root_, log)));
+  io::IoStatus find_marks_of(const std::string& log) {
+    auto listed = files_.list(journal_path(root_, log));
+    if (!listed && listed.error().kind == io::IoError::Kind::kDenied)
+      return {};  // if it is a log, loading it fails
+    TRY_ASSIGN(const auto names, std::move(listed));
     for (const io::DirectoryEntry& file : names) {
       const auto token = parse_journal_mark_name(file.name);
       if (!token) continue;
-      has_marks_ = true;
+      marks_.push_back(journal_path(root_, log + "/" + file.name));
+      is_needed_ |= !log.ends_with("-stray");
       if (const auto at = content_.entries.find(*token); at != content_.entries.end())
         marked_.emplace_back(log, &at->second);
     }
@@ -96,9 +110,10 @@ class StoredJournal {
   io::FileSystem& files_;
   std::string root_;
   std::string bytes_;
-  JournalContent content_;
+  JournalContent content_{.entries = {}, .damage = "the file is missing"};
   std::vector<std::pair<std::string, const std::vector<JournalEntry>*>> marked_;
-  bool has_marks_ = false;
+  std::vector<std::string> marks_;
+  bool is_needed_ = false;
 };
 
 }  // namespace
@@ -109,17 +124,19 @@ io::IoResult<JournalSummary> replay_journal(io::FileSystem& files, io::Logger& l
   TRY(remove_journal_file(files, root, kNewJournalFile));
   StoredJournal journal(files, root);
   TRY_ASSIGN(const bool found, journal.read());
+  TRY(journal.find_marks());
   JournalSummary summary{.ends = journal.ends()};
-  if (found) {
+  if (found)
     logger.info("log", "replaying " + path + " into " + std::to_string(summary.ends.size()) + " logs");
-    TRY(journal.write_segments());
-    const std::string damage = journal.damage();
-    if (!damage.empty())
-      logger.error("log", path + " is damaged: " + damage +
-                              ". Synced records may be missing here; other replicas can restore them");
-    TRY(damage.empty() ? files.remove(path) : files.rename(path, kept));
+  TRY(journal.write_segments());
+  if (const std::string damage = journal.damage(); !damage.empty()) {
+    logger.error("log", path + " is damaged: " + damage +
+                            ". Synced records may be missing here; other replicas can restore them");
+    TRY(found ? files.rename(path, kept) : files.replace(kept, {}));
     TRY(files.sync_dir(root));
   }
+  TRY(journal.remove_marks());  // first, because a mark without a journal is damage
+  TRY(remove_journal_file(files, root, kJournalFile));
   TRY_ASSIGN(summary.damaged, files.exists(kept));
   return summary;
 }
@@ -127,7 +144,8 @@ io::IoResult<JournalSummary> replay_journal(io::FileSystem& files, io::Logger& l
 io::IoResult<std::map<std::string, OffsetAndEpoch>> read_journal_ends(io::FileSystem& files,
                                                                       const std::string& root) {
   StoredJournal journal(files, root);
-  TRY(journal.read());
+  TRY_ASSIGN(const bool found, journal.read());
+  if (found) TRY(journal.find_marks());
   return journal.ends();
 }
 
