@@ -31,6 +31,7 @@ bool PosixPool::try_run(Lane& back, Task work, Task done) {
 void PosixPool::serve(int number) {
   name_thread(name_ + "-" + std::to_string(number));
   use_every_cpu();  // made by a lane's thread, it would stay on that lane's core
+  if (prepare_thread_) prepare_thread_();
   std::unique_lock lock(mutex_);
   for (;;) {
     if (jobs_.empty()) {

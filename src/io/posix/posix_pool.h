@@ -16,7 +16,8 @@ namespace moldau::io {
 
 class PosixPool final : public BlockingPool {
  public:
-  PosixPool(std::string name, int threads) : name_(std::move(name)), most_threads_(threads) {}
+  PosixPool(std::string name, int threads, void (*prepare_thread)() = nullptr)
+      : name_(std::move(name)), most_threads_(threads), prepare_thread_(prepare_thread) {}
   ~PosixPool() override { finish(); }
   // In order of arrival, as threads are free. After finish() it drops both.
   void run(Lane& back, Task work, Task done) override;
@@ -35,6 +36,7 @@ class PosixPool final : public BlockingPool {
 
   const std::string name_;  // of its threads
   const int most_threads_;
+  void (*const prepare_thread_)();
   std::mutex mutex_;  // guards all below
   std::condition_variable wanted_;
   std::deque<Job> jobs_;

@@ -109,6 +109,7 @@ class ReactorRuntime final : public PosixRuntime {
     if (&lane != control_)  // that one keeps the process's name
       name_thread(&lane == admin_ ? "admin" : &lane == tier_ ? "tier" : "lane-" + std::to_string(index));
     if (pins() && index < pointers_.size()) pin_to(allowed_cpus()[index]);
+    if (&lane == tier_ && &lane != control_) lengthen_time_slice();
     lane.run_thread();
   }
   void finish_pools() {
@@ -136,8 +137,8 @@ class ReactorRuntime final : public PosixRuntime {
   std::optional<StallWatch> stall_watch_;
   PosixPool pool_;
   PosixPool metadata_pool_{"metadata", 1};
-  PosixPool tier_pool_{"tier", 4};
-  PosixPool store_pool_{"store", 4};
+  PosixPool tier_pool_{"tier", 4, lengthen_time_slice};
+  PosixPool store_pool_{"store", 4, lengthen_time_slice};
   std::mutex pools_mutex_;  // guards the next two
   std::map<std::string, PosixPool, std::less<>> directory_pools_;
   bool finished_ = false;

@@ -2,8 +2,11 @@
 
 #include <pthread.h>
 #include <sched.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cstdint>
 
 #include "io/process/cpu_quota.h"
 
@@ -41,6 +44,23 @@ void use_every_cpu() {
   CPU_ZERO(&set);
   for (const int cpu : allowed_cpus()) CPU_SET(cpu, &set);
   ::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);
+}
+
+void lengthen_time_slice() {
+  constexpr uint64_t kResetOnFork = 1, kSliceNs = 10'000'000;
+  struct {  // sched_attr, which older C libraries lack
+    uint32_t size, policy;
+    uint64_t flags;
+    int32_t nice;
+    uint32_t priority;
+    uint64_t runtime_ns, deadline_ns, period_ns;
+  } attributes{};
+  if (::syscall(SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) != 0 ||
+      attributes.policy != SCHED_OTHER)
+    return;
+  attributes.flags = kResetOnFork;
+  attributes.runtime_ns = kSliceNs;
+  ::syscall(SYS_sched_setattr, 0, &attributes, 0);
 }
 
 void name_thread(const std::string& name) {

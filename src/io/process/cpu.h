@@ -11,6 +11,8 @@ const std::vector<int>& allowed_cpus();
 int useful_lanes();
 void pin_to(int cpu);
 void use_every_cpu();
+// From Linux 6.12 on, threads that wake up then preempt this one. It keeps its share of the CPU. New threads do not inherit this.
+void lengthen_time_slice();
 void name_thread(const std::string& name);
 
 }  // namespace moldau::io
