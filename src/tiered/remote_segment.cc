@@ -51,8 +51,8 @@ bool RemoteSegment::is_within(Lineage lineage, Offset log_end) const {
          agrees_until(lineage, first_comparable(lineage)) > end_offset;
 }
 
-std::vector<EpochEntry> epochs_between(Lineage lineage, Offset start, Offset end) {
-  std::vector<EpochEntry> epochs;
+SegmentEpochs epochs_between(Lineage lineage, Offset start, Offset end) {
+  SegmentEpochs epochs;
   if (const auto first = epoch_in_lineage(lineage, start)) epochs.push_back({*first, start});
   for (auto next = first_epoch_after(lineage, start); next != lineage.end() && next->start <= end; ++next)
     epochs.push_back(*next);

@@ -1,5 +1,7 @@
 // RemoteSegment: one upload of a log segment, as __remote_log_metadata describes it (KIP-405).
 #pragma once
+#include <absl/container/inlined_vector.h>
+
 #include <optional>
 #include <span>
 #include <string>
@@ -29,6 +31,8 @@ struct NamedPartition {
 using Lineage = std::span<const EpochEntry>;
 std::optional<LeaderEpoch> epoch_in_lineage(Lineage lineage, Offset offset);
 
+using SegmentEpochs = absl::InlinedVector<EpochEntry, 1>;  // most segments have one
+
 struct RemoteSegment {
   Uuid id;  // new for each attempt
   Offset start_offset;
@@ -41,7 +45,7 @@ struct RemoteSegment {
   bool txn_index_empty = false;
   // Not empty. Epochs rise. Kafka also lists epochs without records, so neighbours may have the same start.
   // Entries that start after the segment stem from Catalog::add_later_epoch().
-  std::vector<EpochEntry> epochs;
+  SegmentEpochs epochs;
   std::string custom_metadata;  // see object_layout.h
 
   bool operator==(const RemoteSegment&) const = default;
@@ -60,6 +64,6 @@ struct RemoteSegment {
 };
 
 // RemoteSegment::epochs for the offsets from `start` to `end`, inclusive. Empty if the lineage begins after `end`.
-std::vector<EpochEntry> epochs_between(Lineage lineage, Offset start, Offset end);
+SegmentEpochs epochs_between(Lineage lineage, Offset start, Offset end);
 
 }  // namespace moldau::tiered

@@ -75,7 +75,7 @@ TEST(CatalogStateTest, StatesOnlyAdvance) {
   EXPECT_EQ(copy.finished_bytes(), 100);
 }
 
-TEST(CatalogStateTest, SegmentNeedsAtMost300Bytes) {
+TEST(CatalogStateTest, SegmentNeedsAtMost260Bytes) {
   constexpr int32_t kSegments = 100'000, kPartitions = 1000;
   const auto allocated = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
   const size_t before = allocated();
@@ -88,7 +88,7 @@ TEST(CatalogStateTest, SegmentNeedsAtMost300Bytes) {
   }
   if (allocated() == before) GTEST_SKIP() << "a sanitizer has replaced malloc";
   RecordProperty("bytes", static_cast<int>((allocated() - before) / kSegments));
-  EXPECT_LE((allocated() - before) / kSegments, 300U);
+  EXPECT_LE((allocated() - before) / kSegments, 260U);
 }
 
 }  // namespace

@@ -201,7 +201,8 @@ class RestorePlanner {
         partition.segments.push_back(segment);
       return true;
     });
-    partition.epochs = epochs_between(lineage, partition.start, partition.end - int64_t{1});
+    const SegmentEpochs kept = epochs_between(lineage, partition.start, partition.end - int64_t{1});
+    partition.epochs.assign(kept.begin(), kept.end());
   }
 
   BucketReader& bucket_;
