@@ -38,6 +38,8 @@ struct SchemaSource {
   bool message_indexes = true;
 };
 
+Status check_source_size(const SchemaSource& source);
+
 // Immutable: several threads may use one codec. A payload is what follows the magic byte and the schema id.
 class Codec {
  public:

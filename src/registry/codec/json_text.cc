@@ -1,0 +1,105 @@
+#include "registry/codec/json_text.h"
+
+#include <absl/strings/ascii.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/quote.h"
+#include "base/utf8.h"
+
+namespace moldau::registry {
+namespace {
+
+constexpr std::string_view kJsonSeparators = " \t\r\n,:[]{}\"";
+
+// Removes a string, a word or one separator from a text that is not empty.
+std::string_view take_json_token(std::string_view& text) {
+  size_t size = 1;
+  if (text[0] == '"') {
+    while (size < text.size() && text[size] != '"') size += text[size] == '\\' ? 2 : 1;
+    ++size;
+  } else {
+    size = std::max(size, text.find_first_of(kJsonSeparators));
+  }
+  const std::string_view token = text.substr(0, size);
+  text.remove_prefix(token.size());
+  return token;
+}
+
+// `007`, `.5` and `1.`, which json::parse() accepts.
+bool is_lenient_number(std::string_view word) {
+  if (word.starts_with('-')) word.remove_prefix(1);
+  const auto digit_at = [&](size_t at) { return at < word.size() && absl::ascii_isdigit(word[at]); };
+  const size_t point = word.find('.');
+  return (word.starts_with('0') && digit_at(1)) || point == 0 || (point != word.npos && !digit_at(point + 1));
+}
+
+bool is_plain_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](unsigned char c) { return c >= ' ' && c < 0x7f && c != '\\'; });
+}
+
+std::string with_fewest_escapes(std::string_view literal) {
+  if (is_plain_ascii(literal)) return std::string(literal);
+  const auto value = json::parse(literal);
+  return value ? json::serialize(*value) : std::string(literal);
+}
+
+size_t count_json_members(const json::Value& value) {
+  size_t count = 0;
+  for (const json::Value& element : json::elements(&value)) count += count_json_members(element);
+  if (const json::Object* object = value.if_object())
+    for (const auto& member : *object) count += 1 + count_json_members(member.value());
+  return count;
+}
+
+}  // namespace
+
+Result<JsonDocument> read_json(std::string_view text) {
+  TRY(check_value_size(text.size()));
+  if (!is_utf8(text)) return invalid_request("not JSON: the text is not UTF-8");
+  JsonDocument document;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string_view token = take_json_token(rest);
+    const char first = token[0];
+    if (first == ':') ++document.members;
+    if (first == ',' || first == '[' || first == '{') ++document.values;
+    if (document.values > kMaxJsonValues)
+      return invalid_request(fmt::format("the JSON has more than {} values", kMaxJsonValues));
+    if (first == '"')
+      document.compact += with_fewest_escapes(token);
+    else if (is_lenient_number(token))
+      return invalid_request("not JSON: " + quote(token));
+    else if (!absl::ascii_isspace(first))
+      document.compact += token;
+  }
+  TRY(check_value_size(document.compact.size()));
+  TRY_ASSIGN(document.value, json::parse(text));
+  return document;
+}
+
+Result<JsonDocument> read_json_to_encode(std::string_view text) {
+  auto document = read_json(text);
+  if (document && count_json_members(document->value) != document->members)
+    return invalid_request("an object has two members with the same name");
+  return document;
+}
+
+Status check_value_size(size_t bytes) {
+  if (bytes <= kMaxValueBytes) return {};
+  return invalid_request(fmt::format("the value exceeds {} bytes", kMaxValueBytes));
+}
+
+std::string json_string(std::string_view text) {
+  if (is_plain_ascii(text) && !text.contains('"')) return '"' + std::string(text) + '"';
+  return json::serialize(json::Value(text));
+}
+
+std::string describe_json(const json::Value& value) {
+  if (value.is_object()) return "an object";
+  if (value.is_array()) return "an array";
+  if (value.is_string()) return quote(value.get_string());
+  return value.is_double() ? fmt::to_string(value.get_double()) : json::serialize(value);
+}
+
+}  // namespace moldau::registry
