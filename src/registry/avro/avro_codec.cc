@@ -1,0 +1,41 @@
+#include "registry/avro/avro_codec.h"
+
+#include "registry/avro/byte_values.h"
+#include "registry/avro/decoder.h"
+#include "registry/avro/encoder.h"
+#include "registry/codec/json_text.h"
+
+namespace moldau::registry::avro {
+namespace {
+
+class AvroCodec final : public Codec {
+ public:
+  explicit AvroCodec(std::unique_ptr<Schema> schema) : schema_(std::move(schema)) {}
+
+  Result<std::string> decode(Bytes payload) const override {
+    TRY(check_value_size(payload.size()));
+    if (is_raw()) return bytes_to_json(*schema_->root, as_text(payload));
+    return decode_value(*schema_->root, payload);
+  }
+
+  Result<std::string> encode(std::string_view json_text) const override {
+    if (!is_raw()) return encode_value(*schema_->root, json_text);
+    TRY_ASSIGN(const JsonDocument document, read_json(json_text));
+    return bytes_from_json(*schema_->root, document.value);
+  }
+
+ private:
+  // For the schema "bytes", Confluent's serializers write the bytes without their length.
+  bool is_raw() const { return schema_->root->kind == Kind::kBytes; }
+
+  std::unique_ptr<const Schema> schema_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<const Codec>> compile(const SchemaSource& source) {
+  TRY_ASSIGN(auto schema, parse_schema(source));
+  return std::make_shared<const AvroCodec>(std::move(schema));
+}
+
+}  // namespace moldau::registry::avro
