@@ -1,0 +1,34 @@
+#include "registry/json/json_codec.h"
+
+#include "registry/json/validator.h"
+
+namespace moldau::registry::json_schema {
+namespace {
+
+class JsonCodec final : public Codec {
+ public:
+  explicit JsonCodec(const SchemaSource& source) : schema_(parse_schema(source)) {}
+
+  Result<std::string> decode(Bytes payload) const override {
+    TRY_ASSIGN(JsonDocument document, read_json(as_text(payload)));
+    return std::move(document.compact);
+  }
+
+  Result<std::string> encode(std::string_view json_text) const override {
+    if (!schema_) return std::unexpected(schema_.error());
+    TRY_ASSIGN(JsonDocument document, read_json_to_encode(json_text));
+    TRY(validate(**schema_, document));
+    return std::move(document.compact);
+  }
+
+ private:
+  Result<std::unique_ptr<Schema>> schema_;  // an error does not prevent decoding, which needs no schema
+};
+
+}  // namespace
+
+Result<std::shared_ptr<const Codec>> compile(const SchemaSource& source) {
+  return std::make_shared<const JsonCodec>(source);
+}
+
+}  // namespace moldau::registry::json_schema

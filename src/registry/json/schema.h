@@ -1,0 +1,34 @@
+// Schema: the documents of a JSON Schema, with each $ref resolved and each pattern compiled.
+// A $ref resolves only within the given documents. Nothing is downloaded.
+#pragma once
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "base/json/json.h"
+#include "registry/codec/codec.h"
+
+namespace re2 {
+class RE2;
+}  // namespace re2
+
+namespace moldau::registry::json_schema {
+
+struct Reference {
+  const json::Value* target = nullptr;  // null: not found
+  bool hides_siblings = false;          // up to draft 7, the keywords next to a $ref do not apply
+};
+
+struct Schema {
+  std::deque<json::Value> documents;                   // the root first
+  std::map<const json::Value*, Reference> references;  // by the object that has the $ref
+  std::map<std::string_view, std::shared_ptr<const re2::RE2>> patterns;
+};
+
+Result<std::unique_ptr<Schema>> parse_schema(const SchemaSource& source);
+
+// Empty if it is null or not an object.
+std::span<const json::Object::value_type> members_of(const json::Value* object);
+
+}  // namespace moldau::registry::json_schema
