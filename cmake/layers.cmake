@@ -23,7 +23,7 @@ set(EXTERNAL_telemetry ${STATIC_re2})  # protozero has only headers
 set(EXTERNAL_sim_s3 ${STATIC_crypto})
 set(EXTERNAL_object_store_s3 ${STATIC_pugixml} ${STATIC_crypto})
 set(EXTERNAL_registry_protobuf ${STATIC_protobuf})
-set(EXTERNAL_registry_json ${STATIC_re2} ${STATIC_boost_url})
+set(EXTERNAL_registry_json ${STATIC_re2})
 set(EXTERNAL_http ${STATIC_boost_url})
 
 function(moldau_target_name folder out)
