@@ -1,0 +1,24 @@
+// Confluent's wire format: how a record names the schema of its key or value.
+//
+//   in front of the payload                             0, int32 id
+//   in the header __key_schema_id or __value_schema_id  0, int32 id; or 1, 16 bytes of GUID
+//
+// For Protobuf, the indexes of the message within its file follow the id or the GUID.
+#pragma once
+#include "registry/client/registry_client.h"
+#include "registry/serde/serde.h"
+
+namespace moldau::registry {
+
+struct SchemaFrame {
+  SchemaAddress address;
+  std::string payload;  // with the message indexes
+};
+
+// Nothing: the part, which is not null, names no schema.
+Result<std::optional<SchemaFrame>> read_schema_frame(const RecordView& record, Part part);
+std::string with_schema_id(int32_t id, std::string_view payload);
+// Removes the id and the message indexes, if they are there. No Protobuf message begins with a zero byte.
+Bytes bare_protobuf(Bytes bytes);
+
+}  // namespace moldau::registry
