@@ -13,7 +13,7 @@ namespace moldau::cli {
 namespace {
 
 constexpr std::string_view kCurrentKey = "current", kBootstrapKey = "bootstrap.servers", kAdminKey = "admin";
-constexpr std::string_view kCommandConfigKey = "command.config";
+constexpr std::string_view kCommandConfigKey = "command.config", kSchemaRegistryKey = "schema.registry.url";
 constexpr size_t kMaxContexts = 1000;
 
 bool is_comment(std::string_view line) {
@@ -73,12 +73,15 @@ Result<Context> read_context(const std::vector<std::string>& lines, size_t heade
       context.admin = value;
     else if (key == kCommandConfigKey)
       context.command_config = value;
+    else if (key == kSchemaRegistryKey)
+      context.schema_registry = value;
     else if (key == kCurrentKey)
       return invalid_config(
           fmt::format("[{}]: the key {} belongs above the first section", context.name, key));
     else
-      return invalid_config(fmt::format("[{}]: unknown key '{}'; a context has {}, {} and {}", context.name,
-                                        key, kBootstrapKey, kAdminKey, kCommandConfigKey));
+      return invalid_config(fmt::format("[{}]: unknown key '{}'; a context has {}, {}, {} and {}",
+                                        context.name, key, kBootstrapKey, kAdminKey, kCommandConfigKey,
+                                        kSchemaRegistryKey));
   }
   if (context.bootstrap_servers.empty())
     return invalid_config(fmt::format("[{}]: {} is missing", context.name, kBootstrapKey));
@@ -162,6 +165,8 @@ Status ContextFile::add(const Context& context) {
     return invalid_request("the path of --command-config may contain no backslash or line break");
   if (!context.command_config.empty())
     section += fmt::format("{}={}\n", kCommandConfigKey, context.command_config);
+  if (!context.schema_registry.empty())
+    section += fmt::format("{}={}\n", kSchemaRegistryKey, context.schema_registry);
   sections_.push_back({context, std::move(section)});
   return {};
 }

@@ -6,6 +6,7 @@
 //   bootstrap.servers=a:9092,b:9092
 //   admin=a:9404,b:9404
 //   command.config=/etc/moldau/admin.properties
+//   schema.registry.url=https://registry:8081
 //
 // The lines of a section have the syntax of a Kafka properties file. An edit keeps the comments of the other sections.
 #pragma once
@@ -22,8 +23,9 @@ inline constexpr std::string_view kNoContext = "none";  // a reserved name that 
 struct Context {
   std::string name;
   std::string bootstrap_servers;
-  std::string admin;           // empty: not set
-  std::string command_config;  // the path of a file with client properties; empty: plain text
+  std::string admin;            // empty: not set
+  std::string command_config;   // the path of a file with client properties; empty: plain text
+  std::string schema_registry;  // empty: not set
 };
 
 class ContextFile {

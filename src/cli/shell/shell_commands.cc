@@ -10,9 +10,18 @@
 #include "cli/endpoints.h"
 #include "cli/shell/completion_scripts.h"
 #include "cli/shell/context_store.h"
+#include "registry/client/settings.h"
 
 namespace moldau::cli {
 namespace {
+
+Result<std::string> normalize_registry_urls(std::string_view list) {
+  const auto urls = registry::parse_registry_urls("--schema-registry", list);
+  if (!urls) return invalid_request(urls.error().message);
+  std::string text;
+  for (const http::Url& url : *urls) text += (text.empty() ? "" : ",") + url.text();
+  return text;
+}
 
 // The addresses in the form that the file stores.
 Result<std::string> normalize_addresses(std::string_view option, std::string_view text,
@@ -36,6 +45,9 @@ class ContextCommand {
     add.add_option("--command-config", given_.command_config,
                    "a file with Java client properties for TLS and SASL; the context stores its path")
         ->check(CLI::ExistingFile.description(""));
+    add.add_option("--schema-registry", given_.schema_registry,
+                   "the schema registry of `moldau consume` and `moldau produce`")
+        ->type_name("URL");
     app_.add_subcommand("use", "make a context the default of all commands")
         ->add_option("NAME", given_.name, "the context's name, or `none`")
         ->required();
@@ -69,6 +81,7 @@ class ContextCommand {
     if (!given_.admin.empty()) {
       TRY_ASSIGN(given_.admin, normalize_addresses("--admin", given_.admin, 9404));
     }
+    TRY_ASSIGN(given_.schema_registry, normalize_registry_urls(given_.schema_registry));
     std::error_code ignored;
     if (!given_.command_config.empty())
       given_.command_config = std::filesystem::absolute(given_.command_config, ignored).string();
