@@ -31,14 +31,18 @@ constexpr ClientCommand kCommands[] = {
 struct Addresses {
   std::vector<io::Endpoint> brokers, admin;
   std::string command_config;  // the path; empty: none
+  std::string schema_registry;
 };
 
-Result<std::unique_ptr<Wire>> connect_with_config(const std::string& path, const Surroundings& with) {
+// Keeps the file's content in `properties`: it may be a pipe, which can be read only once.
+Result<std::unique_ptr<Wire>> connect_with_config(const std::string& path, const Surroundings& with,
+                                                  config::Properties& properties) {
   if (path.empty()) return with.connect({});
   TRY_ASSIGN(const std::string bytes, with.read_file(path));
   const auto file = config::read_properties_file(bytes);
   auto wire = file ? with.connect(file->properties) : std::unexpected(file.error());
   if (!wire) return invalid_config(fmt::format("{}: {}", path, wire.error().message));
+  properties = file->properties;
   return wire;
 }
 
@@ -51,6 +55,7 @@ Result<Addresses> choose_addresses(const CommandLine::Chosen& chosen, const Surr
   Addresses addresses;
   addresses.command_config =
       context && chosen.command_config.empty() ? context->command_config : chosen.command_config;
+  if (context) addresses.schema_registry = context->schema_registry;
   const bool from_context = context && !chosen.has_bootstrap_server;
   TRY_ASSIGN(addresses.brokers,
              parse_endpoints("--bootstrap-server",
@@ -118,7 +123,8 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
     return kWrongUse;
   }
   WaitNotices notices(chosen->command, with.err);
-  const auto wire = connect_with_config(addresses->command_config, with);
+  config::Properties properties;
+  const auto wire = connect_with_config(addresses->command_config, with, properties);
   if (!wire) {
     with.err << chosen->command << ": " << escape_controls(wire.error().message) << '\n';
     return kWrongUse;
@@ -143,6 +149,8 @@ int run_client_command(const ClientCommand& command, std::span<const std::string
                   .interactive = with.interactive,
                   .catch_stop_signals = with.catch_stop_signals,
                   .command_config = addresses->command_config};
+  session.schemas = {addresses->schema_registry, [&] { return with.resolve_providers(properties); },
+                     [&](std::string_view message) { session.warn(message); }};
   if (auto done = chosen->run(session); !done) {
     session.failed(done.error());
     if (done.error().code == ErrorCode::kInvalidRequest) return kWrongUse;

@@ -44,6 +44,7 @@ struct Surroundings {
   std::function<Result<std::optional<Context>>(const std::string& name)> select_context;
   // From this call on, a stop signal makes the result return true and does not end the process.
   std::function<std::function<bool()>()> catch_stop_signals;
+  std::function<Result<config::Properties>(const config::Properties&)> resolve_providers;
 };
 
 int run_client_command(const ClientCommand& command, std::span<const std::string> args,

@@ -5,15 +5,17 @@
 #include <charconv>
 #include <ostream>
 
+#include "base/ascii.h"
 #include "base/escape.h"
 #include "cli/commands.h"
 #include "cli/group_reset.h"
 #include "cli/record_format.h"
+#include "cli/schemas/decoded_record.h"
+#include "cli/schemas/schema_options.h"
 #include "cli/times.h"
 #include "client/consumer/group_consumer.h"
 #include "client/consumer/share_consumer.h"
 #include "client/reader.h"
-#include "client/record_text.h"
 #include "config/suggestion.h"
 
 namespace moldau::cli {
@@ -25,7 +27,9 @@ struct ConsumeOptions {
   std::string from = "beginning", fields = "value", separator = "\t", isolation = "read_uncommitted";
   std::optional<std::string> group, share_group, format_string;
   int64_t max_messages = -1;
-  bool exit_at_end = false;
+  bool exit_at_end = false, decode = false;
+  std::string filter;
+  SchemaOptions schemas;
 };
 
 // ---- where to begin
@@ -99,30 +103,73 @@ void print_field(Session& session, std::string_view field, const std::string& to
   }
 }
 
-// The function that prints one record.
-Result<client::Reader::Each> record_printer(Session& session, const ConsumeOptions& options) {
-  TRY_ASSIGN(auto fields, parse_fields(options.fields));
-  std::optional<RecordFormat> format;
-  if (options.format_string) {
-    if (session.format == Format::kJson) return invalid_request("--format-string excludes --format json");
-    TRY_ASSIGN(format, RecordFormat::parse(*options.format_string, session.terminal));
-  }
-  return [&session, &options, fields, format, left = options.max_messages](
-             const std::string& topic, int32_t partition, const RecordView& record) mutable {
-    if (format) {
-      format->print(session.out, topic, partition, record);
-    } else if (session.format == Format::kJson) {
-      session.out << record_json(topic, partition, record) << '\n';
-    } else {
-      for (size_t i = 0; i < fields.size(); ++i) {
-        if (i > 0) session.out << options.separator;
-        print_field(session, fields[i], topic, partition, record);
-      }
-      session.out << '\n';
+class RecordPrinter {
+ public:
+  static Result<RecordPrinter> make(Session& session, const ConsumeOptions& options) {
+    RecordPrinter printer(session, options);
+    TRY_ASSIGN(printer.fields_, parse_fields(options.fields));
+    if (options.format_string) {
+      if (session.format == Format::kJson) return invalid_request("--format-string excludes --format json");
+      TRY_ASSIGN(printer.format_, RecordFormat::parse(*options.format_string, session.terminal));
     }
-    return --left != 0;
-  };
-}
+    if (options.decode || options.schemas.is_set()) {
+      TRY_ASSIGN(printer.schemas_, open_schemas(session.schemas, options.schemas));
+    }
+    return printer;
+  }
+
+  // Returns whether more records are wanted.
+  bool operator()(const std::string& topic, int32_t partition, const RecordView& original) {
+    DecodedRecord record{original};
+    if (const auto& serde = schemas_.serde) {
+      record.key = serde->decode(topic, original, registry::Part::kKey, {schemas_.key.message});
+      record.value = serde->decode(topic, original, registry::Part::kValue, {schemas_.value.message});
+    }
+    if (!filter_.empty() && !record.contains(filter_)) {
+      warn_undecoded(topic, partition, record);  // its text might have matched
+      return true;
+    }
+    if (session_.format == Format::kJson) {
+      session_.out << record.json(topic, partition) << '\n';
+    } else {
+      warn_undecoded(topic, partition, record);
+      print_text(topic, partition, record.view());
+    }
+    return --left_ != 0;
+  }
+
+ private:
+  RecordPrinter(Session& session, const ConsumeOptions& options)
+      : session_(session),
+        separator_(options.separator),
+        filter_(lower_case(options.filter)),
+        left_(options.max_messages) {}
+
+  void warn_undecoded(const std::string& topic, int32_t partition, const DecodedRecord& record) const {
+    const auto warn = [&](std::string_view part, const Error& error) {
+      session_.warn(fmt::format("{}-{} offset {}: cannot decode the {}: {}", topic, partition,
+                                record.original.offset.value, part, error.message));
+    };
+    if (!record.key) warn("key", record.key.error());
+    if (!record.value) warn("value", record.value.error());
+  }
+
+  void print_text(const std::string& topic, int32_t partition, const RecordView& record) const {
+    if (format_) return format_->print(session_.out, topic, partition, record);
+    for (size_t i = 0; i < fields_.size(); ++i) {
+      if (i > 0) session_.out << separator_;
+      print_field(session_, fields_[i], topic, partition, record);
+    }
+    session_.out << '\n';
+  }
+
+  Session& session_;
+  std::string separator_, filter_;
+  int64_t left_;
+  std::vector<std::string> fields_;
+  std::optional<RecordFormat> format_;
+  OpenSchemas schemas_;
+};
 
 // ---- reading
 
@@ -154,7 +201,7 @@ Result<std::vector<std::string>> selected_partitions(const ConsumeOptions& optio
 
 Status consume(Session& session, const ConsumeOptions& options) {
   Cluster& cluster = session.cluster;
-  TRY_ASSIGN(const client::Reader::Each print_record, record_printer(session, options));
+  TRY_ASSIGN(const client::Reader::Each print_record, RecordPrinter::make(session, options));
   ReadRange range{.stop_at_end = options.exit_at_end, .reader = {options.isolation == "read_committed"}};
   // An idle fetch must return before the client's own timeout.
   range.reader.max_wait_ms = std::min(range.reader.max_wait_ms, cluster.timeout_ms() / 2);
@@ -233,6 +280,13 @@ void add_consume_action(CommandLine& line) {
          "(default: latest) and share.isolation.level apply. --exit stops after 2 s without a record")
       ->type_name("NAME")
       ->excludes("--group", "--partition", "--from", "--from-beginning", "--isolation");
+  app.add_option(
+         "--filter", options->filter,
+         "print only the records whose key, value or headers contain this text after decoding, in any case")
+      ->excludes("--share-group");
+  app.add_flag("--decode", options->decode,
+               "print Avro, Protobuf, JSON Schema and internal records as JSON; the options below imply it");
+  add_decoding_options(app, options->schemas);
 }
 
 }  // namespace moldau::cli

@@ -7,6 +7,8 @@
 #include "base/utf8.h"
 #include "cli/commands.h"
 #include "cli/line_reader.h"
+#include "cli/schemas/record_encoder.h"
+#include "cli/schemas/schema_options.h"
 #include "client/sender.h"
 #include "config/suggestion.h"
 #include "config/value.h"
@@ -22,12 +24,25 @@ struct ProduceOptions {
   std::vector<std::string> headers;
   int32_t partition = -1;
   int16_t quorum_required_acks = 0;  // 0: not given
+  SchemaOptions schemas;
+
+  bool reads_json() const { return input == "json" || schemas.value.is_set(); }
 };
 
-Result<RecordToSend> read_line(const ProduceOptions& options, std::string line) {
+Result<RecordEncoder> open_encoder(Session& session, const SchemaOptions& options) {
+  if (!options.is_set()) return RecordEncoder();
+  if (!options.key.is_set() && !options.value.is_set())
+    return invalid_request(
+        "name a schema with --value-subject, --value-schema-id or --value-message, or likewise for the key");
+  TRY_ASSIGN(OpenSchemas schemas, open_schemas(session.schemas, options));
+  return RecordEncoder(std::move(schemas.serde), std::move(schemas.key), std::move(schemas.value));
+}
+
+Result<RecordToSend> read_line(const ProduceOptions& options, const RecordEncoder& encoder,
+                               std::string line) {
   RecordToSend record;
   if (options.input == "json") {
-    TRY_ASSIGN(record, parse_record(line));
+    TRY_ASSIGN(record, encoder.parse(line));
   } else {
     const std::string& separator = options.key_separator;
     const size_t at = separator.empty() ? line.npos : line.find(separator);
@@ -38,6 +53,7 @@ Result<RecordToSend> read_line(const ProduceOptions& options, std::string line) 
       line.erase(0, at + separator.size());
     }
     if (options.null_value != line) record.value = std::move(line);
+    TRY(encoder.encode(record));
   }
   if (options.partition >= 0) record.partition = options.partition;
   return record;
@@ -59,7 +75,7 @@ Result<SenderOptions> sender_options(const ProduceOptions& options) {
 // A blank line is not a record where a record needs JSON or a key separator.
 bool is_skipped(const ProduceOptions& options, std::string_view line) {
   if (!config::trim(line).empty()) return false;
-  return options.input == "json" ||
+  return options.input == "json" || (options.schemas.value.is_set() && options.null_value != line) ||
          (!options.key_separator.empty() && line.find(options.key_separator) == line.npos);
 }
 
@@ -97,13 +113,14 @@ class OddLines {
 };
 
 // As many lines as are there already, so that what is typed leaves at once and what is piped leaves in large batches.
-Status send_lines(Session& session, const ProduceOptions& options, Sender& sender) {
+Status send_lines(Session& session, const ProduceOptions& options, const RecordEncoder& encoder,
+                  Sender& sender) {
   std::vector<std::pair<std::string, std::optional<std::string>>> headers;
   for (const std::string& header : options.headers) {
     TRY_ASSIGN(const auto pair, split_pair("--header", header));
     headers.emplace_back(std::string(pair.first), std::string(pair.second));
   }
-  LineReader lines(session.in, options.input == "json");
+  LineReader lines(session.in, options.reads_json());
   OddLines odd_lines(session, options);
   for (std::string line;;) {
     if (sender.bytes() >= kMostWaiting || (sender.bytes() > 0 && !lines.has_more())) TRY(sender.flush());
@@ -112,7 +129,7 @@ Status send_lines(Session& session, const ProduceOptions& options, Sender& sende
     if (has_line && !*has_line) break;
     if (has_line && is_skipped(options, line)) continue;
     if (has_line) odd_lines.check(number, line);
-    auto record = has_line ? read_line(options, line) : std::unexpected(has_line.error());
+    auto record = has_line ? read_line(options, encoder, line) : std::unexpected(has_line.error());
     if (!record) {
       TRY(sender.flush());
       return fail(ErrorCode::kInvalidRecord, fmt::format("line {}: {}", number, record.error().message));
@@ -131,12 +148,15 @@ Status send_lines(Session& session, const ProduceOptions& options, Sender& sende
 
 Status produce(Session& session, const ProduceOptions& options) {
   TRY_ASSIGN(const SenderOptions how, sender_options(options));
+  if (options.schemas.key.is_set() && options.input != "json" && options.key_separator.empty())
+    return invalid_request("a schema for the key needs --key-separator or --input json");
+  TRY_ASSIGN(const RecordEncoder encoder, open_encoder(session, options.schemas));
   TRY_ASSIGN(auto topic, existing_topic(session.cluster, options.topic));
   Sender sender(session.cluster, std::move(topic), how);
   TRY(sender.begin());
   if (session.interactive)
     session.warn("waiting for records on standard input, one per line; Ctrl-D ends it");
-  const Status sent = send_lines(session, options, sender);
+  const Status sent = send_lines(session, options, encoder, sender);
   Table table{"sent", {"topic", "partition", "records", "first_offset", "last_offset"}, {}};
   for (const auto& [partition, s] : sender.sent()) {
     const auto known = [](int64_t offset) { return offset < 0 ? Cell() : Cell(offset); };
@@ -179,6 +199,7 @@ void add_produce_action(CommandLine& line) {
                  "wait for this many replicas; the topic needs quorum.required.acks")
       ->check(CLI::Range(2, INT16_MAX))
       ->excludes(acks);
+  add_encoding_options(app, options->schemas);
 }
 
 }  // namespace moldau::cli

@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "cli/client_names.h"
 #include "cli/report.h"
+#include "cli/schemas/schema_options.h"
 
 namespace moldau::cli {
 
@@ -27,6 +28,7 @@ struct Session {
   bool interactive = false;  // a person can answer a question
   std::function<std::function<bool()>()> catch_stop_signals;
   std::string command_config;  // the path of the client properties; empty: none
+  SchemaEnvironment schemas;
 
   int exit_code = kDone;
   // One thing of several failed: a line on standard error; the others go on.

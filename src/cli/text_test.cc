@@ -5,6 +5,8 @@
 #include "base/utf8.h"
 #include "cli/client_names.h"
 #include "cli/report.h"
+#include "cli/schemas/decoded_record.h"
+#include "cli/schemas/record_encoder.h"
 #include "cli/times.h"
 #include "client/record_text.h"
 #include "record/batch_builder.h"
@@ -92,12 +94,12 @@ TEST(RecordText, ARecordSurvivesPrintingAndReading) {
   std::string json;
   RecordReader reader;
   reader.for_each(BatchHeader(as_bytes(batch).data()), [&](const RecordView& record) {
-    json = record_json("orders", 2, record);
+    json = DecodedRecord{record}.json("orders", 2);
     return Visit::kNext;
   });
   EXPECT_EQ(json, R"({"topic":"orders","partition":2,"offset":7,"timestamp":1000,"key":"k\"1","value":null,)"
                   R"("headers":[{"key":"trace","value_base64":"eP8="},{"key":"none","value":null}]})");
-  const auto back = parse_record(json);
+  const auto back = RecordEncoder().parse(json);
   ASSERT_TRUE(back) << back.error().message;
   EXPECT_EQ(back->key, "k\"1");
   EXPECT_EQ(back->value, std::nullopt);
@@ -118,7 +120,7 @@ TEST(RecordText, SaysWhatIsWrongWithARecord) {
       {R"({"headers":[{"value":"x"}]})", "a header must be"},
   };
   for (const auto& [json, says] : cases) {
-    const auto record = parse_record(json);
+    const auto record = RecordEncoder().parse(json);
     ASSERT_FALSE(record) << json;
     EXPECT_NE(record.error().message.find(says), std::string::npos) << record.error().message;
   }

@@ -4,21 +4,12 @@
 
 #include <algorithm>
 
+#include "base/json/json.h"
 #include "base/utf8.h"
-#include "client/json_input.h"
 #include "protocol/base64.h"
 
 namespace moldau::client {
 namespace {
-
-void add_bytes(json::Object& out, std::string_view name, const std::optional<Bytes>& bytes) {
-  if (!bytes)
-    out[name] = nullptr;
-  else if (is_utf8(as_text(*bytes)))
-    out[name] = as_text(*bytes);
-  else
-    out[std::string(name) + "_base64"] = protocol::to_base64(*bytes);
-}
 
 // Text under `name`, or bytes under name_base64; null or neither: nothing.
 Result<std::optional<std::string>> read_bytes(const json::Value& object, const std::string& name) {
@@ -44,25 +35,24 @@ Result<std::optional<T>> read_number(const json::Value& object, std::string_view
 
 }  // namespace
 
-std::string record_json(std::string_view topic, int32_t partition, const RecordView& record) {
-  json::Object out{{{"topic", topic},
-                    {"partition", partition},
-                    {"offset", record.offset.value},
-                    {"timestamp", record.timestamp}},
-                   7};
-  add_bytes(out, "key", record.key);
-  add_bytes(out, "value", record.value);
-  json::Array& headers = out["headers"].emplace_array();
-  for (const HeaderView& header : record.headers) {
-    json::Object each{{"key", header.key}};
-    add_bytes(each, "value", header.value);
-    headers.push_back(std::move(each));
-  }
-  return json::serialize(std::move(out));
+std::string bytes_member(std::string_view name, const std::optional<Bytes>& bytes) {
+  if (!bytes) return fmt::format(R"("{}":null)", name);
+  if (!is_utf8(as_text(*bytes))) return fmt::format(R"("{}_base64":"{}")", name, protocol::to_base64(*bytes));
+  return fmt::format(R"("{}":{})", name, json::serialize(json::Value(as_text(*bytes))));
 }
 
-Result<RecordToSend> parse_record(std::string_view json) {
-  TRY_ASSIGN(const json::Value object, parse_json_input(json));
+std::string record_json(std::string_view topic, int32_t partition, const RecordView& record,
+                        std::string_view key_members, std::string_view value_members) {
+  std::vector<std::string> headers;
+  for (const HeaderView& header : record.headers)
+    headers.push_back(fmt::format(R"({{"key":{},{}}})", json::serialize(json::Value(header.key)),
+                                  bytes_member("value", header.value)));
+  return fmt::format(R"({{"topic":{},"partition":{},"offset":{},"timestamp":{},{},{},"headers":[{}]}})",
+                     json::serialize(json::Value(topic)), partition, record.offset.value, record.timestamp,
+                     key_members, value_members, fmt::join(headers, ","));
+}
+
+Result<RecordToSend> read_record_object(const json::Value& object) {
   if (!object.is_object())
     return invalid_request("a record must be an object, as in {\"key\":\"k\",\"value\":\"v\"}");
   constexpr std::string_view kKnown[] = {"topic", "partition", "offset",       "timestamp", "key",

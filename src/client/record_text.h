@@ -15,9 +15,17 @@
 #include "base/time.h"
 #include "record/record.h"
 
+namespace boost::json {
+class value;
+}
+
 namespace moldau::client {
 
-std::string record_json(std::string_view topic, int32_t partition, const RecordView& record);
+// The members for the key and the value are JSON text.
+std::string record_json(std::string_view topic, int32_t partition, const RecordView& record,
+                        std::string_view key_members, std::string_view value_members);
+// As in "key":"k".
+std::string bytes_member(std::string_view name, const std::optional<Bytes>& bytes);
 
 struct RecordToSend {
   std::optional<std::string> key, value;
@@ -27,7 +35,7 @@ struct RecordToSend {
 };
 
 // topic and offset are read over. Error: INVALID_REQUEST with what is wrong.
-Result<RecordToSend> parse_record(std::string_view json);
+Result<RecordToSend> read_record_object(const boost::json::value& object);
 
 // The partition that Kafka's own clients choose for a key.
 int32_t partition_of_key(std::string_view key, int32_t partitions);

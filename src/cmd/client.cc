@@ -15,10 +15,14 @@
 namespace moldau::cmd {
 namespace {
 
-Result<client::ClientSecurity> load_client_security(io::Runtime& runtime, const config::Properties& given) {
+Result<config::ResolvedProperties> resolve_client_providers(const config::Properties& given) {
   std::vector<std::string_view> environment;
   for (char** variable = environ; *variable != nullptr; ++variable) environment.emplace_back(*variable);
-  TRY_ASSIGN(const auto resolved, config::resolve_providers(given, {environment, real_path, read_file}));
+  return config::resolve_providers(given, {environment, real_path, read_file});
+}
+
+Result<client::ClientSecurity> load_client_security(io::Runtime& runtime, const config::Properties& given) {
+  TRY_ASSIGN(const auto resolved, resolve_client_providers(given));
   auto security = client::ClientSecurity::load(runtime, resolved.properties);
   if (security) return security;
   std::string message = config::hide_provided_values(security.error().message, resolved.provided);
@@ -58,6 +62,10 @@ int run_client(const cli::ClientCommand& command, std::span<const std::string> a
       .interactive = isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1,
       .select_context = cli::select_context,
       .catch_stop_signals = catch_stop_signals,
+      .resolve_providers = [](const config::Properties& given) -> Result<config::Properties> {
+        TRY_ASSIGN(auto resolved, resolve_client_providers(given));
+        return std::move(resolved.properties);
+      },
   };
   return cli::run_client_command(command, args, surroundings);
 }

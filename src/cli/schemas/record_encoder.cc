@@ -1,0 +1,78 @@
+#include "cli/schemas/record_encoder.h"
+
+#include <fmt/format.h>
+
+#include "client/json_input.h"
+#include "config/value.h"
+
+namespace moldau::cli {
+namespace {
+
+// Removes the text up to the next , : or } that is outside strings and brackets. The JSON is valid.
+std::string_view take_json_value(std::string_view& text) {
+  size_t at = 0;
+  bool in_string = false;
+  for (int depth = 0; in_string || depth > 0 || !std::string_view(",:}").contains(text[at]); ++at) {
+    const char c = text[at];
+    if (c == '\\') ++at;
+    if (c == '"') in_string = !in_string;
+    if (!in_string) depth += (c == '{' || c == '[') - (c == '}' || c == ']');
+  }
+  const std::string_view taken = config::trim(text.substr(0, at));
+  text.remove_prefix(at + 1);
+  return taken;
+}
+
+// A member that the object has, as it was written: parsing would round its numbers.
+std::string_view member_text(std::string_view object, std::string_view name) {
+  object.remove_prefix(object.find('{') + 1);
+  while (json::parse(take_json_value(object)).value() != json::Value(name)) take_json_value(object);
+  return take_json_value(object);
+}
+
+// Removes a part's JSON and its annotations from `members`. False: there is nothing to encode.
+Result<bool> remove_decoded_part(json::Object& members, const std::string& name, bool has_schema) {
+  members.erase(name + "_error");
+  const bool was_decoded = members.erase(name + "_schema") > 0;
+  if (was_decoded && !has_schema)
+    return invalid_request(fmt::format(
+        "the {0} was decoded, so it needs --{0}-subject, --{0}-schema-id or --{0}-message", name));
+  const json::Value* given = members.if_contains(name);
+  if (!has_schema || !given || (given->is_null() && !was_decoded)) return false;
+  members.erase(name);
+  return true;
+}
+
+}  // namespace
+
+Status RecordEncoder::encode(client::RecordToSend& record) const {
+  if (record.key && key_.is_set()) TRY(set(record, registry::Part::kKey, *record.key));
+  if (record.value && value_.is_set()) TRY(set(record, registry::Part::kValue, *record.value));
+  return {};
+}
+
+Result<client::RecordToSend> RecordEncoder::parse(std::string_view line) const {
+  TRY_ASSIGN(json::Value parsed, client::parse_json_input(line));
+  if (!parsed.is_object()) return client::read_record_object(parsed);
+  TRY_ASSIGN(const bool encodes_key, remove_decoded_part(parsed.get_object(), "key", key_.is_set()));
+  TRY_ASSIGN(const bool encodes_value, remove_decoded_part(parsed.get_object(), "value", value_.is_set()));
+  TRY_ASSIGN(client::RecordToSend record, client::read_record_object(parsed));
+  if (encodes_key) TRY(set(record, registry::Part::kKey, member_text(line, "key")));
+  if (encodes_value) TRY(set(record, registry::Part::kValue, member_text(line, "value")));
+  return record;
+}
+
+Status RecordEncoder::set(client::RecordToSend& record, registry::Part part, std::string_view json) const {
+  const bool is_key = part == registry::Part::kKey;
+  auto bytes = serde_->encode(is_key ? key_ : value_, json);
+  if (!bytes)
+    return invalid_request(
+        fmt::format("cannot encode the {}: {}", is_key ? "key" : "value", bytes.error().message));
+  (is_key ? record.key : record.value) = *std::move(bytes);
+  // A reader would believe a copied header, and take the new id for a part of the payload.
+  std::erase_if(record.headers,
+                [part](const auto& header) { return header.first == registry::schema_header(part); });
+  return {};
+}
+
+}  // namespace moldau::cli

@@ -1,0 +1,105 @@
+#include "cli/schemas/schema_options.h"
+
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+
+#include "registry/records/record_serde.h"
+
+namespace moldau::cli {
+namespace {
+
+// An unset shell variable must not turn encoding off.
+std::string refuse_empty_name(const std::string& text) {
+  return text.empty() ? "must not be empty" : "";
+}
+
+void add_schema_sources(CLI::App& app, SchemaOptions& options) {
+  app.add_option(
+         "--schema-registry", options.registry_url,
+         "the schema registry; default: that of the context, or schema.registry.url of --command-config")
+      ->type_name("URL")
+      ->check(refuse_empty_name);
+  app.add_option("--proto", options.protos, "a .proto file, or a directory of them; may be repeated")
+      ->type_name("PATH")
+      ->allow_extra_args(false);
+  app.add_option("--proto-path", options.import_dirs,
+                 "a directory for the imports of --proto; may be repeated")
+      ->type_name("DIR")
+      ->allow_extra_args(false)
+      ->needs("--proto");
+}
+
+CLI::Option* add_message_option(CLI::App& app, const std::string& part, registry::SchemaChoice& choice,
+                                std::string_view where) {
+  return app
+      .add_option("--" + part + "-message", choice.message,
+                  fmt::format("the Protobuf message of each {}, {}", part, where))
+      ->type_name("NAME")
+      ->check(refuse_empty_name);
+}
+
+void add_schema_choice(CLI::App& app, const std::string& part, registry::SchemaChoice& choice) {
+  const std::string encode = "encode each " + part + " from JSON, with ";
+  const CLI::Validator positive = CLI::Range(1, INT32_MAX).description("");
+  CLI::Option* subject =
+      app.add_option("--" + part + "-subject", choice.subject, encode + "this subject's schema")
+          ->check(refuse_empty_name);
+  app.add_option_function<int32_t>(
+         "--" + part + "-version", [&choice](int32_t version) { choice.version = version; },
+         "the subject's version; default: the latest")
+      ->check(positive)
+      ->needs(subject);
+  app.add_option_function<int32_t>(
+         "--" + part + "-schema-id", [&choice](int32_t id) { choice.id = id; },
+         encode + "the schema that has this id")
+      ->check(positive)
+      ->excludes(subject);
+  add_message_option(app, part, choice, "in the registry's schema (default: its first) or else in --proto");
+}
+
+Result<std::shared_ptr<registry::Serde>> open_command_serde(const SchemaEnvironment& environment,
+                                                            const SchemaOptions& options) {
+  TRY(registry::parse_registry_urls("--schema-registry", options.registry_url));
+  TRY_ASSIGN(auto properties, environment.client_properties());
+  const std::string& url = options.registry_url.empty() ? environment.registry_url : options.registry_url;
+  TRY_ASSIGN(auto settings, registry::read_client_settings(std::move(properties), url));
+  std::vector<std::string> warnings;
+  TRY_ASSIGN(auto protos, registry::LocalProtos::scan(options.protos, options.import_dirs, warnings));
+  for (const std::string& warning : warnings) environment.warn(warning);
+  return registry::open_serde(std::move(settings), std::move(protos));
+}
+
+std::unexpected<Error> message_is_missing(const std::vector<std::string>& known) {
+  return invalid_request(fmt::format("--proto needs --value-message or --key-message{}",
+                                     known.empty() ? "" : ", such as " + known.front()));
+}
+
+}  // namespace
+
+void add_decoding_options(CLI::App& app, SchemaOptions& options) {
+  add_schema_sources(app, options);
+  add_message_option(app, "key", options.key, "as in shop.Order")->needs("--proto");
+  add_message_option(app, "value", options.value, "as in shop.Order")->needs("--proto");
+}
+
+void add_encoding_options(CLI::App& app, SchemaOptions& options) {
+  add_schema_sources(app, options);
+  add_schema_choice(app, "key", options.key);
+  add_schema_choice(app, "value", options.value);
+}
+
+Result<OpenSchemas> open_schemas(const SchemaEnvironment& environment, const SchemaOptions& options) {
+  auto serde = open_command_serde(environment, options);
+  if (!serde) return invalid_request(serde.error().message);
+  OpenSchemas schemas{*std::move(serde), options.key, options.value};
+  if (!options.protos.empty() && options.key.message.empty() && options.value.message.empty())
+    return message_is_missing(schemas.serde->local_messages());
+  for (registry::SchemaChoice* choice : {&schemas.key, &schemas.value}) {
+    if (!choice->is_set()) continue;
+    TRY_ASSIGN(*choice, schemas.serde->resolve(*choice));
+  }
+  return schemas;
+}
+
+}  // namespace moldau::cli
