@@ -12,6 +12,7 @@
 #include "cli/command_line.h"
 #include "cli/commands.h"
 #include "cli/tier/configured_store.h"
+#include "cmd/node_console.h"
 #include "cmd/read_node_options.h"
 #include "io/posix/posix_file_system.h"
 #include "server/listener_tls.h"
@@ -42,6 +43,8 @@ int check_config(NodeConfiguration configuration, cli::Format format, std::ostre
     checked.errors = std::move(found.errors);
     if (const Status opened = check_tier_store(checked.options); !opened)
       checked.errors.push_back(escape_controls(opened.error().message));
+    if (const auto serde = open_console_serde(checked.options); !serde)
+      checked.errors.push_back(escape_controls(serde.error().message));
     for (std::string& warning : found.warnings) checked.options.warnings.push_back(std::move(warning));
   }
   const std::vector<std::string>& errors = checked.errors;

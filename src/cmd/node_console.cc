@@ -5,9 +5,11 @@
 #include <array>
 #include <climits>
 
+#include "base/escape.h"
 #include "cmd/console_clients.h"
 #include "config/value.h"
 #include "console/routes.h"
+#include "registry/records/record_serde.h"
 #include "security/authorizer/configuration.h"
 #include "server/security_options.h"
 
@@ -25,12 +27,14 @@ std::vector<std::string> console_hosts(const server::NodeOptions& options) {
   return hosts;
 }
 
-console::ConsoleOptions console_options(const server::NodeOptions& options) {
+console::ConsoleOptions console_options(const server::NodeOptions& options,
+                                        std::shared_ptr<registry::Serde> serde) {
   return {options.node_id,
           options.version,
           {.hosts = console_hosts(options),
            .is_https = server::uses_tls(server::admin_security(options).protocol),
-           .allow_remote = options.boolean("moldau.console.allow.remote")}};
+           .allow_remote = options.boolean("moldau.console.allow.remote")},
+          std::move(serde)};
 }
 
 Result<console::ClusterView> cluster_view(const server::Node& node) {
@@ -47,16 +51,30 @@ Result<console::ClusterView> cluster_view(const server::Node& node) {
 
 }  // namespace
 
-NodeConsole::NodeConsole(io::Runtime& runtime, server::Node& node)
+NodeConsole::NodeConsole(io::Runtime& runtime, server::Node& node, std::shared_ptr<registry::Serde> serde)
     : clients_(make_console_clients(runtime, [&node]() -> const server::Node& { return node; })),
-      console_(runtime, console_options(node.options()), console::api_routes(), *clients_,
+      console_(runtime, console_options(node.options(), std::move(serde)), console::api_routes(), *clients_,
                [&node] { return cluster_view(node); }) {
   node.serve_console(console_);
 }
 
-std::unique_ptr<NodeConsole> attach_console(io::Runtime& runtime, server::Node& node) {
+Result<std::shared_ptr<registry::Serde>> open_console_serde(server::NodeOptions& options) {
+  const std::string key = "moldau.console.proto.dir";
+  TRY_ASSIGN(auto settings, registry::read_node_settings(options.given));
+  std::vector<std::string> paths, warnings;
+  if (const std::string directory(config::trim(options.text(key))); !directory.empty())
+    paths.push_back(directory);
+  auto protos = registry::LocalProtos::scan(paths, {}, warnings);
+  if (!protos) return invalid_config(key + ": " + escape_controls(protos.error().message));
+  for (const std::string& warning : warnings)
+    options.warnings.push_back(key + ": " + escape_controls(warning));
+  return registry::open_serde(std::move(settings), *std::move(protos));
+}
+
+std::unique_ptr<NodeConsole> attach_console(io::Runtime& runtime, server::Node& node,
+                                            std::shared_ptr<registry::Serde> serde) {
   if (!node.options().admin_listener || !node.options().boolean("moldau.console.enable")) return nullptr;
-  return std::make_unique<NodeConsole>(runtime, node);
+  return std::make_unique<NodeConsole>(runtime, node, std::move(serde));
 }
 
 }  // namespace moldau::cmd

@@ -9,14 +9,18 @@ namespace moldau::cmd {
 
 class NodeConsole {
  public:
-  NodeConsole(io::Runtime& runtime, server::Node& node);
+  NodeConsole(io::Runtime& runtime, server::Node& node, std::shared_ptr<registry::Serde> serde);
 
  private:
   std::unique_ptr<client::Clients> clients_;
   console::Console console_;
 };
 
+// Reads the .proto files and the stores for the schema registry, and adds to the warnings. It sends no request.
+Result<std::shared_ptr<registry::Serde>> open_console_serde(server::NodeOptions& options);
+
 // Call it before the node starts, and destroy the result after it has stopped. Null: the node has no console.
-std::unique_ptr<NodeConsole> attach_console(io::Runtime& runtime, server::Node& node);
+std::unique_ptr<NodeConsole> attach_console(io::Runtime& runtime, server::Node& node,
+                                            std::shared_ptr<registry::Serde> serde);
 
 }  // namespace moldau::cmd

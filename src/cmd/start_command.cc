@@ -85,6 +85,8 @@ int run_start(const StartCommand& command) {
   if (!options) return report_failure({.json = wants_json_log(configuration)}, options.error().message);
   const io::LogStyle style{options->text(server::kLogFormatKey) == "json", options->node_id.value};
   options->version = kVersion;
+  const auto serde = open_console_serde(*options);
+  if (!serde) return report_failure(style, serde.error().message);
 
   int exit_code = 0;
   bool was_running = false;
@@ -133,7 +135,7 @@ int run_start(const StartCommand& command) {
   // Half of the descriptors are for log segments; net::DescriptorShares divides the rest.
   const size_t open_files = std::min<size_t>(options->descriptor_limit / 2, 20'000);
   node = std::make_unique<server::Node>(*runtime, std::move(*options), open_files, std::move(events));
-  auto console = attach_console(*runtime, *node);
+  auto console = attach_console(*runtime, *node, *serde);
   runtime->control_lane().post([&] { node->start(); });
   runtime->run();
   console.reset();
