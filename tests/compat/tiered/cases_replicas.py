@@ -4,7 +4,7 @@ import time
 
 from compat.replication.quorum_acks import wait_for_slack
 from compat.storage.old_formats import replace_log
-from compat.tiered.support import (EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING, LATEST_TIERED, PATIENCE_S, TIERED, check_records, listed,
+from compat.tiered.support import (EARLIEST, EARLIEST_LOCAL, EARLIEST_PENDING, LATEST_TIERED, PATIENCE_S, TIERED, bucket, check_records, listed,
                                    local_bases, objects, tiered_cluster, value, wait_until_remote, write)
 from harness.batches import batch
 from harness.bodies_admin import BROKER, delete_records
@@ -264,3 +264,26 @@ def a_tiered_log_moves_to_another_directory(context):
     node.kill9()
     node.start()
     check_records(node, "t", 0, 45)
+
+
+@case(full=True)
+def tiering_returns_while_its_deletions_are_stalled(context):
+    cluster = with_metadata_on_broker_1(context, 2, controller="moldau", overrides=long_timeouts(60000))
+    one, two = cluster.brokers.values()
+    two.start()
+    for topic, tiered in (("t", "true"), ("plain", "false")):
+        create(cluster, topic, [2], configs=KEPT_LOCALLY | {"remote.storage.enable": tiered})
+        write(two, topic, 0, 35)
+    wait_until_uploaded(two, 30)
+    note = wait_until(lambda: next(bucket(context).glob("moldau.leaders/t-*/0/*"), None), PATIENCE_S, "the leader note")
+    with stalled(one):
+        alter_configs(two.port, "t", {"remote.storage.enable": "false", "remote.log.delete.on.disable": "true", "cleanup.policy": "compact",
+                                      "min.compaction.lag.ms": "3600000"})
+        wait_until(lambda: not note.exists(), PATIENCE_S, "the start of the deletions")
+        alter_configs(two.port, "t", TIERED | {"cleanup.policy": "delete"})
+        for start, limit in ((10, 3000), (20, 1500), (30, 1)):
+            alter_configs(two.port, "plain", {"retention.bytes": str(limit)})
+            wait_until(lambda start=start: listed(two, "plain", EARLIEST) >= start, PATIENCE_S, "a retention check")
+        assert local_bases(two, "t")[0] == 0
+    wait_until_remote(two, "t", 30)
+    check_records(two, "t", 0, 35)

@@ -2,8 +2,8 @@
 import shutil
 
 from compat.security.sasl_nodes import secured_cluster
-from compat.tiered.support import (EARLIEST, PATIENCE_S, TIERED, bucket, check_records, listed, local_bases, tier_properties, tiered_cluster,
-                                   wait_until_remote, write)
+from compat.tiered.support import (EARLIEST, EARLIEST_PENDING, PATIENCE_S, TIERED, bucket, check_records, listed, local_bases, objects,
+                                   tier_properties, tiered_cluster, wait_until_remote, write)
 from harness.acls import AUTHORIZER, CLUSTER, acl, create_acls
 from harness.bodies_admin import BROKER
 from harness.cases import case
@@ -102,3 +102,34 @@ def brokers_with_only_cluster_action_start_a_tiered_replica(context):
     wait_until_remote(nodes[0], "t", 30)
     reassigned(cluster, "t", [3])
     check_records(nodes[2], "t", 0, 35)
+
+
+@case()
+def metadata_from_a_compacted_past_keeps_the_remote_records(context):
+    cluster = tiered_cluster(context, properties={"log.cleaner.backoff.ms": "100"}).start()
+    node = cluster.brokers[1]
+    create(cluster, "t", 1, configs={"cleanup.policy": "compact", "internal.segment.bytes": TIERED["internal.segment.bytes"]})
+    moldau(node, "metadata", "backup", node.folder / "backup")
+    alter_configs(node.port, "t", TIERED | {"cleanup.policy": "delete"})
+    wait_until(lambda: listed(node, "t", EARLIEST_PENDING) == 0, PATIENCE_S, "the new configuration")
+    write(node, "t", 0, 35)
+    wait_until_remote(node, "t", 30)
+    node.stop()
+    run([node.program, "metadata", "restore", node.folder / "backup", "--config", node.write_properties()], check=True)
+    node.start()
+    alter_configs(node.port, "", {"log.cleanup.paused": "false"}, BROKER)
+    wait_until(lambda: "t-0 is not compacted" in node.log.read_text(), PATIENCE_S, "the warning")
+    check_records(node, "t", 0, 35)
+    alter_configs(node.port, "t", {"remote.log.delete.on.disable": "true"})
+    wait_until(lambda: not objects(context, "t"), PATIENCE_S, "the deletion")
+
+
+@case()
+def a_tiered_cluster_keeps_a_level_that_older_releases_refuse(context):
+    cluster = tiered_cluster(context).start()
+    node = cluster.brokers[1]
+    create(cluster, "t", 1, configs=TIERED)
+    moldau(node, "features", "disable", "--feature", "share.version")
+    refused = moldau(node, "features", "disable", "--feature", "streams.version", check=False)
+    assert refused.returncode == 1 and "remote records of topic t" in refused.stderr, refused
+    moldau(node, "features", "downgrade", "--feature", "streams.version=0", "--unsafe")

@@ -2,7 +2,7 @@
 import time
 
 from compat.storage.old_formats import message, replace_log
-from compat.tiered.support import EARLIEST, PATIENCE_S, TIERED, check_records, listed, tiered_cluster, value, wait_until_remote, write
+from compat.tiered.support import EARLIEST, PATIENCE_S, TIERED, check_records, listed, local_bases, tiered_cluster, value, wait_until_remote, write
 from harness import bodies
 from harness.batches import batch
 from harness.bodies_admin import BROKER
@@ -63,16 +63,16 @@ def a_log_with_gaps_and_empty_segments_is_tiered(context):
     check_records(node, "t", 17, 45)
 
 
-@case(full=True)
-def replicas_may_disagree_on_the_start_of_an_epoch(context):
+def tier_disputed_epoch(context, compacted_on):
+    """Epoch 1 starts at offset 5, but one broker has none of its records below 10, where a segment ends."""
     cluster = tiered_cluster(context, 3, controller="moldau").start()
     one, two, three = cluster.brokers.values()
     create(cluster, "t", [1, 2], configs=TIERED | {"remote.storage.enable": "false", "local.retention.bytes": "5500"})
     write(one, "t", 0, 1)
     head, compacted, tail = stored(range(5), 0), stored(range(5, 10), 1), stored(range(10, 20), 1)
-    for node, content in ((two, head), (one, head + compacted)):
+    for node in (two, one):
         node.stop()
-        replace_log(node.data / "t-0", content)
+        replace_log(node.data / "t-0", head if node is cluster.brokers[compacted_on] else head + compacted)
         (node.data / "t-0" / f"{10:020}.log").write_bytes(tail)
     one.start()
     two.start()
@@ -81,9 +81,22 @@ def replicas_may_disagree_on_the_start_of_an_epoch(context):
     alter_configs(one.port, "t", {"remote.storage.enable": "true"})
     wait_until_remote(two, "t", 20)  # its limit alone would stop at offset 10, where no follower could restart
     move_leaders(cluster, "t", 2)
-    check_records(two, "t", 0, 45)
-    reassigned(cluster, "t", [3])
-    check_records(three, "t", 0, 45)
+    for node in (two, three):
+        if node is three:
+            reassigned(cluster, "t", [3])
+        check_records(node, "t", 0, 5)
+        wait_for_bytes(node, 5, tail if compacted_on == 1 else compacted)
+        check_records(node, "t", 10, 45)
+
+
+@case(full=True)
+def replicas_may_disagree_on_the_start_of_an_epoch(context):
+    tier_disputed_epoch(context, compacted_on=2)
+
+
+@case(full=True)
+def a_remote_segment_may_end_inside_the_leaders_compaction_gap(context):
+    tier_disputed_epoch(context, compacted_on=1)
 
 
 @case(full=True)
@@ -95,3 +108,23 @@ def a_full_disk_overrides_the_copy_lag(context):
     alter_configs(node.port, "", {"moldau.disk.reserve.bytes": str(1 << 60)}, BROKER)
     wait_until_remote(node, "t", 10)
     check_records(node, "t", 0, 15)
+
+
+@case(full=True)
+def a_followers_full_disk_overrides_the_copy_lag(context):
+    cluster = tiered_cluster(context, 2, controller="moldau").start()
+    one, two = cluster.brokers.values()
+    create(cluster, "t", [1, 2], configs=TIERED | {"local.retention.bytes": "-2", "remote.copy.lag.ms": "3600000"})
+    write(one, "t", 0, 15)
+    wait_until(lambda: 10 in local_bases(two, "t"), PATIENCE_S, "the follower's second segment")
+    alter_configs(two.port, "2", {"moldau.disk.reserve.bytes": str(1 << 60)}, BROKER)
+    wait_until_remote(two, "t", 10)
+
+
+@case()
+def a_topic_with_the_longest_name_is_tiered_to_a_directory(context):
+    cluster, topic = tiered_cluster(context).start(), "n" * 249
+    create(cluster, topic, 1, configs=TIERED)
+    write(cluster.brokers[1], topic, 0, 15)
+    wait_until_remote(cluster.brokers[1], topic, 10)
+    check_records(cluster.brokers[1], topic, 0, 15)
