@@ -105,6 +105,8 @@ class ObjectStore {
   [[nodiscard]] virtual Call abort_upload(Upload upload, Done<void> done) = 0;  // succeeds if it is gone
   // Aborts the key's unfinished uploads, then removes its object. Use it for a key whose put may not have succeeded.
   [[nodiscard]] virtual Call purge(std::string key, Done<void> done) = 0;
+  // The error of a call that has timed out and is being repeated, unless the store has responded since. Otherwise empty.
+  virtual std::string stall() const { return {}; }
 };
 
 }  // namespace moldau::ports

@@ -102,6 +102,7 @@ void TierSide::describe(std::function<void(ports::TierStatus)> done) {
     tier.led->describe([&tier, done](ports::TierStatus status) {
       tier.catalog->report(status);
       tier.reader.add_status(status);
+      if (status.read_error.empty()) status.read_error = tier.store->stall();
       done(std::move(status));
     });
   });

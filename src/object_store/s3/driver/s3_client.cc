@@ -53,6 +53,7 @@ class S3Client::Attempts final : public Operation<http::Response> {
 
   void on_result(http::ClientResult result) {
     if (!result) return retry_or_fail(classify_failure(result.error()));
+    client_->stall_.reset();
     if (result->status / 100 == 2 && (!call_.accepts || call_.accepts(*result)))
       return finish(*std::move(result));
     const S3Failure failure = classify_failure(*result, client_->bucket_.region);
@@ -69,6 +70,8 @@ class S3Client::Attempts final : public Operation<http::Response> {
     if (!may_pass || (failure.may_have_effect && !call_.is_idempotent) || attempts_ == kMaxAttempts ||
         !has_time)
       return fail({failure.error.cause, describe(failure.error.message)});
+    if (failure.error.cause == StoreError::Cause::kTimeout)
+      client_->stall_ = stall_ = std::make_shared<std::string>(describe(failure.error.message));
     const auto delay_ms =
         static_cast<int64_t>(client_->parts_.runtime.random().below(kBackoffMs << attempts_));
     backoff_ = client_->lane().after(from_ms(delay_ms), guard([this] { start(); }));
@@ -88,6 +91,7 @@ class S3Client::Attempts final : public Operation<http::Response> {
   Instant began_;
   int attempts_ = 0;
   Credentials keys_;
+  std::shared_ptr<const std::string> stall_;
   std::shared_ptr<void> exchange_;
   io::Timer backoff_;
 };

@@ -26,6 +26,7 @@ class S3Client : public std::enable_shared_from_this<S3Client> {
 
   const config::StoreOptions& options() const { return options_; }
   io::Lane& lane() const { return parts_.lane; }
+  std::string stall() const { return stall_.expired() ? std::string() : *stall_.lock(); }
   template <class Work, class Done>
   void in_pool(Work work, Done done) const {
     parts_.pool.call(parts_.lane, std::move(work), std::move(done));
@@ -39,6 +40,7 @@ class S3Client : public std::enable_shared_from_this<S3Client> {
   const io::Endpoint endpoint_;
   const s3::Bucket bucket_;
   http::Client http_;
+  std::weak_ptr<const std::string> stall_;  // its call owns it
 };
 
 }  // namespace moldau::object_store

@@ -21,6 +21,7 @@ class S3Store final : public ObjectStore {
  public:
   explicit S3Store(std::shared_ptr<S3Client> client) : client_(std::move(client)) {}
 
+  std::string stall() const override { return client_->stall(); }
   Call put(Put request, Done<void> done) override {
     if (request.key.empty()) return launch(std::make_shared<EmptyKey>(), std::move(done));
     return launch(make_s3_upload(client_, std::move(request)), std::move(done));

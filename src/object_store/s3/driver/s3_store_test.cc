@@ -64,6 +64,16 @@ TEST_F(S3StoreTest, RetriesTransientFailures) {
   EXPECT_EQ(keys_->token, "renewed");
 }
 
+TEST_F(S3StoreTest, ReportsAStallFromTheFirstTimeoutToTheNextResponse) {
+  server_.next_faults = {kStall, kStall};
+  on_lane([this] { call_ = store_->get({"k"}, [](const auto& /*content*/) {}); });
+  EXPECT_EQ(store_->stall(), "");
+  world_.run_for(std::chrono::seconds(20));
+  EXPECT_TRUE(store_->stall().starts_with("GET s3:9000/bucket/k"));
+  world_.run_for(std::chrono::seconds(20));
+  EXPECT_EQ(store_->stall(), "");
+}
+
 TEST_F(S3StoreTest, GivesUpAfterFourAttemptsOnOneConnectionAndHidesCredentials) {
   server_.next_faults.assign(9, kSlowDown);
   const auto result = get({"k"});
