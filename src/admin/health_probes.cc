@@ -25,13 +25,11 @@ http::Response probe_response(const Result<health::ClusterState>& state, std::op
            {"controller", state->quorum.leader},
            {"voters", state->quorum.voter_count()},
            {"brokers", state->brokers.size()},
-           {"partitions", state->partitions.size()}};
+           {"partitions", state->partitions.size()},
+           {"placeholders", state->placeholders()}};
   else
-    out = {{"healthy", false},
-           {"controller", nullptr},
-           {"voters", nullptr},
-           {"brokers", nullptr},
-           {"partitions", nullptr}};
+    out = {{"healthy", false},   {"controller", nullptr}, {"voters", nullptr},
+           {"brokers", nullptr}, {"partitions", nullptr}, {"placeholders", nullptr}};
   json::Array& reasons = out["reasons"].emplace_array();
   for (const auto& [kind, message] : verdict->reasons)
     reasons.push_back(json::Object{{"reason", kind}, {"message", message}});

@@ -79,7 +79,7 @@ TEST_F(HealthProbesTest, FollowTheQuorum) {
   start();
   expect(
       nullptr, "200",
-      R"({"healthy":true,"controller":1,"voters":3,"brokers":3,"partitions":150,"reasons":[],"affected_partitions":[]})");
+      R"({"healthy":true,"controller":1,"voters":3,"brokers":3,"partitions":150,"placeholders":0,"reasons":[],"affected_partitions":[]})");
   expect("", "200", R"({"broker":1,"safe_to_stop":true,)");
   following_ = {1, 2};
   expect(nullptr, "503", "unresponsive_broker");

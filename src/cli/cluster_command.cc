@@ -85,13 +85,18 @@ Status describe(Session& session) {
   TRY_ASSIGN(const PartitionTotals health, count_partitions(session.cluster));
   TRY_ASSIGN(const io::Endpoint at, session.cluster.reachable());
   TRY_ASSIGN(const BrokerVersions* versions, session.cluster.versions_of(at));
+  Cell under_replicated(health.under_replicated);
+  if (health.lacking_only_placeholders > 0)
+    under_replicated.text +=
+        fmt::format(" ({} only because of placeholders)", health.lacking_only_placeholders);
   Description d;
   d.fields = {{"cluster_id", answer->cluster_id},
               {"controller", answer->controller_id < 0 ? Cell() : Cell(answer->controller_id)},
               {"topics", health.topics},
               {"partitions", health.partitions},
-              {"under_replicated_partitions", health.under_replicated},
-              {"partitions_without_leader", health.without_leader}};
+              {"under_replicated_partitions", under_replicated},
+              {"partitions_without_leader", health.without_leader},
+              {"placeholders", placeholders_cell(health.placeholders)}};
   d.tables.push_back(brokers_table(answer.message, health));
   Table features{"features", {"feature", "level", "supported_from", "supported_to"}, {}};
   for (const auto& supported : (*versions)->supported_features) {

@@ -149,6 +149,8 @@ void print_status(Session& session, const json::Value& status) {
     const json::Value* in = json::find(&status, object);
     return in ? text_of(*in, member) : "-";
   };
+  const auto placeholders =
+      json::as_integer<int64_t>(json::find(json::find(&status, "vacancies"), "vacancies"));
   Description d;
   d.fields = {{"active_controller", text_of(status, "node_id")},
               {"epoch", text_of(status, "epoch")},
@@ -158,9 +160,9 @@ void print_status(Session& session, const json::Value& status) {
               {"active_brokers", counted("brokers", "active")},
               {"fenced_brokers", counted("brokers", "fenced")},
               {"brokers_in_controlled_shutdown", counted("brokers", "in_controlled_shutdown")},
-              {"vacancies", counted("vacancies", "vacancies")},
-              {"partitions_with_vacancies", counted("vacancies", "partitions")},
-              {"vacancies_filled", counted("vacancies", "filled")},
+              {"placeholders", placeholders ? placeholders_cell(*placeholders) : Cell()},
+              {"partitions_with_placeholders", counted("vacancies", "partitions")},
+              {"placeholders_filled", counted("vacancies", "filled")},
               {"replicas_catching_up_in_them", counted("vacancies", "catching_up")},
               {"refused_transitions", counted("refused_transitions", "count")},
               {"detected_crashes", counted("detected_crashes", "count")},
@@ -223,13 +225,24 @@ Status show_status(Session& session) {
 
 // ---- partition
 
+bool is_placeholder_id(const json::Value* id) {
+  return json::as_integer<int64_t>(id).value_or(0) < 0;
+}
+
+std::string shape_replicas_text(const json::Value* shape, std::string_view list) {
+  std::vector<std::string> names;
+  for (const json::Value& id : json::elements(json::find(shape, list)))
+    names.push_back(is_placeholder_id(&id) ? "placeholder" : text_of(&id));
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
 std::string shape_text(const json::Value* shape) {
   if (!shape) return "-";
-  std::string out =
-      fmt::format("leader {} epoch {} replicas {} isr {}", text_of(*shape, "leader"),
-                  text_of(*shape, "leader_epoch"), text_of(*shape, "replicas"), text_of(*shape, "isr"));
+  std::string out = fmt::format("leader {} epoch {} replicas {} isr {}", text_of(*shape, "leader"),
+                                text_of(*shape, "leader_epoch"), shape_replicas_text(shape, "replicas"),
+                                text_of(*shape, "isr"));
   for (const std::string_view list : {"adding", "removing"})
-    if (json::find(shape, list)) out += fmt::format(" {} {}", list, text_of(*shape, list));
+    if (json::find(shape, list)) out += fmt::format(" {} {}", list, shape_replicas_text(shape, list));
   return out;
 }
 
@@ -288,7 +301,9 @@ Status show_partition(Session& session, const std::string& topic, int32_t partit
   if (!awaited.empty()) d.fields.push_back({"waits_for", fmt::format("{}", fmt::join(awaited, "; "))});
   Table replicas{"replicas", {"broker", "state"}, {}};
   for (const json::Value& r : json::elements(json::find(&told.json, "replicas")))
-    replicas.rows.push_back({text_of(r, "broker"), text_of(r, "state")});
+    replicas.rows.push_back({text_of(r, "broker"), is_placeholder_id(json::find(&r, "broker"))
+                                                       ? "placeholder"
+                                                       : text_of(r, "state")});
   Table transitions{"transitions", {"at", "offset", "cause", "broker", "states", "record", "after"}, {}};
   for (const json::Value& t : json::elements(json::find(&told.json, "transitions")))
     transitions.rows.push_back(

@@ -110,10 +110,18 @@ Cell::Cell() : text("-") {}
 Cell::Cell(std::string_view value) : text(escape_controls(value)), data(std::string(value)) {}
 Cell::Cell(int64_t value) : text(std::to_string(value)), data(value), to_the_right(true) {}
 Cell::Cell(bool value) : text(value ? "yes" : "no"), data(value) {}
-Cell::Cell(const std::vector<int32_t>& values)
-    : text(values.empty() ? "-" : fmt::format("{}", fmt::join(values, ","))), data(values) {}
+Cell::Cell(const std::vector<int32_t>& values) : text(values.empty() ? "-" : ""), data(values) {
+  for (const int32_t id : values)
+    text += (text.empty() ? "" : ",") + (id < 0 ? "placeholder" : std::to_string(id));
+}
 Cell::Cell(const std::vector<std::string>& values)
     : text(values.empty() ? "-" : escape_controls(fmt::format("{}", fmt::join(values, ",")))), data(values) {}
+
+Cell placeholders_cell(int64_t count) {
+  Cell cell(count);
+  if (count > 0) cell.text += " (warning: a placeholder holds no data until a broker joins)";
+  return cell;
+}
 
 void print(std::ostream& out, Format format, const Table& table) {
   if (format == Format::kJson)

@@ -25,11 +25,14 @@ struct Cell {
   Cell(int64_t value);
   Cell(int32_t value) : Cell(int64_t{value}) {}
   Cell(bool value);
-  Cell(const std::vector<int32_t>& values);
+  Cell(const std::vector<int32_t>& values);  // ids; a negative one is a placeholder replica
   Cell(const std::vector<std::string>& values);
   template <class T>
   Cell(const std::optional<T>& value) : Cell(value ? Cell(*value) : Cell()) {}
 };
+
+// A number of placeholder replicas. For a person, every command adds the same warning.
+Cell placeholders_cell(int64_t count);
 
 struct Table {
   std::string name;                  // the member's, in JSON

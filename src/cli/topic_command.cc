@@ -174,22 +174,6 @@ std::vector<OffsetQuery> first_and_last(const std::vector<TopicInfo>& topics,
   return out;
 }
 
-Cell replicas_cell(const std::vector<int32_t>& replicas) {
-  Cell cell(replicas);
-  if (replicas.empty()) return cell;
-  cell.text.clear();
-  for (const int32_t id : replicas)
-    cell.text += (cell.text.empty() ? "" : ",") + (is_vacant(id) ? "(vacant)" : std::to_string(id));
-  return cell;
-}
-
-Cell vacancies_cell(const TopicInfo& topic) {
-  const int64_t vacant = count_placeholders(topic);
-  Cell cell(vacant);
-  if (vacant > 0) cell.text += ": too few brokers were active; the next broker that joins fills the vacancy";
-  return cell;
-}
-
 Table lag_table(const TopicInfo& topic, const std::vector<LaggingReplica>& lagging,
                 const DescribeOptions& options) {
   Table table{"lagging_replicas", {"partition", "replica", "log_end_offset", "lag", "state"}, {}};
@@ -236,7 +220,7 @@ Status describe(Session& session, const DescribeOptions& options) {
       }
       if (!is_shown(p, options)) continue;
       table.rows.push_back({p.index, p.has_leader() ? Cell(p.leader.value) : Cell(), p.leader_epoch,
-                            replicas_cell(p.replicas), p.isr, replicas_cell(p.offline), start, end});
+                            p.replicas, p.isr, p.offline, start, end});
     }
     if (table.rows.empty() && (options.under_replicated || options.unavailable)) continue;
     std::vector<std::string> overrides;
@@ -250,7 +234,8 @@ Status describe(Session& session, const DescribeOptions& options) {
                 {"internal", topic.internal},
                 {"partition_count", static_cast<int64_t>(topic.partitions.size())},
                 {"replication_factor", static_cast<int64_t>(replicas)},
-                {"vacant_replicas", vacancies_cell(topic)},
+                {session.format == Format::kJson ? "vacant_replicas" : "placeholders",
+                 placeholders_cell(count_placeholders(topic))},
                 {"configs", overrides}};
     d.tables.push_back(std::move(table));
     if (lagging) {

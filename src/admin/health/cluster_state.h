@@ -53,6 +53,12 @@ struct ClusterState {
   TlsFailures tls_failures = {};
   StorageReports storage = {};  // of the nodes that have returned one
 
+  int64_t placeholders() const {
+    int64_t count = 0;
+    for (const SurveyedPartition& p : partitions)
+      count += std::ranges::count_if(p.replicas, [](int32_t id) { return id < 0; });
+    return count;
+  }
   bool is_up(int32_t broker) const {
     const auto at = brokers.find(broker);
     return at != brokers.end() && at->second.condition == BrokerCondition::kUp;

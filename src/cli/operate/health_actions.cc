@@ -89,7 +89,8 @@ Status check_health(Session& session, const WaitOptions& options) {
         {"controller", state ? Cell(state->quorum.leader) : Cell()},
         {"voters", state ? Cell(state->quorum.voter_count()) : Cell()},
         {"brokers", state ? Cell(static_cast<int64_t>(state->brokers.size())) : Cell()},
-        {"partitions", state ? Cell(static_cast<int64_t>(state->partitions.size())) : Cell()}};
+        {"partitions", state ? Cell(static_cast<int64_t>(state->partitions.size())) : Cell()},
+        {"placeholders", state ? placeholders_cell(state->placeholders()) : Cell()}};
   });
 }
 

@@ -27,6 +27,10 @@ Result<PartitionTotals> count_partitions(Cluster& cluster) {
     for (const PartitionInfo& partition : topic.partitions) {
       ++counts.partitions;
       counts.under_replicated += partition.under_replicated();
+      const auto placeholders = std::ranges::count_if(partition.replicas, [](int32_t id) { return id < 0; });
+      counts.placeholders += placeholders;
+      counts.lacking_only_placeholders +=
+          placeholders > 0 && std::ssize(partition.isr) + placeholders == std::ssize(partition.replicas);
       counts.without_leader += !partition.has_leader();
       ++counts.leaders[partition.leader];
       for (int32_t replica : partition.replicas) ++counts.replicas[BrokerId(replica)];

@@ -12,6 +12,8 @@ Result<Reply<protocol::DescribeClusterResponse>> describe_cluster(Cluster& clust
 
 struct PartitionTotals {
   int64_t topics = 0, internal_topics = 0, partitions = 0, under_replicated = 0, without_leader = 0;
+  int64_t placeholders = 0;
+  int64_t lacking_only_placeholders = 0;  // of the under-replicated partitions
   std::map<BrokerId, int64_t> leaders, replicas;
 };
 Result<PartitionTotals> count_partitions(Cluster& cluster);

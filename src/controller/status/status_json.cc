@@ -38,7 +38,8 @@ Counts count(const ControllerStatus& status, const ClusterImage& image) {
   image.topics().for_each([&](const Uuid&, const TopicImage& topic) {
     topic.partitions.for_each([&](PartitionId, const PartitionRegistration& p) {
       ++counts.of(state_of(&p));
-      for (int32_t id : p.replicas.raw()) ++counts.of(state_of(image, &p, BrokerId(id)));
+      for (int32_t id : p.replicas.raw())
+        if (id >= 0) ++counts.of(state_of(image, &p, BrokerId(id)));  // placeholders have their own count
     });
   });
   image.brokers().for_each([&](BrokerId, const BrokerRegistration& broker) {

@@ -24,6 +24,10 @@ struct PartitionRow {
   bool under_replicated() const {
     return isr() < replicas() - static_cast<int64_t>(state->adding_replicas.size());
   }
+  bool lacks_only_placeholders() const {
+    const auto assigned = std::ranges::count_if(state->replicas.raw(), [](int32_t id) { return id >= 0; });
+    return under_replicated() && isr() >= assigned - static_cast<int64_t>(state->adding_replicas.size());
+  }
   bool under_min_isr() const { return isr() < std::min<int64_t>(min_isr, replicas()); }
   bool at_min_isr() const { return isr() == std::min<int64_t>(min_isr, replicas()); }
 };
@@ -132,6 +136,11 @@ void write_counts(PrometheusText& out, const Scrape& scrape, const BrokerSample&
   out.gauge("kafka_server_replicamanager_leadercount", "partitions that this node leads", led);
   out.gauge("kafka_server_replicamanager_underreplicatedpartitions",
             "partitions led here with replicas out of the ISR", under_replicated);
+  out.gauge("moldau_partitions_lacking_only_placeholders",
+            "partitions led here that are under-replicated only because of placeholders",
+            std::ranges::count_if(rows.partitions, [](const PartitionRow& row) {
+              return row.is_led() && row.lacks_only_placeholders();
+            }));
   out.gauge("kafka_server_replicamanager_underminisrpartitioncount",
             "partitions led here whose ISR is below the min ISR", under_min);
   out.gauge("kafka_server_replicamanager_atminisrpartitioncount",
