@@ -30,9 +30,14 @@ Result<json::Object> alter_topic_configs(const Call& call);
 Result<json::Object> get_broker_configs(const Call& call);
 Result<json::Object> alter_broker_configs(const Call& call);
 
-// records.cc
+// records/records.cc
 Result<json::Object> read_records(const Call& call);
 Result<json::Object> produce_record(const Call& call);
+Result<json::Object> get_record_formats(const Call& call);
+
+// records/record_trim.cc
+Result<json::Object> preview_trim(const Call& call);
+Result<json::Object> trim_records(const Call& call);
 
 // groups.cc
 Result<json::Object> list_groups(const Call& call);

@@ -46,6 +46,12 @@ Result<client::TopicInfo> topic_of_call(const Call& call) {
   return std::move(found.front());
 }
 
+Status check_partition_exists(const client::TopicInfo& topic, int64_t partition) {
+  if (topic.partition(static_cast<int32_t>(partition))) return {};
+  return fail(ErrorCode::kUnknownTopicOrPartition,
+              fmt::format("Topic {} has no partition {}.", topic.name, partition));
+}
+
 Result<client::Reply<protocol::DescribeClusterResponse>> describe_registrations(client::Cluster& cluster) {
   return client::describe_cluster(cluster, "Could not list the brokers");
 }

@@ -50,6 +50,7 @@ Result<std::vector<ConfigValue>> config_values(const json::Value& configs);
 Result<std::string> topic_parameter(const Call& call);
 // The topic that the parameter names.
 Result<client::TopicInfo> topic_of_call(const Call& call);
+Status check_partition_exists(const client::TopicInfo& topic, int64_t partition);
 
 Result<client::Reply<protocol::DescribeClusterResponse>> describe_registrations(client::Cluster& cluster);
 json::Object broker_to_json(const protocol::DescribeClusterResponse::DescribeClusterBroker& broker);

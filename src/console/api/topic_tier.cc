@@ -11,11 +11,15 @@
 
 namespace moldau::console {
 
+bool is_tiered_topic(const Call& call, const std::string& topic) {
+  const std::string* enabled = call.image.config(ConfigType::kTopic, topic, "remote.storage.enable");
+  return enabled && config::parse_boolean(*enabled) == true;
+}
+
 std::map<int32_t, json::Value> find_page_tiers(const Call& call, const client::TopicInfo& page,
                                                Warnings& warnings) {
   std::map<int32_t, json::Value> tiers;
-  const std::string* enabled = call.image.config(ConfigType::kTopic, page.name, "remote.storage.enable");
-  if (!enabled || config::parse_boolean(*enabled) != true) return tiers;
+  if (!is_tiered_topic(call, page.name)) return tiers;
   protocol::DescribeClusterRequest request;
   request.storage.action = std::to_underlying(StorageAction::kDescribeTier);
   request.storage.topic_name = page.name;

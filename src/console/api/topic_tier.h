@@ -8,6 +8,8 @@
 
 namespace moldau::console {
 
+bool is_tiered_topic(const Call& call, const std::string& topic);
+
 // By partition. Empty if the topic is not tiered, or the user may not describe the cluster.
 std::map<int32_t, json::Value> find_page_tiers(const Call& call, const client::TopicInfo& page,
                                                Warnings& warnings);

@@ -12,9 +12,11 @@
 namespace moldau::console {
 namespace {
 
-constexpr size_t kRecordJsonBytes = 100;  // the names and numbers of a record
+constexpr size_t kRecordJsonBytes = 140;  // the names and numbers of a record
 constexpr size_t kDataJsonBytes = 70;     // those of a key, a value or a header
 constexpr size_t kEscapeBytes = 6;        // as in \u0000
+constexpr size_t kMaxReasonBytes = 1024;
+constexpr int64_t kMaxExactDouble = int64_t{1} << 53;  // a browser rounds larger numbers
 
 // At most `limit` bytes, without splitting a UTF-8 sequence.
 std::string_view utf8_prefix(std::string_view text, size_t limit) {
@@ -54,6 +56,31 @@ json::Value data_to_json(const std::optional<Bytes>& data, size_t limit, size_t&
   return out;
 }
 
+json::Object decoded_to_json(const registry::Decoded& decoded, size_t limit, size_t& bytes) {
+  const std::string_view text = utf8_prefix(decoded.json, limit);
+  bytes += 2 * kDataJsonBytes + escaped_size(text);
+  json::Object out{{"json", text}, {"format", decoded.format}};
+  if (decoded.schema_id) out["schema_id"] = *decoded.schema_id;
+  if (text.size() < decoded.json.size()) out["truncated"] = true;
+  return out;
+}
+
+json::Value part_to_json(const RecordView& record, registry::Part part,
+                         const RecordPresentation& presentation, size_t& bytes) {
+  json::Value out =
+      data_to_json(part == registry::Part::kKey ? record.key : record.value, presentation.max_bytes, bytes);
+  if (out.is_null()) return out;
+  const registry::Decoding decoding = presentation.decode(record, part);
+  if (!decoding) {
+    const std::string_view reason = utf8_prefix(decoding.error().message, kMaxReasonBytes);
+    bytes += kDataJsonBytes + escaped_size(reason);
+    out.get_object()["decode_error"] = reason;
+  } else if (*decoding) {
+    out.get_object()["decoded"] = decoded_to_json(**decoding, presentation.max_bytes, bytes);
+  }
+  return out;
+}
+
 json::Array headers_to_json(const HeadersView& headers, size_t& bytes) {
   json::Array out;
   size_t left = kMaxHeaderValuesBytes;
@@ -71,12 +98,18 @@ json::Array headers_to_json(const HeadersView& headers, size_t& bytes) {
 
 }  // namespace
 
-bool record_contains(const RecordView& record, std::string_view lower_text) {
+bool record_contains(const RecordView& record, std::string_view lower_text,
+                     const RecordPresentation& presentation) {
   if (lower_text.empty()) return true;
   const auto is_in = [&](const std::optional<Bytes>& data) {
     return data && data->size() >= lower_text.size() && contains_ignoring_case(as_text(*data), lower_text);
   };
-  if (is_in(record.key) || is_in(record.value)) return true;
+  const auto is_in_part = [&](registry::Part part, const std::optional<Bytes>& data) {
+    const registry::Decoding decoding = presentation.decode(record, part);
+    return decoding && *decoding ? is_in(as_bytes((*decoding)->json)) : is_in(data);
+  };
+  if (is_in_part(registry::Part::kKey, record.key) || is_in_part(registry::Part::kValue, record.value))
+    return true;
   return std::any_of(record.headers.begin(), record.headers.end(), [&](const HeaderView& header) {
     return is_in(as_bytes(header.key)) || is_in(header.value);
   });
@@ -92,28 +125,52 @@ std::map<RecordPage::Order, RecordPage::Entry>::const_iterator RecordPage::worst
 
 void RecordPage::note_dropped(const Order& order, int64_t offset) {
   if (!best_dropped_ || is_worse(*best_dropped_, order)) best_dropped_ = order;
-  std::optional<int64_t>& first = offered_[order.partition].first_dropped;
-  first = std::min(first.value_or(offset), offset);
+  Offered& offered = offered_[order.partition];
+  offered.first_dropped = std::min(offered.first_dropped.value_or(offset), offset);
+  offered.last_dropped = std::max(offered.last_dropped.value_or(offset), offset);
+}
+
+RecordPage::Order RecordPage::next_order(int32_t partition, WallMs timestamp) {
+  Offered& offered = offered_[partition];
+  Order order{std::min(timestamp, offered.max_time), offered.step, 0, partition};
+  if (offered.last) {
+    order.time = std::max(order.time, offered.last->time);
+    order.rank = offered.last->rank + 1;
+  } else {
+    offered.first = order;
+  }
+  offered.last = order;
+  return order;
+}
+
+void RecordPage::step_back(int32_t partition) {
+  Offered& offered = offered_[partition];
+  if (!offered.first) return;
+  offered.max_time = offered.first->time;
+  offered.first = offered.last = std::nullopt;
+  --offered.step;
+}
+
+RecordPage::Entry RecordPage::entry_of(int32_t partition, const RecordView& record) const {
+  Entry entry{.offset = record.offset.value, .bytes = kRecordJsonBytes, .headers = record.headers.size()};
+  entry.record = {{"partition", partition}, {"offset", entry.offset}, {"timestamp", record.timestamp}};
+  if (record.timestamp > kMaxExactDouble || record.timestamp < -kMaxExactDouble)
+    entry.record["timestamp_text"] = std::to_string(record.timestamp);
+  entry.record["key"] = part_to_json(record, registry::Part::kKey, presentation_, entry.bytes);
+  entry.record["value"] = part_to_json(record, registry::Part::kValue, presentation_, entry.bytes);
+  entry.record["headers"] = headers_to_json(record.headers, entry.bytes);
+  return entry;
 }
 
 void RecordPage::offer(int32_t partition, const RecordView& record) {
-  const auto [place, is_first] = offered_.try_emplace(partition);
-  Offered& offered = place->second;
-  const Order order =
-      is_first ? Order{record.timestamp, 0, partition}
-               : Order{std::max(record.timestamp, offered.last.time), offered.last.rank + 1, partition};
-  offered.last = order;
+  const Order order = next_order(partition, record.timestamp);
   if ((best_dropped_ && is_worse(order, *best_dropped_)) ||
       (entries_.size() == limit_ && is_worse(order, worst()->first)))
     return note_dropped(order, record.offset.value);
 
-  Entry entry{.offset = record.offset.value, .bytes = kRecordJsonBytes, .headers = record.headers.size()};
-  entry.record = {{"partition", partition}, {"offset", entry.offset}, {"timestamp", record.timestamp}};
-  entry.record["key"] = data_to_json(record.key, kMaxDataBytes, entry.bytes);
-  entry.record["value"] = data_to_json(record.value, kMaxDataBytes, entry.bytes);
-  entry.record["headers"] = headers_to_json(record.headers, entry.bytes);
+  Entry entry = entry_of(partition, record);
   bytes_ += entry.bytes;
-  ++offered.held;
+  ++offered_[partition].held;
   entries_.emplace(order, std::move(entry));
   while (entries_.size() > limit_ || (bytes_ > kMaxPageBytes && entries_.size() > 1)) {
     const auto dropped = worst();
@@ -135,9 +192,14 @@ std::optional<int64_t> RecordPage::first_dropped(int32_t partition) const {
   return found == offered_.end() ? std::nullopt : found->second.first_dropped;
 }
 
-bool RecordPage::has_records_of(int32_t partition) const {
+std::optional<int64_t> RecordPage::last_dropped(int32_t partition) const {
   const auto found = offered_.find(partition);
-  return found != offered_.end() && found->second.held > 0;
+  return found == offered_.end() ? std::nullopt : found->second.last_dropped;
+}
+
+size_t RecordPage::count_of(int32_t partition) const {
+  const auto found = offered_.find(partition);
+  return found == offered_.end() ? 0 : found->second.held;
 }
 
 json::Array RecordPage::take_records(Warnings& warnings) {

@@ -87,6 +87,27 @@ TEST(RecordPageTest, TruncatesTextAtACharacterAndBytesAnywhere) {
   EXPECT_TRUE(bytes.contains("truncated"));
 }
 
+TEST(RecordPageTest, ShowsAndFiltersTheDecodedTextOrElseTheBytes) {
+  const auto decode = [](const RecordView& record, registry::Part part) -> registry::Decoding {
+    if (part == registry::Part::kKey) return {};
+    if (as_text(*record.value) == "bad") return invalid_request("no such schema");
+    return std::optional(registry::Decoded{R"({"city":"Brno"})", "avro", 7});
+  };
+  const RecordPresentation presentation{decode, 8};
+  EXPECT_TRUE(record_contains(page_record(0, 0, "raw"), "brno", presentation));
+  EXPECT_FALSE(record_contains(page_record(0, 0, "raw"), "raw", presentation));
+  EXPECT_TRUE(record_contains(page_record(0, 0, "bad"), "bad", presentation));
+  RecordPage page(Keep::kOldest, 2, presentation);
+  page.offer(0, page_record(0, 0, "raw"));
+  page.offer(0, page_record(1, 0, "bad"));
+  const json::Array records = records_of_page(page);
+  EXPECT_EQ(
+      records.at(0).at("value").at("decoded").as_object(),
+      (json::Object{{"json", R"({"city":)"}, {"format", "avro"}, {"schema_id", 7}, {"truncated", true}}));
+  EXPECT_EQ(records.at(1).at("value").as_object(),
+            (json::Object{{"text", "bad"}, {"size", 3}, {"decode_error", "no such schema"}}));
+}
+
 TEST(RecordPageTest, BoundsTheHeadersButFiltersByAll) {
   const std::string large(kMaxDataBytes, '\0');
   std::vector<HeaderView> headers(kMaxShownHeaders, {large, as_bytes(large)});

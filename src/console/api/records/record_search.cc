@@ -4,71 +4,29 @@
 
 #include <algorithm>
 #include <deque>
-#include <limits>
 
 #include "client/aborted_filter.h"
-#include "console/api/records/record_page.h"
-#include "record/batch_walk.h"
-#include "record/record_reader.h"
+#include "console/api/records/backward_search.h"
+#include "console/api/records/record_scan.h"
 
 namespace moldau::console {
 namespace {
 
-constexpr int32_t kMinPartitionFetchBytes = 16 << 10;
-constexpr int32_t kMaxFirstFetchBytes = 256 << 10;
-constexpr int32_t kMaxPartitionFetchBytes = 1 << 20;
-constexpr size_t kMaxPartitionsPerRound = 500;
-// With more partitions than this, `newest` looks up their largest timestamps, and fetches only from those that can matter.
-constexpr size_t kMaxUnrankedPartitions = 16;
-// A log returns nothing for a moment while it moves between directories. One that stays silent for this long has no records.
-constexpr Duration kEmptyLogWait = std::chrono::milliseconds(400);
-
-int32_t larger_fetch(int32_t bytes) {
-  return std::min(bytes * 4, kMaxPartitionFetchBytes);
-}
-
-// RecordLimits do not apply to the compressed messages of formats 0 and 1. Returns at most a little more than `limit`.
-int64_t legacy_decompressed_size(Bytes message, int64_t limit) {
-  const LegacyHeader header(message.data());
-  if (!header.is_wrapper() || message.size() < header.key_position() + sizeof(int32_t)) return 0;
-  const auto key_size =
-      static_cast<size_t>(std::max(load_be<int32_t>(message.data() + header.key_position()), 0));
-  const size_t value_position = header.key_position() + key_size + 2 * sizeof(int32_t);
-  if (message.size() < value_position) return 0;
-  Decompressor decompressor;
-  if (header.magic() == 0 && header.codec() == Codec::kLz4)
-    decompressor.open_format_0_lz4(message.subspan(value_position));
-  else if (!decompressor.open(header.codec(), message.subspan(value_position)))
-    return 0;
-  std::vector<uint8_t> window(64 << 10);
-  int64_t size = 0;
-  while (size <= limit) {
-    const size_t read = decompressor.read(window).value_or(0);
-    if (read == 0) break;
-    size += static_cast<int64_t>(read);
-  }
-  return size;
-}
-
-class RecordSearch {
+class ForwardSearch {
  public:
-  RecordSearch(RecordSource& source, const RecordQuery& query, const SearchLimits& limits)
+  ForwardSearch(RecordSource& source, const RecordQuery& query, const SearchLimits& limits)
       : source_(source),
         query_(query),
         limits_(limits),
-        deadline_(source.now() + limits.time),
-        page_(is_newest() ? RecordPage::Keep::kNewest : RecordPage::Keep::kOldest, query.limit),
-        reader_({.record_bytes = limits.record_bytes,
-                 .batch_bytes_floor = limits.batch_bytes,
-                 .batch_ratio = 1}) {}
+        scan_(source, query, limits, RecordPage::Keep::kOldest) {}
 
   Result<json::Object> run() {
     find_starts();
+    json::Array older = older_positions();
     fill_queue();
     if (queue_.empty()) check_read_access();
-    while (!queue_.empty() && !denied_ && !is_exhausted()) fetch_round();
-    if (denied_) return fail(ErrorCode::kTopicAuthorizationFailed);
-    return result();
+    while (!queue_.empty() && scan_.may_fetch()) fetch_round();
+    return result(std::move(older));
   }
 
  private:
@@ -81,31 +39,16 @@ class RecordSearch {
     std::optional<int64_t> end;
     bool is_continued = false;  // an earlier call has returned `next`
     bool is_closed = false;     // this call reads no more from it
-    bool has_failed = false;
     int32_t fetch_bytes = 0;
-    WallMs max_timestamp = std::numeric_limits<WallMs>::max();
+    int64_t log_start = 0;
   };
   using Cursors = std::vector<Cursor*>;
-
-  bool is_newest() const { return query_.start == Start::kNewest; }
-
-  bool is_exhausted() const {
-    return limits_apply_ && (fetched_bytes_ >= limits_.fetched_bytes || is_out_of_work());
-  }
-  bool is_out_of_work() const {
-    return decoded_bytes_ >= limits_.decoded_bytes || source_.now() >= deadline_;
-  }
 
   // ---- Where to start
 
   Cursor first_cursor(int32_t partition) const {
-    switch (query_.start) {
-      case Start::kNewest: return {partition, kNewestPosition};
-      case Start::kOffset: return {partition, query_.offset};
-      case Start::kTime: return {partition, time_position(query_.time)};
-      case Start::kOldest:
-      case Start::kPositions: break;
-    }
+    if (query_.start == Start::kOffset) return {partition, query_.offset};
+    if (query_.start == Start::kTime) return {partition, time_position(query_.time)};
     const auto given = query_.positions.find(partition);
     if (query_.start == Start::kOldest || given == query_.positions.end()) return {partition};
     // A position of 0 may only mean "the oldest record" of a partition that was unavailable.
@@ -158,10 +101,11 @@ class RecordSearch {
   }
 
   void move_to_log_start(Cursor& cursor, int64_t start) {
+    cursor.log_start = start;
     if (start <= cursor.next) return;
     if (cursor.is_continued)
-      warnings_.add(fmt::format("Offsets {} to {} of partition {} were deleted before they were read.",
-                                cursor.next, start - 1, cursor.partition));
+      scan_.warnings().add(fmt::format("Offsets {} to {} of partition {} were deleted before they were read.",
+                                       cursor.next, start - 1, cursor.partition));
     cursor.next = start;
   }
 
@@ -170,38 +114,24 @@ class RecordSearch {
     Cursors wanted = open_cursors([](const Cursor& c) { return c.next >= 0 && c.next != *c.end; });
     if (wanted.empty()) return;
     std::ranges::rotate(wanted, wanted.begin() + static_cast<ptrdiff_t>(query_.rotation % wanted.size()));
-    if (is_newest() && wanted.size() > kMaxUnrankedPartitions && !is_out_of_work()) {
-      const auto found = offsets_of(wanted, kMaxTimestampQuery);
-      for (size_t i = 0; i < wanted.size(); ++i)
-        if (found[i].error == ErrorCode::kNone && found[i].timestamp >= 0)
-          wanted[i]->max_timestamp = found[i].timestamp;
-      std::ranges::stable_sort(wanted, std::greater(), &Cursor::max_timestamp);
-    }
-    min_fetch_bytes_ = std::clamp(limits_.round_bytes / static_cast<int32_t>(wanted.size()),
-                                  kMinPartitionFetchBytes, kMaxFirstFetchBytes);
+    min_fetch_bytes_ = scan_.first_fetch_bytes(wanted.size());
     queue_.assign(wanted.begin(), wanted.end());
   }
 
-  // Only a fetch needs the right to read. Without one, the response would depend on whether there are records.
   void check_read_access() {
     const auto cursor = std::ranges::find_if(cursors_, [](const Cursor& c) { return !c.is_closed; });
-    if (cursor == cursors_.end()) return;
-    const RecordSource::Part part{cursor->partition, *cursor->end, 0};
-    const auto error = static_cast<ErrorCode>(source_.fetch({&part, 1}, 0, {}).front().error_code);
-    denied_ |= error == ErrorCode::kTopicAuthorizationFailed;
+    if (cursor != cursors_.end()) scan_.check_read_access(cursor->partition, *cursor->end);
   }
 
   void give_up(Cursor& cursor, ErrorCode error) {
-    cursor.is_closed = cursor.has_failed = true;
-    denied_ |= error == ErrorCode::kTopicAuthorizationFailed;
-    failed_[error].push_back(cursor.partition);
+    cursor.is_closed = true;
+    scan_.note_failure(cursor.partition, error);
   }
 
   // ---- Fetching
 
   bool wants_more(const Cursor& cursor) const {
-    if (cursor.is_closed) return false;
-    return is_newest() ? !page_.excludes(cursor.max_timestamp) : !page_.first_dropped(cursor.partition);
+    return !cursor.is_closed && !scan_.page().first_dropped(cursor.partition);
   }
 
   void fetch_round() {
@@ -214,7 +144,7 @@ class RecordSearch {
       parts.push_back({cursor.partition, cursor.next, std::max(cursor.fetch_bytes, min_fetch_bytes_)});
     }
     if (round.empty()) return;
-    const std::vector<Data> fetched = source_.fetch(parts, limits_.round_bytes, max_wait_);
+    const std::vector<Data> fetched = scan_.fetch(parts, max_wait_);
     Cursors stalled, out_of_range;
     Cursor* first_with_bytes = nullptr;
     int64_t bytes = 0;
@@ -245,22 +175,22 @@ class RecordSearch {
         queue_.push_back(&cursor);
       }
     }
-    fetched_bytes_ += bytes;
     const bool waited = std::exchange(max_wait_, {}) > Duration::zero();
-    if (!stalled.empty() && !is_exhausted()) handle_stalled(stalled, first_with_bytes, bytes, waited);
+    if (!stalled.empty() && scan_.may_fetch()) handle_stalled(stalled, first_with_bytes, bytes, waited);
     queue_.insert(queue_.begin(), stalled.begin(), stalled.end());
     handle_out_of_range(out_of_range);
-    limits_apply_ |= ++rounds_ >= 2;  // also without progress
+    if (++rounds_ >= 2) scan_.apply_limits();  // also without progress
   }
 
   // These partitions have offsets left, but got no whole batch. A leader always sends the first batch of its response whole.
   void handle_stalled(const Cursors& stalled, Cursor* first_with_bytes, int64_t bytes, bool waited) {
     if (bytes == 0 && !waited) {
       max_wait_ = kEmptyLogWait;
+    } else if (bytes == 0 && query_.is_tiered) {
+      for (Cursor* cursor : stalled) give_up(*cursor, ErrorCode::kRequestTimedOut);
     } else if (bytes == 0) {
       for (Cursor* cursor : stalled) {
-        warnings_.add(fmt::format("Partition {} returned no records for offsets {} to {}.", cursor->partition,
-                                  cursor->next, *cursor->end - 1));
+        scan_.skip_empty({cursor->partition, cursor->next, *cursor->end - 1});
         cursor->next = *cursor->end;
         cursor->is_closed = true;
       }
@@ -277,7 +207,7 @@ class RecordSearch {
         move_to_log_start(cursor, start);
         queue_.push_back(&cursor);
       } else if (cursor.next > *cursor.end) {
-        warnings_.add(
+        scan_.warnings().add(
             fmt::format("Offset {} is past the end of partition {}. Reading continues at offset {}.",
                         cursor.next, cursor.partition, *cursor.end));
         cursor.next = *cursor.end;
@@ -291,7 +221,7 @@ class RecordSearch {
 
   void read_batches(Cursor& cursor, const Data& data, Bytes batches) {
     client::AbortedFilter aborted(data);
-    while (cursor.next < *cursor.end && wants_more(cursor) && !(limits_apply_ && is_out_of_work())) {
+    while (cursor.next < *cursor.end && wants_more(cursor) && scan_.may_read()) {
       const NextBatch batch = next_batch(batches);
       if (batch.what == BatchFound::kCorrupt) return give_up(cursor, ErrorCode::kCorruptMessage);
       if (!batch.whole()) {
@@ -306,12 +236,13 @@ class RecordSearch {
         return;
       }
       if (!stored_crc_matches(batch.bytes)) {
-        skip_corrupt_batch(cursor, batch);
+        cursor.next =
+            std::clamp(scan_.skip_corrupt(cursor.partition, batch), cursor.next, *cursor.end - 1) + 1;
         continue;
       }
       const int64_t last = std::min(batch.last_offset().value, *cursor.end - 1);
       if (last < cursor.next) continue;
-      limits_apply_ = true;
+      scan_.apply_limits();
       const bool is_hidden = !is_legacy_message && (query_.read_committed ? aborted.drops(batch.header())
                                                                           : batch.header().is_control());
       if (!is_hidden) read_records_of(cursor, batch, last);
@@ -319,123 +250,54 @@ class RecordSearch {
     }
   }
 
-  // The header may be what is corrupt, so its last offset counts only if its record count agrees.
-  void skip_corrupt_batch(Cursor& cursor, const NextBatch& batch) {
-    const int64_t first = load_be<int64_t>(batch.bytes.data());
-    warnings_.add(fmt::format("The batch at offset {} of partition {} is corrupt and was skipped.", first,
-                              cursor.partition));
-    const bool is_plausible =
-        batch.what == BatchFound::kOldMagic ||
-        int64_t{batch.header().last_offset_delta()} + 1 == batch.header().record_count();
-    const int64_t last = std::min(is_plausible ? batch.last_offset().value : first, *cursor.end - 1);
-    cursor.next = std::max(cursor.next, last) + 1;
-  }
-
   void read_records_of(Cursor& cursor, const NextBatch& batch, int64_t last) {
-    const auto take = [&](const RecordView& record) {
-      decoded_bytes_ += record.size;
-      if (record.offset.value < cursor.next) return Visit::kNext;
-      if (record.offset.value > last) return Visit::kStop;
+    scan_.read(batch, {cursor.partition, cursor.next, last}, [&](const RecordView& record) {
       cursor.next = record.offset.value;
-      cursor.is_closed =
-          !is_newest() && (page_.first_dropped(cursor.partition) || page_.excludes(record.timestamp));
-      if (cursor.is_closed) return Visit::kStop;
-      ++scanned_;
-      ++cursor.next;
-      if (record_contains(record, query_.filter)) page_.offer(cursor.partition, record);
-      return Visit::kNext;
-    };
-    const bool is_huge = batch.what == BatchFound::kOldMagic &&
-                         legacy_decompressed_size(batch.bytes, limits_.record_bytes) > limits_.record_bytes;
-    const RecordFault fault =
-        is_huge ? RecordFault::kExpands : reader_.for_each_stored(batch.bytes, take).fault;
-    if (fault == RecordFault::kNone) return;
-    decoded_bytes_ += limits_.record_bytes;
-    if (cursor.next > last) return;
-    const bool is_too_large = fault == RecordFault::kExpands || fault == RecordFault::kTooLarge;
-    warnings_.add(fmt::format("Offsets {} to {} of partition {} were skipped, because their batch {}.",
-                              cursor.next, last, cursor.partition,
-                              is_too_large ? "is too large when it is decompressed" : "is corrupt"));
+      cursor.is_closed = !wants_more(cursor) || scan_.page().excludes(record.timestamp);
+      return !cursor.is_closed;
+    });
   }
 
   // ---- The result
 
-  bool is_unfinished(const Cursor& cursor) const {
-    return cursor.end && cursor.next >= 0 && cursor.next < *cursor.end && wants_more(cursor);
+  json::Array older_positions() const {
+    json::Array older;
+    if (query_.start == Start::kPositions) return older;
+    for (const Cursor& cursor : cursors_)
+      if (cursor.next > cursor.log_start) older.push_back(position_to_json(cursor.partition, cursor.next));
+    return older;
   }
 
-  int64_t position_of(const Cursor& cursor) const {
-    if (!is_newest()) return page_.first_dropped(cursor.partition).value_or(cursor.next);
-    // No gap may follow a returned record, and a partition that has failed is searched later.
-    const bool continues =
-        cursor.has_failed || (is_unfinished(cursor) && page_.has_records_of(cursor.partition));
-    return continues ? cursor.next : *cursor.end;
-  }
-
-  void warn_of_failures() {
-    for (auto& [error, partitions] : failed_) {
-      const int32_t first = std::ranges::min(partitions);
-      const std::string subject = partitions.size() == 1
-                                      ? fmt::format("Partition {}", first)
-                                      : fmt::format("Partition {} and {} more", first, partitions.size() - 1);
-      const std::string_view cause = error == ErrorCode::kLeaderNotAvailable   ? "there is no leader"
-                                     : error == ErrorCode::kBrokerNotAvailable ? "the leader did not respond"
-                                     : error == ErrorCode::kCorruptMessage     ? "the log is corrupt"
-                                     : error == ErrorCode::kThrottlingQuotaExceeded
-                                         ? "your quota is used up for now"
-                                         : error_name(error);
-      warnings_.add(fmt::format("{} could not be read: {}.", subject, cause));
-    }
-  }
-
-  json::Object result() {
+  Result<json::Object> result(json::Array older) {
     json::Array positions;
     positions.reserve(cursors_.size());
     int64_t remaining = 0;
-    size_t unfinished = 0;
     for (const Cursor& cursor : cursors_) {
-      const int64_t position = position_of(cursor);
-      positions.push_back(json::Object{{"partition", cursor.partition}, {"offset", position}});
+      const int64_t position = scan_.page().first_dropped(cursor.partition).value_or(cursor.next);
+      positions.push_back(position_to_json(cursor.partition, position));
       if (cursor.end && position >= 0) remaining += std::max<int64_t>(*cursor.end - position, 0);
-      unfinished += is_unfinished(cursor);
     }
-    warn_of_failures();
-    if (is_newest() && unfinished > 0)
-      warnings_.add(fmt::format(
-          "{} of {} partitions were not searched completely, so newer records may be missing. Choose one "
-          "partition or a lower limit.",
-          unfinished, cursors_.size()));
-    json::Array records = page_.take_records(warnings_);
-    return {{"records", std::move(records)},
-            {"positions", std::move(positions)},
-            {"remaining", remaining},
-            {"scanned", scanned_},
-            {"warnings", warnings_.to_json()}};
+    return scan_.result(std::move(positions), remaining, std::move(older));
   }
 
   RecordSource& source_;
   const RecordQuery& query_;
   const SearchLimits& limits_;
-  const Instant deadline_;
-  RecordPage page_;
-  RecordReader reader_;
-  Warnings warnings_;
+  RecordScan scan_;
   std::vector<Cursor> cursors_;
   std::deque<Cursor*> queue_;  // to fetch from
-  std::map<ErrorCode, std::vector<int32_t>> failed_;
-  int32_t min_fetch_bytes_ = kMinPartitionFetchBytes;
+  int32_t min_fetch_bytes_ = 0;
   Duration max_wait_{};  // of the next round
-  int64_t fetched_bytes_ = 0, decoded_bytes_ = 0, scanned_ = 0;
   int rounds_ = 0;
-  bool limits_apply_ = false;  // after the first batch (RS2)
-  bool denied_ = false;
 };
 
 }  // namespace
 
 Result<json::Object> search_records(RecordSource& source, const RecordQuery& query,
                                     const SearchLimits& limits) {
-  return RecordSearch(source, query, limits).run();
+  if (query.start == RecordQuery::Start::kNewest || query.start == RecordQuery::Start::kBefore)
+    return search_backwards(source, query, limits);
+  return ForwardSearch(source, query, limits).run();
 }
 
 }  // namespace moldau::console

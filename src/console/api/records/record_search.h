@@ -2,8 +2,8 @@
 // All I/O and the clock are behind RecordSource.
 //
 // Invariants
-//   RS1  a returned position follows every returned record of its partition, and precedes every other match, except for
-//        those that `newest` leaves behind and those that a warning names
+//   RS1  the returned records of a partition are all its matches between the start and the returned position (`older`, if
+//        the call reads backwards), except for those that a warning names
 //   RS2  a call does at least one fetch and reads at least one batch, so repeated calls reach the end
 //   RS3  beyond that it stops at SearchLimits; memory holds one round of fetches, one record and the page
 #pragma once
@@ -17,7 +17,7 @@
 
 #include "base/json/json.h"
 #include "client/topics.h"
-#include "console/api/warnings.h"
+#include "console/api/records/record_page.h"
 #include "protocol/messages/fetch.h"
 
 namespace moldau::console {
@@ -31,7 +31,7 @@ constexpr int64_t time_position(WallMs time) {
 }
 
 struct RecordQuery {
-  enum class Start { kNewest, kOldest, kOffset, kTime, kPositions };
+  enum class Start { kNewest, kOldest, kOffset, kTime, kPositions, kBefore };
 
   Start start = Start::kOldest;
   int64_t offset = 0;
@@ -43,6 +43,8 @@ struct RecordQuery {
   size_t limit = 50;
   size_t rotation =
       0;  // picks the partition that is read first; it varies, so that a call's limits do not always cut off the same ones
+  bool is_tiered = false;
+  RecordPresentation presentation = {};
 };
 
 struct SearchLimits {

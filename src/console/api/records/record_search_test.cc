@@ -132,6 +132,21 @@ Places search_to_end(SearchedTopic& topic, RecordQuery query, const SearchLimits
   return all;
 }
 
+// The oldest first.
+Places search_to_start(SearchedTopic& topic, RecordQuery query, const SearchLimits& limits = {}) {
+  Places all;
+  for (query.start = Start::kNewest; query.rotation < 10'000; ++query.rotation) {
+    const json::Object page = topic.search(query, limits).value();
+    const Places places = places_in(page), older = places_in(page, "older");
+    all.insert(all.begin(), places.begin(), places.end());
+    if (older.empty()) return all;
+    query.start = Start::kBefore;
+    query.positions = {older.begin(), older.end()};
+  }
+  ADD_FAILURE() << "older did not become empty";
+  return all;
+}
+
 bool warns_of(const json::Object& page, std::string_view text) {
   return json::serialize(page.at("warnings")).find(text) != std::string::npos;
 }
@@ -161,9 +176,10 @@ TEST(RecordSearchTest, RandomLogsAreReadWithoutGapsOrRepeats) {
     const SearchLimits limits{.fetched_bytes = 1 + below(100'000),
                               .decoded_bytes = 1 + below(100'000),
                               .round_bytes = 1 + below(50'000)};
-    Places found = search_to_end(topic, query, limits);
-    std::ranges::stable_sort(found, {}, &Places::value_type::first);
-    ASSERT_EQ(found, expected) << "seed " << seed;
+    for (Places found : {search_to_end(topic, query, limits), search_to_start(topic, query, limits)}) {
+      std::ranges::stable_sort(found, {}, &Places::value_type::first);
+      ASSERT_EQ(found, expected) << "seed " << seed;
+    }
   }
 }
 
@@ -185,6 +201,7 @@ TEST(RecordSearchTest, ReadCommittedHidesAbortedRecords) {
   log.end_transaction(ProducerId(2), true);
   log.aborted = {{1, 0}};
   EXPECT_EQ(search_to_end(topic, {.read_committed = true, .limit = 1}), (Places{{0, 2}, {0, 3}}));
+  EXPECT_EQ(search_to_start(topic, {.read_committed = true, .limit = 1}), (Places{{0, 2}, {0, 3}}));
   EXPECT_EQ(search_to_end(topic, {.limit = 1}).size(), 5u);
 }
 
@@ -246,6 +263,7 @@ TEST(RecordSearchTest, ReachesTheEndOfALogWhoseLastBatchesAreRemoved) {
   topic.logs[0].append(1, 0);
   topic.logs[0].end += 5;
   EXPECT_EQ(search_to_end(topic, {}), (Places{{0, 0}}));
+  EXPECT_EQ(search_to_start(topic, {}), (Places{{0, 0}}));
 }
 
 TEST(RecordSearchTest, CorruptAndHugeBatchesAreSkippedWithAWarning) {
@@ -263,6 +281,41 @@ TEST(RecordSearchTest, CorruptAndHugeBatchesAreSkippedWithAWarning) {
   EXPECT_TRUE(warns_of(page, "The batch at offset 0 of partition 0 is corrupt"));
   EXPECT_TRUE(warns_of(page, "Offsets 2 to 2 of partition 0 were skipped, because their batch is too large"));
   EXPECT_TRUE(warns_of(page, "Partition 1 could not be read: the log is corrupt."));
+}
+
+TEST(RecordSearchTest, NewestFillsThePageAcrossLargeGaps) {
+  SearchedTopic topic(2);
+  topic.logs[0].append(2, 100);
+  topic.logs[0].end = 1'000'000'000;
+  topic.logs[0].append(1, 200);
+  topic.logs[1].append(9, 0);
+  EXPECT_EQ(places_in(*topic.search({.start = Start::kNewest, .limit = 3})),
+            (Places{{0, 0}, {0, 1}, {0, 1'000'000'000}}));
+  EXPECT_LT(topic.requests, 25);
+}
+
+TEST(RecordSearchTest, NewestFindsRecordsThatExceedAFetch) {
+  SearchedTopic topic(1);
+  for (int i = 0; i < 8; ++i) topic.logs[0].append(1, i, std::string(1'200'000, 'x'));
+  EXPECT_EQ(places_in(*topic.search({.start = Start::kNewest, .limit = 3})),
+            (Places{{0, 5}, {0, 6}, {0, 7}}));
+}
+
+TEST(RecordSearchTest, PagingBackwardsEndsAtALogStartThatMoves) {
+  SearchedTopic topic(1);
+  topic.logs[0].append(4, 0);
+  EXPECT_EQ(places_in(*topic.search({.start = Start::kOffset, .offset = 2}), "older"), (Places{{0, 2}}));
+  topic.before_fetch = [&] { topic.logs[0].start = 3; };
+  EXPECT_EQ(search_to_start(topic, {}), (Places{{0, 3}}));
+}
+
+TEST(RecordSearchTest, SlowRemoteStorageIsNotTakenForAGap) {
+  SearchedTopic topic(1);
+  topic.logs[0].end = 5;
+  EXPECT_EQ(places_in(*topic.search({.is_tiered = true}), "positions"), (Places{{0, 0}}));
+  const json::Object page = *topic.search({.start = Start::kNewest, .is_tiered = true});
+  EXPECT_EQ(places_in(page, "older"), (Places{{0, 5}}));
+  EXPECT_TRUE(warns_of(page, "remote storage did not respond in time"));
 }
 
 TEST(RecordSearchTest, AThrottledFetchKeepsThePosition) {

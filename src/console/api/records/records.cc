@@ -10,7 +10,9 @@
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/records/record_search.h"
+#include "console/api/records/topic_schemas.h"
 #include "console/api/topic_lookup.h"
+#include "console/api/topic_tier.h"
 #include "protocol/base64.h"
 
 namespace moldau::console {
@@ -20,12 +22,6 @@ constexpr int64_t kMaxRecordsPerPage = 500;
 constexpr int64_t kMaxRecordQueryTime = std::numeric_limits<int64_t>::max() - 2;  // time_position() fits
 // From version 11 a broker may refer the client to a follower.
 constexpr protocol::VersionRange kLeaderFetchVersions{4, 10};
-
-Status check_partition_exists(const client::TopicInfo& topic, int64_t partition) {
-  if (topic.partition(static_cast<int32_t>(partition))) return {};
-  return fail(ErrorCode::kUnknownTopicOrPartition,
-              fmt::format("Topic {} has no partition {}.", topic.name, partition));
-}
 
 // ---- Reading
 
@@ -136,12 +132,42 @@ Status read_record_start(const Fields& fields, RecordQuery& query) {
   } else if (start == "time") {
     query.start = Start::kTime;
     TRY_ASSIGN(query.time, fields.integer("time", {0, kMaxRecordQueryTime}));
-  } else if (start == "positions") {
-    query.start = Start::kPositions;
+  } else if (start == "positions" || start == "before") {
+    query.start = start == "before" ? Start::kBefore : Start::kPositions;
     TRY(read_record_positions(fields, query));
   } else {
-    return invalid_request("start must be newest, oldest, offset, time or positions.");
+    return invalid_request("start must be newest, oldest, offset, time, positions or before.");
   }
+  return {};
+}
+
+Result<RecordQuery> read_record_query(const Fields& fields) {
+  RecordQuery query;
+  TRY(read_record_start(fields, query));
+  TRY_ASSIGN(const auto filter, fields.optional_text("filter"));
+  TRY_ASSIGN(query.read_committed, fields.flag("read_committed"));
+  TRY_ASSIGN(const auto limit, fields.optional_integer("limit", {1, kMaxRecordsPerPage}));
+  TRY_ASSIGN(const bool whole, fields.flag("whole"));
+  if (filter) query.filter = absl::AsciiStrToLower(*filter);
+  if (limit) query.limit = static_cast<size_t>(*limit);
+  if (whole) query.presentation.max_bytes = kMaxPageBytes;
+  return query;
+}
+
+Status choose_searched_partitions(const client::TopicInfo& topic, std::optional<int64_t> only,
+                                  RecordQuery& query) {
+  for (const auto& [index, offset] : query.positions) TRY(check_partition_exists(topic, index));
+  if (only) TRY(check_partition_exists(topic, *only));
+  for (const client::PartitionInfo& one : topic.partitions)
+    if (!only || one.index == *only) query.partitions.push_back(one.index);
+  return {};
+}
+
+Status choose_local_messages(const Fields& fields, TopicSchemas& schemas) {
+  TRY_ASSIGN(const auto key, fields.optional_text("key_message"));
+  TRY_ASSIGN(const auto value, fields.optional_text("value_message"));
+  if (key) TRY(schemas.choose_message(registry::Part::kKey, *key));
+  if (value) TRY(schemas.choose_message(registry::Part::kValue, *value));
   return {};
 }
 
@@ -149,7 +175,8 @@ Status read_record_start(const Fields& fields, RecordQuery& query) {
 
 Result<std::optional<std::string>> data_from_json(const json::Value* data, std::string_view name) {
   if (!data) return std::nullopt;
-  TRY_ASSIGN(const Fields fields, Fields::of(*data, {"text", "base64", "size", "truncated"}));
+  TRY_ASSIGN(const Fields fields,
+             Fields::of(*data, {"text", "base64", "size", "truncated", "decoded", "decode_error"}));
   TRY_ASSIGN(const bool truncated, fields.flag("truncated"));
   if (truncated) return invalid_request(fmt::format("{} is truncated.", name));
   const json::Value* text = fields.find("text");
@@ -163,13 +190,30 @@ Result<std::optional<std::string>> data_from_json(const json::Value* data, std::
   return bytes;
 }
 
-Result<client::RecordToSend> record_from_json(const json::Value& body) {
+Result<std::optional<std::string>> part_from_json(const Fields& record, registry::Part part,
+                                                  TopicSchemas& schemas) {
+  const std::string_view name = part == registry::Part::kKey ? "key" : "value";
+  const json::Value* data = record.find(name);
+  if (!data || !json::find(data, "json")) return data_from_json(data, name);
+  TRY_ASSIGN(const Fields fields, Fields::of(*data, {"json", "subject", "version", "message"}));
+  const auto text = json::as_string(fields.find("json"));
+  if (!text) return invalid_request("json must be a string with JSON text.");
+  TRY_ASSIGN(const auto subject, fields.optional_text("subject"));
+  TRY_ASSIGN(const auto message, fields.optional_text("message"));
+  TRY_ASSIGN(const auto version, fields.optional_integer("version", {.min = 1}));
+  registry::SchemaChoice choice{.subject = subject.value_or(""), .message = message.value_or("")};
+  if (version) choice.version = static_cast<int32_t>(*version);
+  TRY_ASSIGN(std::string bytes, schemas.encode(part, std::move(choice), *text));
+  return std::optional(std::move(bytes));
+}
+
+Result<client::RecordToSend> record_from_json(const json::Value& body, TopicSchemas& schemas) {
   TRY_ASSIGN(const Fields fields, Fields::of(body, {"partition", "key", "value", "headers"}));
   client::RecordToSend record;
   TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
   if (partition) record.partition = static_cast<int32_t>(*partition);
-  TRY_ASSIGN(record.key, data_from_json(fields.find("key"), "key"));
-  TRY_ASSIGN(record.value, data_from_json(fields.find("value"), "value"));
+  TRY_ASSIGN(record.key, part_from_json(fields, registry::Part::kKey, schemas));
+  TRY_ASSIGN(record.value, part_from_json(fields, registry::Part::kValue, schemas));
   TRY_ASSIGN(const auto headers, fields.array("headers"));
   for (const json::Value& element : headers) {
     TRY_ASSIGN(const Fields header, Fields::of(element, {"key", "value"}));
@@ -202,39 +246,50 @@ Error produce_error(const std::string& topic, const Error& error) {
 }  // namespace
 
 Result<json::Object> read_records(const Call& call) {
-  TRY_ASSIGN(const Fields fields, Fields::of(call.body, {"start", "offset", "time", "positions", "topic_id",
-                                                         "partition", "filter", "read_committed", "limit"}));
-  RecordQuery query;
-  TRY(read_record_start(fields, query));
+  TRY_ASSIGN(const Fields fields,
+             Fields::of(call.body, {"start", "offset", "time", "positions", "topic_id", "partition", "filter",
+                                    "read_committed", "limit", "whole", "key_message", "value_message"}));
+  TRY_ASSIGN(RecordQuery query, read_record_query(fields));
   TRY_ASSIGN(const auto partition, fields.optional_integer("partition"));
   TRY_ASSIGN(const auto topic_id, fields.optional_text("topic_id"));
-  TRY_ASSIGN(const auto filter, fields.optional_text("filter"));
-  TRY_ASSIGN(query.read_committed, fields.flag("read_committed"));
-  TRY_ASSIGN(const auto limit, fields.optional_integer("limit", {1, kMaxRecordsPerPage}));
-  if (filter) query.filter = absl::AsciiStrToLower(*filter);
-  if (limit) query.limit = static_cast<size_t>(*limit);
   query.rotation = static_cast<size_t>(call.now) * 2654435761U >> 8;  // differs widely between calls
 
   TRY_ASSIGN(const client::TopicInfo topic, topic_of_call(call));
-  const bool is_other_topic =
-      query.start == RecordQuery::Start::kPositions && topic_id && *topic_id != topic.id.text();
+  const bool is_other_topic = topic_id && *topic_id != topic.id.text();
+  if (is_other_topic && query.start == RecordQuery::Start::kBefore)
+    return fail(ErrorCode::kUnknownTopicId, "The topic was deleted and created again.");
   if (is_other_topic) query.positions.clear();
-  for (const auto& [index, offset] : query.positions) TRY(check_partition_exists(topic, index));
-  if (partition) TRY(check_partition_exists(topic, *partition));
-  for (const client::PartitionInfo& one : topic.partitions)
-    if (!partition || one.index == *partition) query.partitions.push_back(one.index);
+  TRY(choose_searched_partitions(topic, partition, query));
+  query.is_tiered = is_tiered_topic(call, topic.name);
+  TopicSchemas schemas(call, topic.name);
+  TRY(choose_local_messages(fields, schemas));
+  query.presentation.decode = [&](const RecordView& record, registry::Part part) {
+    return schemas.decode(record, part);
+  };
+
   LeaderRecordSource source(call.cluster, topic, query.read_committed);
   auto page = search_records(source, query);
   if (!page) return std::unexpected(topic_error("read", topic.name, page.error().code));
   (*page)["topic_id"] = topic.id.text();
-  if (is_other_topic)
-    (*page)["warnings"].as_array().emplace_back(
+  json::Array& warnings = (*page)["warnings"].as_array();
+  if (is_other_topic && query.start == RecordQuery::Start::kPositions)
+    warnings.emplace_back(
         "The topic was deleted and created again. Reading continues at its oldest records.");
+  if (!query.filter.empty() && schemas.has_undecoded())
+    warnings.emplace_back("Some records could not be decoded, so the filter searched their bytes.");
   return page;
 }
 
+Result<json::Object> get_record_formats(const Call& call) {
+  TRY_ASSIGN(std::string topic, topic_parameter(call));
+  TRY_ASSIGN(const auto messages, TopicSchemas(call, std::move(topic)).local_messages());
+  return json::Object{{"registry", call.serde->has_registry()}, {"messages", json::array_of(messages)}};
+}
+
 Result<json::Object> produce_record(const Call& call) {
-  TRY_ASSIGN(const client::RecordToSend record, record_from_json(call.body));
+  TRY_ASSIGN(std::string name, topic_parameter(call));
+  TopicSchemas schemas(call, std::move(name));
+  TRY_ASSIGN(const client::RecordToSend record, record_from_json(call.body, schemas));
   TRY_ASSIGN(const client::TopicInfo topic, topic_of_call(call));
   TRY(check_partition_exists(topic, record.partition.value_or(0)));
   client::Sender sender(call.cluster, topic, {});
