@@ -28,9 +28,9 @@ Result<client::ResetTarget> parse_reset_target(const Fields& body) {
   return client::ResetTarget{to == "time" ? client::ResetTo::kTime : client::ResetTo::kOffset, value};
 }
 
-// All partitions of `topic`, or else those of `committed` that still exist.
+// All partitions of `topic` or `only` one, or else those of `committed` that still exist.
 Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
-    client::Cluster& cluster, const std::optional<std::string>& topic,
+    client::Cluster& cluster, const std::optional<std::string>& topic, std::optional<int64_t> only,
     const std::set<client::TopicPartitionName>& committed) {
   std::vector<std::string> topic_names;
   if (topic)
@@ -43,7 +43,9 @@ Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
   for (const client::TopicInfo& info : topics) {
     if (topic && info.error != ErrorCode::kNone)
       return std::unexpected(topic_error("describe", info.name, info.error));
+    if (only) TRY(check_partition_exists(info, *only));
     for (const client::PartitionInfo& partition : info.partitions) {
+      if (only && partition.index != *only) continue;
       client::TopicPartitionName name{info.name, partition.index};
       if (!topic && !committed.contains(name)) continue;
       // Leaving it out would make a reset look complete that is not.
@@ -101,15 +103,17 @@ Result<ResetResults> store_start_offsets(client::Cluster& cluster, const client:
 
 Result<json::Object> preview_offsets(const Call& call) {
   TRY_ASSIGN(const std::string id, text_parameter(call, "id"));
-  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"to", "value", "topic"}));
+  TRY_ASSIGN(const Fields body, Fields::of(call.body, {"to", "value", "topic", "partition"}));
   TRY_ASSIGN(const client::ResetTarget target, parse_reset_target(body));
   TRY_ASSIGN(const auto topic, body.optional_text("topic"));
+  TRY_ASSIGN(const auto partition, body.optional_integer("partition"));
   if (topic) TRY(validate_topic_name(*topic));
+  if (partition && !topic) return invalid_request("A partition needs a topic.");
   Warnings about_members;
   BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   TRY_ASSIGN(const auto current, read_group_offsets(brokers, group));
-  TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, current.partitions()));
+  TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, partition, current.partitions()));
   TRY(current.check_known(names));
   std::set<BrokerId> unresponsive;
   TRY_ASSIGN(const auto found,

@@ -8,6 +8,7 @@
 #include "console/api/handlers.h"
 #include "console/api/input.h"
 #include "console/api/partition_changes.h"
+#include "console/api/topic_lookup.h"
 #include "metadata/topic_names.h"
 #include "protocol/messages/consumer_group_describe.h"
 #include "protocol/messages/delete_groups.h"
@@ -30,24 +31,30 @@ void add_known_lag(std::optional<int64_t>& sum, std::optional<int64_t> lag) {
   if (lag) sum = sum.value_or(0) + *lag;
 }
 
-// The members and the lag of the groups of one page, with a few requests to each coordinator.
-class GroupPage {
+// The members and the lag of some groups, with a few requests to each coordinator. With a topic, only that topic counts.
+class GroupFigures {
  public:
-  GroupPage(BrokerRequests& brokers, std::span<const client::ListedGroup> groups, Warnings& warnings)
-      : brokers_(brokers), groups_(groups), warnings_(warnings) {}
+  GroupFigures(BrokerRequests& brokers, std::optional<std::string> topic, Warnings& warnings)
+      : brokers_(brokers), topic_(std::move(topic)), warnings_(warnings) {}
 
-  json::Array read() {
-    count_members();
-    sum_lags();
-    json::Array rows;
-    for (const client::ListedGroup& group : groups_)
-      rows.push_back(json::Object{{"id", group.name},
-                                  {"type", type_of(group)},
-                                  {"state", group.state},
-                                  {"coordinator", group.coordinator.value},
-                                  {"members", json::or_null(members_[group.name])},
-                                  {"lag", json::or_null(lags_[group.name])}});
-    return rows;
+  void read(std::span<const client::ListedGroup> groups) {
+    count_members(groups);
+    sum_lags(groups);
+  }
+
+  // Whether the group has an offset in the topic, or a member that is assigned to it.
+  bool consumes(const client::ListedGroup& group) {
+    return with_offsets_.contains(group.name) || members_[group.name] > 0;
+  }
+  std::optional<int64_t> lag(const client::ListedGroup& group) { return lags_[group.name]; }
+
+  json::Object row(const client::ListedGroup& group) {
+    return {{"id", group.name},
+            {"type", type_of(group)},
+            {"state", group.state},
+            {"coordinator", group.coordinator.value},
+            {"members", json::or_null(members_[group.name])},
+            {"lag", json::or_null(lag(group))}};
   }
 
  private:
@@ -56,12 +63,14 @@ class GroupPage {
     return group.type.empty() ? "classic" : absl::AsciiStrToLower(group.type);
   }
 
-  void count_members() {
+  bool counts(std::string_view topic) const { return !topic_ || topic == *topic_; }
+
+  void count_members(std::span<const client::ListedGroup> groups) {
     std::map<BrokerId, protocol::DescribeGroupsRequest> classic;
     std::map<BrokerId, protocol::ConsumerGroupDescribeRequest> consumer;
     std::map<BrokerId, protocol::ShareGroupDescribeRequest> share;
     std::map<BrokerId, protocol::StreamsGroupDescribeRequest> streams;
-    for (const client::ListedGroup& group : groups_) {
+    for (const client::ListedGroup& group : groups) {
       if (group.state == "Empty")
         members_[group.name] = 0;
       else if (type_of(group) == "classic")
@@ -82,7 +91,16 @@ class GroupPage {
   void take_members(const auto& replies) {
     for (const auto& [broker, reply] : replies)
       for (const auto& group : reply->groups)
-        if (accepts(group.error_code)) members_[std::string(group.group_id)] = std::ssize(group.members);
+        if (accepts(group.error_code)) members_[std::string(group.group_id)] = member_count(group);
+  }
+
+  int64_t member_count(const auto& described) const {
+    if (!topic_) return std::ssize(described.members);
+    const Result<client::GroupInfo> group = client::read_group(described);
+    if (!group) return 0;
+    return std::ranges::count_if(group->members, [&](const client::GroupMember& member) {
+      return member.assignment.contains(*topic_);
+    });
   }
 
   // A group that is forbidden, or was deleted after it was listed, gets nulls without a warning.
@@ -95,13 +113,15 @@ class GroupPage {
   }
 
   // Also names their partitions in `ends`.
-  std::vector<client::Reply<protocol::OffsetFetchResponse>> fetch_offsets(EndOffsets& ends) {
+  std::vector<client::Reply<protocol::OffsetFetchResponse>> fetch_offsets(
+      std::span<const client::ListedGroup> groups, EndOffsets& ends) {
     std::vector<client::Reply<protocol::OffsetFetchResponse>> all;
     size_t offsets = 0;
-    for (auto rest = groups_; !rest.empty();) {
+    for (auto rest = groups; !rest.empty();) {
       if (offsets > kMaxOffsetsPerPage) {
         warnings_.add(
-            "These groups have too many committed offsets, so the lag of the last ones is missing.");
+            "These groups have too many committed offsets, so those of the last ones were not read. Search "
+            "for fewer groups.");
         break;
       }
       const auto batch = rest.first(std::min(rest.size(), kGroupsPerOffsetFetch));
@@ -131,8 +151,11 @@ class GroupPage {
         if (!accepts(group.error_code)) continue;
         const client::GroupOffsets offsets = *client::read_share_offsets(group);
         if (!offsets.errors.empty()) warnings_.add(kShareOffsetsMissing);
-        for (const auto& [name, lag] : offsets.share_lags)
+        for (const auto& [name, lag] : offsets.share_lags) {
+          if (!counts(name.topic)) continue;
+          with_offsets_.emplace(group.group_id);
           add_known_lag(lags_[std::string(group.group_id)], lag);
+        }
         count += offsets.share_lags.size();
       }
     }
@@ -144,22 +167,25 @@ class GroupPage {
     for (const auto& group : response.groups) {
       if (!accepts(group.error_code)) continue;
       for (const auto& topic : group.topics) {
+        count += topic.partitions.size();
+        if (!counts(topic.name)) continue;
+        with_offsets_.emplace(group.group_id);
         auto& partitions = ends[std::string(topic.name)];
         for (const auto& partition : topic.partitions) partitions.try_emplace(partition.partition_index);
-        count += topic.partitions.size();
       }
     }
     return count;
   }
 
-  void sum_lags() {
+  void sum_lags(std::span<const client::ListedGroup> groups) {
     EndOffsets ends;
-    const auto replies = fetch_offsets(ends);
+    const auto replies = fetch_offsets(groups, ends);
     read_end_offsets(brokers_, ends, warnings_);
     for (const auto& reply : replies) {
       for (const auto& group : reply->groups) {
         std::optional<int64_t>& sum = lags_[std::string(group.group_id)];
         for (const auto& topic : group.topics) {
+          if (!counts(topic.name)) continue;
           auto& partitions = ends[std::string(topic.name)];
           for (const auto& p : topic.partitions)
             if (p.error_code == 0 && p.committed_offset >= 0)
@@ -170,9 +196,10 @@ class GroupPage {
   }
 
   BrokerRequests& brokers_;
-  std::span<const client::ListedGroup> groups_;
+  const std::optional<std::string> topic_;
   Warnings& warnings_;
   std::map<std::string, std::optional<int64_t>> members_, lags_;  // by group id
+  std::set<std::string> with_offsets_;
 };
 
 // A classic group's leader can assign any names and numbers. Each partition becomes a row with a copy of its topic's name,
@@ -212,17 +239,10 @@ json::Array group_members_json(const client::GroupInfo& group) {
   return members;
 }
 
-}  // namespace
-
-Result<json::Object> list_groups(const Call& call) {
-  TRY_ASSIGN(const Page page, page_parameters(call));
-  std::string search;
-  if (call.parameters.contains("search")) {
-    TRY_ASSIGN(search, text_parameter(call, "search"));
-  }
+// Sorted by id.
+Result<std::vector<client::ListedGroup>> find_groups(BrokerRequests& brokers, std::string search,
+                                                     Warnings& warnings) {
   absl::AsciiStrToLower(&search);
-  Warnings warnings;
-  BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(
       const auto replies,
       brokers.list_at_coordinators(kConsumerOffsetsTopic, protocol::ListGroupsRequest{}, "groups", warnings));
@@ -234,7 +254,36 @@ Result<json::Object> list_groups(const Call& call) {
   // While a coordinator moves, two brokers can list a group.
   const auto repeated = std::ranges::unique(groups, {}, &client::ListedGroup::name);
   groups.erase(repeated.begin(), repeated.end());
-  json::Array rows = GroupPage(brokers, page.of(groups), warnings).read();
+  return groups;
+}
+
+Result<std::string> group_list_option(const Call& call, std::string_view name, std::string fallback) {
+  if (!call.parameters.contains(name)) return fallback;
+  return text_parameter(call, name);
+}
+
+}  // namespace
+
+Result<json::Object> list_groups(const Call& call) {
+  TRY_ASSIGN(const Page page, page_parameters(call));
+  TRY_ASSIGN(std::string search, group_list_option(call, "search", ""));
+  TRY_ASSIGN(const std::string sort, group_list_option(call, "sort", "id"));
+  if (sort != "id" && sort != "lag") return invalid_request("sort must be id or lag.");
+  std::optional<std::string> topic;
+  if (call.parameters.contains("topic")) {
+    TRY_ASSIGN(const client::TopicInfo described, topic_of_call(call));
+    topic = described.name;
+  }
+  Warnings warnings;
+  BrokerRequests brokers(call.cluster);
+  TRY_ASSIGN(auto groups, find_groups(brokers, std::move(search), warnings));
+  GroupFigures figures(brokers, topic, warnings);
+  figures.read(topic || sort == "lag" ? std::span<const client::ListedGroup>(groups) : page.of(groups));
+  if (topic) std::erase_if(groups, [&](const auto& group) { return !figures.consumes(group); });
+  if (sort == "lag")
+    std::ranges::stable_sort(groups, std::greater(), [&](const auto& group) { return figures.lag(group); });
+  json::Array rows;
+  for (const client::ListedGroup& group : page.of(groups)) rows.push_back(figures.row(group));
   return json::Object{
       {"matching", groups.size()}, {"groups", std::move(rows)}, {"warnings", warnings.to_json()}};
 }
