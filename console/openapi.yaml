@@ -137,13 +137,43 @@ paths:
       responses:
         "200": {description: The records, content: {application/json: {schema: {$ref: "#/components/schemas/RecordPage"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/records/formats:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    get:
+      operationId: getRecordFormats
+      summary: The sources of schemas that this node has. Needs Read or Write on the topic.
+      x-restricted: true
+      responses:
+        "200": {description: The sources, content: {application/json: {schema: {$ref: "#/components/schemas/RecordFormats"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/records/trim/preview:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    post:
+      operationId: previewTrim
+      summary: Compute new start offsets. Changes nothing.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/TrimPoint"}}}}
+      responses:
+        "200": {description: The partitions that would lose records, content: {application/json: {schema: {$ref: "#/components/schemas/TrimPreview"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /topics/{topic}/records/trim:
+    parameters: [{$ref: "#/components/parameters/topic"}]
+    post:
+      operationId: trimRecords
+      summary: Delete the records before the given offsets.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Trim"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
   /groups:
     get:
       operationId: listGroups
-      summary: One page of the groups, by id.
+      summary: One page of the groups.
       parameters:
         - {$ref: "#/components/parameters/from"}
         - {$ref: "#/components/parameters/limit"}
+        - {name: sort, in: query, description: "`lag` puts the largest first. Default: id.", schema: {enum: [id, lag]}}
+        - {name: topic, in: query, description: Only groups with offsets or members on this topic. `members` and `lag` then count only this topic., schema: {type: string}}
         - {name: search, in: query, description: A part of the id. The case of ASCII letters is ignored., schema: {type: string}}
       responses:
         "200": {description: The groups, content: {application/json: {schema: {$ref: "#/components/schemas/GroupList"}}}}
@@ -384,6 +414,7 @@ components:
         voters: {type: [integer, "null"]}
         brokers: {type: [integer, "null"]}
         partitions: {type: [integer, "null"]}
+        placeholders: {type: [integer, "null"], description: Placeholder replicas. They are a warning and leave `healthy` true.}
         reasons:
           type: array
           items:
@@ -547,6 +578,59 @@ components:
         base64: {type: string}
         size: {type: integer, description: In responses. The whole size in bytes.}
         truncated: {type: boolean, description: "In responses, if only the start is given."}
+        decoded:
+          description: In responses, for a key or a value that has a schema.
+          type: object
+          required: [json, format]
+          properties:
+            json: {type: string, description: "JSON text, so that 64-bit numbers survive any parser."}
+            format: {enum: [avro, protobuf, json, internal]}
+            schema_id: {type: integer}
+            truncated: {type: boolean}
+        decode_error: {type: string, description: In responses. Why the bytes could not be decoded.}
+    JsonData:
+      description: JSON that the node encodes. Without `subject` and `message`, the subject is TOPIC-key or TOPIC-value.
+      type: object
+      required: [json]
+      properties:
+        json: {type: string, description: JSON text.}
+        subject: {type: string}
+        version: {type: integer, minimum: 1, description: "Default: the latest."}
+        message: {type: string, description: "A Protobuf message of the subject or, without a subject, of the node's .proto files."}
+    RecordFormats:
+      type: object
+      required: [registry, messages]
+      properties:
+        registry: {type: boolean}
+        messages: {type: array, items: {type: string}, description: Of the node's .proto files.}
+    TrimPoint:
+      type: object
+      required: [before]
+      properties:
+        before: {enum: [offset, time, end]}
+        value: {type: integer, minimum: 0, description: The offset or the time.}
+        partition: {type: integer, description: "Default: all."}
+    TrimPreview:
+      type: object
+      required: [topic_id, offsets]
+      properties:
+        topic_id: {type: string}
+        offsets:
+          type: array
+          items:
+            type: object
+            required: [partition, start_offset, offset, end_offset]
+            properties:
+              partition: {type: integer}
+              start_offset: {type: integer}
+              offset: {type: integer, description: The new start offset.}
+              end_offset: {type: integer}
+    Trim:
+      type: object
+      required: [topic_id, offsets]
+      properties:
+        topic_id: {type: string, description: From the preview. The call fails if the topic has another id now.}
+        offsets: {type: array, items: {$ref: "#/components/schemas/Position"}}
     Header:
       type: object
       required: [key, value]
@@ -563,8 +647,8 @@ components:
       type: object
       properties:
         partition: {type: integer, description: "Default: by the key, as Kafka's producer chooses."}
-        key: {$ref: "#/components/schemas/Data"}
-        value: {$ref: "#/components/schemas/Data"}
+        key: {anyOf: [{$ref: "#/components/schemas/Data"}, {$ref: "#/components/schemas/JsonData"}]}
+        value: {anyOf: [{$ref: "#/components/schemas/Data"}, {$ref: "#/components/schemas/JsonData"}]}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
     RecordQuery:
       type: object
@@ -572,18 +656,21 @@ components:
       properties:
         start:
           description: |
-            `newest`: the last `limit` offsets of each partition are searched, and the newest matches returned.
+            `newest`: search backwards from the end. `before`: continue backwards, with the `older` of an earlier call as `positions`.
             `offset`: an offset outside a log is moved to its nearest end. `positions`: continue an earlier call; without `partition`,
             a partition that is not listed starts at its oldest record.
-          enum: [newest, oldest, offset, time, positions]
+          enum: [newest, oldest, offset, time, positions, before]
         offset: {type: integer, minimum: 0}
         time: {type: integer, minimum: 0}
         positions: {type: array, items: {$ref: "#/components/schemas/Position"}}
-        topic_id: {type: string, description: "From the call that returned `positions`. If the topic has another id now, reading starts at its oldest records, with a warning."}
+        topic_id: {type: string, description: "From the call that returned `positions`. If the topic has another id now, reading starts at its oldest records, with a warning; `before` fails."}
         partition: {type: integer, description: "Default: all."}
-        filter: {type: string, description: "Only records with this text in the key, the value or a header. The case of ASCII letters is ignored."}
+        filter: {type: string, description: "Only records with this text in the key, the value or a header. Decoded text counts instead of its bytes. The case of ASCII letters is ignored."}
         read_committed: {type: boolean, description: "Default: false."}
         limit: {type: integer, minimum: 1, maximum: 500, description: "Default: 50."}
+        whole: {type: boolean, description: "Return up to 4 MiB of each key and value, instead of 64 KiB."}
+        key_message: {type: string, description: Decode the keys as this message of the node's .proto files.}
+        value_message: {type: string, description: Decode the values as this message.}
     Record:
       type: object
       required: [partition, offset, timestamp, key, value, headers]
@@ -591,17 +678,19 @@ components:
         partition: {type: integer}
         offset: {type: integer}
         timestamp: {type: integer}
+        timestamp_text: {type: string, description: The digits of a timestamp that a double cannot hold.}
         key: {$ref: "#/components/schemas/Data"}
         value: {$ref: "#/components/schemas/Data"}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
     RecordPage:
       type: object
-      required: [topic_id, records, positions, remaining, scanned, warnings]
+      required: [topic_id, records, positions, remaining, older, scanned, warnings]
       properties:
         topic_id: {type: string, description: Changes when the topic is deleted and created again.}
         records: {type: array, items: {$ref: "#/components/schemas/Record"}, description: "Merged by time, the oldest first. Each partition keeps its order."}
-        positions: {type: array, items: {$ref: "#/components/schemas/Position"}, description: "Where the next call continues without gaps or repeats. A negative offset stands for a start that could not be looked up yet; pass it back unchanged."}
+        positions: {type: array, items: {$ref: "#/components/schemas/Position"}, description: "Where the next call continues without gaps or repeats. A negative offset stands for a start that could not be looked up yet; pass it back unchanged. Empty for the start `before`."}
         remaining: {type: integer, description: Offsets between `positions` and the ends of the logs.}
+        older: {type: array, items: {$ref: "#/components/schemas/Position"}, description: "Where `before` continues, for the partitions that may have older records. Empty for the start `positions`."}
         scanned: {type: integer, description: Records that were read.}
         warnings: {$ref: "#/components/schemas/Warnings"}
 
@@ -695,6 +784,7 @@ components:
         to: {enum: [earliest, latest, offset, time, shift]}
         value: {type: integer, description: "The offset, the time, or how many offsets to shift by."}
         topic: {type: string, description: "Default: the partitions for which the group has committed."}
+        partition: {type: integer, description: "Of `topic`. Default: all."}
     OffsetPreview:
       type: object
       required: [offsets]

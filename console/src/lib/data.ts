@@ -31,10 +31,16 @@ export function hexDump(bytes: Uint8Array): string {
   return lines.join("\n");
 }
 
+/** False for bytes that are UTF-8 only by chance. */
+export function isReadable(data: Data): boolean {
+  return data.decode_error === undefined && (data.decoded ?? data.text) !== undefined;
+}
+
 /** The start of the data, for a table's cell. */
 export function preview(data: Data): string {
-  if (data.text !== undefined) return visible(data.text.slice(0, PREVIEW_LENGTH));
-  return hex(bytesOf({ base64: data.base64?.slice(0, 64) ?? "" }));
+  const text = (data.decoded?.json ?? data.text ?? "").slice(0, PREVIEW_LENGTH);
+  if (isReadable(data)) return visible(text);
+  return hex(bytesOf(data.base64 === undefined ? { text } : { base64: data.base64.slice(0, 64) }));
 }
 
 /**

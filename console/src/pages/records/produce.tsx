@@ -3,29 +3,31 @@ import { useState } from "preact/hooks";
 import { call, topicPath } from "../../api/client";
 import type { Api } from "../../api/types";
 import { parseInteger } from "../../lib/address";
-import { fromHex, parsePairs } from "../../lib/data";
+import { parsePairs } from "../../lib/data";
 import { Dialog } from "../../parts/dialog";
-import { Checkbox, Select, TextArea, TextField } from "../../parts/fields";
+import { Checkbox, TextArea, TextField } from "../../parts/fields";
+import { AS_TEXT, encoded, EncodingFields } from "./encoding";
 
 interface ProduceProps {
   topic: string;
+  formats: Api["RecordFormats"];
   onDone: (position: Api["Position"]) => void;
   onClose: () => void;
 }
 
-export function ProduceRecord({ topic, onDone, onClose }: ProduceProps): VNode {
+export function ProduceRecord({ topic, formats, onDone, onClose }: ProduceProps): VNode {
   const [key, setKey] = useState("");
   const [value, setValue] = useState("");
   const [tombstone, setTombstone] = useState(false);
   const [headers, setHeaders] = useState("");
   const [partition, setPartition] = useState("");
-  const [encoding, setEncoding] = useState("text");
+  const [keyEncoding, setKeyEncoding] = useState({ ...AS_TEXT, subject: `${topic}-key` });
+  const [valueEncoding, setValueEncoding] = useState({ ...AS_TEXT, subject: `${topic}-value` });
   const produce = async (): Promise<void> => {
-    const encode = (text: string): Api["Data"] => (encoding === "hex" ? fromHex(text) : { text });
     const record = {
       partition: parseInteger(partition),
-      key: key ? encode(key) : null,
-      value: tombstone ? null : encode(value),
+      key: key ? encoded(key, keyEncoding) : null,
+      value: tombstone ? null : encoded(value, valueEncoding),
       headers: parsePairs(headers).map(([name, text]) => ({ key: name, value: { text } })),
     };
     onDone(await call("POST", topicPath(topic, "/records"), record));
@@ -38,17 +40,24 @@ export function ProduceRecord({ topic, onDone, onClose }: ProduceProps): VNode {
       submit={produce}
       onClose={onClose}
     >
-      <TextField label="Key" placeholder="Null" value={key} onChange={setKey} />
-      {!tombstone && <TextArea label="Value" rows={5} value={value} onChange={setValue} />}
+      <div class="columns wide-first">
+        <TextField label="Key" placeholder="Null" value={key} onChange={setKey} />
+        <EncodingFields part="Key" formats={formats} value={keyEncoding} onChange={setKeyEncoding} />
+      </div>
+      {!tombstone && (
+        <div class="columns wide-first">
+          <TextArea label="Value" rows={8} value={value} onChange={setValue} />
+          <EncodingFields part="Value" formats={formats} value={valueEncoding} onChange={setValueEncoding} />
+        </div>
+      )}
       <Checkbox
         label="Tombstone, which deletes the key from a compacted topic"
         checked={tombstone}
         onChange={setTombstone}
       />
-      <TextArea label="Headers" hint="One name=value on each line." rows={2} value={headers} onChange={setHeaders} />
-      <div class="columns">
+      <div class="columns wide-first">
+        <TextArea label="Headers" hint="One name=value on each line." rows={2} value={headers} onChange={setHeaders} />
         <TextField label="Partition" kind="integer" placeholder="Automatic" value={partition} onChange={setPartition} />
-        <Select label="Encoding" options={{ text: "UTF-8 text", hex: "Hex" }} value={encoding} onChange={setEncoding} />
       </div>
     </Dialog>
   );

@@ -1,4 +1,5 @@
 // The query of the records page, which is kept in its address.
+import { call, topicPath } from "../../api/client";
 import type { Api } from "../../api/types";
 import { parseInteger } from "../../lib/address";
 
@@ -13,10 +14,20 @@ export function queryOf(parameters: URLSearchParams): Query {
   if (start === "offset" || start === "time") query[start] = parseInteger(parameters.get(start)) ?? 0;
   const partition = parseInteger(parameters.get("partition"));
   if (partition !== undefined) query.partition = partition;
-  const filter = parameters.get("filter");
-  if (filter) query.filter = filter;
+  for (const name of ["filter", "key_message", "value_message"] as const) {
+    const text = parameters.get(name);
+    if (text) query[name] = text;
+  }
   const limit = parseInteger(parameters.get("limit"));
   if (limit !== undefined) query.limit = limit;
   if (parameters.has("read_committed")) query.read_committed = true;
   return query;
+}
+
+export function readRecords(
+  topic: string,
+  query: Api["RecordQuery"],
+  signal?: AbortSignal,
+): Promise<Api["RecordPage"]> {
+  return call("POST", topicPath(topic, "/records/read"), query, signal);
 }

@@ -1,30 +1,49 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { Api } from "../../api/types";
-import { bytesOf, type Data, hexDump, indentJson, preview, textOf } from "../../lib/data";
-import { bytes, time } from "../../lib/format";
+import { bytesOf, type Data, hexDump, indentJson, isReadable, preview, textOf } from "../../lib/data";
+import { bytes, capitalized, time, visible } from "../../lib/format";
 import { Name } from "../../parts/layout";
+import { Badge, Notice } from "../../parts/states";
 import { recordKey } from "./kept";
 
 type View = "JSON" | "Text" | "Hex";
 
+const FORMATS = { avro: "Avro", protobuf: "Protobuf", json: "JSON Schema", internal: "Internal" };
+
+/** Sets whether these records are selected. */
+type Select = (records: Api["Record"][], selected: boolean) => void;
+
+function jsonOf({ decoded, text }: Data): string | null {
+  if (decoded) return indentJson(decoded.json) ?? visible(decoded.json);
+  return text === undefined ? null : indentJson(text);
+}
+
 function Preview({ data }: { data: Api["Data"] }): VNode {
   if (data === null) return <span class="muted">null</span>;
-  if (data.size === 0) return <span class="muted">(empty)</span>;
-  return <code class={data.text === undefined ? "muted" : undefined}>{preview(data)}</code>;
+  if (data.size === 0 && !data.decoded) return <span class="muted">(empty)</span>;
+  return (
+    <>
+      {data.decode_error !== undefined && <Badge tone="warn">Not decoded</Badge>}
+      <code class={isReadable(data) ? undefined : "muted"}>{preview(data)}</code>
+    </>
+  );
 }
 
 function Viewer({ title, data }: { title: string; data: Data }): VNode {
-  const json = useMemo(() => (data.text === undefined ? null : indentJson(data.text)), [data]);
-  const [view, setView] = useState<View>(json !== null ? "JSON" : data.text !== undefined ? "Text" : "Hex");
+  const { decoded, decode_error: reason } = data;
+  const json = useMemo(() => jsonOf(data), [data]);
+  const [view, setView] = useState<View>(json !== null ? "JSON" : isReadable(data) ? "Text" : "Hex");
   const views: View[] = json !== null ? ["JSON", "Text", "Hex"] : ["Text", "Hex"];
   return (
     <section class="viewer" aria-label={title}>
       <header>
         <h3>{title}</h3>
+        {decoded && <Badge tone="info">{FORMATS[decoded.format]}</Badge>}
         <span class="muted">
+          {decoded?.schema_id !== undefined && `Schema ${decoded.schema_id} · `}
           {bytes(data.size ?? null)}
-          {data.truncated && ", of which only the start is shown"}
+          {(view === "JSON" && decoded ? decoded : data).truncated && ", of which only the start is shown"}
         </span>
         <div class="actions segments">
           {views.map((one) => (
@@ -34,6 +53,7 @@ function Viewer({ title, data }: { title: string; data: Data }): VNode {
           ))}
         </div>
       </header>
+      {reason !== undefined && <Notice tone="warn">{capitalized(visible(reason))}</Notice>}
       <pre tabIndex={0}>{view === "JSON" ? json : view === "Text" ? textOf(data) : hexDump(bytesOf(data))}</pre>
     </section>
   );
@@ -73,7 +93,7 @@ function Details({ record }: { record: Api["Record"] }): VNode {
   );
 }
 
-function Row({ record }: { record: Api["Record"] }): VNode {
+function Row({ record, selected, select }: { record: Api["Record"]; selected: boolean; select: Select }): VNode {
   const [open, setOpen] = useState(false);
   // A page has hundreds of rows, and following renders it every second.
   return useMemo(
@@ -81,6 +101,13 @@ function Row({ record }: { record: Api["Record"] }): VNode {
       <>
         <tr class="record" onClick={() => setOpen(!open)}>
           <td>
+            <input
+              type="checkbox"
+              aria-label={`Select record ${record.partition}:${record.offset}`}
+              checked={selected}
+              onClick={(event) => event.stopPropagation()}
+              onChange={() => select([record], !selected)}
+            />
             <button aria-expanded={open} aria-label={`Offset ${record.offset} of partition ${record.partition}`}>
               {record.offset}
             </button>
@@ -103,17 +130,28 @@ function Row({ record }: { record: Api["Record"] }): VNode {
         )}
       </>
     ),
-    [record, open],
+    [record, open, selected, select],
   );
 }
 
-export function RecordTable({ records }: { records: Api["Record"][] }): VNode {
+interface RecordTableProps {
+  records: Api["Record"][];
+  selection: ReadonlySet<Api["Record"]>;
+  select: Select;
+}
+
+export function RecordTable({ records, selection, select }: RecordTableProps): VNode {
+  const all = records.every((record) => selection.has(record));
   return (
     <div class="scroller">
       <table class="records">
         <thead>
           <tr>
-            {["Offset", "Partition", "Time", "Key", "Value"].map((title) => (
+            <th scope="col">
+              <input type="checkbox" aria-label="Select all" checked={all} onChange={() => select(records, !all)} />
+              Offset
+            </th>
+            {["Partition", "Time", "Key", "Value"].map((title) => (
               <th key={title} scope="col">
                 {title}
               </th>
@@ -122,7 +160,7 @@ export function RecordTable({ records }: { records: Api["Record"][] }): VNode {
         </thead>
         <tbody>
           {records.map((record) => (
-            <Row key={recordKey(record)} record={record} />
+            <Row key={recordKey(record)} record={record} selected={selection.has(record)} select={select} />
           ))}
         </tbody>
       </table>

@@ -1,17 +1,18 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { topicPath } from "../../api/client";
 import type { Api } from "../../api/types";
+import { usePoll } from "../../api/use_poll";
 import { type Address, links, parseInteger } from "../../lib/address";
-import { counted, integer, time } from "../../lib/format";
+import { time } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
 import { DialogButton } from "../../parts/dialog";
 import { Checkbox, Select, submitted, TextField } from "../../parts/fields";
-import { Empty, ErrorNotice, Failure, Loading, Notice, Warnings } from "../../parts/states";
-import { MAX_KEPT } from "./kept";
+import { Notice } from "../../parts/states";
 import { ProduceRecord } from "./produce";
 import { type Query, queryOf, STARTS } from "./query";
-import { RecordTable } from "./record_table";
-import { useRecords } from "./use_records";
+import { Results } from "./results";
+import { TrimRecords } from "./trim";
 
 const COUNTS = { 50: "50", 200: "200", 500: "500" };
 
@@ -80,55 +81,33 @@ function QueryForm({ query, onRead }: { query: Query; onRead: () => void }): VNo
   );
 }
 
-function NoRecords({ query, follow, incomplete }: { query: Query; follow: boolean; incomplete: boolean }): VNode {
-  if (incomplete) return <Empty title="No records could be read" />;
-  if (follow) return <Empty title="Waiting for records" />;
-  if (!query.filter) return <Empty title="No records here">The Partitions tab has the range of offsets.</Empty>;
-  return (
-    <Empty title="No record matches so far">
-      {query.start === "newest" &&
-        "Only the newest records were searched. Start at the oldest or at a time to search more."}
-    </Empty>
+/** Records without a registry's prefix do not name their Protobuf message. */
+function MessageChoice({ query, messages }: { query: Query; messages: string[] }): VNode | null {
+  if (!messages.length) return null;
+  const options = { "": "Automatic", ...Object.fromEntries(messages.map((name) => [name, name])) };
+  const choice = (label: string, key: "key_message" | "value_message"): VNode => (
+    <Select
+      label={label}
+      options={options}
+      value={query[key] ?? ""}
+      onChange={(name) => changeQuery({ [key]: name || undefined })}
+    />
   );
-}
-
-function Results({ topic, query, follow }: { topic: string; query: Query; follow: boolean }): VNode {
-  const { records, scanned, page, warnings, skipped, busy, error, more } = useRecords(topic, query, follow);
-  if (!page) return error ? <Failure error={error} retry={more} /> : <Loading />;
-  const newestFirst = query.start === "newest" || follow;
-  const summary = [
-    counted(records.length, "record") + (records.length === MAX_KEPT ? " (the page keeps no more)" : ""),
-    newestFirst && "newest first",
-    query.filter && `${integer(scanned)} searched`,
-    page.remaining > 0 && `${counted(page.remaining, "offset")} to the end`,
-  ];
   return (
-    <>
-      <ErrorNotice error={error} />
-      <Warnings warnings={warnings} />
-      {skipped && (
-        <Notice tone="info">Some records were skipped, because they arrived faster than this page reads them.</Notice>
-      )}
-      <p class="muted">{records.length > 0 || query.filter ? summary.filter(Boolean).join(" · ") : null}</p>
-      {records.length ? (
-        <RecordTable records={newestFirst ? [...records].reverse() : records} />
-      ) : (
-        <NoRecords query={query} follow={follow} incomplete={page.warnings.length > 0} />
-      )}
-      <div class="actions">
-        {!follow && (
-          <button aria-busy={busy} onClick={more}>
-            {page.remaining > 0 ? "Read more" : "Check for new records"}
-          </button>
-        )}
-      </div>
-    </>
+    <div class="toolbar">
+      {choice("Decode keys as", "key_message")}
+      {choice("Decode values as", "value_message")}
+    </div>
   );
 }
 
 export function Records({ topic, address }: { topic: string; address: Address }): VNode {
   const query = queryOf(address.query);
   const follow = address.query.has("follow");
+  const { data: formats = { registry: false, messages: [] } } = usePoll<Api["RecordFormats"]>(
+    topicPath(topic, "/records/formats"),
+    null,
+  );
   const [round, setRound] = useState(0);
   const [produced, setProduced] = useState<Api["Position"]>();
   const reread = (): void => setRound((last) => last + 1);
@@ -145,10 +124,14 @@ export function Records({ topic, address }: { topic: string; address: Address })
             Follow
           </button>
           <DialogButton label="Produce">
-            {(close) => <ProduceRecord topic={topic} onDone={onProduced} onClose={close} />}
+            {(close) => <ProduceRecord topic={topic} formats={formats} onDone={onProduced} onClose={close} />}
+          </DialogButton>
+          <DialogButton label="Trim" class="danger">
+            {(close) => <TrimRecords topic={topic} partition={query.partition} onDone={reread} onClose={close} />}
           </DialogButton>
         </div>
       </div>
+      <MessageChoice query={query} messages={formats.messages} />
       {produced && (
         <Notice tone="good">
           Produced to{" "}

@@ -1,0 +1,84 @@
+import type { VNode } from "preact";
+import { useCallback, useState } from "preact/hooks";
+import type { Api } from "../../api/types";
+import { useAction } from "../../api/use_action";
+import { counted, integer } from "../../lib/format";
+import { Empty, ErrorNotice, Failure, Loading, Notice, Warnings } from "../../parts/states";
+import { download } from "./download";
+import { MAX_KEPT, type RecordsState } from "./kept";
+import type { Query } from "./query";
+import { RecordTable } from "./record_table";
+import { useRecords } from "./use_records";
+
+function NoRecords({ query, follow, state }: { query: Query; follow: boolean; state: RecordsState }): VNode {
+  if (state.page?.warnings.length && !state.scanned) return <Empty title="No records could be read" />;
+  if (follow) return <Empty title="Waiting for records" />;
+  if (!query.filter) return <Empty title="No records here">The Partitions tab has the range of offsets.</Empty>;
+  if (!state.older.length && !state.remaining) return <Empty title="No record matches" />;
+  return <Empty title="No record matches so far">Read on to search more of the topic.</Empty>;
+}
+
+function summaryOf({ records, scanned, remaining }: RecordsState, query: Query, newestFirst: boolean): string {
+  if (!records.length && !query.filter) return "";
+  const parts = [
+    counted(records.length, "record") + (records.length === MAX_KEPT ? " (the page keeps no more)" : ""),
+    newestFirst && "newest first",
+    query.filter && `${integer(scanned)} searched`,
+    remaining > 0 && `${counted(remaining, "offset")} to the end`,
+  ];
+  return parts.filter(Boolean).join(" · ");
+}
+
+export function Results({ topic, query, follow }: { topic: string; query: Query; follow: boolean }): VNode {
+  const state = useRecords(topic, query, follow);
+  const { records, page, busy, error, more } = state;
+  const saving = useAction();
+  const [selection, setSelection] = useState(new Set<Api["Record"]>());
+  const select = useCallback(
+    (some: Api["Record"][], selected: boolean) =>
+      setSelection(
+        (last) => new Set(selected ? [...last, ...some] : [...last].filter((record) => !some.includes(record))),
+      ),
+    [],
+  );
+  if (!page) return error ? <Failure error={error} retry={() => more("newer")} /> : <Loading />;
+
+  const newestFirst = query.start === "newest" || follow;
+  const chosen = records.filter((record) => selection.has(record));
+  const save = (): void =>
+    saving.run(() => download({ topic, topicId: page.topic_id, query }, chosen.length ? chosen : records));
+  const older = !follow && state.older.length > 0 && (
+    <button aria-busy={busy} onClick={() => more("older")}>
+      Read older
+    </button>
+  );
+  const newer = !follow && (
+    <button aria-busy={busy} onClick={() => more("newer")}>
+      {state.remaining > 0 ? "Read newer" : "Check for new records"}
+    </button>
+  );
+  return (
+    <>
+      <ErrorNotice error={error ?? saving.error} />
+      <Warnings warnings={state.warnings} />
+      {state.skipped && (
+        <Notice tone="info">Some records were skipped, because they arrived faster than this page reads them.</Notice>
+      )}
+      <div class="pager">
+        <span class="muted">{summaryOf(state, query, newestFirst)}</span>
+        {newestFirst ? newer : older}
+        {records.length > 0 && (
+          <button title="As JSON Lines" aria-busy={saving.busy} onClick={save}>
+            {chosen.length ? `Download ${chosen.length} selected` : "Download"}
+          </button>
+        )}
+      </div>
+      {records.length ? (
+        <RecordTable records={newestFirst ? [...records].reverse() : records} selection={selection} select={select} />
+      ) : (
+        <NoRecords query={query} follow={follow} state={state} />
+      )}
+      <div class="actions">{newestFirst ? older : newer}</div>
+    </>
+  );
+}
