@@ -1,17 +1,17 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { call } from "../../api/client";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import { href, links, queryText } from "../../lib/address";
 import { compact, integer, time, UNKNOWN } from "../../lib/format";
-import { Dialog, DialogButton } from "../../parts/dialog";
+import { DialogButton, useDialog } from "../../parts/dialog";
 import { Card, Facts, Name, PageHeader, TopicLink } from "../../parts/layout";
 import { Plot, type Sample, withSample } from "../../parts/plot";
 import { Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, partitionKey, Table } from "../../parts/table";
+import { DeleteGroup } from "./delete";
 import { Assignment, GroupState, offsetTitle } from "./parts";
-import { ResetOffsets } from "./reset";
+import { ResetOffsets, type ResetScope } from "./reset";
 
 function LagPlot({ group }: { group: Api["Group"] }): VNode {
   const [samples, setSamples] = useState<Sample[]>([]);
@@ -66,7 +66,7 @@ function countMembers({ members }: Api["Group"], topic: string, partition: numbe
   ).length;
 }
 
-function Offsets({ group }: { group: Api["Group"] }): VNode {
+function Offsets({ group, onReset }: { group: Api["Group"]; onReset: (scope: ResetScope) => void }): VNode {
   if (!group.offsets.length)
     return <Empty title="No offsets">On a secured cluster, you see those of the topics that you may describe.</Empty>;
   return (
@@ -95,6 +95,15 @@ function Offsets({ group }: { group: Api["Group"] }): VNode {
         },
         { title: "End offset", class: "number", cell: ({ end_offset }) => integer(end_offset) },
         { title: "Lag", class: "number", cell: ({ lag }) => integer(lag) },
+        {
+          title: "",
+          class: "number",
+          cell: (row) => (
+            <button class="small" aria-label={`Reset ${partitionKey(row)}`} onClick={() => onReset(row)}>
+              Reset
+            </button>
+          ),
+        },
       ]}
     />
   );
@@ -123,36 +132,24 @@ function Rebalances({ id }: { id: string }): VNode {
   );
 }
 
-function DeleteGroup({ group, onClose }: { group: Api["Group"]; onClose: () => void }): VNode {
-  const remove = async (): Promise<void> => {
-    await call("DELETE", `/group${queryText({ id: group.id })}`);
-    location.hash = href(["groups"]);
-  };
-  return (
-    <Dialog title="Delete the group" verb="Delete" confirm={group.id} submit={remove} onClose={onClose}>
-      <p>The group must have no members. Its offsets are deleted, so its next consumer may skip or repeat records.</p>
-      {group.type === "streams" && <p>Its internal topics remain.</p>}
-    </Dialog>
-  );
-}
-
 export function GroupPage({ id }: { id: string }): VNode {
   const polled = usePoll<Api["Group"]>(`/group${queryText({ id })}`);
   const { data } = polled;
+  const reset = useDialog<ResetScope>();
   return (
     <>
       <PageHeader title={id} parent={{ label: "Groups", href: href(["groups"]) }}>
-        {data && (
-          <DialogButton label="Reset offsets">
-            {(close) => <ResetOffsets group={data} onDone={polled.refresh} onClose={close} />}
-          </DialogButton>
-        )}
+        {data && <button onClick={() => reset.open({})}>Reset offsets</button>}
         {data && (
           <DialogButton label="Delete group" class="danger">
-            {(close) => <DeleteGroup group={data} onClose={close} />}
+            {(close) => <DeleteGroup group={data} onDone={() => location.assign(href(["groups"]))} onClose={close} />}
           </DialogButton>
         )}
       </PageHeader>
+      {data &&
+        reset.render((scope, close) => (
+          <ResetOffsets group={data} scope={scope} onDone={polled.refresh} onClose={close} />
+        ))}
       <Loaded from={polled}>
         {(group) => (
           <>
@@ -173,7 +170,7 @@ export function GroupPage({ id }: { id: string }): VNode {
               <Members members={group.members} />
             </Card>
             <Card title="Offsets">
-              <Offsets group={group} />
+              <Offsets group={group} onReset={reset.open} />
             </Card>
             <Card title="Last rebalances">
               <Rebalances id={id} />

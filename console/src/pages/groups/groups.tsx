@@ -5,29 +5,58 @@ import { usePoll } from "../../api/use_poll";
 import { type Address, links, queryText } from "../../lib/address";
 import { integer } from "../../lib/format";
 import { changeQuery } from "../../lib/use_address";
+import { useDialog } from "../../parts/dialog";
 import { Search } from "../../parts/fields";
 import { Name, PageHeader } from "../../parts/layout";
 import { Empty, Loaded, Loading } from "../../parts/states";
 import { type Column, PAGE_SIZE, pageOf, Pager, Table } from "../../parts/table";
+import { DeleteGroup } from "./delete";
 import { GroupState } from "./parts";
 
 const TYPING_PAUSE_MS = 200;
 
-const COLUMNS: Column<Api["GroupList"]["groups"][number]>[] = [
-  {
-    title: "Group",
-    cell: ({ id }) => (
-      <a href={links.group(id)}>
-        <Name text={id} />
-      </a>
-    ),
-  },
-  { title: "State", cell: ({ state }) => <GroupState state={state} /> },
-  { title: "Type", cell: ({ type }) => type },
-  { title: "Coordinator", class: "number", cell: ({ coordinator }) => coordinator },
-  { title: "Members", class: "number", cell: ({ members }) => integer(members) },
-  { title: "Lag", class: "number", cell: ({ lag }) => integer(lag) },
-];
+type Group = Api["GroupList"]["groups"][number];
+
+function columnsOf(sort: string, onDelete: (group: Group) => void): Column<Group>[] {
+  const sorting = (key: string, order: "ascending" | "descending"): NonNullable<Column<Group>["sorting"]> => ({
+    order: key === sort ? order : undefined,
+    toggle: () => changeQuery({ sort: key, from: undefined }),
+  });
+  return [
+    {
+      title: "Group",
+      sorting: sorting("id", "ascending"),
+      cell: ({ id }) => (
+        <a href={links.group(id)}>
+          <Name text={id} />
+        </a>
+      ),
+    },
+    { title: "State", cell: ({ state }) => <GroupState state={state} /> },
+    { title: "Type", cell: ({ type }) => type },
+    { title: "Coordinator", class: "number", cell: ({ coordinator }) => coordinator },
+    { title: "Members", class: "number", cell: ({ members }) => integer(members) },
+    { title: "Lag", class: "number", sorting: sorting("lag", "descending"), cell: ({ lag }) => integer(lag) },
+    {
+      title: "",
+      class: "number",
+      cell: (group) =>
+        group.state === "Empty" && (
+          <button class="small" aria-label={`Delete ${group.id}`} onClick={() => onDelete(group)}>
+            Delete
+          </button>
+        ),
+    },
+  ];
+}
+
+function NoGroups(props: { incomplete: boolean; searched: boolean; ofTopic: boolean }): VNode {
+  if (props.incomplete) return <Empty title="No groups could be listed" />;
+  if (props.searched) return <Empty title="No group matches the search" />;
+  if (props.ofTopic)
+    return <Empty title="No consumers">No group that you may describe has offsets or members on this topic.</Empty>;
+  return <Empty title="No groups">A group appears when a consumer joins it or commits an offset.</Empty>;
+}
 
 function useAfterTyping(text: string): string {
   const [settled, setSettled] = useState(text);
@@ -38,44 +67,54 @@ function useAfterTyping(text: string): string {
   return settled;
 }
 
-export function GroupsPage({ address }: { address: Address }): VNode {
+/** All groups, or the consumers of a topic. */
+export function GroupList({ address, topic }: { address: Address; topic?: string }): VNode {
+  const sort = address.query.get("sort") ?? (topic ? "lag" : "id");
   const page = pageOf(address);
   const typed = address.query.get("search") ?? "";
   const search = useAfterTyping(typed) || undefined;
-  const list = usePoll<Api["GroupList"]>(`/groups${queryText({ from: page.from, limit: PAGE_SIZE, search })}`);
-  const empty = list.data?.warnings.length ? (
-    <Empty title="No groups could be listed" />
-  ) : search ? (
-    <Empty title="No group matches the search" />
-  ) : (
-    <Empty title="No groups">A group appears when a consumer joins it or commits an offset.</Empty>
+  const list = usePoll<Api["GroupList"]>(
+    `/groups${queryText({ from: page.from, limit: PAGE_SIZE, search, sort, topic })}`,
   );
+  const deletion = useDialog<Group>();
+  // Deleting a group affects its other topics too, which a topic's page does not show.
+  const columns = columnsOf(sort, deletion.open).slice(0, topic ? -1 : undefined);
+  return (
+    <section class="card">
+      <div class="toolbar">
+        <Search
+          label="Search groups"
+          value={typed}
+          onChange={(text) => changeQuery({ search: text || undefined, from: undefined })}
+        />
+        {topic && <span class="muted">Members and lag count only this topic.</span>}
+      </div>
+      <Loaded from={list}>
+        {({ matching, groups, warnings }) => (
+          <>
+            {list.stale ? (
+              <Loading />
+            ) : matching > 0 ? (
+              <Table columns={columns} rows={groups} rowKey={({ id }) => id} />
+            ) : (
+              <NoGroups incomplete={warnings.length > 0} searched={Boolean(search)} ofTopic={Boolean(topic)} />
+            )}
+            <Pager {...page} total={matching} />
+          </>
+        )}
+      </Loaded>
+      {deletion.render((group, close) => (
+        <DeleteGroup group={group} onDone={list.refresh} onClose={close} />
+      ))}
+    </section>
+  );
+}
+
+export function GroupsPage({ address }: { address: Address }): VNode {
   return (
     <>
       <PageHeader title="Groups" />
-      <section class="card">
-        <div class="toolbar">
-          <Search
-            label="Search groups"
-            value={typed}
-            onChange={(text) => changeQuery({ search: text || undefined, from: undefined })}
-          />
-        </div>
-        <Loaded from={list}>
-          {({ matching, groups }) => (
-            <>
-              {list.stale ? (
-                <Loading />
-              ) : matching > 0 ? (
-                <Table columns={COLUMNS} rows={groups} rowKey={({ id }) => id} />
-              ) : (
-                empty
-              )}
-              <Pager {...page} total={matching} />
-            </>
-          )}
-        </Loaded>
-      </section>
+      <GroupList address={address} />
     </>
   );
 }

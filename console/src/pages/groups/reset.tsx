@@ -33,9 +33,25 @@ function committedOf(changes: Change[]): string {
   return changes.map((change) => `${partitionKey(change)} ${change.committed ?? ""}`).join();
 }
 
-export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; onClose: () => void }): VNode {
+export interface ResetScope {
+  topic?: string;
+  partition?: number;
+}
+
+export function ResetOffsets(props: {
+  group: Api["Group"];
+  scope: ResetScope;
+  onDone: () => void;
+  onClose: () => void;
+}): VNode {
   const { id, members } = props.group;
-  const [form, setForm] = useState({ to: "earliest", topic: "", number: "", time: "" });
+  const [form, setForm] = useState({
+    to: "earliest",
+    topic: props.scope.topic ?? "",
+    partition: String(props.scope.partition ?? ""),
+    number: "",
+    time: "",
+  });
   // A preview belongs to the form that it was made from, which may have changed while it loaded.
   const [previewed, setPreviewed] = useState<{ form: typeof form; changes: Change[] }>();
   const changes = previewed?.form === form ? previewed.changes : undefined;
@@ -45,7 +61,7 @@ export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; o
   const compute = async (): Promise<Change[]> => {
     const value =
       form.to === "time" ? new Date(form.time).getTime() : takesNumber ? parseInteger(form.number) : undefined;
-    const body = { to: form.to, value, topic: form.topic.trim() || undefined };
+    const body = { to: form.to, value, topic: form.topic.trim() || undefined, partition: parseInteger(form.partition) };
     const { offsets } = await call<Api["OffsetPreview"]>("POST", `/group/offsets/preview${queryText({ id })}`, body);
     return offsets;
   };
@@ -79,9 +95,17 @@ export function ResetOffsets(props: { group: Api["Group"]; onDone: () => void; o
         <p>Every record from the new offset on is delivered, even if it was accepted before.</p>
       )}
       <div class="columns">
-        <Select label="Reset to" options={TARGETS} value={form.to} onChange={set("to")} />
+        {" "}
         <TextField label="Topic" placeholder="All with offsets" value={form.topic} onChange={set("topic")} />
+        <TextField
+          label="Partition"
+          kind="integer"
+          placeholder="All"
+          value={form.partition}
+          onChange={set("partition")}
+        />
       </div>
+      <Select label="Reset to" options={TARGETS} value={form.to} onChange={set("to")} />
       {form.to === "time" && (
         <TextField label="Local time" kind="datetime-local" required value={form.time} onChange={set("time")} />
       )}

@@ -5,13 +5,14 @@ import { type Address, href, links } from "../../lib/address";
 import { DialogButton } from "../../parts/dialog";
 import { PageHeader, Tabs } from "../../parts/layout";
 import { Failure } from "../../parts/states";
+import { GroupList } from "../groups/groups";
 import { Records } from "../records/records";
 import { Configs } from "./configs";
 import { DeleteTopic } from "./dialogs";
 import { Partitions } from "./partitions";
 
 export function TopicPage({ topic, address }: { topic: string; address: Address }): VNode {
-  const tab = ["records", "configuration"].find((name) => name === address.path[2]);
+  const tab = ["records", "consumers", "configuration"].find((name) => name === address.path[2]);
   const parent = { label: "Topics", href: href(["topics"]) };
   const { error, refresh } = usePoll(topicPath(topic, "?limit=1"), null);
   if (error?.status === 404)
@@ -37,11 +38,13 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
         tabs={[
           { label: "Partitions", href: links.topic(topic), current: tab === undefined },
           { label: "Records", href: links.records(topic), current: tab === "records" },
+          { label: "Consumers", href: href(["topics", topic, "consumers"]), current: tab === "consumers" },
           { label: "Configuration", href: href(["topics", topic, "configuration"]), current: tab === "configuration" },
         ]}
       />
       {tab === undefined && <Partitions topic={topic} address={address} />}
       {tab === "records" && <Records topic={topic} address={address} />}
+      {tab === "consumers" && <GroupList topic={topic} address={address} />}
       {tab === "configuration" && <Configs topic={topic} address={address} />}
     </>
   );
