@@ -88,7 +88,9 @@ function PartitionHistory({ topic, partition }: { topic: string; partition: numb
                 <span key="replicas" class="badges">
                   {replicas.map(({ broker, state: replica }) =>
                     broker < 0 ? (
-                      <Badge key={broker}>Placeholder</Badge>
+                      <Badge key={broker} tone="warn">
+                        Placeholder
+                      </Badge>
                     ) : (
                       <StateBadge key={broker} state={replica} prefix={`${broker}: `} />
                     ),

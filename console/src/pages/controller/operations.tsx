@@ -1,9 +1,10 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
-import { capitalized, duration, integer, UNKNOWN, visible } from "../../lib/format";
+import { capitalized, counted, duration, integer, UNKNOWN, visible } from "../../lib/format";
 import { Name, PartitionLink, Progress } from "../../parts/layout";
 import { Empty } from "../../parts/states";
 import { type Column, PagedTable } from "../../parts/table";
+import { fold, type Folded } from "./fold";
 
 type Operation = Api["Operation"];
 
@@ -21,8 +22,25 @@ export function operationLabel(name: string): string {
   return NAMES[name] ?? capitalized(name);
 }
 
-function Subject({ operation: { topic, partition, broker } }: { operation: Operation }): VNode | null {
+function Subject({ operation: { topic, partition, partitions, broker } }: { operation: Folded }): VNode | null {
   if (topic === undefined) return broker === undefined ? null : <>Broker {broker}</>;
+  if (partitions.length > 1)
+    return (
+      <details>
+        <summary>
+          <Name text={topic} />, {counted(partitions.length, "partition")}
+        </summary>
+        <ul class="folded">
+          {[...partitions]
+            .sort((a, b) => a - b)
+            .map((index) => (
+              <li key={index}>
+                <PartitionLink topic={topic} partition={index} />
+              </li>
+            ))}
+        </ul>
+      </details>
+    );
   return partition === undefined ? <Name text={topic} /> : <PartitionLink topic={topic} partition={partition} />;
 }
 
@@ -33,7 +51,24 @@ function progressOf({ progress }: Operation): VNode | string {
   return <Progress done={done} of={of} label={`${integer(done)} of ${integer(of)} ${unit}`} />;
 }
 
-const COLUMNS: Column<Operation>[] = [
+const MAX_LINES = 5;
+
+function Lines({ texts }: { texts: string[] }): VNode {
+  const lines = texts.map((text) => <div key={text}>{capitalized(visible(text))}</div>);
+  return (
+    <>
+      {lines.slice(0, MAX_LINES)}
+      {lines.length > MAX_LINES && (
+        <details>
+          <summary>{integer(lines.length - MAX_LINES)} more</summary>
+          {lines.slice(MAX_LINES)}
+        </details>
+      )}
+    </>
+  );
+}
+
+const COLUMNS: Column<Folded>[] = [
   {
     title: "Operation",
     cell: (operation) => (
@@ -43,11 +78,11 @@ const COLUMNS: Column<Operation>[] = [
       </>
     ),
   },
-  { title: "Step", cell: ({ step, reason }) => capitalized(reason ?? step) },
+  { title: "Step", cell: ({ steps }) => <Lines texts={steps} /> },
   { title: "Progress", cell: progressOf },
   {
     title: "Waits for",
-    cell: ({ waits_for }) => waits_for.map((what) => <div key={what}>{capitalized(visible(what))}</div>),
+    cell: ({ waits_for }) => <Lines texts={waits_for} />,
   },
   {
     title: "Running for",
@@ -68,6 +103,5 @@ export function Operations({ operations }: { operations: Operation[] }): VNode {
         Elections, reassignments, deletions, shutdowns and placeholders appear here.
       </Empty>
     );
-  const rows = operations.map((operation, index) => ({ ...operation, index }));
-  return <PagedTable<(typeof rows)[number]> columns={COLUMNS} rows={rows} rowKey={({ index }) => index} />;
+  return <PagedTable columns={COLUMNS} rows={fold(operations)} rowKey={({ key }) => key} />;
 }

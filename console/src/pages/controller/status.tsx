@@ -49,6 +49,7 @@ function Crashes({ crashes }: { crashes: Api["ControllerStatus"]["detected_crash
 
 function ControllerFacts({ status }: { status: Api["ControllerStatus"] }): VNode {
   const { active = 0, fenced = 0, in_controlled_shutdown: stopping = 0 } = status.brokers;
+  const placeholders = status.vacancies.vacancies;
   const brokers = [`${active} active`, fenced > 0 && `${fenced} fenced`, stopping > 0 && `${stopping} stopping`];
   return (
     <Facts
@@ -58,7 +59,16 @@ function ControllerFacts({ status }: { status: Api["ControllerStatus"] }): VNode
         ["Active for", duration(status.active_ms)],
         ["Committed offset", integer(status.committed_end_offset)],
         ["Brokers", brokers.filter(Boolean).join(", ")],
-        ["Placeholders", integer(status.vacancies.vacancies)],
+        [
+          "Placeholders",
+          placeholders ? (
+            <Badge key="count" tone="warn">
+              {counted(placeholders, "placeholder")}
+            </Badge>
+          ) : (
+            0
+          ),
+        ],
         ["Healing", capitalized(status.healing?.state ?? "off")],
       ]}
     />

@@ -12,12 +12,13 @@ function sentence(health: Api["Health"]): string {
   if (health.controller === null)
     return "The cluster has no working controller, so the state of brokers and partitions is unknown.";
   if (!health.healthy) return `The cluster has ${counted(health.reasons.length, "problem")}.`;
+  if (health.placeholders) return `The cluster is healthy, but has ${counted(health.placeholders, "placeholder")}.`;
   return `The cluster is healthy, with ${counted(health.brokers ?? 0, "broker")} and ${counted(health.partitions ?? 0, "partition")}.`;
 }
 
 /** Bad if some clients cannot work. */
 function toneOf(health: Api["Health"]): Tone {
-  if (health.healthy) return "good";
+  if (health.healthy) return health.placeholders ? "warn" : "good";
   const blocked = health.affected_partitions.some((p) => p.leader === null || p.isr.length < p.min_isr);
   return blocked || health.controller === null ? "bad" : "warn";
 }
@@ -47,6 +48,8 @@ export function Health({ polled: { data, error } }: { polled: Polled<Api["Health
   const health = error ? undefined : data;
   const unknown = error ? "The cluster’s health is unknown." : "Checking the cluster’s health…";
   const reasons = health?.reasons.map(({ message }) => message) ?? (error ? [error.message] : []);
+  if (health?.placeholders)
+    reasons.push(`${counted(health.placeholders, "placeholder")} will hold no data until a broker joins`);
   return (
     <section class={`health ${health ? toneOf(health) : "plain"}`} aria-label="Health">
       <h2 aria-live="polite">{health ? sentence(health) : unknown}</h2>

@@ -22,7 +22,7 @@ function Status({ topic }: { topic: Topic }): VNode {
     <span class="badges">
       {offline > 0 && <Badge tone="bad">{integer(offline)} offline</Badge>}
       {behind > 0 && <Badge tone="warn">{integer(behind)} under-replicated</Badge>}
-      {placeholders > 0 && <Badge tone="info">{counted(placeholders, "placeholder")}</Badge>}
+      {placeholders > 0 && <Badge tone="warn">{counted(placeholders, "placeholder")}</Badge>}
       {offline + behind + placeholders === 0 &&
         (topic.unconfirmed ? <Badge>Unconfirmed</Badge> : <Badge tone="good">In sync</Badge>)}
     </span>
