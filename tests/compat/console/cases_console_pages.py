@@ -2,78 +2,19 @@
 
 MOLDAU_SCREENSHOTS=DIR saves a picture of each page there, in both themes. MOLDAU_REWRITE=1 renews the README's picture.
 """
-import contextlib
 import json
 import os
-import pathlib
 import re
 
+from compat.console.pages import MARKUP, button, console_of, fill, follow, picture, region, submit, three_nodes, type_and_enter
 from compat.replication import quorum_acks
 from harness import ROOT, acls, rdkafka, sasl
-from harness.browser import browser_page, expect
+from harness.browser import expect
 from harness.cases import case
-from harness.cluster import Cluster, kill_together, stalled
+from harness.cluster import kill_together, stalled
 from harness.console import Console, refusal
 from harness.group_kinds import new_queue, node_for_all_groups, share_member, streams_member
 from harness.waiting import wait_until
-
-MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
-
-
-def three_nodes(context, **properties):
-    cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False, properties={
-        "enable.under.replicated.topic.creation": "true", "offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
-        "group.initial.rebalance.delay.ms": "0", **properties})
-    for number, node in cluster.brokers.items():
-        node.properties["broker.rack"] = f"zone-{'abc'[number - 1]}"
-    return cluster
-
-
-@contextlib.contextmanager
-def console_of(node, address=""):
-    with browser_page(Console(node).url) as page:
-        page.goto(f"/#/{address}")
-        yield page
-        assert page.locator("main img[src=x], main b:text-is('bold')").count() == 0
-
-
-def picture(page, name):
-    folder = os.environ.get("MOLDAU_SCREENSHOTS")
-    for theme in ("dark", "light") if folder else ():
-        page.emulate_media(color_scheme=theme)
-        page.screenshot(path=pathlib.Path(folder) / f"{name}-{theme}.png", full_page=not page.get_by_role("dialog").count())
-
-
-def button(scope, name):
-    return scope.get_by_role("button", name=name, exact=True)
-
-
-def follow(page, name):
-    page.get_by_role("link", name=name, exact=True).first.click()
-
-
-def region(page, name):
-    return page.get_by_role("region", name=name, exact=True)
-
-
-def fill(scope, **values):
-    for label, value in values.items():
-        scope.get_by_label(label.replace("_", " "), exact=True).fill(value)
-
-
-def type_and_enter(page, *fields):
-    for index, text in enumerate(fields, 1):
-        page.keyboard.type(text)
-        page.keyboard.press("Tab" if index < len(fields) else "Enter")
-
-
-def submit(page, verb, confirm=None):
-    dialog = page.get_by_role("dialog")
-    if confirm is not None:
-        expect(button(dialog, verb)).to_be_disabled()
-        dialog.get_by_label("to confirm").fill(confirm)
-    button(dialog, verb).click()
-    expect(dialog).to_have_count(0)
 
 
 def documented_transitions():

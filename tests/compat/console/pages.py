@@ -1,0 +1,66 @@
+"""What the cases of the console's pages share. MOLDAU_SCREENSHOTS=DIR saves each picture() there, in both themes."""
+import contextlib
+import os
+import pathlib
+
+from harness.browser import browser_page, expect
+from harness.cluster import Cluster
+from harness.console import Console
+
+MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
+
+
+def three_nodes(context, **properties):
+    cluster = Cluster(context, ["moldau"] * 3, controller=None, formatted=False, properties={
+        "enable.under.replicated.topic.creation": "true", "offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
+        "group.initial.rebalance.delay.ms": "0", **properties})
+    for number, node in cluster.brokers.items():
+        node.properties["broker.rack"] = f"zone-{'abc'[number - 1]}"
+    return cluster
+
+
+@contextlib.contextmanager
+def console_of(node, address=""):
+    with browser_page(Console(node).url) as page:
+        page.goto(f"/#/{address}")
+        yield page
+        assert page.locator("main img[src=x], main b:text-is('bold')").count() == 0
+
+
+def picture(page, name):
+    folder = os.environ.get("MOLDAU_SCREENSHOTS")
+    for theme in ("dark", "light") if folder else ():
+        page.emulate_media(color_scheme=theme)
+        page.screenshot(path=pathlib.Path(folder) / f"{name}-{theme}.png", full_page=not page.get_by_role("dialog").count())
+
+
+def button(scope, name):
+    return scope.get_by_role("button", name=name, exact=True)
+
+
+def follow(page, name):
+    page.get_by_role("link", name=name, exact=True).first.click()
+
+
+def region(page, name):
+    return page.get_by_role("region", name=name, exact=True)
+
+
+def fill(scope, **values):
+    for label, value in values.items():
+        scope.get_by_label(label.replace("_", " "), exact=True).fill(value)
+
+
+def type_and_enter(page, *fields):
+    for index, text in enumerate(fields, 1):
+        page.keyboard.type(text)
+        page.keyboard.press("Tab" if index < len(fields) else "Enter")
+
+
+def submit(page, verb, confirm=None):
+    dialog = page.get_by_role("dialog")
+    if confirm is not None:
+        expect(button(dialog, verb)).to_be_disabled()
+        dialog.get_by_label("to confirm").fill(confirm)
+    button(dialog, verb).click()
+    expect(dialog).to_have_count(0)
