@@ -125,18 +125,20 @@ groups:
           summary: "{{ $labels.instance }} does not follow the metadata log. Check its connection to the controllers."
 
       - alert: MoldauPartitionsUnderReplicated
-        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
+        expr: >
+          sum by (job) (kafka_server_replicamanager_underreplicatedpartitions - moldau_partitions_lacking_only_placeholders
+            or kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} partitions have replicas that are down, behind or not assigned yet."
+          summary: "{{ $value }} partitions have replicas that are down or behind."
 
       - alert: MoldauPlaceholderReplicas
         expr: sum by (job) (kafka_controller_kafkacontroller_placeholderreplicacount) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} replicas wait for a broker. Add or start brokers."
+          summary: "{{ $value }} placeholders hold no data until a broker joins. Add or start brokers."
 
       - alert: MoldauNoIntactCopy
         expr: moldau_damaged_offsets{state="no_intact_copy"} > 0

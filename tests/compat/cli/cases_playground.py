@@ -79,7 +79,7 @@ def playground_tour_of_the_manual(context):
     assert re.search(r"quorum required acks +2\n", printed["moldau topic describe orders"][0])
     assert re.search(r" 3 .*does not answer", printed["moldau topic describe orders"][0])
     assert printed["moldau consume orders"] == ["first\nsecond\nthird\n"]
-    assert ["(vacant)" in text for text in printed["moldau topic describe payments"]] == [True, False]
+    assert [",placeholder" in text for text in printed["moldau topic describe payments"]] == [True, False]
     assert re.search(r"fenced brokers +1\n", printed["moldau controller status"][0])
     assert re.search(r"now +leader [23] ", printed["moldau controller partition orders 0"][0])
 

@@ -52,8 +52,8 @@ def console_shows_a_placeholder_being_filled(context):
         picture(page, "topic-placeholders")
 
         follow(page, "Controller")
-        expect(page.get_by_role("img", name="OfflineReplica: 14")).to_be_visible()  # with the placeholders
-        expect(region(page, "Running operations").get_by_role("row").filter(has_text="payments-1")).to_contain_text(
+        expect(page.get_by_role("img", name="OfflineReplica: 12")).to_be_visible()  # without the placeholders
+        expect(region(page, "Running operations").get_by_role("row").filter(has_text="payments, 2 partitions")).to_contain_text(
             "An active broker that has no replica of it")
         assert set(page.locator(".transition title").all_text_contents()) == documented_transitions()
         picture(page, "controller")
@@ -175,7 +175,7 @@ def console_browses_records_as_text(context):
         fill(page, Offset="5")
         button(page, "Read").click()
         expect(rows.first).to_contain_text("order-5")
-        button(page, "Read more").click()
+        button(page, "Read newer").click()
         expect(rows).to_have_count(57)
         fill(page, Filter="ONERROR")
         page.keyboard.press("Enter")
@@ -276,14 +276,14 @@ def console_manages_share_groups_and_streams_groups(context):
 
         follow(page, queue)
         first = region(page, "Offsets").get_by_role("row").nth(1).get_by_role("cell")
-        expect(first).to_have_text(["jobs", "0", "1", "10", "10", "0"])
+        expect(first).to_have_text(["jobs", "0", "1", "10", "10", "0", "Reset"])
         expect(region(page, "Offsets")).to_contain_text("Start offset")
         picture(page, "share-group")
         member.terminate()
         button(page, "Reset offsets").click()
         button(page, "Preview").click()
         submit(page, "Reset", queue)
-        expect(first).to_have_text(["jobs", "0", "0", "0", "10", "10"])
+        expect(first).to_have_text(["jobs", "0", "0", "0", "10", "10", "Reset"])
         button(page, "Delete group").click()
         submit(page, "Delete", queue)
         expect(page.get_by_text("No groups", exact=True)).to_be_visible()
@@ -302,7 +302,7 @@ def console_shows_traffic_groups_and_transactions(context):
     wait_until(lambda: consumer.poll(0.1), 60, "a record")
     consumer.commit(offsets=[rdkafka.library().TopicPartition("orders", 0, 10)], asynchronous=False)
     with console_of(cluster.brokers[3], "groups") as page:
-        expect(page.get_by_role("row").nth(1).get_by_role("cell").last).to_have_text("20")
+        expect(page.get_by_role("row").nth(1).get_by_role("cell").nth(5)).to_have_text("20")
         picture(page, "groups")
         follow(page, group)
         expect(region(page, "Members").get_by_role("row").nth(1)).to_contain_text(re.compile("billing-1.*orders .0–1"))

@@ -32,7 +32,11 @@ def s12_it_appears_under_replicated_until_it_has_its_replicas(context):
                 seen[f'kafka_topic_partition_under_replicated_partition{{topic="{name}",partition="0"}}'])
     wait_until(lambda: gauges() == (2, 1, 1, 0, 0, 1), 30, "the gauges to count it")
     shown = moldau(broker, "topic", "describe", name).stdout
-    assert "1,(vacant),(vacant)" in shown and "2: too few brokers were active" in shown, shown
+    assert "1,placeholder,placeholder" in shown, shown
+    for command in (("topic", "describe", name), ("cluster", "describe"), ("cluster", "health"), ("controller", "status")):
+        printed = moldau(broker, *command).stdout
+        assert re.search(r"(?m)^placeholders +2 \(warning: ", printed), printed
+    assert metrics(broker)["moldau_partitions_lacking_only_placeholders"] == 1
     assert " -1," not in shown and ",-2" not in shown, shown
     rdkafka.produce_all(broker, name, [{"value": f"value-{n}"} for n in range(50)], enable_idempotence=True)  # acks=all
     assert len(rdkafka.read(broker, name, 50)) == 50
@@ -188,7 +192,7 @@ def s1_s2_s9_s10_s11_a_place_is_filled_when_a_broker_joins(context):
         seen = metrics(cluster.controller)
         return [seen[f"kafka_controller_kafkacontroller_placeholder{kind}"] for kind in ("replicacount", "fillcount", "fills_total")]
     wait_until(lambda: fills() == [0, 0, 2], 30, lambda: f"two fills that have ended: {fills()}")
-    assert re.search(r"(?m)^vacancies filled +2$", run([MOLDAU, "controller", "status", "--admin", f"127.0.0.1:{cluster.controller.admin_port}"]).stdout)
+    assert re.search(r"(?m)^placeholders filled +2$", run([MOLDAU, "controller", "status", "--admin", f"127.0.0.1:{cluster.controller.admin_port}"]).stdout)
     log = cluster.controller.log.read_text()
     assert f"created with placeholder replicas because too few brokers are active: topic {name} (1 partition, 2 placeholders)" in log
     assert log.count(f"all placeholder replicas are filled in: topic {name}") == 1

@@ -122,6 +122,8 @@ tests:
     input_series:
       - {series: 'moldau_ready{job="c",instance="a"}', values: 0x40}
       - {series: 'kafka_controller_kafkacontroller_placeholderreplicacount{job="c",instance="b"}', values: 3x40}
+      - {series: 'kafka_server_replicamanager_underreplicatedpartitions{job="c",instance="b"}', values: 3x40}
+      - {series: 'moldau_partitions_lacking_only_placeholders{job="c",instance="b"}', values: 3x40}
     promql_expr_test:
       - {eval_time: 14m, expr: *firing, exp_samples: []}
       - eval_time: 31m
