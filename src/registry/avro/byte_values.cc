@@ -61,18 +61,19 @@ Result<std::string> big_decimal_to_json(std::string_view bytes) {
   return decimal_to_json(unscaled, scale);
 }
 
-Result<Decimal> read_decimal(const json::Value& value) {
+Result<Decimal> read_decimal(const json::Value& value, int scale) {
   const auto decimal =
       value.is_string() ? Decimal::parse(value.get_string()) : Decimal::parse(describe_json(value));
   if (!decimal) return invalid_request(mismatch(R"(a decimal such as "12.5")", value));
-  if (value.is_double() &&
-      (decimal->digits.size() > std::numeric_limits<double>::digits10 || decimal->scale < 0))
-    return invalid_request("write a decimal of this length as a string, so that it is not rounded");
+  // The JSON parser has rounded a number to a double, which must hold every digit down to the scale.
+  const int64_t digits = std::ssize(decimal->digits) + std::max(scale - decimal->scale, 0);
+  if (value.is_double() && digits > std::numeric_limits<double>::digits10)
+    return invalid_request("write this decimal as a string, so that it is not rounded");
   return *decimal;
 }
 
 Result<std::string> decimal_from_json(const Type& type, const json::Value& value) {
-  TRY_ASSIGN(Decimal decimal, read_decimal(value));
+  TRY_ASSIGN(Decimal decimal, read_decimal(value, type.scale));
   const int precision = std::min(type.precision, kMaxDecimalDigits);
   if (!decimal.rescale(type.scale) || std::ssize(decimal.digits) > precision)
     return invalid_request(
@@ -83,7 +84,7 @@ Result<std::string> decimal_from_json(const Type& type, const json::Value& value
 }
 
 Result<std::string> big_decimal_from_json(const json::Value& value) {
-  TRY_ASSIGN(const Decimal decimal, read_decimal(value));
+  TRY_ASSIGN(const Decimal decimal, read_decimal(value, kMaxDecimalDigits));
   const std::string unscaled = decimal.bytes();
   std::string out;
   append_long(out, std::ssize(unscaled));

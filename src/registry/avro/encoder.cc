@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 #include <limits>
@@ -21,6 +22,15 @@ Shape shape_of(const json::Value& value) {
   if (value.is_number()) return Shape::kNumber;
   if (value.is_string()) return Shape::kString;
   return value.is_array() ? Shape::kArray : Shape::kObject;
+}
+
+// The order in which a union's branches are tried. Those that may round a number come after those that cannot.
+enum class Fit { kNamed, kSameShape, kDouble, kFloat, kOtherShape };
+
+Fit fit_of(const Type& type, const json::Value& value) {
+  if (type.shape() != shape_of(value)) return Fit::kOtherShape;
+  if (type.kind == Kind::kDouble) return Fit::kDouble;
+  return type.kind == Kind::kFloat ? Fit::kFloat : Fit::kSameShape;
 }
 
 template <class Float>
@@ -186,22 +196,21 @@ class Encoder {
   struct Candidate {
     size_t branch;
     const json::Value* value;
-    bool likely;  // its error is worth reporting
+    Fit fit;
   };
 
-  // The branch that {"name": value} names, then the branches of the value's shape, then the others.
   // A default takes the first branch that fits.
   std::vector<Candidate> candidates(const Type& type, const json::Value& value) const {
     std::vector<Candidate> out;
     if (!in_default_ && value.is_object() && value.get_object().size() == 1) {
       const auto& only = *value.get_object().begin();
       if (const auto named = type.positions.find(std::string_view(only.key())); named != type.positions.end())
-        out.push_back({named->second, &only.value(), true});
+        out.push_back({named->second, &only.value(), Fit::kNamed});
     }
-    for (const bool likely : {true, false})
-      for (size_t branch = 0; branch < type.members.size(); ++branch)
-        if (likely == (!in_default_ && type.members[branch].type->shape() == shape_of(value)))
-          out.push_back({branch, &value, likely});
+    for (size_t branch = 0; branch < type.members.size(); ++branch)
+      out.push_back(
+          {branch, &value, in_default_ ? Fit::kOtherShape : fit_of(*type.members[branch].type, value)});
+    std::ranges::stable_sort(out, {}, &Candidate::fit);
     return out;
   }
 
@@ -214,7 +223,7 @@ class Encoder {
       Status status = write_at({}, *type.members[candidate.branch].type, *candidate.value);
       if (status) return {};
       TRY(traversal_.check_not_aborted());
-      if (candidate.likely && first_error.has_value()) first_error = std::move(status);
+      if (candidate.fit != Fit::kOtherShape && first_error.has_value()) first_error = std::move(status);
       out_.resize(start);
     }
     TRY(first_error);
