@@ -5,7 +5,6 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
-#include <re2/re2.h>
 
 #include <set>
 
@@ -17,9 +16,6 @@ namespace {
 
 constexpr size_t kMaxUriBytes = 512;
 constexpr size_t kMaxSubschemas = 50'000;
-constexpr size_t kMaxPatterns = 256;
-constexpr size_t kMaxPatternBytes = 4096;
-constexpr int64_t kMaxPatternMemory = 512 << 10;
 
 // Keywords whose value is a schema or an array of schemas, and those whose value is an object of schemas.
 constexpr std::string_view kSchemaKeywords[] = {"additionalItems",
@@ -72,18 +68,6 @@ std::string decode_fragment(std::string_view text) {
         text.size() > 2 && text[0] == '%' && absl::ascii_isxdigit(text[1]) && absl::ascii_isxdigit(text[2]);
     out += escape ? absl::HexStringToBytes({&text[1], 2})[0] : text[0];
     text.remove_prefix(escape ? 3 : 1);
-  }
-  return out;
-}
-
-// ECMAScript writes a code point as \uXXXX, and RE2 as \x{XXXX}.
-std::string to_re2_syntax(std::string_view pattern) {
-  std::string out;
-  while (!pattern.empty()) {
-    const bool code_point = pattern.starts_with("\\u");
-    const std::string_view part = pattern.substr(0, code_point ? 6 : pattern[0] == '\\' ? 2 : 1);
-    out += code_point ? fmt::format("\\x{{{}}}", part.substr(2)) : std::string(part);
-    pattern.remove_prefix(part.size());
   }
   return out;
 }
@@ -152,7 +136,6 @@ class Indexer {
       return invalid_request(fmt::format("it has more than {} subschemas", kMaxSubschemas));
     TRY(identify(place));
     if (text_of(*place.node, "$ref")) unresolved_.push_back(place);
-    if (const auto pattern = text_of(*place.node, "pattern")) TRY(add_pattern(*pattern));
     return index_children(place);
   }
 
@@ -164,22 +147,9 @@ class Indexer {
     }
     for (const std::string_view keyword : kSchemaMapKeywords) {
       for (const auto& member : members_of(json::find(place.node, keyword))) {
-        if (keyword == "patternProperties") TRY(add_pattern(member.key()));
         TRY(index(place.at(&member.value())));
       }
     }
-    return {};
-  }
-
-  Status add_pattern(std::string_view pattern) {
-    if (schema_.patterns.contains(pattern)) return {};
-    if (schema_.patterns.size() >= kMaxPatterns || pattern.size() > kMaxPatternBytes)
-      return invalid_request(
-          fmt::format("it may have {} patterns of {} bytes each", kMaxPatterns, kMaxPatternBytes));
-    RE2::Options options(RE2::Quiet);
-    options.set_max_mem(kMaxPatternMemory);
-    options.set_never_capture(true);
-    schema_.patterns[pattern] = std::make_shared<const RE2>(to_re2_syntax(pattern), options);
     return {};
   }
 

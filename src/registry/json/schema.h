@@ -1,4 +1,4 @@
-// Schema: the documents of a JSON Schema, with each $ref resolved and each pattern compiled.
+// Schema: the documents of a JSON Schema, with each $ref resolved.
 // A $ref resolves only within the given documents. Nothing is downloaded.
 #pragma once
 #include <deque>
@@ -8,10 +8,6 @@
 
 #include "base/json/json.h"
 #include "registry/codec/codec.h"
-
-namespace re2 {
-class RE2;
-}  // namespace re2
 
 namespace moldau::registry::json_schema {
 
@@ -23,7 +19,6 @@ struct Reference {
 struct Schema {
   std::deque<json::Value> documents;                   // the root first
   std::map<const json::Value*, Reference> references;  // by the object that has the $ref
-  std::map<std::string_view, std::shared_ptr<const re2::RE2>> patterns;
 };
 
 Result<std::unique_ptr<Schema>> parse_schema(const SchemaSource& source);

@@ -17,6 +17,21 @@ using json::Value;
 // A $ref or a branch is a level too.
 constexpr size_t kMaxValidationDepth = 4 * kMaxValueDepth;
 constexpr size_t kUnitsPerSubschema = 4;
+constexpr size_t kUnitsPerPattern = 2000;
+constexpr size_t kMaxPatternBytes = 4096;
+constexpr int64_t kMaxPatternMemory = 1 << 20;
+
+// ECMAScript writes a code point as \uXXXX, and RE2 as \x{XXXX}.
+std::string to_re2_syntax(std::string_view pattern) {
+  std::string out;
+  while (!pattern.empty()) {
+    const bool code_point = pattern.starts_with("\\u");
+    const std::string_view part = pattern.substr(0, code_point ? 6 : pattern[0] == '\\' ? 2 : 1);
+    out += code_point ? fmt::format("\\x{{{}}}", part.substr(2)) : std::string(part);
+    pattern.remove_prefix(part.size());
+  }
+  return out;
+}
 
 // A value, and which of its elements or members a subschema has evaluated.
 struct Instance {
@@ -110,11 +125,24 @@ class Validator {
     return count;
   }
 
-  Result<bool> matches(std::string_view pattern, std::string_view text) {
-    const RE2& regex = *schema_.patterns.at(pattern);
+  Status compile_pattern(std::string_view pattern) {
+    if (pattern.size() > kMaxPatternBytes)
+      return traversal_.abort(fmt::format("a pattern exceeds {} bytes", kMaxPatternBytes));
+    RE2::Options options(RE2::Quiet);
+    options.set_max_mem(kMaxPatternMemory);
+    options.set_never_capture(true);
+    const RE2& regex = patterns_.try_emplace(pattern, to_re2_syntax(pattern), options).first->second;
     if (!regex.ok())
       return traversal_.abort(
           fmt::format("RE2 cannot compile the pattern {}: {}", quote(pattern), quote(regex.error())));
+    return traversal_.spend(kUnitsPerPattern + 16 * pattern.size() +
+                            static_cast<size_t>(regex.ProgramSize()));
+  }
+
+  Result<bool> matches(std::string_view pattern, std::string_view text) {
+    TRY(traversal_.check_not_aborted());
+    if (!patterns_.contains(pattern)) TRY(compile_pattern(pattern));
+    const RE2& regex = patterns_.at(pattern);
     TRY(traversal_.spend_on_bytes(pattern.size() +
                                   text.size() * static_cast<size_t>(regex.ProgramSize()) / 4));
     return RE2::PartialMatch({text.data(), text.size()}, regex);
@@ -204,6 +232,7 @@ class Validator {
 
   const Schema& schema_;
   Traversal traversal_;
+  std::map<std::string_view, RE2> patterns_;  // not in the schema: a cached one would hold their memory
 };
 
 }  // namespace
