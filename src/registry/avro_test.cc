@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "registry/test_codecs.h"
+#include "registry/testdata/test_codecs.h"
 
 namespace moldau::registry {
 namespace {
@@ -80,6 +80,7 @@ TEST(Avro, UnionNamesItsBranchOnlyIfAmbiguous) {
   codec.expect_pair(R"({"map":{"int":1}})", "080206696e740200");
   EXPECT_EQ(codec.encode(R"({"string":"a"})"), "020261");
   EXPECT_EQ(codec.encode("0.5"), "060000003f");
+  EXPECT_EQ(avro_of(R"(["float","long"])").encode("1"), "0202");
   avro_of(R"(["string","float"])").expect_pair(R"({"float":"NaN"})", "020000c07f");
 }
 

@@ -1,4 +1,4 @@
-#include "registry/test_codecs.h"
+#include "registry/testdata/test_codecs.h"
 
 namespace moldau::registry {
 namespace {

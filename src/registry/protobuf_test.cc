@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "registry/protobuf/proto_files.h"
-#include "registry/test_codecs.h"
+#include "registry/testdata/test_codecs.h"
 
 namespace moldau::registry {
 namespace {
