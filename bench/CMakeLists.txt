@@ -1,5 +1,6 @@
-# The load generator and the floor server of bench.py. `ninja loadgen floor` builds them; nothing else does.
-add_library(moldau_bench STATIC EXCLUDE_FROM_ALL programs/batch.cc programs/latencies.cc programs/load_connection.cc programs/requests.cc programs/sockets.cc)
+# The load generator, the floor server and the call counter of bench.py. They are built only when named.
+add_library(moldau_bench STATIC EXCLUDE_FROM_ALL programs/batch.cc programs/latencies.cc programs/load_connection.cc
+            programs/requests.cc programs/sockets.cc)
 target_include_directories(moldau_bench PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(moldau_bench PUBLIC moldau_base ssl crypto)
 foreach(program loadgen floor)
@@ -9,3 +10,6 @@ foreach(program loadgen floor)
 endforeach()
 target_sources(loadgen PRIVATE programs/tail.cc)
 target_sources(floor PRIVATE programs/floor_file.cc)
+
+add_library(call_counter MODULE EXCLUDE_FROM_ALL programs/call_counter.cc)
+target_link_libraries(call_counter PRIVATE mimalloc)

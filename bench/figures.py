@@ -1,19 +1,23 @@
 """The figures, each with how it is measured. A figure's `measure` gives {subject: [one value a run]}."""
+import contextlib
 import dataclasses
 import json
 import os
 import pathlib
+import shutil
 import statistics
 import time
 from collections.abc import Callable
 
-from subjects import PROGRAMS, OtherLoad, call, new_broker, new_subject
+from subjects import PARTITIONS, PROGRAMS, OtherLoad, call, new_broker, new_subject
+from harness import released
 from harness.batches import batch
 from harness.client import Closed
 from harness.processes import run
 
 notes = []        # lines for below the table
 _other_cores = []
+_shared_kafka = []  # at most one subject
 
 
 def other_load():
@@ -46,7 +50,28 @@ class Figure:
     share_of_kafka: float | None = None  # Moldau's value by Kafka's
     group: str | None = None             # a name that selects several figures
     floors: float | None = None          # the most for Moldau's value by the floor's
-    above_kafka: bool = False            # more is better, and Moldau's value must exceed Kafka's
+    above_kafka: float | None = None     # more is better: Moldau's value by Kafka's must exceed this
+    at_least: float | None = None        # of Moldau's own value
+    shares_kafka: bool = False           # it uses single_nodes()
+
+
+Runs = dict[str, list[dict[str, float]]]  # by subject, the named values of each run
+
+
+class SharedRuns:
+    """One measurement for several figures."""
+
+    def __init__(self, measure: Callable[[Setting], Runs]) -> None:
+        self._measure, self._runs = measure, None
+
+    def of(self, key: str) -> Callable[[Setting], dict[str, list[float]]]:
+        """A figure's `measure`."""
+        def values(setting):
+            if self._runs is None:
+                self._runs = {}  # a failed measurement is not repeated
+                self._runs = self._measure(setting)
+            return {name: [run[key] for run in runs if key in run] for name, runs in self._runs.items()}
+        return values
 
 
 @dataclasses.dataclass
@@ -57,9 +82,11 @@ class Load:
     preload: list | None = None  # filled in first, then the measured one reads it
     least_secs: float = 0
     topic: dict | None = None    # configs of the topic
+    partitions: int = PARTITIONS
 
 
-def loadgen(port, topic, arguments, secs, warmup=1.0):
+def loadgen(port, topic, arguments, secs, warmup=None):
+    warmup = min(1, secs / 4) if warmup is None else warmup
     done = run([PROGRAMS / "loadgen", "--bootstrap", f"127.0.0.1:{port}", "--topic", topic, "--secs", secs, "--warmup", warmup,
                 *arguments], within=secs + warmup + 120, check=True)
     result = json.loads(done.stdout)
@@ -69,7 +96,7 @@ def loadgen(port, topic, arguments, secs, warmup=1.0):
 
 def _measured(subject, load, secs):
     """One run: (result, CPU seconds of the server)."""
-    topic = subject.fresh_topic(load.topic)
+    topic = subject.fresh_topic(load.topic, load.partitions)
     if load.preload:
         loadgen(subject.port, topic, load.preload, secs / 2)
     return with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs))
@@ -91,25 +118,48 @@ def resources():
     return t.children_user + t.children_system + t.user + t.system
 
 
+@contextlib.contextmanager
+def single_nodes(setting, names):
+    """A running subject for each name. Kafka's node serves consecutive figures, which only makes its JVM warmer."""
+    properties = {"group.initial.rebalance.delay.ms": "0"}
+    with contextlib.ExitStack() as stack:
+        def started(name):
+            if name == "kafka":
+                if not _shared_kafka:
+                    deletes_soon = {"log.initial.task.delay.ms": "1000"}  # otherwise it keeps deleted topics for its first 30 s
+                    _shared_kafka.append(new_subject(name, setting.folder.with_name("shared-kafka"), properties | deletes_soon).start())
+                stack.callback(_shared_kafka[0].drop_topic)
+                return _shared_kafka[0]
+            subject = new_subject(name, setting.folder / name, properties)
+            stack.callback(subject.stop)
+            if name == "moldau":
+                subject.broker.formatted = False  # so that it chooses the newest feature levels
+            return subject.start()
+        yield [started(name) for name in names]
+
+
+def stop_shared_kafka():
+    if _shared_kafka:
+        subject = _shared_kafka.pop()
+        subject.stop()
+        shutil.rmtree(subject.broker.folder)
+
+
 def _alternating(setting, load, values):
-    """Starts all, warms Kafka, then runs them in turn. `values(result, cpu)` gives a tuple of figures."""
+    """Starts all, warms Kafka, then runs them in turn. `values(result, cpu)` gives a run's values."""
     secs = max(setting.options.secs, load.least_secs)
     names = setting.brokers() if load.topic else setting.subjects  # the floor knows no configs
-    subjects = [new_subject(name, setting.folder / name).start() for name in names]
-    out = {s.name: [] for s in subjects}
-    try:
+    out = {name: [] for name in names}
+    with single_nodes(setting, names) as subjects:
         for subject in subjects:
             if subject.name == "kafka":
-                topic = subject.fresh_topic(load.topic)
+                topic = subject.fresh_topic(load.topic, load.partitions)
                 if load.preload:
                     loadgen(subject.port, topic, load.preload, secs / 2)
                 loadgen(subject.port, topic, load.arguments, setting.options.warmup)
         for _ in range(setting.options.runs):
             for subject in subjects:
                 out[subject.name].append(values(*_measured(subject, load, secs)))
-    finally:
-        for subject in subjects:
-            subject.stop()
     return out
 
 
@@ -133,58 +183,51 @@ SMALL = ["--mode", "produce", "--conns", 8, "--depth", 16, "--batch-records", 1,
 OPEN = ["--mode", "produce", "--conns", 4, "--depth", 1000, "--batch-records", 1, "--record-bytes", 1024, "--acks", -1, "--rate", 2000]
 FETCH = ["--mode", "fetch", "--conns", 4, "--max-bytes", 1 << 20]
 
-_fetch_runs = {}
 
-
+@SharedRuns
 def _fetch(setting):
-    """One measurement for two figures."""
-    if not _fetch_runs:
-        _fetch_runs.update(_alternating(setting, Load(FETCH, gigabytes, preload=LARGE), lambda result, cpu: (
-            cpu / gigabytes(result), result["mb_per_s"])))
-    return _fetch_runs
+    return _alternating(setting, Load(FETCH, gigabytes, preload=LARGE), lambda result, cpu: {
+        "cpu": cpu / gigabytes(result), "rate": result["mb_per_s"]})
 
 
-def _fetch_cpu(setting):
-    return {name: [r[0] for r in runs] for name, runs in _fetch(setting).items()}
-
-
-def _fetch_rate(setting):
-    return {name: [r[1] for r in runs] for name, runs in _fetch(setting).items()}
-
-
-_open_loop_runs = {}
-
-
+@SharedRuns
 def _open_loop(setting):
-    """One measurement for two figures: the p99.9 needs 150,000 samples, which take 75 s."""
+    """The p99.9 needs 150,000 samples, which take 75 s."""
     load = Load(OPEN, millions, least_secs=75.5 if setting.wants("open") else 0)
-    if not _open_loop_runs:
-        _open_loop_runs.update(_alternating(setting, load, lambda result, cpu: (
-            result["p999_ms"], cpu / millions(result), result["samples"])))
-        least = min(sample[2] for runs in _open_loop_runs.values() for sample in runs)
-        notes.append(f"Open loop: {least:,} samples a run at least.")
-    return _open_loop_runs
+    out = _alternating(setting, load, lambda result, cpu: {**result, "cpu": cpu / millions(result)})
+    notes.append(f"Open loop: {min(run['samples'] for runs in out.values() for run in runs):,} samples a run at least.")
+    return out
 
 
-def _open_p999(setting):
-    return {name: [r[0] for r in runs] for name, runs in _open_loop(setting).items()}
+STARTS_PER_RUN = 9  # of Moldau, whose start is short enough for one slow sync to decide it
 
 
-def _open_cpu(setting):
-    return {name: [r[1] for r in runs] for name, runs in _open_loop(setting).items()}
+def _start_ms(name, folder, program=None):
+    """From an empty directory and no process to the first acknowledged produce, with formatting and a topic's creation."""
+    broker = new_broker(name, folder)
+    if program:
+        broker.program = program
+    started = time.monotonic()
+    broker.launch()
+    try:
+        _produce_one(broker)
+        return (time.monotonic() - started) * 1000
+    finally:
+        broker.kill9()
 
 
+def _first_produce_run(name, folder):
+    if name == "kafka":
+        return {"ms": _start_ms(name, folder)}
+    pairs = [(_start_ms(name, folder / f"now-{n}"), _start_ms(name, folder / f"released-{n}", released.program()))
+             for n in range(STARTS_PER_RUN)]
+    now, then = map(statistics.median, zip(*pairs))
+    return {"ms": now, "released": then, "ratio": now / then}
+
+
+@SharedRuns
 def _first_produce(setting):
-    """From an empty directory and no process to the first acknowledged produce, a topic's creation included."""
-    out = {name: [] for name in setting.brokers()}
-    for n in range(setting.options.runs):
-        for name in setting.brokers():
-            broker = new_broker(name, setting.folder / f"{name}-{n}")
-            started = time.monotonic()
-            broker.launch()
-            _produce_one(broker)
-            out[name].append((time.monotonic() - started) * 1000)
-            broker.kill9()
+    out = {name: [_first_produce_run(name, setting.folder / f"{name}-{n}") for n in range(setting.options.runs)] for name in setting.brokers()}
     notes.append(f"One fdatasync of 4 KiB took {fsync_ms(setting.folder):.2f} ms (median of 100).")
     return out
 
@@ -233,18 +276,23 @@ def _idle_memory(setting):
 
 def _recompression(codec):
     return Figure(f"recompress-{codec}", f"produce uncompressed text into compression.type={codec}, 4 × 8 in flight, 16 × 1 KiB: CPU", "s/GB",
-                  _cpu_per(Load([*LARGE, "--text", 1], gigabytes, topic={"compression.type": codec})), share_of_kafka=0.7)
+                  _cpu_per(Load([*LARGE, "--text", 1], gigabytes, topic={"compression.type": codec})), share_of_kafka=0.7, shares_kafka=True)
 
 
 FIGURES = [
-    Figure("first", "empty directory to the first acknowledged produce", "ms", _first_produce, at_most=100),
+    Figure("first", "empty directory to the first acknowledged produce", "ms", _first_produce.of("ms"), at_most=100),
+    Figure("first-released", f"the same for the first release, {released.COMMIT}", "ms", _first_produce.of("released"), group="first"),
+    Figure("first-ratio", "the same for this build", "times the first release", _first_produce.of("ratio"), at_most=1, group="first"),
     Figure("memory", "resident memory, idle", "MB", _idle_memory, at_most=20),
-    Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)), share_of_kafka=1 / 4),
+    Figure("produce", "produce, 4 × 8 in flight, 16 × 1 KiB, acks=-1: CPU", "s/GB", _cpu_per(Load(LARGE, gigabytes)),
+           share_of_kafka=1 / 4, shares_kafka=True),
     Figure("small", "produce, 8 × 16 in flight, one record of 100 bytes: CPU", "s/million", _cpu_per(Load(SMALL, millions)),
-           share_of_kafka=1 / 12, floors=2),
-    Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _fetch_cpu, share_of_kafka=0.65, floors=1.3),
-    Figure("fetch-rate", "the same: throughput", "MB/s", _fetch_rate, above_kafka=True, group="fetch"),
-    Figure("open", "open loop, 2,000 requests/s of 1 KiB, acks=-1: p99.9", "ms", _open_p999, share_of_kafka=0.6),
-    Figure("open-cpu", "open loop, 2,000 requests/s of 1 KiB, acks=-1: CPU", "s/million", _open_cpu, share_of_kafka=1 / 3, floors=1.3),
+           share_of_kafka=1 / 12, floors=2, shares_kafka=True),
+    Figure("fetch", "fetch of the same data, 4 connections: CPU", "s/GB", _fetch.of("cpu"), share_of_kafka=0.65, floors=1.25, shares_kafka=True),
+    Figure("fetch-rate", "the same: throughput", "MB/s", _fetch.of("rate"), above_kafka=1, group="fetch", shares_kafka=True),
+    Figure("open", "open loop, 2,000 requests/s of 1 KiB, acks=-1: p99.9", "ms", _open_loop.of("p999_ms"), share_of_kafka=0.6, shares_kafka=True),
+    Figure("open-cpu", "open loop, 2,000 requests/s of 1 KiB, acks=-1: CPU", "s/million", _open_loop.of("cpu"),
+           share_of_kafka=1 / 3, floors=1.25, shares_kafka=True),
+    Figure("open-p99", "the same: p99", "ms", _open_loop.of("p99_ms"), group="open-cpu", shares_kafka=True),
     *(_recompression(codec) for codec in ("gzip", "snappy", "lz4", "zstd")),
 ]

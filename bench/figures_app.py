@@ -85,7 +85,7 @@ def figures_of(nodes: int, client: Client) -> Iterator[Figure]:
     name = figure_name(nodes, client)
     where = "one node" if nodes == 1 else "three nodes, RF 3"
     yield Figure(name, f"{where}: 100 partitions, 5,000 keyed records/s, two consumers, {client.title}: CPU", "µs/record",
-                 functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.25 if nodes == 1 else 0.4)
+                 functools.partial(measure, nodes, client, "cpu"), share_of_kafka=0.18 if nodes == 1 else 0.33)
     yield Figure(f"{name}-p99", "the same: produce to consume, p99", "ms", functools.partial(measure, nodes, client, "p99"), group=name)
     yield Figure(f"{name}-memory", "the same: resident memory of the largest node", "MB", functools.partial(measure, nodes, client, "memory"),
                  at_most=60, group=name)

@@ -7,9 +7,9 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT / "tests"))
-from harness.broker import KafkaBroker, MoldauBroker  # noqa: E402
+from harness.broker import MOLDAU, KafkaBroker, MoldauBroker  # noqa: E402
 from harness.client import call  # noqa: E402
-from harness.processes import Process, free_port  # noqa: E402
+from harness.processes import Process, free_port, run  # noqa: E402
 from harness.waiting import wait_until  # noqa: E402
 from kafka import kafka  # noqa: E402
 
@@ -18,6 +18,21 @@ PROGRAMS = ROOT / "build" / "release" / "bench"
 PARTITIONS = 4
 # Deleted topics' files go at once: the next run must not write beside their removal.
 PROPERTIES = {"log.segment.delete.delay.ms": "100"}
+
+
+def measured_program():
+    """Which Moldau is measured. Only the build folder of a program shows how it was optimised."""
+    path = MOLDAU.resolve()
+    cache = path.with_name("CMakeCache.txt")
+    if path == ROOT / "build" / "moldau":
+        build = "release build, without LTO and PGO"
+    elif not cache.exists():
+        build = "unknown build"
+    elif "MOLDAU_PROFILE:STRING=use" in cache.read_text():
+        build = "built with LTO and PGO"
+    else:
+        build = f"{path.parent.name} build, without LTO and PGO"
+    return {"path": str(path), "version": ", ".join(run([path, "version", "--verbose"]).stdout.splitlines()), "build": build}
 
 
 def cpu_seconds(process):
@@ -59,13 +74,13 @@ class BrokerSubject:
         """Of each node, as for a cluster."""
         return [self.process.resident_bytes()]
 
-    def fresh_topic(self, configs=None):
+    def fresh_topic(self, configs=None, partitions=PARTITIONS):
         """A new topic in the place of the last one."""
         if self._topics:
             self.drop_topic()
         self._topics += 1
         name = f"bench-{self._topics}"
-        self.create(name, configs=configs)
+        self.create(name, partitions, configs)
         return name
 
     def create(self, name, partitions=PARTITIONS, configs=None):
@@ -115,7 +130,7 @@ class FloorSubject:
     def cpu_seconds(self):
         return cpu_seconds(self.process)
 
-    def fresh_topic(self, configs=None):
+    def fresh_topic(self, configs=None, partitions=PARTITIONS):
         return "any"
 
     def drop_topic(self):
