@@ -54,6 +54,156 @@ paths:
       responses:
         "200": {description: The counters, content: {application/json: {schema: {$ref: "#/components/schemas/Traffic"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /traffic/history:
+    get:
+      operationId: getTrafficHistory
+      summary: The cluster's rates per second and produce latency in the last hour, every 10 s, the oldest first.
+      responses:
+        "200": {description: The points, content: {application/json: {schema: {$ref: "#/components/schemas/TrafficHistory"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /group/history:
+    get:
+      operationId: getLagHistory
+      summary: A group's lag in the topics that the user may describe, each minute of the last hour, the oldest first.
+      parameters:
+        - {$ref: "#/components/parameters/group"}
+      responses:
+        "200": {description: The points, content: {application/json: {schema: {$ref: "#/components/schemas/LagHistory"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /brokers/{broker}:
+    parameters: [{$ref: "#/components/parameters/broker"}]
+    get:
+      operationId: getBroker
+      summary: A registered broker.
+      responses:
+        "200": {description: The broker, content: {application/json: {schema: {$ref: "#/components/schemas/Broker"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /brokers/{broker}/disks:
+    parameters: [{$ref: "#/components/parameters/broker"}]
+    get:
+      operationId: listDisks
+      summary: The broker's log directories. The counts cover all topics.
+      responses:
+        "200": {description: The directories, content: {application/json: {schema: {$ref: "#/components/schemas/DiskList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /brokers/{broker}/clients:
+    parameters: [{$ref: "#/components/parameters/broker"}]
+    get:
+      operationId: listClients
+      summary: The broker's 1,000 busiest clients, by bytes. Rates are per second, over the last 5 to 10 s.
+      responses:
+        "200": {description: The clients, content: {application/json: {schema: {$ref: "#/components/schemas/ClientList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /brokers/{broker}/configs:
+    parameters: [{$ref: "#/components/parameters/broker"}]
+    get:
+      operationId: getBrokerConfigs
+      summary: The broker's configuration, by key.
+      responses:
+        "200": {description: The configuration, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    patch:
+      operationId: alterBrokerConfigs
+      summary: Set or delete this broker's dynamic keys.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /brokers/{broker}/decommission:
+    parameters: [{$ref: "#/components/parameters/broker"}]
+    get:
+      operationId: getDecommission
+      summary: The next step of decommissioning the broker. Changes nothing.
+      responses:
+        "200": {description: The step, content: {application/json: {schema: {$ref: "#/components/schemas/Decommission"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: advanceDecommission
+      summary: Perform a step. It is refused unless it is the next one.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/DecommissionStep"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /users:
+    get:
+      operationId: listUsers
+      summary: The users that have SCRAM credentials, by name.
+      responses:
+        "200": {description: The users, content: {application/json: {schema: {$ref: "#/components/schemas/UserList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /user:
+    put:
+      operationId: setUser
+      summary: Create a user or change its password, for both SCRAM mechanisms.
+      x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/user"}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Password"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      operationId: deleteUser
+      summary: Delete a user's credentials. Its ACLs, quotas and tokens stay.
+      x-restricted: true
+      parameters:
+        - {$ref: "#/components/parameters/user"}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /acls:
+    get:
+      operationId: listAcls
+      summary: One page of the ACLs, by principal.
+      parameters:
+        - {$ref: "#/components/parameters/from"}
+        - {$ref: "#/components/parameters/limit"}
+        - {name: search, in: query, description: A part of the principal or of the resource's name., schema: {type: string}}
+      responses:
+        "200": {description: The ACLs, content: {application/json: {schema: {$ref: "#/components/schemas/AclList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    post:
+      operationId: createAcls
+      summary: Create ACLs. If only some fail, they are in `warnings`.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AclChanges"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /acls/delete:
+    post:
+      operationId: deleteAcls
+      summary: Delete exactly these ACLs.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AclChanges"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
+  /acls/check:
+    post:
+      operationId: checkAccess
+      summary: Whether a broker's authorizer allows an operation, and why. Changes nothing.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Access"}}}}
+      responses:
+        "200": {description: The decision, content: {application/json: {schema: {$ref: "#/components/schemas/Decision"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /quotas:
+    get:
+      operationId: listQuotas
+      summary: All client quotas.
+      responses:
+        "200": {description: The quotas, content: {application/json: {schema: {$ref: "#/components/schemas/QuotaList"}}}}
+        default: {$ref: "#/components/responses/Error"}
+    patch:
+      operationId: alterQuotas
+      summary: Set quotas of one entity. A null value deletes one.
+      x-restricted: true
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Quota"}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Error"}
   /topics:
     get:
       operationId: listTopics
@@ -298,6 +448,8 @@ components:
   parameters:
     topic: {name: topic, in: path, required: true, schema: {type: string}}
     group: {name: id, in: query, required: true, description: The group id., schema: {type: string}}
+    broker: {name: broker, in: path, required: true, schema: {type: integer, minimum: 0}}
+    user: {name: name, in: query, required: true, description: The user's name., schema: {type: string}}
     from: {name: from, in: query, description: How many to skip., schema: {type: integer, minimum: 0, default: 0}}
     limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
   responses:
@@ -360,7 +512,7 @@ components:
         fenced: {type: boolean}
     Cluster:
       type: object
-      required: [cluster_id, brokers, topics, partitions, quorum, warnings]
+      required: [cluster_id, brokers, topics, partitions, hides_topics, quorum, warnings]
       properties:
         cluster_id: {type: string}
         brokers:
@@ -386,6 +538,7 @@ components:
                         free_bytes: {type: integer}
         topics: {type: integer, description: Without internal topics.}
         partitions: {type: integer, description: With those of internal topics.}
+        hides_topics: {type: boolean, description: The counts leave out topics that the user may not describe.}
         quorum: {oneOf: [{$ref: "#/components/schemas/Quorum"}, {type: "null"}]}
         warnings: {$ref: "#/components/schemas/Warnings"}
     Quorum:
@@ -463,6 +616,170 @@ components:
                     up_to_us: {type: integer}
                     count: {type: integer, description: In this bucket alone.}
         warnings: {$ref: "#/components/schemas/Warnings"}
+
+    TrafficHistory:
+      type: object
+      required: [points, warnings]
+      properties:
+        points:
+          type: array
+          items:
+            type: object
+            required: [age_ms, records_in, bytes_in, bytes_out, p50_ms, p99_ms]
+            properties:
+              age_ms: {type: integer}
+              records_in: {type: number}
+              bytes_in: {type: number}
+              bytes_out: {type: number}
+              p50_ms: {type: [number, "null"]}
+              p99_ms: {type: [number, "null"]}
+        warnings: {$ref: "#/components/schemas/Warnings"}
+    LagHistory:
+      type: object
+      required: [points]
+      properties:
+        points:
+          type: array
+          items:
+            type: object
+            required: [age_ms, lag]
+            properties:
+              age_ms: {type: integer}
+              lag: {type: [number, "null"], description: "Accurate to 7 digits. Null if a leader did not respond."}
+    DiskList:
+      type: object
+      required: [disks]
+      properties:
+        disks:
+          type: array
+          items:
+            type: object
+            required: [path, online, cordoned, replicas, log_bytes, total_bytes, free_bytes]
+            properties:
+              path: {type: string}
+              online: {type: boolean}
+              cordoned: {type: boolean}
+              replicas: {type: [integer, "null"]}
+              log_bytes: {type: [integer, "null"]}
+              total_bytes: {type: [integer, "null"]}
+              free_bytes: {type: [integer, "null"]}
+    ClientList:
+      type: object
+      required: [total, clients]
+      properties:
+        total: {type: integer}
+        clients:
+          type: array
+          items:
+            type: object
+            required: [client_id, user, host, listener, software, version, connections, age_ms, request_rate, bytes_in_rate, bytes_out_rate]
+            properties:
+              client_id: {type: string}
+              user: {type: string}
+              host: {type: string}
+              listener: {type: string}
+              software: {type: string}
+              version: {type: string}
+              connections: {type: integer}
+              age_ms: {type: integer, description: "Of the oldest connection."}
+              request_rate: {type: number}
+              bytes_in_rate: {type: number}
+              bytes_out_rate: {type: number}
+    Decommission:
+      type: object
+      required: [step, to_move, moving, stopped_destination, voter]
+      properties:
+        step: {type: string, enum: [move, await_moves, await_stop, unregister, finished]}
+        to_move: {type: integer, description: "Replicas whose move has not started."}
+        moving: {type: integer}
+        stopped_destination: {type: [integer, "null"], description: "A move waits for this broker."}
+        voter: {type: boolean}
+    DecommissionStep:
+      type: object
+      required: [step]
+      properties:
+        step: {type: string, enum: [move, unregister]}
+        throttle: {type: integer, description: "For move, in bytes per second. It stays until it is removed."}
+    UserList:
+      type: object
+      required: [users]
+      properties:
+        users:
+          type: array
+          items:
+            type: object
+            required: [name, credentials]
+            properties:
+              name: {type: string}
+              credentials:
+                type: array
+                items:
+                  type: object
+                  required: [mechanism, iterations]
+                  properties:
+                    mechanism: {type: string}
+                    iterations: {type: integer}
+    Password:
+      type: object
+      required: [password]
+      properties:
+        password: {type: string}
+        iterations: {type: integer, minimum: 4096, maximum: 16384, default: 4096}
+    Access:
+      type: object
+      required: [principal, host, operation, resource_type, resource_name]
+      properties:
+        principal: {type: string, description: "As in User:alice."}
+        host: {type: string, description: "An IP address. If it is empty, only ACLs for all hosts apply."}
+        operation: {type: string, description: "Such as READ or DESCRIBE_CONFIGS."}
+        resource_type: {type: string, description: "Such as TOPIC or TRANSACTIONAL_ID."}
+        resource_name: {type: string, description: "That of the cluster is kafka-cluster."}
+    Acl:
+      type: object
+      required: [principal, host, operation, resource_type, resource_name, pattern_type, permission]
+      properties:
+        principal: {type: string, description: "As in User:alice."}
+        host: {type: string}
+        operation: {type: string, description: "Such as READ or DESCRIBE_CONFIGS."}
+        resource_type: {type: string, description: "Such as TOPIC or TRANSACTIONAL_ID."}
+        resource_name: {type: string, description: "That of the cluster is kafka-cluster."}
+        pattern_type: {type: string, description: "LITERAL or PREFIXED."}
+        permission: {type: string, description: "ALLOW or DENY."}
+    AclList:
+      type: object
+      required: [total, acls]
+      properties:
+        total: {type: integer}
+        acls: {type: array, items: {$ref: "#/components/schemas/Acl"}}
+    AclChanges:
+      type: object
+      required: [acls]
+      properties:
+        acls: {type: array, minItems: 1, maxItems: 1000, items: {$ref: "#/components/schemas/Acl"}}
+    Decision:
+      type: object
+      required: [allowed, reason, acls, broker]
+      properties:
+        allowed: {type: boolean}
+        reason: {type: string, enum: [super_user, allow_acl, deny_acl, no_allow_acl, no_acls]}
+        acls: {type: array, description: Those that decide., items: {$ref: "#/components/schemas/Acl"}}
+        broker: {type: integer}
+    Quota:
+      type: object
+      required: [entity, values]
+      properties:
+        entity:
+          type: object
+          properties:
+            user: {type: [string, "null"], description: "Null is the default."}
+            client-id: {type: [string, "null"], description: "Null is the default."}
+            ip: {type: [string, "null"], description: "Null is the default."}
+        values: {type: object, additionalProperties: {type: [number, "null"]}}
+    QuotaList:
+      type: object
+      required: [quotas]
+      properties:
+        quotas: {type: array, items: {$ref: "#/components/schemas/Quota"}}
 
     TopicList:
       type: object
