@@ -1,12 +1,12 @@
 import type { VNode } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import { time, UNKNOWN } from "../lib/format";
 import { watchTheme } from "./theme";
 
 const HEIGHT = 140;
 const MIN_SPAN_S = 30;
-const MAX_SPAN_MS = 15 * 60_000;
+const MAX_SPAN_MS = 60 * 60_000;
 
 export interface Sample {
   atMs: number;
@@ -17,6 +17,21 @@ export interface Sample {
 /** Adds a sample, and drops those that are too old for a plot. */
 export function withSample<T extends { atMs: number }>(samples: T[], sample: T): T[] {
   return [...samples.filter(({ atMs }) => atMs > sample.atMs - MAX_SPAN_MS && atMs < sample.atMs), sample];
+}
+
+/** The points that the nodes have kept, followed by the samples that the page has taken. `convert` must not change. */
+export function useHistory<Point extends { age_ms: number }, T extends { atMs: number }>(
+  points: Point[] | undefined,
+  convert: (point: Point, atMs: number) => T,
+  live: T[],
+): T[] {
+  const past = useMemo(() => {
+    const now = Date.now();
+    return points?.map((point) => convert(point, now - point.age_ms)) ?? [];
+  }, [points, convert]);
+  const from = Date.now() - MAX_SPAN_MS;
+  const until = live[0]?.atMs ?? Infinity;
+  return [...past.filter(({ atMs }) => atMs > from && atMs < until), ...live];
 }
 
 interface PlotProps {
@@ -61,7 +76,7 @@ function options(
         size: 26,
         space: 80,
         grid: { show: false },
-        values: (_, at) => at.map((s) => time(s * 1000).slice(11, 19)),
+        values: (_, at) => at.map((s) => time(s * 1000).slice(11, at.some((tick) => tick % 60) ? 19 : 16)),
       },
       {
         ...axis,

@@ -1,23 +1,16 @@
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
 import type { Api } from "../../api/types";
 import { usePoll } from "../../api/use_poll";
 import { href, links, queryText } from "../../lib/address";
-import { compact, integer, time, UNKNOWN } from "../../lib/format";
+import { integer, time, UNKNOWN } from "../../lib/format";
 import { DialogButton, useDialog } from "../../parts/dialog";
 import { Card, Facts, Name, PageHeader, TopicLink } from "../../parts/layout";
-import { Plot, type Sample, withSample } from "../../parts/plot";
 import { Empty, Loaded } from "../../parts/states";
 import { type Column, PagedTable, partitionKey, Table } from "../../parts/table";
 import { DeleteGroup } from "./delete";
+import { LagPlot } from "./lag_plot";
 import { Assignment, GroupState, offsetTitle } from "./parts";
 import { ResetOffsets, type ResetScope } from "./reset";
-
-function LagPlot({ group }: { group: Api["Group"] }): VNode {
-  const [samples, setSamples] = useState<Sample[]>([]);
-  useEffect(() => setSamples((all) => withSample(all, { atMs: Date.now(), values: [group.lag] })), [group]);
-  return <Plot series={["Records behind"]} format={compact} samples={samples} />;
-}
 
 type Member = Api["Group"]["members"][number];
 
