@@ -7,6 +7,8 @@ import type { Api } from "./api/types";
 import { usePoll } from "./api/use_poll";
 import { type Address, href } from "./lib/address";
 import { useAddress } from "./lib/use_address";
+import { BrokerPage } from "./pages/brokers/broker";
+import { BrokersPage } from "./pages/brokers/brokers";
 import { ControllerPage } from "./pages/controller/controller";
 import { GroupPage } from "./pages/groups/group";
 import { GroupsPage } from "./pages/groups/groups";
@@ -23,6 +25,7 @@ const SECTIONS = [
   { label: "Topics", paths: ["topics"] },
   { label: "Groups", paths: ["groups", "group"] },
   { label: "Transactions", paths: ["transactions"] },
+  { label: "Brokers", paths: ["brokers"] },
   { label: "Controller", paths: ["controller"] },
 ];
 const SIZE_INTERVAL_MS = 60_000;
@@ -36,6 +39,8 @@ function Page({ address }: { address: Address }): VNode {
   if (section === "groups") return <GroupsPage address={address} />;
   if (section === "group" && group !== null) return <GroupPage key={group} id={group} />;
   if (section === "transactions") return <TransactionsPage />;
+  if (section === "brokers" && name !== undefined) return <BrokerPage key={name} id={name} address={address} />;
+  if (section === "brokers") return <BrokersPage />;
   if (section === "controller") return <ControllerPage address={address} />;
   return (
     <>
@@ -55,7 +60,7 @@ export function Shell({ session, onLogOut }: { session: Api["Session"]; onLogOut
   const state = useMemo(() => ({ restriction: session.restriction, paceMs }), [session.restriction, paceMs]);
 
   // After a link to another page, the keyboard and screen readers go on at its start. Tabs of one page keep the focus.
-  const page = address.path.slice(0, address.path[0] === "topics" ? 2 : 1).join("/");
+  const page = address.path.slice(0, ["topics", "brokers"].includes(address.path[0] ?? "") ? 2 : 1).join("/");
   const shownPage = useRef(page);
   useLayoutEffect(() => {
     if (shownPage.current === page) return;

@@ -44,6 +44,10 @@ export function time(ms: number): string {
   return local.toISOString().replace("T", " ").replace("Z", "");
 }
 
+export function hostAndPort({ host, port }: { host: string; port: number }): string {
+  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
 /** Broker ids. A negative id is a placeholder. */
 export function brokerList(ids: number[]): string {
   return ids.length ? ids.map((id) => (id < 0 ? "placeholder" : id)).join(", ") : "none";

@@ -1,30 +1,37 @@
 import type { VNode } from "preact";
 import type { Api } from "../../api/types";
-import { bytes, counted, duration, integer, UNKNOWN } from "../../lib/format";
+import { links } from "../../lib/address";
+import { bytes, counted, duration, hostAndPort, integer, UNKNOWN } from "../../lib/format";
 import { Name } from "../../parts/layout";
 import { Badge, Empty } from "../../parts/states";
 import { PagedTable } from "../../parts/table";
 
 const SILENT_MS = 3000; // a follower fetches twice a second
-const LOW_SPACE = 0.1; // of the disk, as in the alert MoldauDiskSpaceLow
+export const LOW_SPACE = 0.1; // of the disk, as in the alert MoldauDiskSpaceLow
 
 type Broker = Api["Cluster"]["brokers"][number];
 
-function BrokerTile(props: { broker: Broker; isController: boolean; confirmed: boolean }): VNode {
+function BrokerTile(props: { broker: Broker; isController: boolean; hidesTopics: boolean; confirmed: boolean }): VNode {
   const { broker, isController, confirmed } = props;
   const running = confirmed ? <Badge tone="good">Active</Badge> : <Badge>Unknown</Badge>;
   return (
     <li class={broker.fenced ? "broker fenced" : "broker"}>
       <div class="broker-name">
-        <strong>Broker {broker.id}</strong>
+        <a href={links.broker(broker.id)}>
+          <strong>Broker {broker.id}</strong>
+        </a>
         {broker.fenced ? <Badge tone="bad">Fenced</Badge> : running}
       </div>
       <div class="muted">
-        <Name text={broker.host.includes(":") ? `[${broker.host}]:${broker.port}` : `${broker.host}:${broker.port}`} />
+        <Name text={hostAndPort(broker)} />
       </div>
-      <div>
-        {counted(broker.replicas, "replica")}, leads {integer(broker.leaders)}
-      </div>
+      {props.hidesTopics ? (
+        broker.replicas > 0 && <div>{counted(broker.replicas, "replica")} of your topics</div>
+      ) : (
+        <div>
+          {counted(broker.replicas, "replica")}, leads {integer(broker.leaders)}
+        </div>
+      )}
       {broker.log_dirs.map((dir) => (
         <div key={dir.path} title={dir.path}>
           {bytes(dir.free_bytes)} free of {bytes(dir.total_bytes)}{" "}
@@ -57,6 +64,7 @@ export function Brokers({ cluster, confirmed }: { cluster: Api["Cluster"]; confi
                 <BrokerTile
                   key={broker.id}
                   broker={broker}
+                  hidesTopics={cluster.hides_topics}
                   isController={confirmed && broker.id === cluster.quorum?.leader}
                   confirmed={confirmed}
                 />

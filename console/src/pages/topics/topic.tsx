@@ -2,12 +2,12 @@ import type { VNode } from "preact";
 import { topicPath } from "../../api/client";
 import { usePoll } from "../../api/use_poll";
 import { type Address, href, links } from "../../lib/address";
+import { Configs } from "../../parts/configs";
 import { DialogButton } from "../../parts/dialog";
 import { PageHeader, Tabs } from "../../parts/layout";
 import { Failure } from "../../parts/states";
 import { GroupList } from "../groups/groups";
 import { Records } from "../records/records";
-import { Configs } from "./configs";
 import { DeleteTopic } from "./dialogs";
 import { Partitions } from "./partitions";
 
@@ -45,7 +45,9 @@ export function TopicPage({ topic, address }: { topic: string; address: Address 
       {tab === undefined && <Partitions topic={topic} address={address} />}
       {tab === "records" && <Records topic={topic} address={address} />}
       {tab === "consumers" && <GroupList topic={topic} address={address} />}
-      {tab === "configuration" && <Configs topic={topic} address={address} />}
+      {tab === "configuration" && (
+        <Configs owner={{ kind: "topic", name: topic, path: topicPath(topic, "/configs") }} address={address} />
+      )}
     </>
   );
 }

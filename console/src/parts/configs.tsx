@@ -1,24 +1,32 @@
-// A topic's configuration, with the source of each value.
+// The configuration of a topic or a broker, with the source of each value.
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { call, topicPath } from "../../api/client";
-import type { Api } from "../../api/types";
-import { usePoll } from "../../api/use_poll";
-import { type Address, parseInteger } from "../../lib/address";
-import { bytes, duration } from "../../lib/format";
-import { changeQuery } from "../../lib/use_address";
-import { Dialog, useDialog } from "../../parts/dialog";
-import { Checkbox, Search, TextField } from "../../parts/fields";
-import { Name } from "../../parts/layout";
-import { Badge, Empty, Loaded } from "../../parts/states";
-import { type Column, Table } from "../../parts/table";
+import { call } from "../api/client";
+import type { Api } from "../api/types";
+import { usePoll } from "../api/use_poll";
+import { type Address, parseInteger } from "../lib/address";
+import { bytes, duration } from "../lib/format";
+import { changeQuery } from "../lib/use_address";
+import { Dialog, useDialog } from "./dialog";
+import { Checkbox, Search, TextField } from "./fields";
+import { Name } from "./layout";
+import { Badge, Empty, Loaded } from "./states";
+import { type Column, Table } from "./table";
 
 type Config = Api["ConfigList"]["configs"][number];
 
+interface Owner {
+  kind: "topic" | "broker";
+  name: string;
+  /** Of its configuration in the API. */
+  path: string;
+}
+
 const INTERVAL_MS = 10_000;
-const TOPIC_SOURCE = "DYNAMIC_TOPIC_CONFIG";
+const OWN_SOURCES = { topic: "DYNAMIC_TOPIC_CONFIG", broker: "DYNAMIC_BROKER_CONFIG" };
+/** By precedence. */
 const SOURCES: Record<string, string> = {
-  [TOPIC_SOURCE]: "This topic",
+  DYNAMIC_TOPIC_CONFIG: "This topic",
   DYNAMIC_BROKER_CONFIG: "Broker setting",
   DYNAMIC_DEFAULT_BROKER_CONFIG: "Cluster default",
   STATIC_BROKER_CONFIG: "Broker’s file",
@@ -41,21 +49,23 @@ function Value({ value }: { value: string | null }): VNode {
   return <code>{value === null ? <span class="muted">null</span> : <Name text={value} />}</code>;
 }
 
-function EditConfig(props: { topic: string; config: Config; onDone: () => void; onClose: () => void }): VNode {
-  const { topic, config } = props;
+function EditConfig(props: { owner: Owner; config: Config; onDone: () => void; onClose: () => void }): VNode {
+  const { owner, config } = props;
   const [value, setValue] = useState(config.value ?? "");
   const [inherit, setInherit] = useState(false);
   const save = async (): Promise<void> => {
-    await call("PATCH", topicPath(topic, "/configs"), { configs: { [config.name]: inherit ? null : value } });
+    await call("PATCH", owner.path, { configs: { [config.name]: inherit ? null : value } });
     props.onDone();
   };
-  const confirm = DESTRUCTIVE.test(config.name) ? topic : undefined;
+  const confirm = DESTRUCTIVE.test(config.name) ? owner.name : undefined;
   return (
     <Dialog title={config.name} verb="Save" confirm={confirm} submit={save} onClose={props.onClose}>
       {config.documentation && <p>{config.documentation}</p>}
-      {!inherit && <TextField label="Value" value={value} onChange={setValue} />}
-      {config.source === TOPIC_SOURCE && (
-        <Checkbox label="Remove this topic’s own value" checked={inherit} onChange={setInherit} />
+      {!inherit && (
+        <TextField label="Value" kind={config.sensitive ? "password" : "text"} value={value} onChange={setValue} />
+      )}
+      {config.source === OWN_SOURCES[owner.kind] && (
+        <Checkbox label={`Remove this ${owner.kind}’s own value`} checked={inherit} onChange={setInherit} />
       )}
       {config.synonyms.length > 0 && (
         <Table
@@ -73,11 +83,12 @@ function EditConfig(props: { topic: string; config: Config; onDone: () => void; 
   );
 }
 
-export function Configs({ topic, address }: { topic: string; address: Address }): VNode {
-  const polled = usePoll<Api["ConfigList"]>(topicPath(topic, "/configs"), INTERVAL_MS);
+export function Configs({ owner, address }: { owner: Owner; address: Address }): VNode {
+  const polled = usePoll<Api["ConfigList"]>(owner.path, INTERVAL_MS);
   const editor = useDialog<Config>();
   const search = address.query.get("search") ?? "";
-  const isOwn = (config: Config): boolean => config.source === TOPIC_SOURCE;
+  const isOwn = (config: Config): boolean => config.source === OWN_SOURCES[owner.kind];
+  const rank = (config: Config): number => Object.keys(SOURCES).indexOf(config.source);
   const columns: Column<Config>[] = [
     { title: "Key", cell: ({ name }) => <Name text={name} /> },
     {
@@ -112,13 +123,13 @@ export function Configs({ topic, address }: { topic: string; address: Address })
       <Loaded from={polled}>
         {({ configs }) => {
           const rows = configs.filter(({ name }) => name.includes(search.trim().toLowerCase()));
-          rows.sort((a, b) => Number(isOwn(b)) - Number(isOwn(a)));
+          rows.sort((a, b) => rank(a) - rank(b));
           if (!rows.length) return <Empty title="No key matches the search" />;
           return <Table columns={columns} rows={rows} rowKey={({ name }) => name} />;
         }}
       </Loaded>
       {editor.render((config, close) => (
-        <EditConfig topic={topic} config={config} onDone={polled.refresh} onClose={close} />
+        <EditConfig owner={owner} config={config} onDone={polled.refresh} onClose={close} />
       ))}
     </section>
   );
