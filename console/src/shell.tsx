@@ -7,6 +7,7 @@ import type { Api } from "./api/types";
 import { usePoll } from "./api/use_poll";
 import { type Address, href } from "./lib/address";
 import { useAddress } from "./lib/use_address";
+import { AccessPage } from "./pages/access/access";
 import { BrokerPage } from "./pages/brokers/broker";
 import { BrokersPage } from "./pages/brokers/brokers";
 import { ControllerPage } from "./pages/controller/controller";
@@ -27,6 +28,7 @@ const SECTIONS = [
   { label: "Transactions", paths: ["transactions"] },
   { label: "Brokers", paths: ["brokers"] },
   { label: "Controller", paths: ["controller"] },
+  { label: "Access", paths: ["access"] },
 ];
 const SIZE_INTERVAL_MS = 60_000;
 
@@ -41,6 +43,7 @@ function Page({ address }: { address: Address }): VNode {
   if (section === "transactions") return <TransactionsPage />;
   if (section === "brokers" && name !== undefined) return <BrokerPage key={name} id={name} address={address} />;
   if (section === "brokers") return <BrokersPage />;
+  if (section === "access") return <AccessPage address={address} />;
   if (section === "controller") return <ControllerPage address={address} />;
   return (
     <>

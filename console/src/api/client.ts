@@ -50,7 +50,7 @@ export function topicPath(topic: string, rest = ""): string {
 type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 function noResponse(method: Method, path: string): ApiError {
-  const onlyReads = method === "GET" || /^\/session|\/(read|preview|plan)(\?|$)/.test(path);
+  const onlyReads = method === "GET" || /^\/session|\/(read|preview|plan|check)(\?|$)/.test(path);
   const advice = onlyReads
     ? "It may be down; the console of any other node works too."
     : "The change may have been made.";
