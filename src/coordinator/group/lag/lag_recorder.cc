@@ -2,8 +2,8 @@
 
 namespace moldau {
 
-void LagRecorder::start() {
-  timer_ = runtime_.control_lane().after(kInterval, [this] {
+void LagRecorder::sample_after(Duration delay) {
+  timer_ = runtime_.control_lane().after(delay, [this] {
     lag_.collect(lifetime_.guard([this](std::optional<GroupLag::Collected> sample) {
       add(std::move(sample).value_or(GroupLag::Collected{}));
     }));
@@ -26,7 +26,7 @@ void LagRecorder::add(GroupLag::Collected sample) {
       },
       lifetime_.guard([this](std::shared_ptr<const LagHistory> history) {
         history_ = std::move(history);
-        start();
+        sample_after(kInterval);
       }));
 }
 

@@ -8,16 +8,18 @@ namespace moldau {
 
 class LagRecorder {
  public:
+  static constexpr Duration kFirstSampleAfter = std::chrono::seconds(10);
   static constexpr Duration kInterval = std::chrono::minutes(1);
 
   explicit LagRecorder(const GroupLag::Parts& parts) : runtime_(parts.runtime), lag_(parts) {}
 
-  void start();
+  void start() { sample_after(kFirstSampleAfter); }
   void close();
   // Any thread may read the result.
   std::shared_ptr<const LagHistory> history() const { return history_; }
 
  private:
+  void sample_after(Duration delay);
   void add(GroupLag::Collected sample);
 
   io::Runtime& runtime_;
