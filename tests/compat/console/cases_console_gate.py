@@ -88,7 +88,7 @@ def console_guards_its_routes(context):
         assert raw("GET", TOPICS, remote).json()["topics"] == []
         for method, path, operation in operations():
             if "x-restricted" in operation:
-                refused(raw(method, "/api/v1" + path.format(topic="a"), JSON | remote), 403, "moldau.console.allow.remote")
+                refused(raw(method, "/api/v1" + path.format(topic="a", broker=1), JSON | remote), 403, "moldau.console.allow.remote")
     assert raw("POST", TOPICS, JSON, '{"name":"a"}'.ljust(4 << 20)).status == 200
 
     idle = [socket.create_connection(("127.0.0.1", node.admin_port), 30) for _ in range(70)]
@@ -123,7 +123,7 @@ def console_logs_users_in_and_obeys_acls(context):
     assert nobody.get("/session")["needs_login"] and nobody.get("/session")["user"] is None
     for method, path, _ in operations():
         if path != "/session":
-            refused(nobody.raw(method, "/api/v1" + path.format(topic="a"), JSON | {"Authorization": "Bearer 0"}), 401)
+            refused(nobody.raw(method, "/api/v1" + path.format(topic="a", broker=1), JSON | {"Authorization": "Bearer 0"}), 401)
     refused(nobody.raw("POST", TOPICS, JSON | {"Content-Length": 1000}), 401)  # without waiting for the body
     refused(nobody.raw("POST", SESSION, JSON | REMOTE, credentials("admin")), 403, "HTTPS")
 

@@ -273,6 +273,10 @@ def check_older_controller_and_broker(context, kind):
     eventually(node, "/health", lambda verdict: verdict["healthy"])
     create_on(node, OFFSETS, [2])
     assert "broker 2" in refusal(node, "/group/rebalances", 501, id="g").message
+    assert "broker 2" in refusal(node, "/group/history", 501, id="g").message
+    assert "its clients" in refusal(node, "/brokers/2/clients", 501).message
+    eventually(node, "/traffic/history", lambda history: "Broker 2 runs Apache Kafka" in str(history["warnings"]))
+    eventually(node, "/brokers/2/disks", lambda listed: listed["disks"])
 
 
 def check_older_broker_forwards(context, kind):
