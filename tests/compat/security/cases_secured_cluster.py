@@ -16,6 +16,7 @@ from harness.cases import case, client_case
 from harness.certificates import RSA, Authority
 from harness.client import call
 from harness.cluster import Cluster
+from harness.console import Console
 from harness.load import SteadyLoad, verify
 from harness.processes import free_port, run
 from harness.waiting import wait_until
@@ -85,6 +86,8 @@ def the_manual_secures_a_cluster(context):
     assert (done := shell(administer)).returncode == 0, done
     manual.wait_for_alice(9092)
     assert (done := shell(use)).returncode == 0 and "paid" in done.stdout, done
+    console = Console(nodes["a"]).log_in("admin", (context.folder / "admin.password").read_text().strip())
+    assert [user["name"] for user in console.get("/users")["users"]] == ["admin", "alice"]
     assert "earlier" in shell("moldau topic list").stdout
     assert shell("echo x | moldau produce earlier -b a:9092 --command-config alice.properties --timeout 2").returncode == 1
     assert not any("alice-secret" in node.log.read_text() for node in nodes.values())
