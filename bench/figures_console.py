@@ -1,4 +1,4 @@
-"""The web console: how fast its pages load and what they cost while open, on three nodes with 10,000 partitions. Apache Kafka has none."""
+"""The web console: how fast its pages load and what they cost while open, on three nodes with 10,000 partitions and ACLs. Apache Kafka has none."""
 import collections
 import dataclasses
 import math
@@ -11,6 +11,7 @@ import figures
 from figures import Figure, Setting
 from figures_cluster import NODES, ClusterSubject
 from subjects import new_broker
+from harness.acls import AUTHORIZER, acl, create_acls
 from harness.batches import batch
 from harness.browser import browser_page
 from harness.client import call
@@ -20,6 +21,8 @@ from harness.waiting import wait_until
 LARGE, LARGE_PARTITIONS = "large", 5000
 SMALL_TOPICS, SMALL_PARTITIONS = 500, 10
 GROUP = "readers"
+ACLS = 10_000
+WITH_ACLS = {**AUTHORIZER, "super.users": "User:ANONYMOUS", "moldau.console.listener.name": "PLAINTEXT"}
 REFRESH_SECS = 20  # of the slowest page, at this size
 SETTLE_SECS = 3  # so that a window has neither the load of a page nor a refresh at its edge
 ASSETS = ["/", "/console/app.js", "/console/app.css", "/console/icon.svg", "/api/v1/openapi.yaml"]
@@ -40,6 +43,11 @@ PAGES = [
     _Page("records", "its records", f"topics/{LARGE}/records", "tr.record"),
     _Page("follow", "its records, following", f"topics/{LARGE}/records?follow=true", "tr.record"),
     _Page("group", "its group", f"group?id={GROUP}", "[aria-label=Offsets] tbody tr"),
+    _Page("consumers", "its consumers", f"topics/{LARGE}/consumers", "tbody a"),
+    _Page("groups", "groups by lag", "groups?sort=lag", "tbody a"),
+    _Page("broker", "a broker", "brokers/2", "[aria-label=Disks] progress"),
+    _Page("broker-keys", "its configuration", "brokers/2/configuration", "tbody tr"),
+    _Page("acls", "10,000 ACLs", "access/acls", "tbody tr"),
     _Page("controller", "controller", "controller", "[aria-label='Partition states'] svg"),
 ]
 
@@ -97,6 +105,11 @@ def _commit(subject: Any) -> None:
     wait_until(committed, 120, f"the offsets of {GROUP} to be committed")
 
 
+def _create_acls(subject: Any) -> None:
+    for first in range(0, ACLS, 2000):
+        create_acls([subject.port], [acl(f"user-{n % 500}", "Read", "Topic", f"topic-{n}") for n in range(first, first + 2000)])
+
+
 def _cpu_percent(subject: Any, page: Any, window_secs: float) -> tuple[float, float]:
     """Of all nodes, and of all of the browser's processes, in percent of one core."""
     session = page.context.browser.new_browser_cdp_session()
@@ -132,12 +145,13 @@ def _measure_pages(setting: Setting) -> Runs:
     window_secs = REFRESH_SECS * math.ceil(2 * options.secs / REFRESH_SECS)
     values: Runs = collections.defaultdict(list)
     idle: list[float] = []
-    subject = ClusterSubject("moldau", setting.folder)
+    subject = ClusterSubject("moldau", setting.folder, properties=WITH_ACLS)
     try:
         subject.start()
         _create_topics(subject)
         _produce(subject)
         _commit(subject)
+        _create_acls(subject)
         wait_until(lambda: _in_sync(subject), 300, "all replicas to be in sync")
         with browser_page(Console(subject.brokers[0]).url) as blank:
             idle.append(_cpu_percent(subject, blank, window_secs)[0])
