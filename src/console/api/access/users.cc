@@ -17,6 +17,12 @@ Result<std::string> user_parameter(const Call& call) {
   return name;
 }
 
+// Each mechanism takes a request of its own, so a failure may come between them.
+std::unexpected<Error> credential_failure(Status failed, std::string_view action) {
+  failed.error().message += " (a former password may still be valid)";
+  return std::unexpected(with_worded_denial(std::move(failed), action, "Alter").error());
+}
+
 }  // namespace
 
 Result<json::Object> list_users(const Call& call) {
@@ -44,8 +50,8 @@ Result<json::Object> set_user(const Call& call) {
   const auto iterations = static_cast<int32_t>(given.value_or(sasl::kMinScramIterations));
   client::Credentials changed;
   for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
-    TRY(with_worded_denial(client::set_credential(call.cluster, name, mechanism, password, iterations),
-                           "change users", "Alter"));
+    const Status set = client::set_credential(call.cluster, name, mechanism, password, iterations);
+    if (!set) return credential_failure(set, "change users");
     changed[mechanism] = iterations;
   }
   client::wait_for_credentials(call.cluster, name,
@@ -62,7 +68,7 @@ Result<json::Object> delete_user(const Call& call) {
   for (const sasl::ScramMechanism mechanism : sasl::kScramMechanisms) {
     const Status deleted = client::delete_credential(call.cluster, name, mechanism);
     if (!deleted && deleted.error().code == ErrorCode::kResourceNotFound) continue;
-    TRY(with_worded_denial(deleted, "delete users", "Alter"));
+    if (!deleted) return credential_failure(deleted, "delete users");
     existed = true;
   }
   if (!existed) return fail(ErrorCode::kResourceNotFound, fmt::format("User {} does not exist.", name));
