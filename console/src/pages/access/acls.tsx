@@ -98,6 +98,7 @@ export function Acls({ address }: { address: Address }): VNode {
           <>
             {acls.length ? <Table columns={columns} rows={acls} rowKey={aclKey} /> : <Empty title="No ACLs found" />}
             <Pager {...page} total={total} />
+            {search && <small>ACLs for * or for a prefix may apply too. “Check access” finds them.</small>}
           </>
         )}
       </ListCard>
