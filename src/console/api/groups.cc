@@ -44,9 +44,12 @@ class GroupFigures {
 
   // Whether the group has an offset in the topic, or a member that is assigned to it.
   bool consumes(const client::ListedGroup& group) {
-    return with_offsets_.contains(group.name) || members_[group.name] > 0;
+    return lags_.contains(group.name) || members_[group.name] > 0;
   }
-  std::optional<int64_t> lag(const client::ListedGroup& group) { return lags_[group.name]; }
+  std::optional<int64_t> lag(const client::ListedGroup& group) const {
+    const auto found = lags_.find(group.name);
+    return found == lags_.end() ? std::nullopt : found->second;
+  }
 
   json::Object row(const client::ListedGroup& group) {
     return {{"id", group.name},
@@ -58,6 +61,11 @@ class GroupFigures {
   }
 
  private:
+  struct Committed {
+    int64_t offset = 0;
+    const std::optional<int64_t>* end = nullptr;  // in ends_
+  };
+
   // Older brokers list no type. Apache Kafka's brokers write it with a capital letter.
   static std::string type_of(const client::ListedGroup& group) {
     return group.type.empty() ? "classic" : absl::AsciiStrToLower(group.type);
@@ -112,10 +120,7 @@ class GroupFigures {
     return error == ErrorCode::kNone;
   }
 
-  // Also names their partitions in `ends`.
-  std::vector<client::Reply<protocol::OffsetFetchResponse>> fetch_offsets(
-      std::span<const client::ListedGroup> groups, EndOffsets& ends) {
-    std::vector<client::Reply<protocol::OffsetFetchResponse>> all;
+  void fetch_offsets(std::span<const client::ListedGroup> groups) {
     size_t offsets = 0;
     for (auto rest = groups; !rest.empty();) {
       if (offsets > kMaxOffsetsPerPage) {
@@ -130,22 +135,18 @@ class GroupFigures {
       for (const client::ListedGroup& group : batch)
         if (type_of(group) != "share")
           requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
-      for (auto& [broker, reply] : brokers_.send(std::move(requests), kBatchedOffsetFetch)) {
-        offsets += name_partitions(reply.message, ends);
-        all.push_back(std::move(reply));
-      }
-      offsets += sum_share_lags(batch);
+      for (const auto& [broker, reply] : brokers_.send(std::move(requests), kBatchedOffsetFetch))
+        for (const auto& group : reply->groups)
+          if (accepts(group.error_code)) offsets += keep_offsets(group);
+      sum_share_lags(batch);
     }
-    return all;
   }
 
-  // Returns the number of partitions.
-  size_t sum_share_lags(std::span<const client::ListedGroup> groups) {
+  void sum_share_lags(std::span<const client::ListedGroup> groups) {
     std::map<BrokerId, protocol::DescribeShareGroupOffsetsRequest> requests;
     for (const client::ListedGroup& group : groups)
       if (type_of(group) == "share")
         requests[group.coordinator].groups.push_back({.group_id = group.name, .topics = std::nullopt});
-    size_t count = 0;
     for (const auto& [broker, reply] : brokers_.send(std::move(requests))) {
       for (const auto& group : reply->groups) {
         if (!accepts(group.error_code)) continue;
@@ -153,53 +154,41 @@ class GroupFigures {
         if (!offsets.errors.empty()) warnings_.add(kShareOffsetsMissing);
         for (const auto& [name, lag] : offsets.share_lags) {
           if (!counts(name.topic)) continue;
-          with_offsets_.emplace(group.group_id);
           add_known_lag(lags_[std::string(group.group_id)], lag);
         }
-        count += offsets.share_lags.size();
       }
     }
-    return count;
   }
 
-  size_t name_partitions(const protocol::OffsetFetchResponse& response, EndOffsets& ends) {
-    size_t count = 0;
-    for (const auto& group : response.groups) {
-      if (!accepts(group.error_code)) continue;
-      for (const auto& topic : group.topics) {
-        count += topic.partitions.size();
-        if (!counts(topic.name)) continue;
-        with_offsets_.emplace(group.group_id);
-        auto& partitions = ends[std::string(topic.name)];
-        for (const auto& partition : topic.partitions) partitions.try_emplace(partition.partition_index);
-      }
+  // Returns their number.
+  size_t keep_offsets(const auto& group) {
+    std::vector<Committed> kept;
+    for (const auto& topic : group.topics) {
+      if (!counts(topic.name)) continue;
+      auto& ends = ends_[std::string(topic.name)];
+      for (const auto& p : topic.partitions)
+        if (p.error_code == 0 && p.committed_offset >= 0)
+          kept.push_back({p.committed_offset, &ends[p.partition_index]});
     }
+    const size_t count = kept.size();
+    if (count > 0) committed_.emplace(group.group_id, std::move(kept));
     return count;
   }
 
   void sum_lags(std::span<const client::ListedGroup> groups) {
-    EndOffsets ends;
-    const auto replies = fetch_offsets(groups, ends);
-    read_end_offsets(brokers_, ends, warnings_);
-    for (const auto& reply : replies) {
-      for (const auto& group : reply->groups) {
-        std::optional<int64_t>& sum = lags_[std::string(group.group_id)];
-        for (const auto& topic : group.topics) {
-          if (!counts(topic.name)) continue;
-          auto& partitions = ends[std::string(topic.name)];
-          for (const auto& p : topic.partitions)
-            if (p.error_code == 0 && p.committed_offset >= 0)
-              add_known_lag(sum, client::consumer_lag(p.committed_offset, partitions[p.partition_index]));
-        }
-      }
-    }
+    fetch_offsets(groups);
+    read_end_offsets(brokers_, ends_, warnings_);
+    for (const auto& [id, offsets] : committed_)
+      for (const Committed& committed : offsets)
+        add_known_lag(lags_[id], client::consumer_lag(committed.offset, *committed.end));
   }
 
   BrokerRequests& brokers_;
   const std::optional<std::string> topic_;
   Warnings& warnings_;
   std::map<std::string, std::optional<int64_t>> members_, lags_;  // by group id
-  std::set<std::string> with_offsets_;
+  std::map<std::string, std::vector<Committed>> committed_;
+  EndOffsets ends_;
 };
 
 // A classic group's leader can assign any names and numbers. Each partition becomes a row with a copy of its topic's name,
