@@ -50,11 +50,14 @@ include_directories(src ${CMAKE_BINARY_DIR}/generated)
 enable_testing()
 include(cmake/schema.cmake)
 include(cmake/console.cmake)
+include(cmake/profile.cmake)
 include(cmake/layers.cmake)
 
 # Of the copies of a template, the linker keeps the first. With the hot libraries first, the data path gets the optimised ones.
 get_property(hot_libraries GLOBAL PROPERTY MOLDAU_HOT_LIBRARIES)
 list(FILTER hot_libraries EXCLUDE REGEX "^moldau_sim")
+list(PREPEND hot_libraries ${PROFILED_LIBRARIES})
+list(REMOVE_DUPLICATES hot_libraries)
 
 target_compile_definitions(moldau_cmd_layer PUBLIC MOLDAU_VERSION="${PROJECT_VERSION}")
 add_library(moldau_main STATIC src/cmd/main.cc)  # a library, so that it can come after the hot ones

@@ -53,6 +53,11 @@ endfunction()
 
 function(moldau_compile target kind)
   moldau_unity(${target})
+  if(target IN_LIST PROFILED_LIBRARIES)
+    target_compile_options(${target} PRIVATE ${PROFILE_FLAGS})  # the precompiled header is not valid with these
+    set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER "")  # ccache changes paths, by which the profile names functions
+    return()
+  endif()
   target_compile_options(${target} PRIVATE ${FLAGS_${kind}})
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     target_precompile_headers(${target} REUSE_FROM precompiled_${kind})

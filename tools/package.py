@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`./dev package`: makes the tarballs, the .deb and the image archive in build/package from the programs in build/release."""
+"""`./dev package`: makes the tarballs, the .deb and the image archive in build/package from build/release and build/profiled."""
 import hashlib
 import os
 import pathlib
@@ -30,7 +30,7 @@ def main() -> None:
     OUTPUT.mkdir(parents=True)
     with tempfile.TemporaryDirectory() as folder:
         work = pathlib.Path(folder)
-        release = stage_release(ROOT / "build" / "release", work)
+        release = stage_release(ROOT / "build" / "release", ROOT / "build" / "profiled" / "moldau_portable", work)
         packages = [*build_tarballs(release), build_deb(release, work, OUTPUT), build_image(release, work, OUTPUT)]
     (OUTPUT / "SHA256SUMS").write_text("".join(f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n" for path in packages))
     for path in packages:

@@ -131,6 +131,7 @@ def run_default(run: Run, slow: bool) -> None:
     cases = [pytest("cases", "not alone and not full and not fuzz", QUICK_WORKERS)]
     if slow:
         run.part(Part("install Kafka and clients", [sys.executable, "tests/clients/install.py"], is_test=False))
+        run.part(Part("build packages", [str(ROOT / "dev"), "package"], is_test=False))
         cases.append(pytest("slow cases", "full and not alone", SLOW_WORKERS, "--all"))
     run.part(ctest("unit tests", "release", exclude=[SIMULATION, *not_slow]))
     run.part(console_unit_tests())

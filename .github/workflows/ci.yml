@@ -65,7 +65,7 @@ jobs:
           persist-credentials: false
       - run: ./dev package
       - name: Check that the tag is the program's version
-        run: test "v$(build/release/moldau_portable --version)" = "$GITHUB_REF_NAME"
+        run: test "v$(build/profiled/moldau_portable --version)" = "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v4
         with:
           name: moldau-${{ github.ref_name }}-${{ runner.arch }}

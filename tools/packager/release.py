@@ -29,9 +29,8 @@ class Release:
         return self.tree / "bin" / "moldau"
 
 
-def stage_release(build: pathlib.Path, work: pathlib.Path) -> Release:
+def stage_release(build: pathlib.Path, portable: pathlib.Path, work: pathlib.Path) -> Release:
     """Installs into `work`, with the stripped portable program in the place of the ordinary one."""
-    portable = build / "moldau_portable"
     if others := set(re.findall(r"NEEDED\s+(\S+)", run("objdump", "--private-headers", portable))) - GLIBC:
         raise SystemExit(f"{portable} needs more than glibc: {', '.join(sorted(others))}")
     release = Release(run(portable, "--version").strip(), _release_time(), work / "tree", work / "debug")
