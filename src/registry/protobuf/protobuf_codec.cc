@@ -26,9 +26,17 @@ std::string type_url(const pb::Descriptor& type) {
   return fmt::format("{}/{}", kTypeUrlPrefix, type.full_name());
 }
 
+// The library starts a message with "(path)" or with nothing, and then often a colon.
 Status to_status(const pb::util::Status& status) {
   if (status.ok()) return {};
-  return invalid_request(library_message(status.message().ToString()));
+  std::string_view text(status.message().data(), status.message().size());
+  std::string field;
+  if (const size_t end = text.find(')'); text.starts_with('(') && end != text.npos) {
+    field = fmt::format("field {}: ", quote(text.substr(1, end - 1)));
+    text.remove_prefix(end + 1);
+  }
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(": ")));
+  return invalid_request(field + library_message(text));
 }
 
 // Message indexes are a count, then the position of the message at each level of nesting. A count of 0 stands for [0].
