@@ -78,10 +78,20 @@ TEST(Protobuf, ErrorsNameThePlace) {
   const TestCodec codec = proto_of(proto3("message M { M inner=1; string text=2; }"));
   EXPECT_EQ(codec.decode("000a031201ff"), R"(field "inner.text": the string is not UTF-8)");
   EXPECT_EQ(codec.decode("001205"), R"(field "text": the data ends early)");
-  EXPECT_HAS(codec.encode(R"({"inner":{"text":1}})"), "inner.text");
+  EXPECT_HAS(codec.encode(R"({"inner":{"text":1}})"), R"(field "inner.text": invalid)");
   EXPECT_HAS(codec.encode(R"({"other":1})"), "other");
   EXPECT_HAS(proto_of("\nmessage {").decode(""), "line 2, column 9");
   EXPECT_HAS(proto_of("edition = '2023';").decode(""), "editions");
+}
+
+TEST(Protobuf, TheContentOfAnAnyIsChecked) {
+  const TestCodec codec =
+      proto_of(proto3("import 'google/protobuf/any.proto';"
+                      "message M { google.protobuf.Any a=1; repeated int32 r=2; }"));
+  const std::string url = "0a17" + absl::BytesToHexString("type.googleapis.com/p.M");
+  codec.expect_pair(R"({"a":{"@type":"type.googleapis.com/p.M"},"r":[]})", "000a19" + url);
+  EXPECT_HAS(codec.decode("000a28" + url + "120d120b" + repeated("ff", 11)), R"(field "a.r")");
+  EXPECT_HAS(codec.decode("000a030a0158"), R"(does not import the type "X")");
 }
 
 TEST(Protobuf, WorkAndNestingAreBounded) {

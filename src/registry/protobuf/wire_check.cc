@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <protozero/pbf_reader.hpp>
 
 #include "base/quote.h"
@@ -34,10 +33,13 @@ WireType wire_type_of(const Field& field) {
   }
 }
 
-size_t count_packed(const Field& field, std::string_view bytes) {
-  if (wire_type_of(field) == WireType::fixed64) return bytes.size() / 8;
-  if (wire_type_of(field) == WireType::fixed32) return bytes.size() / 4;
-  return static_cast<size_t>(std::ranges::count_if(bytes, [](unsigned char byte) { return byte < 0x80; }));
+// Throws if a value is malformed. Inside an Any, only the JSON printer would read it, and that does not stop at an error.
+size_t count_packed(const Field& field, protozero::pbf_reader& in) {
+  if (wire_type_of(field) == WireType::fixed64) return in.get_packed_fixed64().size();
+  if (wire_type_of(field) == WireType::fixed32) return in.get_packed_fixed32().size();
+  size_t count = 0;
+  for ([[maybe_unused]] const uint64_t value : in.get_packed_uint64()) ++count;
+  return count;
 }
 
 std::string_view take_view(protozero::pbf_reader& in) {
@@ -91,8 +93,7 @@ class WireChecker {
 
   Status check_field(const Field& field, protozero::pbf_reader& in, size_t node_bytes) {
     const bool sized = in.wire_type() == WireType::length_delimited;
-    if (sized && field.is_packable())
-      return spend_on_values(field, count_packed(field, take_view(in)), node_bytes);
+    if (sized && field.is_packable()) return spend_on_values(field, count_packed(field, in), node_bytes);
     if (in.wire_type() != wire_type_of(field))
       return traversal_.error(fmt::format("the data is not of type {}", field.type_name()));
     if (field.is_repeated()) TRY(spend_on_values(field, 1, node_bytes));
