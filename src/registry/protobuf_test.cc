@@ -92,6 +92,7 @@ TEST(Protobuf, TheContentOfAnAnyIsChecked) {
   codec.expect_pair(R"({"a":{"@type":"type.googleapis.com/p.M"},"r":[]})", "000a19" + url);
   EXPECT_HAS(codec.decode("000a28" + url + "120d120b" + repeated("ff", 11)), R"(field "a.r")");
   EXPECT_HAS(codec.decode("000a030a0158"), R"(does not import the type "X")");
+  EXPECT_HAS(codec.decode("000a021801"), "has no field number 3");
 }
 
 TEST(Protobuf, WorkAndNestingAreBounded) {

@@ -83,8 +83,10 @@ class WireChecker {
     for (protozero::pbf_reader in(bytes.data(), bytes.size()); in.next();) {
       if (const Field* field = type.FindFieldByNumber(static_cast<int>(in.tag())))
         TRY(at(field->name(), [&] { return check_field(*field, in, node_bytes); }));
-      else
+      else if (type.well_known_type() == pb::Descriptor::WELLKNOWNTYPE_UNSPECIFIED)
         in.skip();
+      else  // the printer would take it for a wrapper's value
+        return traversal_.error(fmt::format("{} has no field number {}", type.full_name(), in.tag()));
     }
     if (type.well_known_type() == pb::Descriptor::WELLKNOWNTYPE_ANY)
       return check_any(*type.file()->pool(), bytes, node_bytes);
