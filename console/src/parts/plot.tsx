@@ -48,6 +48,12 @@ function lonePoints(plot: uPlot, series: number): number[] {
   return [...values.keys()].filter((i) => has(i) && !has(i - 1) && !has(i + 1));
 }
 
+/** For a single sample, uPlot proposes a range that ends far in the future. */
+function timeRange(plot: uPlot, min: number, max: number): [number, number] {
+  const end = plot.data.at(0)?.length === 1 ? min : max;
+  return [Math.min(min, end - MIN_SPAN_S), end];
+}
+
 // A canvas cannot use CSS variables, so the colours are read from the elements that have them.
 function options(
   figure: HTMLElement,
@@ -67,7 +73,7 @@ function options(
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
     scales: {
-      x: { range: (_, min, max) => [Math.min(min, max - MIN_SPAN_S), max] },
+      x: { range: timeRange },
       y: { range: (_, _min, max) => [0, max > 0 ? max * 1.1 : 1] },
     },
     axes: [

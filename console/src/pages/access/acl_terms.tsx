@@ -66,8 +66,11 @@ export function ResourceFields({ value, onChange }: { value: Resource; onChange:
 function resourceCell({ resource_type: type, resource_name: name, pattern_type: pattern }: Acl): VNode {
   return (
     <>
-      <span class="muted">{term(type)}</span> <Name text={name} />{" "}
-      {pattern === "PREFIXED" ? <Badge>prefix</Badge> : name === "*" && <Badge>all</Badge>}
+      <span class="muted">
+        {term(type)}
+        {pattern === "PREFIXED" && " prefix"}
+      </span>{" "}
+      {pattern === "LITERAL" && name === "*" ? <Badge>all</Badge> : <Name text={name} />}
     </>
   );
 }
@@ -80,7 +83,11 @@ export const ACL_COLUMNS: Column<Acl>[] = [
   },
   { title: "Operation", cell: ({ operation }) => term(operation) },
   { title: "Resource", cell: resourceCell },
-  { title: "Host", cell: ({ host }) => (host === "*" ? <span class="muted">any</span> : <Name text={host} />) },
+  {
+    title: "Host",
+    class: "tight",
+    cell: ({ host }) => (host === "*" ? <span class="muted">any</span> : <Name text={host} />),
+  },
 ];
 
 export function aclKey(acl: Acl): string {

@@ -94,7 +94,7 @@ function EditQuota({ quota, change, onClose }: EditorProps & { quota: Quota | nu
               key={part}
               label={PARTS[part]}
               placeholder="Default"
-              hint="Empty: each without its own"
+              hint="Empty sets the default"
               value={text(part)}
               onChange={edit(part)}
             />

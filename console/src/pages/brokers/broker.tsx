@@ -7,20 +7,21 @@ import { hostAndPort, UNKNOWN } from "../../lib/format";
 import { Configs } from "../../parts/configs";
 import { Facts, Name, PageHeader, Tabs } from "../../parts/layout";
 import { Empty, Loaded } from "../../parts/states";
-import { BrokerState } from "./brokers";
+import { BrokerState, useConfirmed } from "./brokers";
 import { Clients } from "./clients";
 import { Decommission } from "./decommission";
 import { Disks } from "./disks";
 
 function Status({ path, address }: { path: string; address: Address }): VNode {
   const polled = usePoll<Api["Broker"]>(path, FAST_PACE_MS);
+  const confirmed = useConfirmed();
   return (
     <Loaded from={polled}>
       {(broker) => (
         <>
           <Facts
             facts={[
-              ["State", <BrokerState broker={broker} />],
+              ["State", <BrokerState broker={broker} confirmed={confirmed} />],
               ["Address", <Name text={hostAndPort(broker)} />],
               ["Rack", broker.rack === null ? UNKNOWN : <Name text={broker.rack} />],
             ]}

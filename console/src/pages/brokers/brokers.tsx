@@ -9,17 +9,23 @@ import { type Column, PagedTable } from "../../parts/table";
 
 type Broker = Api["Cluster"]["brokers"][number];
 
-export function BrokerState({ broker }: { broker: Api["Broker"] }): VNode {
-  return broker.fenced ? <Badge tone="bad">Fenced</Badge> : <Badge tone="good">Active</Badge>;
+/** Only an active controller fences a broker that is down. */
+export function useConfirmed(): boolean {
+  return usePoll<Api["Health"]>("/health").data?.controller !== null;
+}
+
+export function BrokerState({ broker, confirmed }: { broker: Api["Broker"]; confirmed: boolean }): VNode {
+  if (broker.fenced) return <Badge tone="bad">Fenced</Badge>;
+  return confirmed ? <Badge tone="good">Active</Badge> : <Badge>Unknown</Badge>;
 }
 
 function leastFreeBytes({ log_dirs: dirs }: Broker): number | null {
   return dirs.length ? Math.min(...dirs.map((dir) => dir.free_bytes)) : null;
 }
 
-const COLUMNS: Column<Broker>[] = [
+const columns = (confirmed: boolean): Column<Broker>[] => [
   { title: "Broker", cell: ({ id }) => <a href={links.broker(id)}>Broker {id}</a> },
-  { title: "State", cell: (broker) => <BrokerState broker={broker} /> },
+  { title: "State", cell: (broker) => <BrokerState broker={broker} confirmed={confirmed} /> },
   { title: "Address", cell: (broker) => <Name text={hostAndPort(broker)} /> },
   { title: "Rack", cell: ({ rack }) => (rack === null ? UNKNOWN : <Name text={rack} />) },
   { title: "Least free disk space", class: "number", cell: (broker) => bytes(leastFreeBytes(broker)) },
@@ -32,6 +38,7 @@ const COUNTS: Column<Broker>[] = [
 
 export function BrokersPage(): VNode {
   const cluster = usePoll<Api["Cluster"]>("/cluster");
+  const confirmed = useConfirmed();
   return (
     <>
       <PageHeader title="Brokers" />
@@ -39,7 +46,7 @@ export function BrokersPage(): VNode {
         <Loaded from={cluster}>
           {(data) => (
             <PagedTable
-              columns={data.hides_topics ? COLUMNS : [...COLUMNS, ...COUNTS]}
+              columns={[...columns(confirmed), ...(data.hides_topics ? [] : COUNTS)]}
               rows={data.brokers}
               rowKey={({ id }) => id}
             />

@@ -30,7 +30,7 @@ const COLUMNS: Column<Client>[] = [
     cell: (c) => withDetail(c.client_id, `${counted(c.connections, "connection")}, for ${duration(c.age_ms)}`),
   },
   { title: "User", cell: (c) => <Name text={c.user} /> },
-  { title: "From", cell: (c) => withDetail(c.host, c.listener) },
+  { title: "From", class: "tight", cell: (c) => withDetail(c.host, c.listener) },
   { title: "Software", cell: (c) => (c.version ? withDetail(c.software, c.version) : UNKNOWN) },
   { title: "Requests", class: "number rate", cell: (c) => `${compact(Math.round(10 * c.request_rate) / 10)}/s` },
   { title: "In", class: "number rate", cell: (c) => `${bytes(Math.round(c.bytes_in_rate))}/s` },
