@@ -25,10 +25,8 @@ Result<int32_t> drained_broker(const Call& call) {
   return static_cast<int32_t>(id);
 }
 
-Result<DrainStep> find_drain_step(client::Cluster& cluster, int32_t broker) {
-  auto step = client::settled_drain_step(broker, [&] { return client::survey_cluster(cluster); });
-  if (step) return step;
-  const auto& [code, message] = step.error();
+std::unexpected<Error> drain_failure(int32_t broker, const Error& error) {
+  const auto& [code, message] = error;
   if (code == ErrorCode::kClusterAuthorizationFailed || code == ErrorCode::kTopicAuthorizationFailed)
     return fail(code,
                 "You may not plan a decommissioning. That needs Describe on the cluster, and Describe and "
@@ -40,11 +38,26 @@ Result<DrainStep> find_drain_step(client::Cluster& cluster, int32_t broker) {
   return fail(code, fmt::format("Broker {} cannot be decommissioned now: {}.", broker, message));
 }
 
+Result<DrainStep> find_drain_step(client::Cluster& cluster, int32_t broker) {
+  auto step = client::settled_drain_step(broker, [&] { return client::survey_cluster(cluster); });
+  if (step) return step;
+  return drain_failure(broker, step.error());
+}
+
+// A survey takes up to half a second. One is enough for moves that are only shown.
+Result<DrainStep> preview_drain_step(client::Cluster& cluster, int32_t broker) {
+  const auto state = client::survey_cluster(cluster);
+  if (!state) return drain_failure(broker, state.error());
+  auto step = client::next_drain_step(*state, broker);
+  if (step) return step;
+  return find_drain_step(cluster, broker);
+}
+
 }  // namespace
 
 Result<json::Object> get_decommission(const Call& call) {
   TRY_ASSIGN(const int32_t broker, drained_broker(call));
-  TRY_ASSIGN(const DrainStep step, find_drain_step(call.cluster, broker));
+  TRY_ASSIGN(const DrainStep step, preview_drain_step(call.cluster, broker));
   return json::Object{{"step", drain_step_name(step)},
                       {"to_move", step.moves.size()},
                       {"moving", step.running.size()},
