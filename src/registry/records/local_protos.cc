@@ -31,6 +31,7 @@ Result<std::string> read_proto_file(const std::string& path) {
     return invalid_request(fmt::format("{} cannot be read", path));
   auto text = decode_text(bytes);
   if (!text) return invalid_request(fmt::format("{}: {}", path, text.error().message));
+  if (!text->contains('\n')) std::ranges::replace(*text, '\r', '\n');  // only LF ends a comment
   return text;
 }
 

@@ -132,9 +132,9 @@ def local_proto_files_need_no_registry(context):
     node = node_with(context, bare, framed(7, b"\x02\x02" + bare))
     moldau(node, "produce", "t", "--proto", PROTOS, "--value-message", "Order", input=json.dumps(ORDER_JSON).encode())
     assert type(ORDER).FromString(base64.b64decode(lines(node, "t", "-e")[2]["value_base64"])) == ORDER
-    from_windows = context.folder / "order.proto"
-    from_windows.write_text((PROTOS / "shop/order.proto").read_text(), encoding="utf-16", newline="\r\n")
-    one_file = ("--proto", from_windows, "--value-message", "shop.Order")
+    resaved = context.folder / "order.proto"
+    resaved.write_text((PROTOS / "shop/order.proto").read_text(), encoding="utf-16", newline="\r")
+    one_file = ("--proto", resaved, "--value-message", "shop.Order")
     assert values_or_reasons(node, *one_file, "--proto-path", PROTOS) == [ORDER_JSON] * 3
     assert "shop/money.proto" in wrong_use(node, "consume", "t", "-e", *one_file)
     assert "such as shop.Key" in wrong_use(node, "consume", "t", "-e", "--proto", PROTOS)
