@@ -18,7 +18,7 @@ Result<http::Url> parse_registry_url(std::string_view text) {
   if (text.contains('@'))
     return invalid_config(fmt::format("it contains a login, which belongs in the key {}", kUserInfoKey));
   if (!text.starts_with("http://") && !text.starts_with("https://"))
-    return invalid_config("it does not begin with http:// or https://");
+    return invalid_config("it must begin with http:// or https://, without quotes");
   if (text.contains('?')) return invalid_config("it has a query");
   TRY_ASSIGN(http::Url url, http::parse_url(text));
   while (url.path.ends_with('/')) url.path.pop_back();
