@@ -43,6 +43,13 @@ Result<bool> remove_decoded_part(json::Object& members, const std::string& name,
   return true;
 }
 
+// For invalid JSON, the commands' parser also names the likely mistake.
+std::string encoding_failure(const Error& error, std::string_view text) {
+  if (!error.message.starts_with("not JSON")) return error.message;
+  const auto parsed = client::parse_json_input(text);
+  return parsed ? error.message : parsed.error().message;
+}
+
 }  // namespace
 
 Status RecordEncoder::encode(client::RecordToSend& record) const {
@@ -66,8 +73,8 @@ Status RecordEncoder::set(client::RecordToSend& record, registry::Part part, std
   const bool is_key = part == registry::Part::kKey;
   auto bytes = serde_->encode(is_key ? key_ : value_, json);
   if (!bytes)
-    return invalid_request(
-        fmt::format("cannot encode the {}: {}", is_key ? "key" : "value", bytes.error().message));
+    return invalid_request(fmt::format("cannot encode the {}: {}", is_key ? "key" : "value",
+                                       encoding_failure(bytes.error(), json)));
   (is_key ? record.key : record.value) = *std::move(bytes);
   // A reader would believe a copied header, and take the new id for a part of the payload.
   std::erase_if(record.headers,
