@@ -1,0 +1,303 @@
+"""Daily work in the console, in headless Chromium: decoded records, paging, downloads, trimming and consumers."""
+import base64
+import contextlib
+import json
+
+from compat.console.pages import MARKUP, button, console_of, fill, follow, picture, region, submit, type_and_enter
+from compat.tiered import support as tiered
+from harness import acls, rdkafka
+from harness.browser import expect
+from harness.cases import case
+from harness.console import Console, refusal
+from harness.schema_registry import Registry, framed
+from harness.topics import create_on
+from harness.waiting import wait_until
+
+LARGEST = 2**63 - 1
+ORDER = json.dumps({"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}, {"name": "note", "type": "string"}]})
+PROTO = 'syntax = "proto3"; package shop; message Item { string name = 1; }'
+AVRO_ORDER = b"\xfe" + b"\xff" * 8 + b"\x01" + bytes([2 * len(MARKUP)]) + MARKUP.encode()
+PROTO_ITEM = b"\x0a\x04lamp"
+DENIED = (403, "TOPIC_AUTHORIZATION_FAILED")
+
+
+def secured_node(context, properties=None):
+    """Alice may read and write `orders`. Bob may only describe it, and all groups."""
+    node = context.new_broker({"offsets.topic.num.partitions": "1", "group.initial.rebalance.delay.ms": "0", **(properties or {})})
+    acls.add_users(node, ["alice", "bob"]).start()
+    rdkafka.create(node, "orders", 2)
+    rdkafka.create(node, "salaries")
+    acls.create_acls([node.port], [acls.acl("alice", "Read", "Topic", "orders"), acls.acl("alice", "Write", "Topic", "orders"),
+                                   acls.acl("bob", "Describe", "Topic", "orders"), acls.acl("bob", "Describe", "Group", "*")])
+    return node
+
+
+def log_in(page, user):
+    fill(page, User_name=user, Password="secret")
+    button(page, "Log in").click()
+    expect(button(page, "Log out")).to_be_visible()
+
+
+def switch_user(page, user):
+    button(page, "Log out").click()
+    log_in(page, user)
+
+
+def expect_refusal(page, name, reason):
+    """Confirms the open dialog with `name`."""
+    page.get_by_label("to confirm").focus()
+    type_and_enter(page, name)
+    expect(page.get_by_role("dialog").get_by_role("alert")).to_contain_text(reason)
+    button(page, "Close").click()
+
+
+def downloaded(page, label):
+    with page.expect_download() as download:
+        button(page, label).click()
+    return [json.loads(line) for line in download.value.path().read_text().splitlines()]
+
+
+def commit(node, group, *offsets):
+    consumer = rdkafka.library().Consumer(rdkafka.settings(node, group_id=group))
+    partitions = [rdkafka.library().TopicPartition(*offset) for offset in offsets]
+    consumer.committed(partitions, 60)  # waits for the coordinator
+    consumer.commit(offsets=partitions, asynchronous=False)
+    rdkafka.close(consumer)
+
+
+@contextlib.contextmanager
+def node_with_schemas(context):
+    """`orders` has a record in each format, a broken one, one with the schema of `salaries`, and one of plain Protobuf."""
+    protos = context.folder / "protos"
+    protos.mkdir(parents=True)
+    (protos / "shop.proto").write_text(PROTO)
+    with Registry() as registry:
+        avro = registry.register("orders-value", ORDER)
+        values = [framed(avro, AVRO_ORDER), framed(registry.register("shop.Item", PROTO, "PROTOBUF"), b"\0" + PROTO_ITEM),
+                  framed(registry.register(f"orders-{MARKUP}", '{"type": "object"}', "JSON"), json.dumps({MARKUP: 1}, indent=2).encode()),
+                  framed(avro, b"\x02"), framed(registry.register("salaries-value", ORDER.replace("note", "bonus")), AVRO_ORDER), PROTO_ITEM]
+        node = secured_node(context, {"moldau.schema.registry.url": registry.url, "moldau.console.proto.dir": str(protos)})
+        rdkafka.produce_all(node, "orders", [{"key": MARKUP, "value": value} for value in values])
+        yield node
+
+
+@case()
+def console_decodes_encodes_and_downloads_records(context):
+    order = {"id": LARGEST, "note": MARKUP}
+    with node_with_schemas(context) as node, console_of(node, "topics/orders/records?start=oldest") as page:
+        log_in(page, "alice")
+        rows = page.locator("tr.record")
+        expect(rows).to_contain_text([str(LARGEST), '{"name":"lamp"}', f'{{"{MARKUP}":', "Not decoded", "Not decoded", "lamp"])
+        for offset in (0, 4):
+            button(page, f"Offset {offset} of partition 0").click()
+        expect(region(page, "Value")).to_contain_text([json.dumps(order, indent=2), "no topic that you may read or write"])
+        for offset in (0, 2, 3):
+            page.get_by_label(f"Select record 0:{offset}").check()
+        picture(page, "records-decoded")
+        avro, plain, broken = downloaded(page, "Download 3 selected")
+        assert (avro["key"], avro["value"], avro["value_schema"], plain["value"]) == (MARKUP, order, {"format": "avro", "id": 1}, {MARKUP: 1})
+        assert base64.b64decode(broken["value_base64"]) == framed(1, b"\x02") and broken["value_error"], broken
+
+        button(page, "Produce").click()
+        dialog = page.get_by_role("dialog")
+        page.get_by_label("Key encoding").select_option(label="JSON, as shop.Item")
+        page.get_by_label("Value encoding").select_option("registry")
+        fill(dialog, Key='{"name": "lamp"}', Value='{"id": 1}', Partition="1")
+        button(dialog, "Produce").click()
+        expect(dialog.get_by_role("alert")).to_contain_text("note")
+        picture(page, "produce-encoded")
+        fill(dialog, Value=json.dumps(order))
+        submit(page, "Produce")
+        [message] = rdkafka.read(node, "orders", 1, partition=1)
+        assert (message.key(), message.value()) == (PROTO_ITEM, framed(1, AVRO_ORDER))
+
+        fill(page, Filter=f'"id":{LARGEST}')
+        button(page, "Read").click()
+        expect(rows).to_have_count(2)
+        page.get_by_label("Decode keys as").select_option("shop.Item")
+        expect(rows.last).to_contain_text('{"name":"lamp"}')
+        switch_user(page, "bob")
+        expect(page.get_by_role("alert")).to_contain_text("You may not read topic orders.")
+
+
+@case()
+def console_keeps_the_schemas_of_other_topics_from_a_user(context):
+    with node_with_schemas(context) as node:
+        admin, alice, bob = (Console(node).log_in(user, "secret") for user in ("admin", "alice", "bob"))
+        found = [api.post("/topics/orders/records/read", {"start": "newest", "filter": "bonus"})["records"] for api in (admin, alice)]
+        assert [len(records) for records in found] == [1, 0], found
+        assert refusal(alice.post, "/topics/orders/records", {"value": {"json": "{}", "subject": "salaries-value"}}) == DENIED
+        assert refusal(bob.post, "/topics/orders/records", {"value": {"json": "{}"}}) == DENIED
+        assert refusal(bob.get, "/topics/orders/records/formats") == DENIED
+        assert alice.get("/topics/orders/records/formats") == {"registry": True, "messages": ["shop.Item"]}
+        assert alice.post("/topics/orders/records", {"partition": 1, "value": {"json": "{}", "subject": f"orders-{MARKUP}"}})["offset"] == 0
+        for field in ({"id": 4}, {"url": alice.url}):
+            assert refusal(alice.post, "/topics/orders/records", {"value": {"json": "{}"} | field}) == (400, "INVALID_REQUEST")
+
+
+@case(full=True)
+def console_pages_backwards_and_trims_what_it_has_shown(context):
+    node = secured_node(context)
+    large = {"value": "x" * 100_000, "timestamp": 2**53 + 1}
+    rdkafka.create(node, "large", config={"message.timestamp.after.max.ms": str(LARGEST)})
+    rdkafka.produce_all(node, "large", [large])
+    rdkafka.produce_all(node, "orders", [{"value": MARKUP}] * 70)
+    with console_of(node, "topics/orders/records") as page:
+        def preview():
+            button(page, "Trim").click()
+            page.get_by_label("Delete before").select_option("end")
+            button(page, "Preview").click()
+            expect(page.get_by_role("dialog").get_by_role("cell")).to_have_text(["0", "0", "70", "70"])
+        log_in(page, "alice")
+        offsets = page.locator("tr.record button")
+        button(page, "Read older").click()
+        expect(offsets).to_have_text([str(offset) for offset in reversed(range(70))])
+        expect(button(page, "Read older")).to_have_count(0)
+        preview()
+        expect_refusal(page, "orders", "You may not trim topic orders.")
+        switch_user(page, "admin")
+        preview()
+        picture(page, "trim")
+        rdkafka.produce_all(node, "orders", [{"value": "after the preview"}])
+        submit(page, "Delete records", "orders")
+        expect(offsets).to_have_text(["70"])
+
+        page.goto("/#/topics/large/records")
+        expect(offsets).to_have_text(["0"])
+        assert large.items() <= downloaded(page, "Download")[0].items()
+
+
+@case()
+def console_refuses_a_trim_that_no_preview_has_shown(context):
+    node = context.new_broker().start()
+    api = Console(node)
+
+    def create():
+        rdkafka.create(node, "t", config={"retention.ms": "-1"})
+        rdkafka.produce_all(node, "t", [{"value": "v", "timestamp": time} for time in (1000, 2000)])
+        return api.post("/topics/t/records/trim/preview", {"before": "time", "value": 1500})
+
+    def trim(plan, offset):
+        return api.post("/topics/t/records/trim", {"topic_id": plan["topic_id"], "offsets": [{"partition": 0, "offset": offset}]})
+    old = create()
+    api.delete("/topics/t")
+    new = create()
+    assert refusal(trim, old, 1) == (404, "UNKNOWN_TOPIC_ID")
+    assert refusal(trim, new, -1) == (400, "INVALID_REQUEST")
+    assert refusal(trim, new, 3) == (400, "OFFSET_OUT_OF_RANGE")
+    assert new["offsets"] == [{"partition": 0, "start_offset": 0, "offset": 1, "end_offset": 2}]
+    assert api.get("/topics/t")["partitions"][0]["start_offset"] == 0
+
+
+def offsets_backwards(node, topic, **options):
+    offsets, start = [], {"start": "newest"}
+    while True:
+        page = Console(node).post(f"/topics/{topic}/records/read", {"limit": 4} | options | start)
+        offsets[:0] = [record["offset"] for record in page["records"]]
+        if not page["older"]:
+            return offsets
+        start = {"start": "before", "positions": page["older"], "topic_id": page["topic_id"]}
+
+
+@case(full=True)
+def console_pages_backwards_through_tiered_transactional_and_compacted_logs(context):
+    node = tiered.tiered_cluster(context, properties={"log.cleaner.backoff.ms": "100"}).start().brokers[1]
+    create_on(node, "tiered", [1], configs=tiered.TIERED)
+    tiered.write(node, "tiered", 0, 35)
+    tiered.wait_until_remote(node, "tiered", 30)
+    assert offsets_backwards(node, "tiered") == list(range(35))
+
+    create_on(node, "compacted", [1], configs={"cleanup.policy": "compact", "max.compaction.lag.ms": "100", "min.cleanable.dirty.ratio": "0"})
+    rdkafka.produce_all(node, "compacted", [{"key": str(min(n, 5)), "value": "v"} for n in range(300)])
+
+    def is_compacted():
+        rdkafka.produce_all(node, "compacted", [{"key": "roll", "value": "-"}])
+        return offsets_backwards(node, "compacted", filter="v") == [0, 1, 2, 3, 4, 299]
+    wait_until(is_compacted, 60, "only the last record of each key")
+
+    rdkafka.create(node, "transactional")
+    producer = rdkafka.producer(node, transactional_id="t")
+    producer.init_transactions(60)
+    for end in (producer.commit_transaction, producer.abort_transaction, producer.commit_transaction, producer.flush):
+        producer.begin_transaction()
+        for _ in range(9):
+            producer.produce("transactional", b"v")
+        assert producer.flush(60) == 0
+        end(60)
+    assert offsets_backwards(node, "transactional", read_committed=True) == [*range(9), *range(20, 29)]
+    assert offsets_backwards(node, "transactional") == [offset for offset in range(39) if offset % 10 != 9]
+
+
+@case(full=True)
+def console_lists_consumers_and_changes_groups(context):
+    node = secured_node(context)
+    for topic, partition in (("orders", 0), ("orders", 1), ("salaries", 0)):
+        rdkafka.produce_all(node, topic, [{"value": "v"}] * 10, partition)
+    slow = f"slow/{MARKUP}"
+    commit(node, "audit", ("orders", 0, 9), ("salaries", 0, 8))
+    commit(node, "payroll", ("salaries", 0, 5))
+    commit(node, slow, ("orders", 0, 2), ("orders", 1, 3))
+    member = rdkafka.library().Consumer(rdkafka.settings(node, group_id="new", auto_offset_reset="earliest", enable_auto_commit=False))
+    member.subscribe(["orders"])
+    wait_until(lambda: member.poll(0.1), 60, "a record")
+    with console_of(node, "topics/orders/consumers") as page:
+        def preview_reset():
+            button(page, "Reset orders-1").click()
+            button(page, "Preview").click()
+            expect(page.get_by_role("dialog").get_by_role("cell")).to_have_text(["orders-1", "3", "0", "10"])
+        log_in(page, "alice")
+        expect(page.get_by_text("No consumers")).to_be_visible()
+        switch_user(page, "bob")
+        names, lags = page.locator("tbody a"), page.locator("tbody td:nth-child(6)")
+        expect(names).to_have_text([slow, "audit", "new"])
+        page.goto("/#/topics/salaries/consumers")
+        expect(page.get_by_role("alert")).to_contain_text("Not allowed")
+        follow(page, "Groups")
+        button(page, f"Delete {slow}").click()
+        expect_refusal(page, slow, "You may not delete")
+        follow(page, slow)
+        preview_reset()
+        expect_refusal(page, slow, "Read on the group")
+
+        switch_user(page, "admin")
+        preview_reset()
+        picture(page, "reset-partition")
+        submit(page, "Reset", slow)
+        expect(lags).to_have_text(["8", "10"])
+        follow(page, "orders")
+        follow(page, "Consumers")
+        expect(lags).to_contain_text(["18", "1"])
+        picture(page, "consumers")
+        follow(page, "Groups")
+        expect(names).to_have_text(["audit", "new", "payroll", slow])
+        button(page, "Lag").click()
+        expect(names).to_have_text([slow, "payroll", "audit", "new"])
+        picture(page, "groups-by-lag")
+        button(page, f"Delete {slow}").click()
+        submit(page, "Delete", slow)
+        expect(names).to_have_text(["payroll", "audit", "new"])
+        page.goto("/#/topics/__consumer_offsets/records?start=oldest&filter=slow")
+        expect(page.locator("tr.record").first).to_contain_text(f'"{slow}"')
+        picture(page, "records-internal")
+    rdkafka.close(member)
+
+
+@case(full=True)
+def console_warns_of_placeholders_alike_on_every_page(context):
+    node = secured_node(context, {"enable.under.replicated.topic.creation": "true"})
+    Console(node).log_in("admin", "secret").post("/topics", {"name": "wide", "partitions": 25, "replication_factor": 2})
+    with console_of(node) as page:
+        log_in(page, "admin")
+        for name in ("Overview", "Topics", "Controller"):
+            follow(page, name)
+            expect(page.get_by_role("heading", level=1)).to_have_text(name)
+            expect(page.locator(".warn", has_text="25 placeholders")).to_be_visible()
+            expect(page.locator("main .bad")).to_have_count(0)
+            picture(page, f"placeholders-{name.lower()}")
+        operations = region(page, "Running operations")
+        expect(operations.locator("tbody tr")).to_have_count(1)
+        operations.get_by_text("25 partitions").click()
+        follow(operations, "wide-24")
+        expect(page.locator(".badge.warn")).to_have_text("Placeholder")
+        switch_user(page, "bob")
+        expect(page.get_by_role("alert")).to_contain_text("Not allowed")
