@@ -36,9 +36,15 @@ export function isReadable(data: Data): boolean {
   return data.decode_error === undefined && (data.decoded ?? data.text) !== undefined;
 }
 
+/** The type and version of an internal record would fill its cell. */
+function essenceOf({ decoded, text = "" }: Data): string {
+  if (decoded?.format === "internal") return decoded.json.replace(/^\{[^{]*"data":(.*)\}$/s, "$1");
+  return decoded?.json ?? text;
+}
+
 /** The start of the data, for a table's cell. */
 export function preview(data: Data): string {
-  const text = (data.decoded?.json ?? data.text ?? "").slice(0, PREVIEW_LENGTH);
+  const text = essenceOf(data).slice(0, PREVIEW_LENGTH);
   if (isReadable(data)) return visible(text);
   return hex(bytesOf(data.base64 === undefined ? { text } : { base64: data.base64.slice(0, 64) }));
 }

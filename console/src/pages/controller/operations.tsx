@@ -28,7 +28,7 @@ function Subject({ operation: { topic, partition, partitions, broker } }: { oper
     return (
       <details>
         <summary>
-          <Name text={topic} />, {counted(partitions.length, "partition")}
+          <Name text={`${topic}, ${counted(partitions.length, "partition")}`} />
         </summary>
         <ul class="folded">
           {[...partitions]

@@ -12,7 +12,7 @@ function sentence(health: Api["Health"]): string {
   if (health.controller === null)
     return "The cluster has no working controller, so the state of brokers and partitions is unknown.";
   if (!health.healthy) return `The cluster has ${counted(health.reasons.length, "problem")}.`;
-  if (health.placeholders) return `The cluster is healthy, but has ${counted(health.placeholders, "placeholder")}.`;
+  if (health.placeholders) return "The cluster is healthy, with a warning.";
   return `The cluster is healthy, with ${counted(health.brokers ?? 0, "broker")} and ${counted(health.partitions ?? 0, "partition")}.`;
 }
 
