@@ -50,7 +50,8 @@ function lonePoints(plot: uPlot, series: number): number[] {
 
 /** For a single sample, uPlot proposes a range that ends far in the future. */
 function timeRange(plot: uPlot, min: number, max: number): [number, number] {
-  const end = plot.data.at(0)?.length === 1 ? min : max;
+  const times = plot.data.at(0) ?? [];
+  const end = times[times.length - 1] ?? max;
   return [Math.min(min, end - MIN_SPAN_S), end];
 }
 
