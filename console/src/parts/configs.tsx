@@ -11,7 +11,7 @@ import { Dialog, useDialog } from "./dialog";
 import { Checkbox, Search, TextField } from "./fields";
 import { Name } from "./layout";
 import { Badge, Empty, Loaded } from "./states";
-import { type Column, Table } from "./table";
+import { type Column, PagedTable, Table } from "./table";
 
 type Config = Api["ConfigList"]["configs"][number];
 
@@ -125,7 +125,7 @@ export function Configs({ owner, address }: { owner: Owner; address: Address }):
           const rows = configs.filter(({ name }) => name.includes(search.trim().toLowerCase()));
           rows.sort((a, b) => rank(a) - rank(b));
           if (!rows.length) return <Empty title="No key matches the search" />;
-          return <Table columns={columns} rows={rows} rowKey={({ name }) => name} />;
+          return <PagedTable key={search} columns={columns} rows={rows} rowKey={({ name }) => name} />;
         }}
       </Loaded>
       {editor.render((config, close) => (
