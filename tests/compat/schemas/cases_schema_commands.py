@@ -141,7 +141,7 @@ def local_proto_files_need_no_registry(context):
     assert "did you mean" in wrong_use(node, "consume", "t", "-e", "--proto", PROTOS, "--value-message", "shop.Ordr")
 
 
-@case()
+@case(full=True)
 def consume_decodes_the_internal_topics(context):
     node = node_for_all_groups(context)
     rdkafka.create(node, "t")
