@@ -28,8 +28,10 @@ FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
 THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed",
                           "console_logs_users_in_and_obeys_acls", "console_follows_a_reassignment",
                           "share_acceptances_survive_a_killed_leader", "next_leader_writes_the_dead_letters_of_a_killed_one",
-                          "a_new_replica_takes_epochs_and_producers_from_the_bucket", "a_new_leader_continues_the_uploads")
-CONSOLE_API_CASES = [f"tests/compat/console/cases_console_{name}.py" for name in ("driver", "gate", "groups", "reports", "topics")]
+                          "a_new_replica_takes_epochs_and_producers_from_the_bucket", "a_new_leader_continues_the_uploads",
+                          "a_follower_commits_to_its_journal_before_it_acknowledges", "records_and_offsets_survive_kills_on_16_lanes")
+CONSOLE_API_CASES = [f"tests/compat/console/cases_console_{name}.py"
+                     for name in ("access", "brokers", "driver", "gate", "groups", "records", "reports", "topics")]
 
 
 @dataclasses.dataclass(frozen=True)
