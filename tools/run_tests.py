@@ -24,6 +24,8 @@ PART_LIMIT_S = 5400
 SIMULATION = r"^sim_whole_test/(ClusterRunTest\.NoInvariant|SlowCluster)|^sim_power_test/"
 # Each takes a minute or more under ASan. The first seed, which runs, reaches the same code.
 MORE_CLEANER_CRASHES = r"CleaningCrash\.(AtEveryCall/[1-9]|DuringRecovery)"
+# ASan records a stack for every allocation. For whole stacks in a report, run the failed test by hand.
+SHORT_STACKS = "malloc_context_size=4"
 FOLDERS = {"run_wire": "tests/wire", "run_compat": "tests/compat"}
 THREAD_SANITIZER_CASES = ("nodes_of_both_roles_killed_in_turn", "a_rolling_restart_in_order", "replicated_and_leaders_killed",
                           "console_logs_users_in_and_obeys_acls", "console_follows_a_reassignment",
@@ -145,15 +147,15 @@ def run_sanitized(run: Run, slow: bool) -> None:
     if not (run.part(build("asan")) and run.part(build("tsan", "moldau"))):
         return
     # scale_test.cc replaces operator new and delete with malloc and free, but not their nothrow forms.
-    units = {"ASAN_OPTIONS": "alloc_dealloc_mismatch=0", "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "5"}
+    units = {"ASAN_OPTIONS": f"{SHORT_STACKS}:alloc_dealloc_mismatch=0", "UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "5"}
     # Freed memory in the quarantine counts as resident, and some cases limit a node's resident memory.
-    asan = {"MOLDAU": str(BUILD / "asan" / "moldau"), "ASAN_OPTIONS": "quarantine_size_mb=16", "UBSAN_OPTIONS": "print_stacktrace=1"}
+    asan = {"MOLDAU": str(BUILD / "asan" / "moldau"), "ASAN_OPTIONS": f"{SHORT_STACKS}:quarantine_size_mb=16", "UBSAN_OPTIONS": "print_stacktrace=1"}
     tsan = {"MOLDAU": str(BUILD / "tsan" / "moldau"), "TSAN_OPTIONS": "second_deadlock_stack=1"}
     run.part(ctest("asan unit tests", "asan", exclude=[SIMULATION, "/Slow", MORE_CLEANER_CRASHES, "^sim_search_test/"], environment=units))
     run.parts(pytest("asan wire cases", "not alone", SLOW_WORKERS, "tests/wire", "--sanitized", environment=asan),
               pytest("asan console cases", "not alone and not full", SLOW_WORKERS, *CONSOLE_API_CASES, "--sanitized", environment=asan),
               pytest("tsan cluster", "", 0, "--sanitized", "--exactly", *(f"--case={name}" for name in THREAD_SANITIZER_CASES), environment=tsan),
-              background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {"UBSAN_OPTIONS": "print_stacktrace=1", "MOLDAU_SEEDS": "200"}))
+              background=ctest("asan simulation", "asan", SIMULATION, ["/Slow"], {**units, "ASAN_OPTIONS": SHORT_STACKS, "MOLDAU_SEEDS": "200"}))
     run.part(pytest("asan wire cases that run alone", "alone", 0, "tests/wire", "--sanitized", environment=asan))
     run.part(fuzzing(["--all"] if slow else []))
 
