@@ -18,6 +18,23 @@ constexpr int kMaxFailedCheckpoints = 5;
 constexpr Duration kMovePollInterval = std::chrono::milliseconds(100);
 constexpr Duration kMoveRetryBackoff = std::chrono::seconds(1);
 
+DataDirectories::Place deleted_place_of(const DataDirectories::Place& source, const Uuid& suffix) {
+  const PartitionDirectoryName name = *parse_partition_directory_name(source.name);
+  return {source.root,
+          partition_directory_name(name.topic, name.partition, LogDirectoryKind::kDelete, suffix)};
+}
+
+std::shared_ptr<ReplicaCopy> make_replica_copy(const DataDirectories& directories,
+                                               const DataDirectories::Place& source,
+                                               const DataDirectories::Place& deleted,
+                                               const DataDirectories::Place& future) {
+  const LogDirectory& from = directories.root(source.root);
+  const LogDirectory& to = directories.root(future.root);
+  return std::make_shared<ReplicaCopy>(
+      to.files(), ReplicaCopy::Paths{from.path_of(source.name), from.path_of(deleted.name),
+                                     to.path_of(future.name), to.path_of(source.name)});
+}
+
 }  // namespace
 
 void ReplicaMoves::set_options(const ReplicaMoveOptions& options) {
@@ -50,11 +67,20 @@ void ReplicaMoves::move(const TopicPartition& id, size_t root, Done done) {
 }
 
 // The files are copied again: nothing says which of their bytes were synced, or whether the log was truncated since.
+// The directory is reused, because a node that finds two futures of a partition does not start.
 void ReplicaMoves::restart(const TopicPartition& id, const Place& future) {
   const auto source = p_.host.place_of(id);
-  const auto discard = [this, future](ErrorCode) { p_.host.discard(future, [] {}); };
-  if (!source || source->root == future.root || is_moving(id)) return discard(ErrorCode::kNone);
-  create(id, *source, future.root, discard);
+  if (!source || source->root == future.root || is_moving(id)) return p_.host.discard(future, [] {});
+  Move& move = moves_[id];
+  move.id = id;
+  move.source = *source;
+  move.future = future;
+  move.deleted = deleted_place_of(*source, p_.random.uuid());
+  move.copy = make_replica_copy(p_.directories, *source, move.deleted, future);
+  move.stage = Stage::kCopying;
+  p_.logger.info("log", fmt::format("{}: moving from {} to {} again", source->name, path_of(source->root),
+                                    path_of(future.root)));
+  enqueue(move, Duration());
 }
 
 void ReplicaMoves::create(const TopicPartition& id, const Place& source, size_t root, Done done) {
@@ -63,14 +89,9 @@ void ReplicaMoves::create(const TopicPartition& id, const Place& source, size_t 
   Move& move = moves_[id];
   move.id = id;
   move.source = source;
-  move.deleted = {source.root,
-                  partition_directory_name(topic, id.partition, LogDirectoryKind::kDelete, suffix)};
   move.future = {root, partition_directory_name(topic, id.partition, LogDirectoryKind::kFuture, suffix)};
-  const LogDirectory& from = p_.directories.root(source.root);
-  const LogDirectory& to = p_.directories.root(root);
-  move.copy = std::make_shared<ReplicaCopy>(
-      to.files(), ReplicaCopy::Paths{from.path_of(source.name), from.path_of(move.deleted.name),
-                                     to.path_of(move.future.name), to.path_of(source.name)});
+  move.deleted = deleted_place_of(source, suffix);
+  move.copy = make_replica_copy(p_.directories, source, move.deleted, move.future);
   move.busy = true;
   p_.directories.create_future(
       root, topic, id, suffix, [this, &move, root, done = std::move(done)](Status created) mutable {

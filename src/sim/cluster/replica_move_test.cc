@@ -288,6 +288,17 @@ TEST(ReplicaMove, LosesNothingWhenEitherDiskFailsAtAnyCall) {
   }
 }
 
+TEST(ReplicaMove, RestartNeverLeavesTwoFutureDirectories) {
+  MoveWorld w(1, kSlowMoves);
+  w.create(150);
+  ASSERT_EQ(w.move("/two"), ErrorCode::kNone);
+  w.world.after_each_event([&] { EXPECT_EQ(std::ranges::count(w.directories(), "/two/t-0-future"), 1); });
+  w.restart(Crash::kPowerLoss);
+  w.world.after_each_event({});
+  ASSERT_TRUE(w.wait_until_in("/two"));
+  w.expect_acked_records();
+}
+
 TEST(ReplicaMove, IsThrottledAndShowsItsLag) {
   MoveWorld w(1, kSlowMoves);
   w.create(150);
