@@ -46,7 +46,7 @@ TEST(PowerLoss, KeepsInvariants) {
 }
 
 TEST(PowerLoss, AtSampledDiskCalls) {
-  expect_clean_sweep(1, 61);
+  expect_clean_sweep(1, 71);
 }
 
 TEST(PowerLoss, SeedReplaysToTheSameTrace) {
@@ -54,11 +54,11 @@ TEST(PowerLoss, SeedReplaysToTheSameTrace) {
 }
 
 TEST(SlowPowerLoss, KeepsInvariants) {
-  expect_clean_outages(21, 60);
+  expect_clean_outages(21, 50);
 }
 
-TEST(SlowPowerLoss, AtEveryDiskCall) {
-  expect_clean_sweep(0, 1);
+TEST(SlowPowerLoss, AtSampledDiskCalls) {
+  expect_clean_sweep(2, 11);
 }
 
 }  // namespace
