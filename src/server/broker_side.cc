@@ -149,7 +149,10 @@ void BrokerSide::build_partitions() {
             return former_replicas_.was_removed(image, id);
           },
           [this](const DataDirectories::Place& place, const std::string& why) { strays_->add(place, why); },
-          options_.integer("log.segment.delete.delay.ms")}});
+          options_.integer("log.segment.delete.delay.ms")},
+      [this] {
+        if (ready_) lifecycle_->heartbeat_soon();
+      }});
   assignment_->moves().set_options(move_options({options_.given}, options_.log_dirs.size()));
   for (size_t i = 0; i < partitions_->lanes(); ++i) {
     PartitionHost& host = *partitions_->lane(i).host();

@@ -81,6 +81,7 @@ class Assignment final : private ReplicaMoves::Host {
     std::function<void(const ClusterImage&, const TopicPartition&)> on_directory_changed{};
     io::StallWatch* stalls = nullptr;
     LogRemover::Unassigned unassigned{};
+    std::function<void()> on_late_log_end{};  // log_ends() has a new report, and not through apply()
   };
   explicit Assignment(Parts parts);
 
@@ -122,6 +123,7 @@ class Assignment final : private ReplicaMoves::Host {
  private:
   using Hosted = HostedLog;
   using Creation = LogCreation;
+  struct LateReport;
   struct Step;  // one phase of an apply() or of a try to create what is offline, or one background creation
   struct Part;  // what the metadata log gives this broker to do for a partition
   enum class Phase { kRemove, kUpdate, kAdd, kCheckpoint };

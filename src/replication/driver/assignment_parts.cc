@@ -20,7 +20,41 @@ std::vector<BrokerId> replicas_that_cannot_join(const ClusterImage& image,
   return offline;
 }
 
+bool owes_sync(const Partition& partition) {
+  return partition.options().log.flush_messages <= 1 &&
+         partition.log().synced_end() < partition.log().log_end();
+}
+
 }  // namespace
+
+// A replica with flush.messages=1 stays eligible after a power loss, so it must not win an election with records that it could
+// still lose. It reports its log end after a flush, which no step waits for.
+struct Assignment::LateReport {
+  Assignment& assignment;
+  TopicPartition id;
+
+  // On the partition's lane. A flush that fails on a full disk may still have synced the records.
+  void flush(Partition& partition) const {
+    partition.flush([*this](const Status& flushed) {
+      assignment.p_.lane.post([*this, delay_ms = flushed ? 0 : kRetryAfterShortageMs] {
+        if (!assignment.closing_) assignment.load_retries_.add([*this] { report(); }, delay_ms);
+      });
+    });
+  }
+
+  void report() const {
+    const PartitionRegistration* partition = assignment.image_->partition(id);
+    if (assignment.closing_ || !assignment.hosted_.contains(id) || !partition || partition->has_leader())
+      return;
+    const auto step = std::make_shared<Step>();
+    step->image = assignment.image_;
+    step->begin([&owner = assignment] {
+      if (owner.p_.on_late_log_end && owner.log_ends_.has_unsent()) owner.p_.on_late_log_end();
+    });
+    assignment.update_one(step, id, false);
+    step->finish_one();
+  }
+};
 
 Assignment::Part Assignment::part_of(const ClusterImage& image, const TopicPartition& id,
                                      const PartitionRegistration& partition) {
@@ -65,7 +99,9 @@ void Assignment::take_part(const std::shared_ptr<Step>& step, PartitionLane& lan
     // The fetcher then asks for durable_position() first.
     if (fetch_from && partition->role().compaction().continuity().has_unchecked_tail())
       fetch_from->durable = false;
-    if (part.reports_log_end)
+    if (part.reports_log_end && owes_sync(*partition))
+      LateReport{*this, id}.flush(*partition);
+    else if (part.reports_log_end)
       log_end = LogEndReporter::describe(part.term.epoch, partition->follower().position().end,
                                          partition->high_watermark(), partition->log().leader_epochs());
   }

@@ -107,6 +107,28 @@ TEST(Durability, a_stop_before_the_first_image_keeps_the_evidence_of_a_lost_log)
   EXPECT_EQ(b.process().assignment().incomplete().size(), 1u);
 }
 
+TEST(Durability, a_synced_replica_reports_only_a_log_end_that_survives_a_power_loss) {
+  for (const std::string_view refused : {"nothing", "leader-epoch-checkpoint"}) {
+    SCOPED_TRACE(refused);
+    BrokerBench b(4);
+    b.host_topic("t", 1, test::kSelf, BrokerId(2));
+    b.produce_many("t", 10);
+    b.options.log.flush_messages = 1;  // as if the kill came between the appends and their sync
+    b.change_topic("t", kNoBroker);
+    b.restart(Crash::kProcessKill);
+    b.disk().inject({.path_part = std::string(refused) + ".tmp",
+                     .times = sim::kSticky,
+                     .error = io::IoError::Kind::kNoSpace});
+    b.begin_apply();
+    LogEndReporter& reports = b.process().assignment().log_ends();
+    b.wait([&] { return reports.has_unsent(); });
+    EXPECT_EQ(reports.take().at(0).log_end, 10);
+    const std::string segment = "/data/t-0/00000000000000000000.log";
+    EXPECT_EQ(b.disk().after_power_loss(1, sim::Loss::kEverything)->status(segment)->size,
+              b.partition("t")->log().size());
+  }
+}
+
 TEST(Durability, deleted_records_stay_deleted_after_a_crash) {
   for (const Crash how : {Crash::kProcessKill, Crash::kPowerLoss}) {
     BrokerBench b(4);

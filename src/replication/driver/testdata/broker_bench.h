@@ -129,12 +129,12 @@ class BrokerBench {
     records.add(protocol::RemoveTopicRecord{.topic_id = replay_.image().topic(name)->id}, 0);
     add(records);
   }
-  // This broker is elected anew as the leader of its first partition, alone in the ISR.
-  void change_topic(const std::string& name) {
+  // Its first partition gets this leader anew, with this broker alone in the ISR.
+  void change_topic(const std::string& name, BrokerId leader = kSelf) {
     protocol::PartitionChangeRecord record;
     record.partition_id = 0;
     record.topic_id = replay_.image().topic(name)->id;
-    record.leader = kSelf.value;
+    record.leader = leader.value;
     record.isr = {kSelf.value};
     RecordBuffer records;
     records.add(record, 0);
