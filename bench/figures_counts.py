@@ -1,11 +1,10 @@
 """What a request and an idle node cost in allocations, system calls, locks and hops, and how that changes with the lanes. Moldau alone."""
 import contextlib
-import functools
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
-from figures import FETCH, LARGE, OPEN, Figure, Setting, loadgen, notes
+from figures import FETCH, LARGE, OPEN, Figure, Runs, Setting, SharedRuns, loadgen, notes
 from figures_synced import PRODUCERS, SYNCED
 from meter import PROGRAM, Counts, MeteredNode, can_count_system_calls
 
@@ -15,8 +14,6 @@ COSTS = ("allocations", "system calls", "allocated bytes", "hops", "locks", "wak
 LOAD_SECS = 1  # counts need no long run
 IDLE_RUNS = 6  # times --secs: by default 60 s, the longest interval of the checkpoints
 
-results: dict[str, Counts] = {}
-
 
 def per_request(node: MeteredNode, topic: str, arguments: Sequence[Any]) -> Counts:
     loadgen(node.subject.port, topic, arguments, LOAD_SECS / 4, warmup=0)  # opens files and fills caches
@@ -25,16 +22,32 @@ def per_request(node: MeteredNode, topic: str, arguments: Sequence[Any]) -> Coun
     return {key: count / result["requests"] for key, count in counts.items()}
 
 
-def count_loads(setting: Setting) -> None:
+def as_runs(results: dict[str, Counts]) -> Runs:
+    notes.append(f"Counts are from one run of {PROGRAM}.")
+    if not can_count_system_calls():
+        notes.append("System calls were not counted: that needs perf, and permission to use the tracepoint raw_syscalls:sys_enter.")
+    return {"moldau": [{f"{name} {cost}": count for name, counts in results.items() for cost, count in counts.items()}]}
+
+
+@SharedRuns
+def count_loads(setting: Setting) -> Runs:
+    if "moldau" not in setting.subjects:
+        return {}
+    results = {}
     with MeteredNode(setting.folder, LANES[0]) as node:
         for name, load in LOADS.items():
             results[f"counts-{name}"] = per_request(node, node.subject.fresh_topic(load.topic, load.partitions), load.arguments)
         topic = node.subject.fresh_topic()
         for name, arguments in (("produce", LARGE), ("fetch", FETCH), ("open", OPEN)):
             results[f"counts-{name}"] = per_request(node, topic, arguments)
+    return as_runs(results)
 
 
-def count_lanes(setting: Setting) -> None:
+@SharedRuns
+def count_lanes(setting: Setting) -> Runs:
+    if "moldau" not in setting.subjects:
+        return {}
+    results = {}
     secs = IDLE_RUNS * vars(setting.options)["secs"]
     with contextlib.ExitStack() as running:
         nodes = {lanes: running.enter_context(MeteredNode(setting.folder / str(lanes), lanes)) for lanes in LANES}
@@ -47,24 +60,12 @@ def count_lanes(setting: Setting) -> None:
             memory = {"memory": node.subject.process.resident_bytes() / 1e6}
             results[f"lanes-{lanes}-idle"] = {key: count / secs for key, count in idle[lanes].items()} | memory
             results[f"lanes-{lanes}"] = per_request(node, "lanes", PRODUCERS.arguments)
+    return as_runs(results)
 
 
-def measure(count: Callable[[Setting], None], name: str, cost: str, setting: Setting) -> dict[str, list[float]]:
-    if "moldau" not in setting.subjects:
-        return {}
-    if not results:
-        notes.append(f"Counts are from one run of {PROGRAM}.")
-        if not can_count_system_calls():
-            notes.append("System calls were not counted: that needs perf, and permission to use the tracepoint raw_syscalls:sys_enter.")
-    if name not in results:
-        count(setting)
-    return {"moldau": [results[name][cost]]} if cost in results[name] else {}
-
-
-def figures_of(count: Callable[[Setting], None], name: str, title: str, costs: Sequence[str], unit: str) -> Iterator[Figure]:
+def figures_of(runs: SharedRuns, name: str, title: str, costs: Sequence[str], unit: str) -> Iterator[Figure]:
     for cost in costs:
-        yield Figure(f"{name}-{cost.replace(' ', '-')}", f"{title}: {cost}", unit, functools.partial(measure, count, name, cost),
-                     group=name.split("-")[0])
+        yield Figure(f"{name}-{cost.replace(' ', '-')}", f"{title}: {cost}", unit, runs.of(f"{name} {cost}"), group=name.split("-")[0])
 
 
 def all_figures() -> Iterator[Figure]:
