@@ -12,7 +12,8 @@ namespace moldau::bench {
 namespace {
 
 constexpr size_t kMaxQueuedBytes = 4 << 20;
-constexpr size_t kReceiveBytes = 2 << 20;
+constexpr size_t kFetchReceiveBytes = 2 << 20;
+constexpr size_t kProduceReceiveBytes = 32 << 10;
 
 uint8_t* raw(std::string& text, size_t at) {
   return reinterpret_cast<uint8_t*>(text.data()) + at;
@@ -26,7 +27,7 @@ LoadConnection::LoadConnection(int fd, RequestTemplate request, const LoadShape&
       request_(std::move(request)),
       shape_(shape),
       totals_(totals),
-      reader_(kReceiveBytes),
+      reader_(shape.produces ? kProduceReceiveBytes : kFetchReceiveBytes),
       next_due_ns_(first_due_ns) {}
 
 void LoadConnection::send_due(int64_t now_ns) {
