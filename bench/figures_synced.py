@@ -14,7 +14,7 @@ SYNCED = dataclasses.replace(PRODUCERS, topic={"flush.messages": "1"})
 def run_load(subject: Any, load: Load, secs: float) -> dict[str, float]:
     placement = {"leader": None} if isinstance(subject, ClusterSubject) else {}
     topic = subject.fresh_topic(configs=load.topic, partitions=load.partitions, **placement)
-    result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs))
+    result, cpu = with_cpu(subject.cpu_seconds, lambda: loadgen(subject.port, topic, load.arguments, secs, warmup=1))
     return {"rate": result["requests_per_s"], "p99": result["p99_ms"], "cpu": cpu / millions(result)}
 
 

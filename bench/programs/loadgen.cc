@@ -110,15 +110,24 @@ using Connections = std::vector<std::unique_ptr<LoadConnection>>;
 
 constexpr int64_t kDrain_ns = 3'000'000'000;
 
-Connections connect_all(const Options& o, const std::vector<Leader>& leaders, const std::string& batch,
-                        const LoadShape& shape, int64_t start_ns, Totals& totals) {
-  Connections out;
+std::vector<int> connect_all(const Options& o, const std::vector<Leader>& leaders) {
+  std::vector<int> sockets;
   for (int i = 0; i < o.conns; ++i) {
-    const Leader& leader = leaders[static_cast<size_t>(i) % leaders.size()];
-    const int fd = dial(leader.address);
+    const int fd = sockets.emplace_back(dial(leaders[static_cast<size_t>(i) % leaders.size()].address));
     set_nonblocking(fd);
     const int receive_bytes = 4 << 20;
     setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive_bytes, sizeof receive_bytes);
+  }
+  return sockets;
+}
+
+Connections make_connections(const Options& o, const std::vector<Leader>& leaders,
+                             const std::vector<int>& sockets, const std::string& batch,
+                             const LoadShape& shape, int64_t start_ns, Totals& totals) {
+  Connections out;
+  for (int i = 0; i < o.conns; ++i) {
+    const Leader& leader = leaders[static_cast<size_t>(i) % leaders.size()];
+    const int fd = sockets[static_cast<size_t>(i)];
     RequestTemplate request =
         shape.produces ? make_produce(o.topic, leader.partition, static_cast<int16_t>(o.acks), batch)
                        : make_fetch(o.topic, leader.partition, o.fetch);
@@ -189,11 +198,12 @@ int run(const Options& o) {
   if (!o.tls.empty()) use_tls(o.tls);
   const std::string batch = make_batch(o.batch);
   Totals totals;
+  const auto leaders = find_leaders(parse_address(o.bootstrap), o.topic);
+  const std::vector<int> sockets = connect_all(o, leaders);
   const int64_t start = now_ns();
   const LoadShape shape = make_shape(o, batch.size(), start);
   if (!o.timeline.empty()) totals.timeline.emplace();
-  const auto leaders = find_leaders(parse_address(o.bootstrap), o.topic);
-  Connections connections = connect_all(o, leaders, batch, shape, start, totals);
+  Connections connections = make_connections(o, leaders, sockets, batch, shape, start, totals);
   Latencies consumed;
   std::jthread consumers = o.tail ? start_tail(o, leaders, connections, shape, consumed) : std::jthread();
   drive(o, connections, shape, totals);
