@@ -1,9 +1,11 @@
 #include "log/journal/driver/journal_replay.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "base/simulation_hooks.h"
+#include "io/overlapped_calls.h"
 #include "log/journal/journal_format.h"
 #include "log/state/segment_names.h"
 
@@ -11,6 +13,7 @@ namespace moldau {
 namespace {
 
 constexpr size_t kReplayWriteBytes = 16 << 10;  // on a full disk, writes up to this size may use the reserve
+constexpr size_t kReplayThreads = 16;           // each log needs two syncs
 
 std::string journal_path(const std::string& root, std::string_view name) {
   return root + "/" + std::string(name);
@@ -39,6 +42,8 @@ class StoredJournal {
     if (!bytes && bytes.error().kind == io::IoError::Kind::kNotFound) return false;
     TRY_ASSIGN(bytes_, std::move(bytes));
     content_ = parse_journal(as_bytes(bytes_));
+    TRY_ASSIGN(const auto file, files_.open(journal_path(root_, kJournalFile), io::OpenMode::kRead));
+    if (file->descriptor() >= 0) threads_ = kReplayThreads;  // otherwise the disk is simulated
     return true;
   }
 
@@ -52,13 +57,14 @@ class StoredJournal {
 
   io::IoStatus remove_marks() {
     for (const std::string& mark : marks_) TRY(files_.remove(mark));
-    for (const std::string& mark : marks_) TRY(files_.sync_dir(parent_directory(mark)));
-    return {};
+    return io::call_overlapped(marks_.size(), threads_,
+                               [this](size_t i) { return files_.sync_dir(parent_directory(marks_[i])); });
   }
 
   io::IoStatus write_segments() {
-    for (const auto& [log, entries] : marked_) TRY(write_segment(log, *entries));
-    return {};
+    return io::call_overlapped(marked_.size(), threads_, [this](size_t i) {
+      return write_segment(marked_[i].first, *marked_[i].second);
+    });
   }
 
   std::map<std::string, OffsetAndEpoch> ends() const {
@@ -99,7 +105,10 @@ class StoredJournal {
     TRY_ASSIGN(int64_t size, segment->size());
     for (const JournalEntry& entry : entries) {
       const int64_t end = entry.place.position + std::ssize(entry.batches);
-      if (entry.place.position > size) content_.damage = name + " lacks the bytes before an entry";
+      if (entry.place.position > size) {
+        const std::lock_guard lock(damage_mutex_);
+        content_.damage = name + " lacks the bytes before an entry";
+      }
       if (end > size) reached<"journal: records are replayed">();
       TRY(write_journal_entry(entry, *segment));
       size = std::max(size, end);
@@ -114,6 +123,8 @@ class StoredJournal {
   std::vector<std::pair<std::string, const std::vector<JournalEntry>*>> marked_;
   std::vector<std::string> marks_;
   bool is_needed_ = false;
+  size_t threads_ = 1;
+  std::mutex damage_mutex_;
 };
 
 }  // namespace
