@@ -21,6 +21,7 @@
 #include "http/server/router.h"
 #include "io/lifetime.h"
 #include "io/runtime.h"
+#include "registry/serde/serde.h"
 
 namespace moldau::console {
 
