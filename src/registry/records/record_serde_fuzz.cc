@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   record.key = in.bytes(in.u8());
   record.value = in.bytes(in.u8());
   if (!in.ok()) return 0;
-  const http::Response response{.body = std::string(in.text(in.remaining()))};
+  http::Response response{.body = std::string(in.text(in.remaining()))};
   const auto connect = [&](const Settings&) -> Connection { return [&](const auto&) { return response; }; };
   RecordSerde serde({.urls = {http::Url()}}, {}, connect, [] { return Instant(); });
   for (const char* topic :

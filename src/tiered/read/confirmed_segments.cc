@@ -74,6 +74,7 @@ void ConfirmedSegments::await_deletions(const Uuid& topic, int32_t partitions, D
     holds_[id].segments = *listed;
     catch_up(id, [this, id, window] {
       holds_.at(id).window =
+          // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): std::move_only_function frees its target
           runtime_.tier_lane().after(window, [this, id] { catch_up(id, [this, id] { release(id); }); });
     });
   }
