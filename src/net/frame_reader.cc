@@ -68,6 +68,9 @@ std::optional<Buffer> FrameReader::next() {
     if (left - 4 >= size) {
       Buffer frame = chunk_.slice(at_ + 4, size);
       at_ += 4 + size;
+      // One small frame from each of many connections would hold more chunks than the pool keeps.
+      constexpr size_t kMaxCopied = 2 << 10;
+      if (end_ == 4 + size && size <= kMaxCopied) return Buffer::copy_of(frame);
       return frame;
     }
     start_partial(Bytes(chunk_).subspan(at_ + 4, left - 4), size);

@@ -4,7 +4,7 @@
 // copy. What is left of an unfinished frame moves to a buffer of its own, of the frame's size, and the rest
 // is received straight behind it. So an idle connection holds nothing, a slow one no more than it sent (twice
 // that above kFirstStep), and a batch of up to kFirstStep bytes is copied at most once, and only if its frame
-// straddled two reads.
+// straddled two reads, or is small and came alone.
 //
 // Invariants
 //   F1  held() bytes are exactly what was received of the unfinished frame

@@ -76,14 +76,26 @@ TEST(FrameReader, RefusesNegativeAndHugeLengths) {
 
 TEST(FrameReader, AWholeFrameIsAWindowIntoTheChunk) {
   ChunkPool pool;
-  FrameReader reader(pool, 1000);
-  const std::string bytes = framed(10, 'x');
+  FrameReader reader(pool, 10'000);
+  const std::string bytes = framed(4000, 'x');
   uint8_t* at = reader.space()[0].data();
   std::copy(bytes.begin(), bytes.end(), at);
   reader.received(bytes.size());
   const auto frame = reader.next();
   ASSERT_TRUE(frame);
   EXPECT_EQ(frame->data(), at + 4);
+}
+
+TEST(FrameReader, SmallFrameThatCameAloneHoldsNoChunk) {
+  ChunkPool pool;
+  FrameReader reader(pool, 100);
+  const MutableBytes chunk = reader.space().front();
+  std::ranges::copy(std::array<uint8_t, 5>{0, 0, 0, 1, 7}, chunk.begin());
+  reader.received(5);
+  const auto frame = reader.next();
+  ASSERT_TRUE(frame && !reader.next());
+  EXPECT_EQ(frame->span().front(), 7);
+  EXPECT_EQ(pool.take().data(), chunk.data());
 }
 
 }  // namespace
