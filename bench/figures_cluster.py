@@ -124,7 +124,7 @@ class ClusterSubject:
 
     def drop(self, name):
         call(self.port, "DeleteTopics", 6, {"timeout_ms": 60000, "topics": [{"name": name}]})
-        wait_until(lambda: not any(list(b.data.glob(f"{name}-*")) for b in self.brokers), 300, f"the files of {name} to go")
+        wait_until(lambda: not any(list(b.data.glob(f"{name}-[0-9]*")) for b in self.brokers), 300, f"the files of {name} to go")
 
     def until_served(self, name, partitions, within=600):
         """Each broker serves the partitions that it leads, and knows of all others."""
@@ -141,7 +141,7 @@ class ClusterSubject:
                         {"partition_index": p, "timestamp": -1} for p in own]}]})
                     if any(p["error_code"] for p in answer["topics"][0]["partitions"]):
                         return False
-                return all(len(list(broker.data.glob(f"{name}-*"))) == partitions for broker in self.brokers)
+                return all(len(list(broker.data.glob(f"{name}-[0-9]*"))) == partitions for broker in self.brokers)
             except (OSError, Closed):
                 return False
         wait_until(served, within, f"all brokers to serve {name}")

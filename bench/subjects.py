@@ -100,7 +100,7 @@ class BrokerSubject:
     def drop_topic(self):
         name = f"bench-{self._topics}"
         call(self.port, "DeleteTopics", 6, {"timeout_ms": 60000, "topics": [{"name": name}]})
-        wait_until(lambda: not list(self.broker.data.glob(f"{name}-*")), 120, f"the files of {name} to go")
+        wait_until(lambda: not list(self.broker.data.glob(f"{name}-[0-9]*")), 120, f"the files of {name} to go")
 
 
 class FloorSubject:
