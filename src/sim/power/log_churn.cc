@@ -86,10 +86,12 @@ void LogChurn::switch_syncing() {
   resource.resource_type = 2;  // a topic
   resource.resource_name = first_topic_;
   resource.configs.push_back({.name = "flush.messages", .value = synced_ ? "1" : "1000000"});
+  request.resources.push_back(resource);
+  request.resources.back().resource_name = kChurnedTopic;
   client_.send({}, request, 1, [this](const protocol::IncrementalAlterConfigsResponse* response) {
     if (response && response->responses.at(0).error_code == 0)
       clients_.rare.met("power: flush.messages changes");
-    next();
+    client_.pause(synced_ ? 3000 : 1, [this] { next(); });  // an append would sync the earlier records
   });
 }
 

@@ -1,5 +1,5 @@
 // LogChurn: a client that changes what a journal's entries refer to. It fills, deletes and creates one topic again and again,
-// moves replicas between log directories, and with DiskPeril::kAnyLoss switches flush.messages of the first topic.
+// moves replicas between log directories, and with DiskPeril::kAnyLoss switches flush.messages of that topic and the first.
 // Owner: one lane of a client node.
 #pragma once
 #include <array>
