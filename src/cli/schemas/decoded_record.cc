@@ -20,7 +20,8 @@ std::string decoded_members(std::string_view name, const registry::Decoding& dec
                        json::serialize(json::Value(decoding.error().message)));
   if (!*decoding) return client::bytes_member(name, bytes);
   const registry::Decoded& decoded = **decoding;
-  const json::Object schema{{"format", decoded.format}, {"id", json::or_null(decoded.schema_id)}};
+  json::Object schema{{"format", decoded.format}, {"id", json::or_null(decoded.schema_id)}};
+  if (!decoded.message.empty()) schema["message"] = decoded.message;
   return fmt::format(R"("{0}":{1},"{0}_schema":{2})", name, decoded.json, json::serialize(schema));
 }
 

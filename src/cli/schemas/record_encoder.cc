@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/quote.h"
 #include "client/json_input.h"
 #include "config/value.h"
 
@@ -30,6 +33,29 @@ std::string_view member_text(std::string_view object, std::string_view name) {
   return take_json_value(object);
 }
 
+// A decoded part keeps its Protobuf message, because its JSON may fit another one too.
+Result<registry::SchemaChoice> with_decoded_message(registry::SchemaChoice choice, const json::Value& record,
+                                                    const std::string& name) {
+  const auto message = json::as_string(json::find(json::find(&record, name + "_schema"), "message"));
+  if (!message || !choice.is_set()) return choice;
+  if (!choice.message.empty() && *message != choice.message && !message->ends_with("." + choice.message))
+    return invalid_request(fmt::format("the {0} was decoded from the message {1}, but --{0}-message is {2}",
+                                       name, quote(*message), quote(choice.message)));
+  choice.message = *message;
+  return choice;
+}
+
+// The console's downloads mark what they could not save in full.
+Status check_not_truncated(const json::Value& record) {
+  const auto is_marked = [](const json::Value& object) {
+    return json::find(&object, "key_truncated") || json::find(&object, "value_truncated") ||
+           json::find(&object, "headers_truncated");
+  };
+  if (is_marked(record) || std::ranges::any_of(json::elements(json::find(&record, "headers")), is_marked))
+    return invalid_request("the record is marked as truncated; `moldau consume` reads it in full");
+  return {};
+}
+
 // Removes a part's JSON and its annotations from `members`. False: there is nothing to encode.
 Result<bool> remove_decoded_part(json::Object& members, const std::string& name, bool has_schema) {
   members.erase(name + "_error");
@@ -53,25 +79,29 @@ std::string encoding_failure(const Error& error, std::string_view text) {
 }  // namespace
 
 Status RecordEncoder::encode(client::RecordToSend& record) const {
-  if (record.key && key_.is_set()) TRY(set(record, registry::Part::kKey, *record.key));
-  if (record.value && value_.is_set()) TRY(set(record, registry::Part::kValue, *record.value));
+  if (record.key && key_.is_set()) TRY(set(record, registry::Part::kKey, key_, *record.key));
+  if (record.value && value_.is_set()) TRY(set(record, registry::Part::kValue, value_, *record.value));
   return {};
 }
 
 Result<client::RecordToSend> RecordEncoder::parse(std::string_view line) const {
   TRY_ASSIGN(json::Value parsed, client::parse_json_input(line));
   if (!parsed.is_object()) return client::read_record_object(parsed);
+  TRY(check_not_truncated(parsed));
+  TRY_ASSIGN(const auto key_schema, with_decoded_message(key_, parsed, "key"));
+  TRY_ASSIGN(const auto value_schema, with_decoded_message(value_, parsed, "value"));
   TRY_ASSIGN(const bool encodes_key, remove_decoded_part(parsed.get_object(), "key", key_.is_set()));
   TRY_ASSIGN(const bool encodes_value, remove_decoded_part(parsed.get_object(), "value", value_.is_set()));
   TRY_ASSIGN(client::RecordToSend record, client::read_record_object(parsed));
-  if (encodes_key) TRY(set(record, registry::Part::kKey, member_text(line, "key")));
-  if (encodes_value) TRY(set(record, registry::Part::kValue, member_text(line, "value")));
+  if (encodes_key) TRY(set(record, registry::Part::kKey, key_schema, member_text(line, "key")));
+  if (encodes_value) TRY(set(record, registry::Part::kValue, value_schema, member_text(line, "value")));
   return record;
 }
 
-Status RecordEncoder::set(client::RecordToSend& record, registry::Part part, std::string_view json) const {
+Status RecordEncoder::set(client::RecordToSend& record, registry::Part part,
+                          const registry::SchemaChoice& schema, std::string_view json) const {
   const bool is_key = part == registry::Part::kKey;
-  auto bytes = serde_->encode(is_key ? key_ : value_, json);
+  auto bytes = serde_->encode(schema, json);
   if (!bytes)
     return invalid_request(fmt::format("cannot encode the {}: {}", is_key ? "key" : "value",
                                        encoding_failure(bytes.error(), json)));

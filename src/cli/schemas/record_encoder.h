@@ -21,7 +21,8 @@ class RecordEncoder {
   Result<client::RecordToSend> parse(std::string_view line) const;
 
  private:
-  Status set(client::RecordToSend& record, registry::Part part, std::string_view json) const;
+  Status set(client::RecordToSend& record, registry::Part part, const registry::SchemaChoice& schema,
+             std::string_view json) const;
 
   std::shared_ptr<registry::Serde> serde_;
   registry::SchemaChoice key_, value_;

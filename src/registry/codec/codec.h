@@ -48,6 +48,8 @@ class Codec {
   // One line of JSON in valid UTF-8, without control characters.
   virtual Result<std::string> decode(Bytes payload) const = 0;
   virtual Result<std::string> encode(std::string_view json_text) const = 0;
+  // Protobuf only: the full name of the message in a payload that decode() accepts.
+  virtual std::string message_of(Bytes /*payload*/) const { return {}; }
 };
 
 }  // namespace moldau::registry

@@ -79,7 +79,7 @@ class ProtobufCodec final : public Codec {
 
   Result<std::string> decode(Bytes payload) const override {
     Reader in(payload);
-    TRY_ASSIGN(const pb::Descriptor* type, indexes_.empty() ? message_ : read_indexes(in, files_.root()));
+    TRY_ASSIGN(const pb::Descriptor* type, read_type(in));
     return call_library([&] { return to_json(*type, in.text(in.remaining())); });
   }
 
@@ -90,7 +90,16 @@ class ProtobufCodec final : public Codec {
     return indexes_ + bytes;
   }
 
+  std::string message_of(Bytes payload) const override {
+    Reader in(payload);
+    return read_type(in).value()->full_name();
+  }
+
  private:
+  Result<const pb::Descriptor*> read_type(Reader& in) const {
+    return indexes_.empty() ? message_ : read_indexes(in, files_.root());
+  }
+
   Result<std::string> to_json(const pb::Descriptor& type, std::string_view bytes) const {
     TRY_ASSIGN(const WireSummary summary, check_wire(type, bytes));
     TRY_ASSIGN(const std::string normal, normalize(type, bytes));

@@ -26,7 +26,7 @@ Decoding decode_payload(const LoadedCodec& loaded, Bytes payload, std::string_vi
                         std::optional<int32_t> id) {
   auto json = loaded.codec->decode(payload);
   if (!json) return invalid_request(fmt::format("it does not match {}: {}", name, json.error().message));
-  return Decoded{*std::move(json), format_name(loaded.type), id};
+  return Decoded{*std::move(json), format_name(loaded.type), id, loaded.codec->message_of(payload)};
 }
 
 Status check_schema_choice(const SchemaChoice& choice) {

@@ -100,7 +100,7 @@ def protobuf_makes_a_round_trip_with_confluents_serializers(context):
     schema_id = peer.registry.register("text", (PROTOS / "shop/order.proto").read_text(), "PROTOBUF", [money])
     rdkafka.produce_all(peer.node, "second", [{"value": framed(schema_id, b"\x02\x02" + ORDER.SerializeToString())}])
     last = lines(peer.node, "second", "-e", *peer.options)[-1]
-    assert (last["value"], last["value_schema"]) == (ORDER_JSON, {"format": "protobuf", "id": schema_id})
+    assert (last["value"], last["value_schema"]) == (ORDER_JSON, {"format": "protobuf", "id": schema_id, "message": "shop.Order"})
 
 
 @case()
