@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
+#include <functional>
 #include <ostream>
 
 #include "base/ascii.h"
@@ -103,6 +104,10 @@ void print_field(Session& session, std::string_view field, const std::string& to
   }
 }
 
+bool is_registry_outage(const registry::Decoding& decoding) {
+  return !decoding && decoding.error().code == ErrorCode::kBrokerNotAvailable;
+}
+
 class RecordPrinter {
  public:
   static Result<RecordPrinter> make(Session& session, const ConsumeOptions& options) {
@@ -127,7 +132,10 @@ class RecordPrinter {
     }
     if (!filter_.empty() && !record.contains(filter_)) {
       warn_undecoded(topic, partition, record);  // its text might have matched
-      return true;
+      if (commits_ && (is_registry_outage(record.key) || is_registry_outage(record.value)))
+        status_ = fail(ErrorCode::kBrokerNotAvailable,
+                       "--filter needs the schema registry; the group will read this record again");
+      return status_.has_value();
     }
     if (session_.format == Format::kJson) {
       session_.out << record.json(topic, partition) << '\n';
@@ -138,12 +146,16 @@ class RecordPrinter {
     return --left_ != 0;
   }
 
+  // After an error, the offset of the last record must not be committed.
+  const Status& status() const { return status_; }
+
  private:
   RecordPrinter(Session& session, const ConsumeOptions& options)
       : session_(session),
         separator_(options.separator),
         filter_(lower_case(options.filter)),
-        left_(options.max_messages) {}
+        left_(options.max_messages),
+        commits_(options.group.has_value()) {}
 
   void warn_undecoded(const std::string& topic, int32_t partition, const DecodedRecord& record) const {
     const auto warn = [&](std::string_view part, const Error& error) {
@@ -166,6 +178,8 @@ class RecordPrinter {
   Session& session_;
   std::string separator_, filter_;
   int64_t left_;
+  bool commits_;
+  Status status_;
   std::vector<std::string> fields_;
   std::optional<RecordFormat> format_;
   OpenSchemas schemas_;
@@ -201,7 +215,8 @@ Result<std::vector<std::string>> selected_partitions(const ConsumeOptions& optio
 
 Status consume(Session& session, const ConsumeOptions& options) {
   Cluster& cluster = session.cluster;
-  TRY_ASSIGN(const client::Reader::Each print_record, RecordPrinter::make(session, options));
+  TRY_ASSIGN(RecordPrinter printer, RecordPrinter::make(session, options));
+  const client::Reader::Each print_record = std::ref(printer);
   ReadRange range{.stop_at_end = options.exit_at_end, .reader = {options.isolation == "read_committed"}};
   // An idle fetch must return before the client's own timeout.
   range.reader.max_wait_ms = std::min(range.reader.max_wait_ms, cluster.timeout_ms() / 2);
@@ -213,10 +228,12 @@ Status consume(Session& session, const ConsumeOptions& options) {
   if (session.interactive && !options.exit_at_end)
     session.warn("waiting for records; Ctrl-C ends it, and --exit stops at the current end");
   const auto warn = [&session](const std::string& message) { session.warn(message); };
-  const auto flush = [&session] { return static_cast<bool>(session.out.flush()); };
-  if (options.group)
-    return consume_in_group(cluster, *options.group, options.topics, range,
-                            {print_record, flush, warn, session.catch_stop_signals()});
+  const auto flush = [&] { return session.out.flush() && printer.status().has_value(); };
+  if (options.group) {
+    TRY(consume_in_group(cluster, *options.group, options.topics, range,
+                         {print_record, flush, warn, session.catch_stop_signals()}));
+    return printer.status();
+  }
   if (options.share_group)
     return consume_in_share_group(
         cluster, {*options.share_group, options.topics, options.max_messages, options.exit_at_end},

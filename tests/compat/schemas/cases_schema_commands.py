@@ -40,7 +40,7 @@ def wrong_use(node, *arguments):
     return done.stderr
 
 
-@case()
+@case(full=True)
 def consume_goes_on_after_records_that_it_cannot_decode(context):
     registry = registry_of_ints(context)
     registry.register("broken", "{")
@@ -59,6 +59,10 @@ def consume_goes_on_after_records_that_it_cannot_decode(context):
     assert "none is configured" in values_or_reasons(node)[-1]
     registry.close()
     assert "cannot be reached" in values_or_reasons(node, *at)[-1]
+    search = ("consume", "t", "-e", "-g", "g", "--filter", "42")
+    stopped = moldau(node, *search, *at, check=False)
+    assert moldau(node, *search, "--schema-registry", registry_of_ints(context).url).stdout == "42\n"
+    assert stopped.returncode != 0 and "--filter needs the schema registry" in stopped.stderr, stopped
     assert values_or_reasons(node, "--schema-registry", f"{registry.url},{registry_of_ints(context).url}")[-1] == 42
 
 
@@ -79,6 +83,15 @@ def produce_chooses_a_schema_by_subject_version_or_id(context):
     assert [(record["key"], record["value"]) for record in records] == [(1, "a"), (2, None), (None, 3)]
     copied = moldau(node, "produce", "t", "--input", "json", input=json.dumps(records[0]).encode(), check=False)
     assert copied.returncode == 1 and "needs --key-subject" in copied.stderr, copied
+
+    registry.register("event", 'syntax = "proto3"; message Created { int32 id = 1; } message Deleted { int32 id = 1; }', "PROTOBUF")
+    moldau(node, *produce, "--value-subject", "event", "--value-message", "Deleted", input=b'{"id":7}')
+    deleted = lines(node, "t", "-e", "--schema-registry", registry.url)[-1]
+    copy = (*produce, "--value-subject", "event", "--input", "json")
+    moldau(node, *copy, input=json.dumps(deleted).encode())
+    for record, reason in ((deleted, 'from the message "Deleted"'), ({"headers": [{"key": "h", "value_truncated": True}]}, "marked as truncated")):
+        assert reason in moldau(node, *copy, "--value-message", "Created", input=json.dumps(record).encode(), check=False).stderr
+    assert [record["value"].encode() for record in lines(node, "t", "-e")[3:]] == [framed(3, b"\x02\x02\x08\x07")] * 2
 
 
 @case()
