@@ -238,6 +238,8 @@ paths:
       operationId: deleteTopic
       summary: Delete a topic and its records.
       x-restricted: true
+      parameters:
+        - {name: topic_id, in: query, schema: {type: string}, description: A topic with another id is not deleted.}
       responses:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Error"}
@@ -903,6 +905,7 @@ components:
             json: {type: string, description: "JSON text, so that 64-bit numbers survive any parser."}
             format: {enum: [avro, protobuf, json, internal]}
             schema_id: {type: integer}
+            message: {type: string, description: The full name of a Protobuf message.}
             truncated: {type: boolean}
         decode_error: {type: string, description: In responses. Why the bytes could not be decoded.}
     JsonData:
@@ -999,6 +1002,7 @@ components:
         key: {$ref: "#/components/schemas/Data"}
         value: {$ref: "#/components/schemas/Data"}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
+        headers_truncated: {type: boolean, description: "If headers are left out, or a name is cut."}
     RecordPage:
       type: object
       required: [topic_id, records, positions, remaining, older, scanned, warnings]
@@ -1110,9 +1114,10 @@ components:
           type: array
           items:
             type: object
-            required: [topic, partition, committed, offset, end_offset]
+            required: [topic, topic_id, partition, committed, offset, end_offset]
             properties:
               topic: {type: string}
+              topic_id: {type: string}
               partition: {type: integer}
               committed: {type: [integer, "null"]}
               offset: {type: integer}
@@ -1128,6 +1133,7 @@ components:
             required: [topic, partition, offset]
             properties:
               topic: {type: string}
+              topic_id: {type: string, description: "From the preview. If the topic has another id now, nothing is committed."}
               partition: {type: integer}
               offset: {type: integer, minimum: 0}
     TransactionList:

@@ -47,8 +47,9 @@ export async function download(origin: Origin, shown: Api["Record"][]): Promise<
     `${origin.topic}.jsonl`,
     records.map((record) => jsonLine(origin.topic, record)),
   );
-  const cut = records.filter(({ key, value, headers }) =>
-    [key, value, ...headers.map((header) => header.value)].some(isCut),
+  const cut = records.filter(
+    ({ key, value, headers, headers_truncated }) =>
+      headers_truncated ?? [key, value, ...headers.map((header) => header.value)].some(isCut),
   );
   if (cut.length)
     throw new Error(

@@ -20,7 +20,7 @@ function membersOf(name: string, data: Api["Data"]): Record<string, string | und
   if (decoded && !decoded.truncated)
     return {
       [name]: decoded.json,
-      [`${name}_schema`]: JSON.stringify({ format: decoded.format, id: decoded.schema_id }),
+      [`${name}_schema`]: JSON.stringify({ format: decoded.format, id: decoded.schema_id, message: decoded.message }),
     };
   const isText = text !== undefined && !decoded && !error;
   return {
@@ -42,6 +42,7 @@ export function jsonLine(topic: string, record: Api["Record"]): string {
     ...membersOf("key", record.key),
     ...membersOf("value", record.value),
     headers: `[${headers.join()}]`,
+    headers_truncated: record.headers_truncated?.toString(),
   });
   return `${line}\n`;
 }

@@ -22,8 +22,12 @@ function page(offsets: number[], warnings: string[] = []) {
   };
 }
 
-void test("a jump keeps earlier records and warnings, and repeats no record", () => {
-  const state = withPage(withPage(INITIAL, page([1, 2], ["a gap"]), false), page([2, 9]), true);
+void test("a jump keeps earlier records and warnings of gaps, and repeats no record", () => {
+  const state = withPage(
+    withPage(INITIAL, page([1, 2], ["a gap", "Partition 1 could not be read: there is no leader."]), false),
+    page([2, 9]),
+    true,
+  );
   assert.deepEqual(
     state.records.map(({ offset }) => offset),
     [1, 2, 9],

@@ -4,6 +4,8 @@ import type { Api } from "../../api/types";
 
 export const MAX_KEPT = 500;
 const MAX_WARNINGS = 10;
+/** A failed partition keeps its position, so this warning is not about a gap. */
+const READ_FAILURE = /^Partition .* could not be read: /;
 
 type Position = Api["Position"];
 
@@ -18,7 +20,7 @@ export interface RecordsState {
   remaining: number;
   /** Where reading continues before `records`. */
   older: Position[];
-  /** Of all responses, because a gap in the records is reported only once. */
+  /** Of all responses, because a gap in the records is reported only once. Read failures are those of the last. */
   warnings: string[];
   /** Following could not keep up, and jumped to the end. */
   skipped: boolean;
@@ -55,7 +57,8 @@ function sumOf(positions: Position[]): number {
 }
 
 function withResponse(state: RecordsState, page: Api["RecordPage"]): RecordsState {
-  const warnings = [...new Set([...state.warnings, ...page.warnings])].slice(-MAX_WARNINGS);
+  const lasting = state.warnings.filter((warning) => !READ_FAILURE.test(warning));
+  const warnings = [...new Set([...lasting, ...page.warnings])].slice(-MAX_WARNINGS);
   return { ...state, scanned: state.scanned + page.scanned, page, warnings, busy: false, error: undefined };
 }
 

@@ -13,6 +13,12 @@ import { useRecords } from "./use_records";
 function NoRecords({ query, follow, state }: { query: Query; follow: boolean; state: RecordsState }): VNode {
   if (state.page?.warnings.length && !state.scanned) return <Empty title="No records could be read" />;
   if (follow) return <Empty title="Waiting for records" />;
+  if (query.read_committed && !query.filter)
+    return (
+      <Empty title="No committed records here">
+        An open transaction hides all later records of its partition. Turn off “Committed only” to see them.
+      </Empty>
+    );
   if (!query.filter) return <Empty title="No records here">The Partitions tab has the range of offsets.</Empty>;
   if (!state.older.length && !state.remaining) return <Empty title="No record matches" />;
   return <Empty title="No record matches so far">Read on to search more of the topic.</Empty>;

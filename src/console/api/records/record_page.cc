@@ -58,9 +58,10 @@ json::Value data_to_json(const std::optional<Bytes>& data, size_t limit, size_t&
 
 json::Object decoded_to_json(const registry::Decoded& decoded, size_t limit, size_t& bytes) {
   const std::string_view text = utf8_prefix(decoded.json, limit);
-  bytes += 2 * kDataJsonBytes + escaped_size(text);
+  bytes += 2 * kDataJsonBytes + escaped_size(text) + decoded.message.size();
   json::Object out{{"json", text}, {"format", decoded.format}};
   if (decoded.schema_id) out["schema_id"] = *decoded.schema_id;
+  if (!decoded.message.empty()) out["message"] = decoded.message;
   if (text.size() < decoded.json.size()) out["truncated"] = true;
   return out;
 }
@@ -94,6 +95,12 @@ json::Array headers_to_json(const HeadersView& headers, size_t& bytes) {
     if (header.value) left -= std::min(limit, header.value->size());
   }
   return out;
+}
+
+bool omits_headers_or_names(const HeadersView& headers) {
+  return std::cmp_greater(headers.size(), kMaxShownHeaders) ||
+         std::any_of(headers.begin(), headers.end(),
+                     [](const HeaderView& header) { return header.key.size() > kMaxHeaderKeyBytes; });
 }
 
 }  // namespace
@@ -159,6 +166,7 @@ RecordPage::Entry RecordPage::entry_of(int32_t partition, const RecordView& reco
   entry.record["key"] = part_to_json(record, registry::Part::kKey, presentation_, entry.bytes);
   entry.record["value"] = part_to_json(record, registry::Part::kValue, presentation_, entry.bytes);
   entry.record["headers"] = headers_to_json(record.headers, entry.bytes);
+  if (omits_headers_or_names(record.headers)) entry.record["headers_truncated"] = true;
   return entry;
 }
 
