@@ -28,10 +28,15 @@ Result<client::ResetTarget> parse_reset_target(const Fields& body) {
   return client::ResetTarget{to == "time" ? client::ResetTo::kTime : client::ResetTo::kOffset, value};
 }
 
+struct ResetScope {
+  std::vector<client::TopicPartitionName> names;
+  std::map<std::string, Uuid> topic_ids;
+};
+
 // All partitions of `topic` or `only` one, or else those of `committed` that still exist.
-Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
-    client::Cluster& cluster, const std::optional<std::string>& topic, std::optional<int64_t> only,
-    const std::set<client::TopicPartitionName>& committed) {
+Result<ResetScope> partitions_to_reset(client::Cluster& cluster, const std::optional<std::string>& topic,
+                                       std::optional<int64_t> only,
+                                       const std::set<client::TopicPartitionName>& committed) {
   std::vector<std::string> topic_names;
   if (topic)
     topic_names.push_back(*topic);
@@ -39,10 +44,11 @@ Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
     for (const auto& name : committed)
       if (topic_names.empty() || topic_names.back() != name.topic) topic_names.push_back(name.topic);
   TRY_ASSIGN(const auto topics, client::named_topics(cluster, topic_names));
-  std::vector<client::TopicPartitionName> names;
+  ResetScope scope;
   for (const client::TopicInfo& info : topics) {
     if (topic && info.error != ErrorCode::kNone)
       return std::unexpected(topic_error("describe", info.name, info.error));
+    scope.topic_ids[info.name] = info.id;
     if (only) TRY(check_partition_exists(info, *only));
     for (const client::PartitionInfo& partition : info.partitions) {
       if (only && partition.index != *only) continue;
@@ -53,10 +59,36 @@ Result<std::vector<client::TopicPartitionName>> partitions_to_reset(
         return fail(ErrorCode::kLeaderNotAvailable,
                     fmt::format("{}-{} has no leader, so its new offset cannot be computed.", info.name,
                                 partition.index));
-      names.push_back(std::move(name));
+      scope.names.push_back(std::move(name));
     }
   }
-  return names;
+  return scope;
+}
+
+// The offsets of a deleted topic would skip records of a new one with its name. parse_new_offsets() has accepted `body`.
+Status check_previewed_topics(client::Cluster& cluster, const Fields& body) {
+  std::map<std::string, std::set<std::string>> previewed;
+  std::vector<std::string> names;
+  for (const json::Value& offset : json::elements(body.find("offsets"))) {
+    const json::Value* given = json::find(&offset, "topic_id");
+    if (!given || given->is_null()) continue;
+    TRY_ASSIGN(std::string id, protocol_text(*given, "topic_id"));
+    const std::string name(offset.at("topic").as_string());
+    if (!previewed.contains(name)) names.push_back(name);
+    previewed[name].insert(std::move(id));
+  }
+  if (names.empty()) return {};
+  TRY_ASSIGN(const auto topics, client::named_topics(cluster, names));
+  for (const client::TopicInfo& topic : topics) {
+    if (topic.error != ErrorCode::kNone)
+      return std::unexpected(topic_error("describe", topic.name, topic.error));
+    if (previewed[topic.name] != std::set<std::string>{topic.id.text()})
+      return fail(
+          ErrorCode::kUnknownTopicId,
+          fmt::format("Topic {} was deleted and created again since the preview, so nothing was changed.",
+                      topic.name));
+  }
+  return {};
 }
 
 using NewOffsets = std::map<client::TopicPartitionName, int64_t>;
@@ -113,7 +145,9 @@ Result<json::Object> preview_offsets(const Call& call) {
   BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   TRY_ASSIGN(const auto current, read_group_offsets(brokers, group));
-  TRY_ASSIGN(const auto names, partitions_to_reset(call.cluster, topic, partition, current.partitions()));
+  TRY_ASSIGN(const ResetScope scope,
+             partitions_to_reset(call.cluster, topic, partition, current.partitions()));
+  const auto& names = scope.names;
   TRY(current.check_known(names));
   std::set<BrokerId> unresponsive;
   TRY_ASSIGN(const auto found,
@@ -126,6 +160,7 @@ Result<json::Object> preview_offsets(const Call& call) {
   json::Array offsets;
   for (const client::PlannedOffset& plan : plans)
     offsets.push_back(json::Object{{"topic", plan.name.topic},
+                                   {"topic_id", scope.topic_ids.at(plan.name.topic).text()},
                                    {"partition", plan.name.partition},
                                    {"committed", json::or_null(plan.before)},
                                    {"offset", plan.after},
@@ -142,6 +177,7 @@ Result<json::Object> commit_offsets(const Call& call) {
   BrokerRequests brokers(call.cluster);
   TRY_ASSIGN(const client::GroupInfo group, read_existing_group(call, brokers, id, about_members));
   if (group.is_active()) return group_has_members();
+  TRY(check_previewed_topics(call.cluster, body));
 
   TRY_ASSIGN(const ResetResults results, (group.is_share() ? store_start_offsets : store_committed_offsets)(
                                              call.cluster, group, offsets));

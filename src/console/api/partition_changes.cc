@@ -65,7 +65,7 @@ Result<std::map<client::TopicPartitionName, int64_t>> parse_new_offsets(const Fi
     TRY_ASSIGN(offsets[name], fields.integer("offset", {0, std::numeric_limits<int64_t>::max()}));
     return {};
   };
-  TRY(for_each_listed_partition(body, "offsets", {"topic", "partition", "offset"}, take));
+  TRY(for_each_listed_partition(body, "offsets", {"topic", "topic_id", "partition", "offset"}, take));
   return offsets;
 }
 

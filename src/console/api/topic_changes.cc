@@ -63,6 +63,13 @@ Result<json::Object> delete_topic(const Call& call) {
   protocol::DeleteTopicsRequest request;
   request.timeout_ms = call.cluster.timeout_ms();
   request.topics.push_back({name, {}});
+  if (const auto id = call.parameters.find("topic_id"); id != call.parameters.end()) {
+    TRY_ASSIGN(const client::TopicInfo topic, topic_of_call(call));
+    if (id->second != topic.id.text())
+      return fail(ErrorCode::kUnknownTopicId,
+                  "The topic was deleted and created again. The new topic was not deleted.");
+    request.topics.front() = {std::nullopt, topic.id};
+  }
   request.topic_names.emplace_back(name);
   TRY_ASSIGN(const auto reply, request_topic_change(call.cluster, request));
   TRY(check_topic_result("delete", name, reply->responses));

@@ -91,10 +91,11 @@ def console_decodes_encodes_and_downloads_records(context):
         for offset in (0, 4):
             button(page, f"Offset {offset} of partition 0").click()
         expect(region(page, "Value")).to_contain_text([json.dumps(order, indent=2), "no topic that you may read or write"])
-        for offset in (0, 2, 3):
+        for offset in range(4):
             page.get_by_label(f"Select record 0:{offset}").check()
         picture(page, "records-decoded")
-        avro, plain, broken = downloaded(page, "Download 3 selected")
+        avro, item, plain, broken = downloaded(page, "Download 4 selected")
+        assert item["value_schema"]["message"] == "shop.Item"
         assert (avro["key"], avro["value"], avro["value_schema"], plain["value"]) == (MARKUP, order, {"format": "avro", "id": 1}, {MARKUP: 1})
         assert base64.b64decode(broken["value_base64"]) == framed(1, b"\x02") and broken["value_error"], broken
 
@@ -165,11 +166,28 @@ def console_pages_backwards_and_trims_what_it_has_shown(context):
         page.goto("/#/topics/large/records")
         expect(offsets).to_have_text(["0"])
         assert large.items() <= downloaded(page, "Download")[0].items()
+        rdkafka.produce_all(node, "large", [{"value": "v", "headers": headers} for headers in ([("h", "v")] * 101, [("h" * 1025, "v")])])
+        button(page, "Check for new records").click()
+        expect(offsets).to_have_count(3)
+        assert [record.get("headers_truncated") for record in downloaded(page, "Download")] == [None, True, True]
+        expect(page.get_by_text("2 records could not be saved in full")).to_be_visible()
+
+        with page.expect_response("**/topics/large?limit=1"):
+            button(page, "Delete topic").click()
+        Console(node).log_in("admin", "secret").delete("/topics/large")
+        rdkafka.create(node, "large")
+        expect_refusal(page, "large", "The new topic was not deleted.")
+        page.get_by_label("Committed only").check()
+        button(page, "Read").click()
+        expect(page.get_by_text("An open transaction hides")).to_be_visible()
+        button(page, "Delete topic").click()
+        submit(page, "Delete", "large")
+        expect(page.locator("tbody a")).to_have_text(["orders", "salaries"])
 
 
 @case()
-def console_refuses_a_trim_that_no_preview_has_shown(context):
-    node = context.new_broker().start()
+def console_refuses_a_trim_or_reset_that_no_preview_has_shown(context):
+    node = context.new_broker({"offsets.topic.num.partitions": "1"}).start()
     api = Console(node)
 
     def create():
@@ -179,10 +197,16 @@ def console_refuses_a_trim_that_no_preview_has_shown(context):
 
     def trim(plan, offset):
         return api.post("/topics/t/records/trim", {"topic_id": plan["topic_id"], "offsets": [{"partition": 0, "offset": offset}]})
+
+    def reset(plan):
+        return api.put("/group/offsets", {"offsets": [{"topic": "t", "topic_id": plan["topic_id"], "partition": 0, "offset": 2}]}, id="g")
     old = create()
     api.delete("/topics/t")
     new = create()
-    assert refusal(trim, old, 1) == (404, "UNKNOWN_TOPIC_ID")
+    commit(node, "g", ("t", 0, 0))
+    assert refusal(trim, old, 1) == refusal(reset, old) == (404, "UNKNOWN_TOPIC_ID")
+    [previewed] = api.post("/group/offsets/preview", {"to": "latest"}, id="g")["offsets"]
+    assert previewed["committed"] == 0 and reset(previewed) == {"warnings": []}
     assert refusal(trim, new, -1) == (400, "INVALID_REQUEST")
     assert refusal(trim, new, 3) == (400, "OFFSET_OUT_OF_RANGE")
     assert new["offsets"] == [{"partition": 0, "start_offset": 0, "offset": 1, "end_offset": 2}]

@@ -29,8 +29,8 @@ const columnsOf = (group: Api["Group"]): Column<Change>[] => [
   { title: "New lag", class: "number", cell: ({ offset, end_offset }) => integer(end_offset - offset) },
 ];
 
-function committedOf(changes: Change[]): string {
-  return changes.map((change) => `${partitionKey(change)} ${change.committed ?? ""}`).join();
+function basisOf(changes: Change[]): string {
+  return changes.map((change) => `${change.topic_id} ${partitionKey(change)} ${change.committed ?? ""}`).join();
 }
 
 export interface ResetScope {
@@ -72,11 +72,13 @@ export function ResetOffsets(props: {
     return false;
   };
   const commit = async (): Promise<void> => {
-    if (committedOf(await compute()) !== committedOf(changes ?? [])) {
+    if (basisOf(await compute()) !== basisOf(changes ?? [])) {
       setPreviewed(undefined);
-      throw new Error("The group has committed offsets since the preview, so nothing was changed. Preview again.");
+      throw new Error(
+        "The group has committed offsets since the preview, or a topic was created again, so nothing was changed. Preview again.",
+      );
     }
-    const offsets = changes?.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
+    const offsets = changes?.map(({ topic, topic_id, partition, offset }) => ({ topic, topic_id, partition, offset }));
     await call("PUT", `/group/offsets${queryText({ id })}`, { offsets });
     props.onDone();
   };

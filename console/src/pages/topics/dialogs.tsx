@@ -1,8 +1,9 @@
 // Create, grow and delete a topic.
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { call, topicPath } from "../../api/client";
-import { href, links, parseInteger } from "../../lib/address";
+import { asApiError, call, topicPath } from "../../api/client";
+import type { Api } from "../../api/types";
+import { href, links, parseInteger, queryText } from "../../lib/address";
 import { parsePairs } from "../../lib/data";
 import { counted } from "../../lib/format";
 import { Dialog } from "../../parts/dialog";
@@ -76,8 +77,12 @@ export function AddPartitions(props: TopicDialogProps & { present: number; onDon
 }
 
 export function DeleteTopic({ topic, onClose }: TopicDialogProps): VNode {
+  // The name may belong to a new topic by the time the user confirms.
+  const [opened] = useState(() => call<Api["Topic"]>("GET", topicPath(topic, "?limit=1")).catch(asApiError));
   const remove = async (): Promise<void> => {
-    await call("DELETE", topicPath(topic));
+    const found = await opened;
+    if (found instanceof Error) throw found;
+    await call("DELETE", topicPath(topic, queryText({ topic_id: found.id })));
     location.hash = href(["topics"]);
   };
   return (
