@@ -103,7 +103,10 @@ SyncedClaim take_over_synced_file(const CrashWitness::Directories& directories, 
   for (const auto& directory : directories) {
     for (const FoundLog& log : directory->found()) {
       const Uuid topic = log.topic_id.value_or(Uuid());
-      if (log.parsed.kind != LogDirectoryKind::kLog || !claim.file.topics.contains(topic)) continue;
+      // No log directory was replaced, so a future directory is alone only between the renames of a swap, when it is complete.
+      const bool is_replica =
+          log.parsed.kind == LogDirectoryKind::kLog || log.parsed.kind == LogDirectoryKind::kFuture;
+      if (!is_replica || !claim.file.topics.contains(topic)) continue;
       partitions[topic].push_back(log.parsed.partition.value);
       witness.expect_undamaged({topic, log.parsed.partition});
     }

@@ -49,6 +49,11 @@ TEST(PowerLoss, AtSampledDiskCalls) {
   expect_clean_sweep(1, 71);
 }
 
+TEST(PowerLoss, BetweenTheRenamesOfAMove) {
+  Counters counters;
+  expect_clean("power", 2937274415333, counters);
+}
+
 TEST(PowerLoss, SeedReplaysToTheSameTrace) {
   EXPECT_EQ(run_power({.seed = 1}).trace_hash, run_power({.seed = 1}).trace_hash);
 }
