@@ -53,6 +53,10 @@ endfunction()
 
 function(moldau_compile target kind)
   moldau_unity(${target})
+  # GCC 12 warns about the unused half of a moved std::expected or absl::InlinedVector.
+  if(target MATCHES "^moldau_(api|replication|share)_hot$" AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    target_compile_options(${target} PRIVATE -Wno-maybe-uninitialized)
+  endif()
   if(target IN_LIST PROFILED_LIBRARIES)
     target_compile_options(${target} PRIVATE ${PROFILE_FLAGS})  # the precompiled header is not valid with these
     set_property(TARGET ${target} PROPERTY CXX_COMPILER_LAUNCHER "")  # ccache changes paths, by which the profile names functions
