@@ -67,6 +67,7 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
   how.jitter_seed = p_.random.next();
   Hosted hosted{.place = {}, .topic = topic.name, .lane = p_.partitions.lane_of(id)};
   bool replaces = false;  // the log of a former topic, which the checkpoints tell of
+  std::optional<size_t> vacated;
   if (const auto found = found_.current.find(std::pair(topic.name, partition));
       found != found_.current.end()) {
     const auto& [root, log] = found->second;
@@ -78,6 +79,7 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
                      log.topic_id ? "belongs to a topic that is no longer in the metadata"
                                   : "has no topic id in partition.metadata");
     replaces = log.topic_id.has_value();
+    vacated = root;
     found_.current.erase(found);
   }
   if (first_ && p_.directories.missing() > 0) return lose(id);
@@ -90,6 +92,8 @@ void Assignment::add_one(const std::shared_ptr<Step>& step, const TopicImage& to
   if (const auto preferred = preferred_.find({topic.name, partition});
       preferred != preferred_.end() && !p_.directories.failed(preferred->second))
     root = preferred->second;
+  // Only there does the creation wait for the rename. Elsewhere a crash could leave two directories of one name.
+  if (vacated && !p_.directories.failed(*vacated) && !p_.directories.failed(root)) root = *vacated;
   if (p_.directories.failed(root)) return lose(id);
   hosted.place = {root, partition_directory_name(topic.name, partition)};
   if (first_ && !replaces) losses_.check(id, hosted, std::nullopt);

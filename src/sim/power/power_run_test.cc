@@ -54,6 +54,11 @@ TEST(PowerLoss, BetweenTheRenamesOfAMove) {
   expect_clean("power", 2937274415333, counters);
 }
 
+TEST(PowerLoss, WhileAFormerTopicsLogIsSetAside) {
+  Counters counters;
+  expect_clean("power", 328267233050, counters);
+}
+
 TEST(PowerLoss, SeedReplaysToTheSameTrace) {
   EXPECT_EQ(run_power({.seed = 1}).trace_hash, run_power({.seed = 1}).trace_hash);
 }
