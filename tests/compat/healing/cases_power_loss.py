@@ -1,37 +1,15 @@
 """Synced replicas stay eligible after a power loss (docs/operate/durability.md). The simulator covers the loss of unsynced bytes."""
-import os
 import shutil
-from pathlib import Path
 
+from compat.healing.power_loss import SYNCED, lose_power, wait_until_listed
 from compat.replication.quorum_acks import produce, start, wait_for_slack
 from harness import rdkafka
 from harness.admin_port import metrics
 from harness.cases import case
-from harness.cluster import Cluster, kill_together
+from harness.cluster import Cluster
 from harness.topics import alter_configs, create
-from harness.waiting import wait_until
 
-SYNCED = {"flush.messages": "1"}
 UNCLEAN_ELECTIONS = "kafka_controller_controllerstats_uncleanleaderelections_total"
-
-
-def listed_topics(broker):
-    try:
-        return (broker.data / "synced-topics").read_text().count("\ntopic ")
-    except FileNotFoundError:
-        return 0
-
-
-def wait_until_listed(cluster, count):
-    wait_until(lambda: all(listed_topics(broker) == count for broker in cluster.brokers.values()), 30, f"{count} synced topics")
-
-
-def lose_power(*brokers):
-    """Without its crash witness, a broker must assume that the machine was rebooted."""
-    kill_together(*brokers)
-    for broker in brokers:
-        directory = broker.data.stat()
-        Path(f"/dev/shm/moldau-witness-{os.geteuid()}-{directory.st_dev}-{directory.st_ino}").unlink()
 
 
 @case()
