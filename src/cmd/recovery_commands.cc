@@ -132,6 +132,9 @@ cli::Description describe_recovery(const server::RecoveryRequest& request, const
       {std::string("retention and compaction are paused, except on brokers of Apache Kafka or older "
                    "releases. Check their settings, "
                    "then run moldau config alter broker default --set log.cleanup.paused=false")});
+  notes.rows.push_back(
+      {std::string("unclean.leader.election.enable is set to false for the whole cluster, so that each "
+                   "partition waits for all its replicas")});
   if (!request.without.empty())
     notes.rows.push_back(
         {fmt::format("newer metadata on nodes {} is lost, and so are topics that only they know",

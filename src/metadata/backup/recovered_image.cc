@@ -73,6 +73,7 @@ class ImageRecovery {
       if (!source_.topic(id)) add_topic(id, topic);
     const auto topics = replay_.image().topics();
     topics.for_each([&](const Uuid&, const TopicImage& topic) { reset_topic(topic); });
+    disable_unclean_elections();
     const int64_t used = std::max(source_.next_producer_id().value_or(0), now * kProducerIdsPerMs);
     write(protocol::ProducerIdsRecord{
         .broker_id = -1,
@@ -129,6 +130,29 @@ class ImageRecovery {
       record.resource_name = resource.name;
       if (source_.config(ConfigType::kTopic, resource.name, record.name)) write(record);
     });
+  }
+
+  // With NoTrustedIsr, the key would elect the first replica that returns. The lost metadata may have turned it off, also where
+  // a controller's file turns it on, so the cluster default is always written.
+  void disable_unclean_elections() {
+    constexpr std::string_view kKey = "unclean.leader.election.enable";
+    const auto configs = replay_.image().configs();
+    configs.for_each([&](const ConfigResource& resource, const ConfigValues& values) {
+      const std::string* value = values.find(kKey);
+      // The controller has validated the value: true or false, in any case, possibly between spaces.
+      if (!value || value->find_first_of("tT") == std::string::npos) return;
+      write(protocol::ConfigRecord{.resource_type = static_cast<int8_t>(resource.type),
+                                   .resource_name = resource.name,
+                                   .name = kKey,
+                                   .value = std::nullopt});
+      notes_.push_back(
+          fmt::format("{0} {1} had {2}=true. When all replicas are back, you can run moldau config alter {0} "
+                      "{1} --set {2}=true",
+                      resource.type == ConfigType::kTopic ? "topic" : "broker",
+                      resource.name.empty() ? "default" : resource.name, kKey));
+    });
+    write(protocol::ConfigRecord{
+        .resource_type = static_cast<int8_t>(ConfigType::kBroker), .name = kKey, .value = "false"});
   }
 
   void configure(std::string_view topic, std::string_view key, std::string_view value) {

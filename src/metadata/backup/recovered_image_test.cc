@@ -63,6 +63,23 @@ TEST_F(RecoveredImageTest, TrustsNoIsrAndReusesNoNumber) {
   EXPECT_TRUE(recovered().notes.empty());
 }
 
+TEST_F(RecoveredImageTest, TurnsUncleanElectionsOffEverywhere) {
+  constexpr std::string_view kKey = "unclean.leader.election.enable";
+  has_log(1, 5, 10);
+  EXPECT_EQ(*recovered().image.config(ConfigType::kBroker, "", kKey), "false") << "a file may turn it on";
+  write(
+      protocol::ConfigRecord{.resource_type = 2, .resource_name = "orders", .name = kKey, .value = " TRUE"});
+  write(protocol::ConfigRecord{.resource_type = 4, .resource_name = "", .name = kKey, .value = "true"});
+  write(protocol::ConfigRecord{.resource_type = 4, .resource_name = "1", .name = kKey, .value = "true"});
+  write(protocol::ConfigRecord{.resource_type = 4, .resource_name = "2", .name = kKey, .value = "false"});
+  const RecoveredImage result = recovered();
+  EXPECT_FALSE(result.image.config(ConfigType::kTopic, "orders", kKey));
+  EXPECT_FALSE(result.image.config(ConfigType::kBroker, "1", kKey));
+  EXPECT_EQ(*result.image.config(ConfigType::kBroker, "2", kKey), "false");
+  EXPECT_EQ(*result.image.config(ConfigType::kBroker, "", kKey), "false");
+  EXPECT_EQ(result.notes.size(), 3U);
+}
+
 TEST_F(RecoveredImageTest, ChoosesTheBestLogIfABrokerCannotReport) {
   register_broker(1, 0);
   has_log(1, 5, 30);
