@@ -1,5 +1,7 @@
 #include "controller/under_replicated.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "controller/state/topic_configs.h"
@@ -33,6 +35,18 @@ Result<Placed> place(const std::vector<UsableBroker>& brokers, int32_t count, in
   return placed;
 }
 
+// KIP-409 defines the key as a broker's, so it may have been set where it has no effect.
+Result<Placed> place_without_placeholders(const ClusterImage& image, const std::vector<UsableBroker>& usable,
+                                          int32_t count, int16_t replication_factor, RandomStream& random) {
+  auto placed = place(usable, count, replication_factor, random);
+  if (!placed && replication_factor > std::ssize(usable) && !active_among(image, usable).empty())
+    placed.error().message += fmt::format(
+        " To assign the missing replicas later, set {0}=true in the controllers' files (brokers do not read "
+        "it), or run `moldau config alter broker default --set {0}=true`.",
+        kEnable);
+  return placed;
+}
+
 bool all_have_active(const ClusterImage& image, const Placed& placed, size_t least) {
   return std::ranges::all_of(placed, [&](const std::vector<int32_t>& replicas) {
     return static_cast<size_t>(std::ranges::count_if(
@@ -56,7 +70,7 @@ Result<Placed> place_new_partitions(const ControllerView& view, int32_t count, i
                                     int32_t min_isr, RandomStream& random) {
   const std::vector<UsableBroker> usable = usable_brokers(view);
   if (!creates_under_replicated(view.image, view.options))
-    return place(usable, count, replication_factor, random);
+    return place_without_placeholders(view.image, usable, count, replication_factor, random);
   const std::vector<UsableBroker> active = active_among(view.image, usable);
   if (active.empty())
     return unable(replication_factor, "All brokers are currently fenced or in controlled shutdown.");
