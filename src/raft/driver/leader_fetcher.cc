@@ -6,6 +6,7 @@
 
 #include "raft/driver/raft_directory.h"
 #include "raft/driver/raft_wire.h"
+#include "record/batch_walk.h"
 #include "record/fetched_batches.h"
 
 namespace moldau {
@@ -48,10 +49,14 @@ void LeaderFetcher::fetch_if_due() {
 void LeaderFetcher::send(const FetchTarget& target) {
   const RaftOptions& options = core_.options;
   fetched_from_ = log_.end();
-  ports::Kept<protocol::FetchRequest> request = anonymous_metadata_fetch(core_, target.epoch, fetched_from_);
+  const CommittedEnd& committed = log_.committed_end();
+  fetched_to_compare_ = committed.disputed;
+  const OffsetAndEpoch last_committed{committed.end.offset - int64_t{1}, committed.end.epoch};
+  ports::Kept<protocol::FetchRequest> request =
+      anonymous_metadata_fetch(core_, target.epoch, fetched_to_compare_ ? last_committed : fetched_from_);
   protocol::FetchRequest& message = request.message;
   // R8: a voter without a log would take this offset for all that this node has acknowledged (fresh_voter.h).
-  if (!log_.lacks_records()) message.replica_state.replica_id = options.node_id.value;
+  if (!log_.lacks_records() && !fetched_to_compare_) message.replica_state.replica_id = options.node_id.value;
   // An idle leader must respond well within the fetch timeout.
   message.max_wait_ms = static_cast<int32_t>(to_ms(std::min(kMaxFetchWait, options.times.fetch_timeout / 2)));
   ports::ask<protocol::FetchRequest>(
@@ -101,6 +106,8 @@ void LeaderFetcher::on_response(LeaderEpoch sent_in, const protocol::FetchRespon
     return;
   if (!log_.available() || transfer_.active() || log_.end() != fetched_from_)
     return;  // a repair has intervened
+  if (fetched_to_compare_ && partition.snapshot_id.end_offset < 0) return compare_last_committed(response);
+  if (fetched_to_compare_ && !log_.committed_end().disputed) return;
   // In these two cases the leader's high watermark says nothing about the records in this log.
   if (const auto& diverging = partition.diverging_epoch; diverging.epoch >= 0)
     return log_.truncate(core_.quorum.epoch(), {Offset(diverging.end_offset), LeaderEpoch(diverging.epoch)});
@@ -117,10 +124,40 @@ void LeaderFetcher::on_response(LeaderEpoch sent_in, const protocol::FetchRespon
 }
 
 void LeaderFetcher::fetch_snapshot(const OffsetAndEpoch& id) {
+  if (!may_replace_committed(log_.committed_end(), id))
+    return log_.refuse_leader(
+        fmt::format("the leader's snapshot {} is not known to contain those records", snapshot_name(id)));
   const auto& own = log_.snapshots();
   if (id.offset <= log_.committed() && !own.empty() && own.back().id >= id)
     return core_.quorum.on_fetch_lost(core_.now());
   transfer_.start(*peer_, id, core_.quorum.epoch());
+}
+
+// A batch's checksum covers its timestamps, so a leader that has begun a new log has another one, even for the same records.
+void LeaderFetcher::compare_last_committed(const protocol::FetchResponse& response) {
+  if (!log_.committed_end().disputed) return;
+  const auto& partition = response.responses[0].partitions[0];
+  const Offset last = log_.committed_end().end.offset - int64_t{1};
+  const Bytes records = partition.records ? partition.records->bytes() : Bytes();
+  if (partition.diverging_epoch.epoch >= 0 || records.empty())
+    return log_.refuse_leader(fmt::format("the leader lacks the record at offset {}", last.value));
+  if (last < log_.start())
+    return log_.refuse_leader("a leader has contradicted it, and this node has only a snapshot to compare");
+  core_.quorum.on_fetch_lost(core_.now());  // delays the next fetch, which repeats this one after a failure
+  const NextBatch theirs = next_batch(records);
+  if (theirs.what != BatchFound::kBatch) return;
+  log_.read_intact(
+      {.from = last, .max_bytes = 1, .inside_batch = true},
+      [this, last, epoch = core_.quorum.epoch(),
+       crc = theirs.header().crc()](const Result<RaftLog::Intact>& own) {
+        if (!own || core_.ended() || core_.quorum.epoch() != epoch || !log_.committed_end().disputed) return;
+        if (BatchHeader(own->batches.data()).crc() != crc)
+          return log_.refuse_leader(fmt::format("the leader has another record at offset {}", last.value));
+        core_.log(io::Level::kInfo, fmt::format("following the leader of epoch {}: it has this node's "
+                                                "committed metadata",
+                                                epoch.value));
+        log_.end_dispute();
+      });
 }
 
 bool LeaderFetcher::append(Bytes records) {

@@ -3,6 +3,8 @@
 //   fetch ──► batches ─► append ─► sync (on a voter) ─► the leader's high watermark ─► fetch …
 //     ├─────► diverging epoch ─► truncate ───────────────────────────────────────────► fetch …
 //     └─────► snapshot id ─► SnapshotTransfer ───────────────────────────────────────► fetch …
+//
+// While the committed records are disputed (raft/committed_end.h), it fetches only the last committed batch, and compares it with its own.
 #pragma once
 #include <memory>
 #include <optional>
@@ -40,6 +42,7 @@ class LeaderFetcher {
   void on_response(LeaderEpoch sent_in, const protocol::FetchResponse& response);
   void on_refused(ErrorCode error);
   void fetch_snapshot(const OffsetAndEpoch& id);
+  void compare_last_committed(const protocol::FetchResponse& response);
   bool append(Bytes records);
   void append_failed(const Error& error);
 
@@ -50,6 +53,7 @@ class LeaderFetcher {
   std::unique_ptr<ports::Peer> peer_;
   uint64_t fetch_number_ = 0;  // of the last fetch; responses to earlier ones are ignored
   OffsetAndEpoch fetched_from_;
+  bool fetched_to_compare_ = false;  // the last fetch was for the last committed batch
   std::optional<Unfinished> unfinished_;
   ErrorCode refused_with_ = ErrorCode::kNone;  // the last response's top-level error
   Instant next_unreachable_warning_{};

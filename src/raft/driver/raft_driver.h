@@ -19,7 +19,7 @@
 //   D5  after a failed sync, or a log that can't be understood, nothing is acknowledged any more: on_fault is called, once
 //   D6  a voter asks for what follows a record only when that record is durable here
 //   D8  the voters are those of the newest VotersRecord in the log, committed or not; at most one change isn't committed
-//   D7  what is committed is never cut off: a leader that asks for it is a fault
+//   D7  what is committed is never cut off, across restarts too: a leader that asks for it is a fault (raft/committed_end.h)
 //   D9  a lack of file descriptors or disk space is no fault: the step is retried, and whatever depends on it waits
 //   D10 damaged bytes are neither delivered nor served
 //

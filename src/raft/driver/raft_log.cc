@@ -70,6 +70,14 @@ Offset RaftLog::Recovered::committed() const {
   return snapshots.empty() ? log->log_start() : snapshots.back().id.offset;
 }
 
+CommittedEnd RaftLog::Recovered::committed_end() const {
+  const CommittedEnd stored{flushed.committed_at_open(), flushed.disputed_at_open()};
+  std::optional<OffsetAndEpoch> epoch_end;
+  if (const auto found = log->end_offset_for_epoch(stored.end.epoch))
+    epoch_end = OffsetAndEpoch{found->end_offset, found->epoch};
+  return restore_committed_end(stored, epoch_end, snapshots.empty() ? OffsetAndEpoch{} : snapshots.back().id);
+}
+
 Result<RaftLog::Recovered> RaftLog::recover(io::Runtime& runtime, const RaftOptions& options) {
   io::FileSystem& files = runtime.files();
   const std::string directory = raft_directory(options.metadata_log_dir);
@@ -89,6 +97,7 @@ RaftLog::RaftLog(RaftCore& core, Recovered recovered, Events events)
       end_(recovered.end()),
       durable_(recovered.log->recovery_point()),
       committed_(recovered.committed()),
+      committed_end_(recovered.committed_end()),
       start_while_detached_(recovered.log->log_start()),
       snapshots_(std::move(recovered.snapshots)),
       history_(std::move(recovered.history)),
@@ -171,8 +180,32 @@ void RaftLog::update_voters() {
 
 void RaftLog::commit(Offset high_watermark) {
   committed_ = std::max(committed_, high_watermark);
+  if (committed_ > committed_end_.end.offset && owner_->attached())
+    if (const auto epoch = log().leader_epochs().epoch_for_offset(committed_ - int64_t{1}))
+      set_committed_end({{committed_, *epoch}});
   core_.meter.on_commit(committed_, core_.now());
   update_voters();
+}
+
+void RaftLog::set_committed_end(const CommittedEnd& committed) {
+  committed_end_ = committed;
+  flushed_.write_committed(committed.end, committed.disputed);
+  sync_flushed_end_later();
+}
+
+void RaftLog::refuse_leader(const std::string& evidence) {
+  set_committed_end({committed_end_.end, true});
+  const EpochLeader leader = core_.quorum.leader();
+  core_.fault(
+      {ErrorCode::kKafkaStorageError,
+       fmt::format("refusing to follow controller {0}, the leader of epoch {1}: this node's metadata log is "
+                   "committed up to offset {2} (epoch {3}), but {4}. That controller may have lost its "
+                   "metadata log. If its disk still exists, start it with that disk. Otherwise move its "
+                   "__cluster_metadata-0 away and run moldau quorum recover with this node's copy "
+                   "(docs/operate/recover.md). Only if the leader's metadata is the right one, move {5} out "
+                   "of its log directory and start this node again",
+                   leader.leader.value, leader.epoch.value, committed_end_.end.offset.value,
+                   committed_end_.end.epoch.value, evidence, directory_)});
 }
 
 std::optional<Buffer> RaftLog::take_appended(Offset base) {
@@ -215,6 +248,10 @@ void RaftLog::note_flushed_end() {
       durable_ == end_.offset ? end_.epoch : log().leader_epochs().epoch_for_offset(durable_ - int64_t{1});
   if (!epoch || is_up_to_date(flushed_end(), {durable_, *epoch})) return;
   flushed_.set({durable_, *epoch});
+  sync_flushed_end_later();
+}
+
+void RaftLog::sync_flushed_end_later() {
   if (flushed_sync_) return;
   flushed_sync_ = core_.lane.after(kFlushedEndSyncDelay, [this] {
     flushed_sync_.cancel();
@@ -262,14 +299,9 @@ void RaftLog::truncate(LeaderEpoch epoch, const OffsetAndEpoch& diverging) {
       return owner_->release([this] { events_.on_released(); });
     Offset to = diverging.offset;
     if (const auto own = log().end_offset_for_epoch(diverging.epoch)) to = std::min(to, own->end_offset);
-    if (to < committed_) {
+    if (to < std::max(committed_, committed_end_.end.offset)) {
       owner_->release();
-      return core_.fault(
-          {ErrorCode::kKafkaStorageError,
-           fmt::format("the leader of epoch {} has different records below offset {}, up to which this "
-                       "node's log is committed. The leader has lost data or belongs to another cluster. "
-                       "Stop it and check which log is correct",
-                       epoch.value, committed_.value)});
+      return refuse_leader(fmt::format("the leader's log diverges from it at offset {}", to.value));
     }
     core_.log(io::Level::kInfo,
               fmt::format("truncating the metadata log to offset {}: it diverges from the leader's log "
@@ -301,6 +333,7 @@ void RaftLog::restart_after(LeaderEpoch epoch, const SnapshotInfo& snapshot, io:
     update_voters();
     durable_ = end_.offset;
     committed_ = std::max(committed_, start);
+    set_committed_end({snapshot.id});
     done();
     core_.quorum.on_durable(durable_);
     core_.quorum.on_committed(epoch, start);
@@ -505,6 +538,7 @@ void RaftLog::run_reopen(FileRepair repair, io::Task done) {
     }
     reopening_ = damaged_ = false;
     durable_ = recovered->log->recovery_point();
+    committed_end_ = recovered->committed_end();
     snapshots_ = std::move(recovered->snapshots);
     history_ = std::move(recovered->history);
     flushed_ = std::move(recovered->flushed);

@@ -13,6 +13,7 @@
 
 #include "log/owner/log_owner.h"
 #include "ports/damage.h"
+#include "raft/committed_end.h"
 #include "raft/driver/raft_core.h"
 #include "raft/driver/snapshot_store.h"
 #include "raft/fetch_position.h"
@@ -30,7 +31,8 @@ class RaftLog {
     FlushedEnd flushed;
 
     OffsetAndEpoch end() const;
-    Offset committed() const;  // as far as the files tell
+    Offset committed() const;  // as far as the snapshots tell
+    CommittedEnd committed_end() const;
   };
   // Blocking.
   static Result<Recovered> recover(io::Runtime& runtime, const RaftOptions& options);
@@ -67,6 +69,11 @@ class RaftLog {
   void truncate(LeaderEpoch epoch, const OffsetAndEpoch& diverging);
   // Replaces the log by a snapshot from the leader of `epoch`. `done` runs inside an input.
   void restart_after(LeaderEpoch epoch, const SnapshotInfo& snapshot, io::Task done);
+  // What no leader may take away. Unlike committed(), it includes what earlier processes knew.
+  const CommittedEnd& committed_end() const { return committed_end_; }
+  // The leader contradicts committed_end(), which is disputed from now on. This is a fault.
+  void refuse_leader(const std::string& evidence);
+  void end_dispute() { set_committed_end({committed_end_.end}); }
   // A snapshot that this node has written. Retention keeps the records from `delivered` on.
   void add_snapshot(const SnapshotInfo& snapshot, Offset delivered);
 
@@ -117,6 +124,8 @@ class RaftLog {
   void report(const ports::Damage& damage);
   void run_reopen(FileRepair repair, io::Task done);
   void note_flushed_end();
+  void set_committed_end(const CommittedEnd& committed);
+  void sync_flushed_end_later();
   void on_log_end();
   void note_voters(Bytes batches);
   void update_voters();
@@ -137,6 +146,7 @@ class RaftLog {
   OffsetAndEpoch end_;
   Offset durable_;
   Offset committed_;
+  CommittedEnd committed_end_;
   Offset start_while_detached_;
   std::vector<SnapshotInfo> snapshots_;
   VoterHistory history_;

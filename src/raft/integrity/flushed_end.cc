@@ -11,6 +11,10 @@ namespace {
 constexpr size_t kFlushedEpochAt = 8;
 constexpr size_t kFlushedCrcAt = 12;
 using FlushedEndBytes = std::array<uint8_t, 16>;
+constexpr int64_t kCommittedPartAt = sizeof(FlushedEndBytes);
+constexpr size_t kDisputedAt = 12;
+constexpr size_t kCommittedCrcAt = 13;
+using CommittedEndBytes = std::array<uint8_t, 17>;
 
 std::string flushed_end_path(const std::string& directory) {
   return directory + "/" + std::string(kFlushedEndFile);
@@ -24,6 +28,19 @@ FlushedEndBytes encode_flushed_end(const OffsetAndEpoch& end) {
   return bytes;
 }
 
+CommittedEndBytes encode_committed_end(const OffsetAndEpoch& end, bool disputed) {
+  CommittedEndBytes bytes{};
+  store_be<int64_t>(bytes.data(), end.offset.value);
+  store_be<int32_t>(bytes.data() + kFlushedEpochAt, end.epoch.value);
+  bytes[kDisputedAt] = disputed ? 1 : 0;
+  store_be<uint32_t>(bytes.data() + kCommittedCrcAt, crc32c(Bytes(bytes).first(kCommittedCrcAt)));
+  return bytes;
+}
+
+OffsetAndEpoch decode_offset_and_epoch(const uint8_t* bytes) {
+  return {Offset(load_be<int64_t>(bytes)), LeaderEpoch(load_be<int32_t>(bytes + kFlushedEpochAt))};
+}
+
 }  // namespace
 
 io::IoResult<std::optional<OffsetAndEpoch>> read_flushed_end(io::FileSystem& files,
@@ -33,8 +50,7 @@ io::IoResult<std::optional<OffsetAndEpoch>> read_flushed_end(io::FileSystem& fil
   if (!file) return std::unexpected(file.error());
   FlushedEndBytes bytes{};
   TRY((*file)->read_at(0, bytes));
-  const OffsetAndEpoch end{Offset(load_be<int64_t>(bytes.data())),
-                           LeaderEpoch(load_be<int32_t>(bytes.data() + kFlushedEpochAt))};
+  const OffsetAndEpoch end = decode_offset_and_epoch(bytes.data());
   return encode_flushed_end(end) == bytes ? end : OffsetAndEpoch{};
 }
 
@@ -51,6 +67,15 @@ io::IoResult<FlushedEnd> FlushedEnd::open(io::FileSystem& files, const std::stri
   if (!file && file.error().kind != io::IoError::Kind::kNoSpace) return std::unexpected(file.error());
   opened.file_ = file.value_or(nullptr);
   if (opened.end_ == OffsetAndEpoch{}) TRY(files.sync_dir(directory));
+  if (!stored || !opened.file_) return opened;
+  CommittedEndBytes bytes{};
+  TRY(opened.file_->read_at(kCommittedPartAt, bytes));
+  const OffsetAndEpoch committed = decode_offset_and_epoch(bytes.data());
+  const bool disputed = bytes[kDisputedAt] != 0;
+  if (encode_committed_end(committed, disputed) == bytes) {
+    opened.committed_at_open_ = committed;
+    opened.disputed_at_open_ = disputed;
+  }
   return opened;
 }
 
@@ -58,6 +83,11 @@ void FlushedEnd::set(const OffsetAndEpoch& end) {
   end_ = end;
   const FlushedEndBytes bytes = encode_flushed_end(end);
   if (file_) (void)file_->write_at(0, Bytes(bytes));
+}
+
+void FlushedEnd::write_committed(const OffsetAndEpoch& end, bool disputed) {
+  const CommittedEndBytes bytes = encode_committed_end(end, disputed);
+  if (file_) (void)file_->write_at(kCommittedPartAt, Bytes(bytes));
 }
 
 void FlushedEnd::sync() const {

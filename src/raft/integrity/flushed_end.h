@@ -2,7 +2,10 @@
 // that point are damage; above it they are a torn tail. Apache Kafka and older releases ignore the file. If they have run since, it
 // is too low, or names a tail that a later leader has replaced. Neither is unsafe.
 //
-//   offset int64, epoch int32, CRC-32C of both
+// The file also says how far the log is committed (raft/committed_end.h). Release 0.3 reads and writes only the first part.
+//
+//   flushed     offset int64, epoch int32, CRC-32C of both
+//   committed   offset int64, epoch int32, disputed int8, CRC-32C of the three
 #pragma once
 #include <memory>
 #include <optional>
@@ -30,12 +33,19 @@ class FlushedEnd {
   const OffsetAndEpoch& get() const { return end_; }
   // Writes to the page cache. A failure leaves an outdated file, so it is no error.
   void set(const OffsetAndEpoch& end);
+  // As the file had them when it was opened. A part that is missing or not intact counts as offset 0.
+  const OffsetAndEpoch& committed_at_open() const { return committed_at_open_; }
+  bool disputed_at_open() const { return disputed_at_open_; }
+  // Writes as set() does.
+  void write_committed(const OffsetAndEpoch& end, bool disputed);
   // Blocking: call it on a copy.
   void sync() const;
 
  private:
   std::shared_ptr<io::File> file_;
   OffsetAndEpoch end_;
+  OffsetAndEpoch committed_at_open_;
+  bool disputed_at_open_ = false;
 };
 
 }  // namespace moldau

@@ -88,7 +88,8 @@ void PeerRefill::on_response(const protocol::FetchResponse& response, Offset gap
   if (partition.error_code != 0) return;
   const OffsetAndEpoch snapshot{Offset(partition.snapshot_id.end_offset),
                                 LeaderEpoch(partition.snapshot_id.epoch)};
-  if (snapshot.offset > from_.offset && snapshot.epoch <= raft_.core.quorum.epoch())
+  if (snapshot.offset > from_.offset && snapshot.epoch <= raft_.core.quorum.epoch() &&
+      may_replace_committed(raft_.log.committed_end(), snapshot))
     return raft_.transfer.start(*peer_, snapshot, kAnyReplicaEpoch);
   if (!partition.records || !append(partition.records->bytes(), gap_end)) {
     lacking_.insert(peer_->at().text());
