@@ -36,7 +36,7 @@ Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& o
   how.options.retention_bytes = -1;
   how.never_compacted = true;
   how.now_ms = runtime.clock().wall_ms();
-  // The records of the newest snapshot were committed and therefore synced: recovery starts after them.
+  // The records of the newest snapshot are not needed from the log: recovery starts after them.
   if (!snapshots.empty()) how.recovery_point = snapshots.back().id.offset;
   TRY_ASSIGN(std::unique_ptr<Log> log, Log::open(runtime.files(), runtime.logger(), how));
   const Offset start = log->log_start();
@@ -55,7 +55,11 @@ Result<std::unique_ptr<Log>> open_log(io::Runtime& runtime, const RaftOptions& o
                     start.value, newest.offset.value, how.directory));
   // A follower had fetched a snapshot but not yet truncated its log, which is shorter or has a tail of an earlier epoch.
   const auto latest = log->leader_epochs().latest();
-  if (log->log_end() < newest.offset || (latest && latest->epoch < newest.epoch))
+  // Or the snapshot was ahead of the log's flush, and a power loss has left a hole there before a later segment.
+  const bool torn = std::ranges::any_of(log->damage().ranges(), [&](const DamagedRange& range) {
+    return range.first <= newest.offset && newest.offset < range.end;
+  });
+  if (torn || log->log_end() < newest.offset || (latest && latest->epoch < newest.epoch))
     TRY(log->truncate_fully_and_start_at(newest.offset, how.now_ms));
   return log;
 }

@@ -178,6 +178,23 @@ TEST(MetadataRepairTest, VotersWithoutALeaderFetchASnapshotFromEachOther) {
   }
 }
 
+// A leader or a broker may write a snapshot of committed records before its own log has flushed them.
+TEST(MetadataRepairTest, UnflushedSegmentsAroundTheSnapshotDoNotPreventTheStart) {
+  test::CountingOptions options = test::counting_options();
+  options.snapshot_every = 25;
+  options.raft.segment_bytes = 600;
+  for (uint64_t seed = 1; seed <= 6 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    DamagedQuorum q(seed, 3, options);
+    q.crash_all();
+    auto& disk = q.node(1).disk();
+    for (const std::string& path : q.files(1, ".log"))
+      ASSERT_TRUE((*disk.open(path, io::OpenMode::kReadWrite))->truncate(0));
+    ASSERT_TRUE(replace_flushed_end(disk, raft_directory("/data"), {}));
+    q.expect_healed();
+  }
+}
+
 TEST(MetadataRepairTest, DamageBelowTheSnapshotCostsNothingDespiteCrashes) {
   test::CountingOptions options = test::counting_options();
   options.snapshot_every = 25;
