@@ -1,9 +1,12 @@
 #include "raft/quorum.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/assert.h"
 #include "base/planted_bug.h"
+#include "raft/static_voters.h"
 
 namespace moldau {
 namespace {
@@ -32,11 +35,18 @@ void restrict_after_recovery(std::optional<FreshVoter>& fresh, const Quorum::Sta
 Result<Quorum> Quorum::restore(Start start, const std::optional<ElectionState>& stored,
                                const OffsetAndEpoch& log_end, Instant now) {
   const std::vector<BrokerId> voters = start.voters.ids();
-  if (stored && !start.dynamic_voters && stored->version == 0 && !stored->voters.empty() && !voters.empty() &&
-      stored->voters != voters)
-    return fail(ErrorCode::kInconsistentVoterSet,
-                "quorum-state was written by a quorum whose voters differ from "
-                "controller.quorum.voters. Set it to the former voters");
+  // A node that has never had a record has not joined the quorum that its quorum-state names.
+  const bool has_joined = log_end.offset > Offset(0) || start.flushed_end.offset > Offset(0);
+  if (stored && has_joined && !start.dynamic_voters && stored->version == 0 && !stored->voters.empty() &&
+      !voters.empty() && stored->voters != voters)
+    return fail(
+        ErrorCode::kInconsistentVoterSet,
+        fmt::format("quorum-state was written by a quorum whose voters differ from "
+                    "controller.quorum.voters: they were {0}, and are now {1}. A static quorum cannot "
+                    "change its voters. First stop every controller that runs with the new list, "
+                    "because those can elect a second leader. Then set the former voters on all nodes "
+                    "(docs/operate/controllers.md)",
+                    join_node_ids(stored->voters), join_node_ids(voters)));
   Quorum q(std::move(start));
   q.log_end_ = log_end;
   q.persisted_ = stored;

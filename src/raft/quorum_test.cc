@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "raft/static_voters.h"
+
 namespace moldau {
 namespace {
 
@@ -105,8 +107,23 @@ TEST(QuorumTest, the_high_watermark_moves_only_onto_records_of_the_epoch_and_nev
 
 TEST(QuorumTest, refuses_the_state_of_another_quorum) {
   const ElectionState other{.voters = {BrokerId(1), BrokerId(9)}};
-  EXPECT_EQ(Quorum::restore({.self = {kSelf, {}}, .voters = voters(3)}, other, {}, kStart).error().code,
+  const Quorum::Start start{.self = {kSelf, {}}, .voters = voters(3)};
+  EXPECT_EQ(Quorum::restore(start, other, {Offset(1), LeaderEpoch(1)}, kStart).error().code,
             ErrorCode::kInconsistentVoterSet);
+  EXPECT_TRUE(Quorum::restore(start, other, {}, kStart)) << "without a record, it has not joined that quorum";
+}
+
+TEST(QuorumTest, StaticVotersMustBeThoseOfAStaticLeader) {
+  const auto agrees = [](std::initializer_list<int32_t> ids, Uuid directory = {}) {
+    std::vector<ReplicaKey> of_leader;
+    for (const int32_t id : ids) of_leader.push_back({BrokerId(id), directory});
+    return agrees_with_leader(voters(3), of_leader);
+  };
+  EXPECT_TRUE(agrees({3, 1, 2}));
+  EXPECT_FALSE(agrees({1}));
+  EXPECT_FALSE(agrees({1, 2, 4}));
+  EXPECT_FALSE(agrees({1, 2, 3, 4}));
+  EXPECT_TRUE(agrees({1, 2, 3, 4}, Uuid{7, 7})) << "the quorum has become dynamic";
 }
 
 TEST(QuorumTest, an_observer_whose_leader_was_silent_asks_it_again_once_others_name_it) {

@@ -1,6 +1,11 @@
 #include "raft/driver/cluster_check.h"
 
+#include <fmt/format.h>
+
 #include "protocol/messages/describe_cluster.h"
+#include "protocol/messages/describe_quorum.h"
+#include "raft/driver/raft_wire.h"
+#include "raft/static_voters.h"
 
 namespace moldau {
 namespace {
@@ -20,6 +25,24 @@ std::string mismatch_remedy(const std::string& whose, std::string_view id) {
          " configuration, or format empty directories there for the other cluster: "
          "moldau storage format --cluster-id " +
          std::string(id) + " --config FILE";
+}
+
+using QuorumReply = Result<ports::Replied<protocol::DescribeQuorumResponse>>;
+
+// Empty: the reply does not list them.
+std::vector<ReplicaKey> described_voters(const QuorumReply& reply) {
+  std::vector<ReplicaKey> voters;
+  const auto* partition = reply ? only_partition(reply->message) : nullptr;
+  if (!partition || partition->error_code != 0) return voters;
+  for (const auto& voter : partition->current_voters)
+    voters.push_back({BrokerId(voter.replica_id), voter.replica_directory_id});
+  return voters;
+}
+
+ErrorCode describe_quorum_error(const QuorumReply& reply) {
+  if (!reply) return reply.error().code;
+  const auto* partition = only_partition(reply->message);
+  return static_cast<ErrorCode>(partition ? partition->error_code : reply->message.error_code);
 }
 
 }  // namespace
@@ -61,6 +84,52 @@ void ClusterCheck::on_refused_by(ports::Peer& peer) {
                   refused_by_ + ", so its requests are rejected" + mismatch_remedy("this node's", theirs));
       }),
       kWithEndpointType);
+}
+
+// Not from the leader-change record: a new node begins with a snapshot, and never sees that record.
+bool ClusterCheck::check_voters(ports::Peer& leader) {
+  if (voters_ == Voters::kChecked || core_.quorum.is_dynamic() || !core_.quorum.is_voter()) return true;
+  if (std::exchange(voters_, Voters::kRequested) == Voters::kRequested) return false;
+  ports::Kept<protocol::DescribeQuorumRequest> request;
+  auto& topic = request.message.topics.emplace_back();
+  topic.topic_name = kClusterMetadataTopic;
+  topic.partitions.emplace_back();
+  ports::ask<protocol::DescribeQuorumRequest>(
+      leader, std::move(request), core_.options.request_timeout,
+      core_.guard([this, id = core_.quorum.leader().leader](const QuorumReply& reply) {
+        voters_ = Voters::kUnchecked;
+        if (core_.ended()) return;
+        if (const auto voters = described_voters(reply); !voters.empty()) return on_leader_voters(id, voters);
+        const ErrorCode error = describe_quorum_error(reply);
+        // Repeating the request would not help, and the node was allowed to vote without it in earlier releases.
+        const bool lasting =
+            error == ErrorCode::kClusterAuthorizationFailed || error == ErrorCode::kUnsupportedVersion;
+        if (lasting) voters_ = Voters::kChecked;
+        core_.log_limited(
+            io::Level::kWarn,
+            fmt::format("cannot compare controller.quorum.voters with the voters of leader {}: "
+                        "DescribeQuorum failed with {}; {}",
+                        id.value, error_name(error), lasting ? "following it unchecked" : "retrying"));
+      }));
+  return false;
+}
+
+void ClusterCheck::on_leader_voters(BrokerId leader, const std::vector<ReplicaKey>& voters) {
+  if (agrees_with_leader(core_.quorum.voters(), voters)) {
+    voters_ = Voters::kChecked;
+    return;
+  }
+  std::vector<BrokerId> ids;
+  ids.reserve(voters.size());
+  for (const ReplicaKey& voter : voters) ids.push_back(voter.id);
+  core_.fault(
+      {ErrorCode::kInconsistentVoterSet,
+       fmt::format("refusing to join the quorum of leader {0}: its voters are {1}, but this node's "
+                   "controller.quorum.voters has {2}. A static quorum cannot change its voters. Leave "
+                   "the leader's list as it is, and set the same list here; a node that is not in it "
+                   "can only be a broker. To add a controller, make the quorum dynamic first "
+                   "(docs/operate/controllers.md)",
+                   leader.value, join_node_ids(ids), join_node_ids(core_.quorum.voters().ids()))});
 }
 
 }  // namespace moldau

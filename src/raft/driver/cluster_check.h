@@ -1,9 +1,11 @@
 // ClusterCheck: rejects nodes of other clusters, and finds out the cluster of a node that rejects this one. Both sides log both ids.
+// It also keeps a static voter from following a leader that has other voters.
 // Owner: the control lane.
 #pragma once
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "raft/driver/raft_core.h"
 
@@ -28,11 +30,20 @@ class ClusterCheck {
   void on_accepted() { refused_by_.clear(); }
   const std::string& refused_by() const { return refused_by_; }
 
+  // Whether this node may use the responses of `leader`. A static voter may not until it has compared its voters with a leader's,
+  // once after each start. A difference is a fault.
+  bool check_voters(ports::Peer& leader);
+
  private:
+  enum class Voters : uint8_t { kUnchecked, kRequested, kChecked };
+
+  void on_leader_voters(BrokerId leader, const std::vector<ReplicaKey>& voters);
+
   RaftCore& core_;
   std::set<std::pair<BrokerId, std::string>> logged_;  // rejected nodes and their cluster ids
   std::string refused_by_;
   Instant next_lookup_{};
+  Voters voters_ = Voters::kUnchecked;
 };
 
 }  // namespace moldau

@@ -104,6 +104,7 @@ void LeaderFetcher::on_response(LeaderEpoch sent_in, const protocol::FetchRespon
   if (!core_.quorum.on_fetch_answer(static_cast<ErrorCode>(partition.error_code), leader,
                                     endpoints_of(response, leader.leader), sent_in, core_.now()))
     return;
+  if (!cluster_.check_voters(*peer_)) return core_.quorum.on_fetch_lost(core_.now());
   if (!log_.available() || transfer_.active() || log_.end() != fetched_from_)
     return;  // a repair has intervened
   if (fetched_to_compare_ && partition.snapshot_id.end_offset < 0) return compare_last_committed(response);

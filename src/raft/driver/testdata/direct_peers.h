@@ -5,6 +5,7 @@
 
 #include "protocol/messages/api_versions.h"
 #include "protocol/messages/begin_quorum_epoch.h"
+#include "protocol/messages/describe_quorum.h"
 #include "protocol/messages/end_quorum_epoch.h"
 #include "protocol/messages/fetch.h"
 #include "protocol/messages/fetch_snapshot.h"
@@ -20,6 +21,7 @@ namespace moldau::test {
 struct Servers {
   MetadataLogServer* log = nullptr;
   VotingServer* voting = nullptr;
+  const RaftDriver* raft = nullptr;
 };
 
 // One for the whole world; nodes are found by the port that their number is.
@@ -86,6 +88,7 @@ class DirectPeer final : public ports::Peer {
   static void end(Servers to, io::Lane& lane, Bytes body, int16_t version, Answer answer);
   static void update_voter(Servers to, io::Lane& lane, Bytes body, int16_t version, Answer answer);
   static void api_versions(int16_t version, const Answer& answer);
+  static void describe_quorum(Servers to, int16_t version, const Answer& answer);
 
   DirectNetwork& network_;
   int self_;
@@ -141,6 +144,7 @@ inline void DirectPeer::send(ports::PeerRequest request) {
                      case protocol::ApiKey::kUpdateRaftVoter:
                        return update_voter(servers, lane, body, version, answer);
                      case protocol::ApiKey::kApiVersions: return api_versions(version, answer);
+                     case protocol::ApiKey::kDescribeQuorum: return describe_quorum(servers, version, answer);
                      default: ADD_FAILURE() << "nobody sends that";
                    }
                  });
@@ -285,6 +289,16 @@ inline void DirectPeer::update_voter(Servers to, io::Lane& lane, Bytes body, int
 inline void DirectPeer::api_versions(int16_t version, const Answer& answer) {
   protocol::ApiVersionsResponse response;
   response.supported_features.push_back({"kraft.version", kStaticKraftVersion, kDynamicKraftVersion});
+  answer(encoded(response, version));
+}
+
+inline void DirectPeer::describe_quorum(Servers to, int16_t version, const Answer& answer) {
+  protocol::DescribeQuorumResponse response;
+  auto& partition = response.topics.emplace_back().partitions.emplace_back();
+  if (to.raft->quorum().role() != Quorum::Role::kLeader)
+    partition.error_code = static_cast<int16_t>(ErrorCode::kNotLeaderOrFollower);
+  for (const auto& [id, voter] : to.raft->quorum().voters().nodes())
+    partition.current_voters.push_back({id.value, voter.key.directory_id});
   answer(encoded(response, version));
 }
 

@@ -116,7 +116,7 @@ class QuorumOfDrivers {
       served.log = std::make_unique<MetadataLogServer>(node.runtime(), *node.raft());
       served.voting = std::make_unique<VotingServer>(node.runtime(), *node.raft());
       node.raft()->add_listener(*served.log);
-      network_.serve(number, {served.log.get(), served.voting.get()});
+      network_.serve(number, {served.log.get(), served.voting.get(), node.raft()});
     };
     return std::make_unique<CountingNode>(runtime, oracle, options);
   }
