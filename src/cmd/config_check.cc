@@ -14,7 +14,9 @@
 #include "cli/tier/configured_store.h"
 #include "cmd/node_console.h"
 #include "cmd/read_node_options.h"
+#include "config/ignored_keys.h"
 #include "io/posix/posix_file_system.h"
+#include "raft/metadata/stored_metadata.h"
 #include "server/listener_tls.h"
 
 namespace moldau::cmd {
@@ -32,6 +34,19 @@ Status check_tier_store(const server::NodeOptions& options) {
   return {};
 }
 
+// The dynamic values come from the node's copy of the metadata log. A node that has never run has none.
+std::vector<std::string> check_ignored_keys(const server::NodeOptions& options, io::FileSystem& files) {
+  StoredMetadata stored =
+      read_stored_metadata(files, options.metadata_log_dir).value_or(StoredMetadata{.has_records = true});
+  std::vector<std::string> warnings = config::ignored_key_warnings(
+      options.given, stored.node_configs[std::to_string(options.node_id.value)], stored.node_configs[""],
+      {options.node_id, options.is_broker, options.is_controller});
+  if (stored.has_records && stored.features.empty())
+    warnings.emplace_back(
+        "the metadata log cannot be read, so it is unknown whether dynamic values override this file");
+  return warnings;
+}
+
 int check_config(NodeConfiguration configuration, cli::Format format, std::ostream& out, std::ostream& err) {
   for (char** variable = environ; *variable != nullptr; ++variable)
     configuration.environment.emplace_back(*variable);
@@ -46,6 +61,8 @@ int check_config(NodeConfiguration configuration, cli::Format format, std::ostre
     if (const auto serde = open_console_serde(checked.options); !serde)
       checked.errors.push_back(escape_controls(serde.error().message));
     for (std::string& warning : found.warnings) checked.options.warnings.push_back(std::move(warning));
+    for (std::string& warning : check_ignored_keys(checked.options, files))
+      checked.options.warnings.push_back(std::move(warning));
   }
   const std::vector<std::string>& errors = checked.errors;
   const std::vector<std::string>& warnings = checked.options.warnings;

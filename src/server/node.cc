@@ -325,6 +325,9 @@ void Node::Core::apply(ImageChange change, io::Task done) {
     return resource.type == ConfigType::kBroker;
   });
   if (change.delta->client_quotas) clients_.quotas().set_client_quotas(change.image->client_quotas());
+  if (changed || starting_)
+    for (const std::string& warning : configs_->new_ignored_keys(*change.image))
+      runtime_.logger().warn("server", warning);
   if (!changed && stored_config_.empty()) return done();
   stored_config_.clear();
   const config::BrokerValues values = ports::broker_values(options_.given, *change.image, options_.node_id);

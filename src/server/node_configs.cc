@@ -1,6 +1,9 @@
 #include "server/node_configs.h"
 
 #include <algorithm>
+#include <utility>
+
+#include "config/ignored_keys.h"
 
 namespace moldau::server {
 namespace {
@@ -25,6 +28,16 @@ bool NodeConfigs::set_logger(std::string_view name, std::optional<std::string_vi
   const auto at = std::ranges::find(kLevels, *level);
   if (at == std::end(kLevels)) return false;
   return levels_.set(name, static_cast<io::Level>(at - std::begin(kLevels)));
+}
+
+std::vector<std::string> NodeConfigs::new_ignored_keys(const ClusterImage& image) {
+  std::vector<std::string> warnings =
+      config::ignored_key_warnings(ports::broker_values(options_.given, image, options_.node_id),
+                                   {options_.node_id, options_.is_broker, options_.is_controller});
+  const std::vector<std::string> before = std::exchange(ignored_keys_, warnings);
+  std::erase_if(warnings,
+                [&](const std::string& text) { return std::ranges::find(before, text) != before.end(); });
+  return warnings;
 }
 
 }  // namespace moldau::server

@@ -6,7 +6,10 @@
 
 #include "admin/health/verdict.h"
 #include "cli/storage/storage_nodes.h"
+#include "client/admin/configs.h"
 #include "client/operate/survey.h"
+#include "config/ignored_keys.h"
+#include "protocol/messages/describe_configs.h"
 
 namespace moldau::cli {
 namespace {
@@ -52,11 +55,49 @@ void add_storage_reports(Cluster& cluster, health::ClusterState& state) {
     if (report) state.storage[id] = *std::move(report);
 }
 
+std::vector<std::string> ignored_keys_of(BrokerId broker, const protocol::DescribeConfigsResponse& response) {
+  std::map<config::Source, config::Properties> places;
+  for (const auto& result : response.results)
+    for (const auto& entry : result.configs)
+      for (const auto& synonym : entry.synonyms)
+        if (synonym.value)
+          places[static_cast<config::Source>(synonym.source)].emplace(synonym.name, *synonym.value);
+  return config::ignored_key_warnings(
+      places[config::Source::kStaticBroker], places[config::Source::kDynamicBroker],
+      places[config::Source::kDynamicDefaultBroker], {.id = broker, .is_broker = true});
+}
+
+// This is no part of the verdict, so a broker that denies the request or does not respond is skipped.
+void warn_of_ignored_min_isr(Session& session, const health::ClusterState& state) {
+  using Request = protocol::DescribeConfigsRequest;
+  std::map<int32_t, std::string> names;  // the requests refer to them
+  std::vector<Cluster::Ask<Request>> asks;
+  for (const auto& [id, broker] : state.brokers) {
+    if (!state.is_up(id)) continue;
+    Request request;
+    request.include_synonyms = true;
+    request.resources.push_back({static_cast<int8_t>(client::ConfigKind::kBroker),
+                                 names[id] = std::to_string(id),
+                                 std::vector<std::string_view>{"min.insync.replicas"}});
+    asks.push_back({BrokerId(id), std::move(request)});
+  }
+  const auto replies = session.cluster.ask_each(std::span(std::as_const(asks)), Request::kVersions,
+                                                session.cluster.timeout() / 4);
+  std::map<std::string, std::vector<int32_t>> brokers_by_warning;
+  for (size_t i = 0; i < replies.size(); ++i)
+    if (replies[i])
+      for (const std::string& warning : ignored_keys_of(asks[i].broker, replies[i]->message))
+        brokers_by_warning[warning].push_back(asks[i].broker.value);
+  for (const auto& [warning, ids] : brokers_by_warning)
+    session.warn(fmt::format("warning: in the file of broker{} {}, {}", ids.size() == 1 ? "" : "s",
+                             fmt::join(ids, ", "), warning));
+}
+
 using HealthJudge = std::function<Result<health::Verdict>(const health::ClusterState&)>;
 using Fields = std::function<std::vector<Description::Field>(bool good, const health::ClusterState* state)>;
 
-Status run_check(Session& session, const WaitOptions& options, const HealthJudge& judge,
-                 const Fields& fields) {
+Status run_check(Session& session, const WaitOptions& options, const HealthJudge& judge, const Fields& fields,
+                 void (*warn)(Session&, const health::ClusterState&) = nullptr) {
   Wire& wire = session.cluster.wire();
   const Instant until = wire.now() + from_seconds(options.max_wait_s);
   for (std::string reported;; wire.pause(kCheckInterval)) {
@@ -67,6 +108,7 @@ Status run_check(Session& session, const WaitOptions& options, const HealthJudge
     const bool good = verdict.reasons.empty();
     if (good || !options.wait || wire.now() >= until) {
       print_verdict(session, {fields(good, state ? &*state : nullptr), {}}, verdict);
+      if (state && warn) warn(session, *state);
       if (!good) session.exit_code = kRefused;
       if (!good && options.wait)
         session.warn(fmt::format("gave up after {:g} s (--max-wait)", options.max_wait_s));
@@ -83,7 +125,7 @@ Status run_check(Session& session, const WaitOptions& options, const HealthJudge
 }  // namespace
 
 Status check_health(Session& session, const WaitOptions& options) {
-  return run_check(session, options, health::judge_health, [](bool good, const health::ClusterState* state) {
+  const auto fields = [](bool good, const health::ClusterState* state) {
     return std::vector<Description::Field>{
         {"healthy", good},
         {"controller", state ? Cell(state->quorum.leader) : Cell()},
@@ -91,7 +133,8 @@ Status check_health(Session& session, const WaitOptions& options) {
         {"brokers", state ? Cell(static_cast<int64_t>(state->brokers.size())) : Cell()},
         {"partitions", state ? Cell(static_cast<int64_t>(state->partitions.size())) : Cell()},
         {"placeholders", state ? placeholders_cell(state->placeholders()) : Cell()}};
-  });
+  };
+  return run_check(session, options, health::judge_health, fields, warn_of_ignored_min_isr);
 }
 
 Status check_safe_to_stop(Session& session, int32_t node, const WaitOptions& options) {
