@@ -56,6 +56,7 @@ namespace moldau {
 
 class DirtyScan;
 class LogCleaning;
+class RemovedBatches;
 struct CleaningOptions;
 struct DirtySection;
 struct Segment;
@@ -163,6 +164,13 @@ struct LogRead {
 struct EpochEndOffset {
   LeaderEpoch epoch;
   Offset end_offset;
+};
+
+// What a truncation does with the batches that it takes out of the log.
+enum class TruncatedBatches : uint8_t {
+  kDelete,
+  // They become files of RemovedBatches before they leave the log. Only a disk that stays full loses some, with an error line.
+  kKeep,
 };
 
 class Log {
@@ -316,10 +324,11 @@ class Log {
   // Cuts every batch that reaches to `to` or above; log end is `to` then, or lower if `to` was inside a batch. If `to` is
   // below the first segment: as truncate_fully_and_start_at(to). The cut is durable, but the owner must checkpoint the
   // recovery point before it appends again, and keep the high watermark at or below log end.
-  Status truncate_to(Offset to, WallMs now_ms);
+  Status truncate_to(Offset to, WallMs now_ms, TruncatedBatches batches = TruncatedBatches::kDelete);
   // Throws all records away; the log is empty at `start`, or at log start `log_start` with its end at `start`.
   Status truncate_fully_and_start_at(Offset start, WallMs now_ms,
-                                     std::optional<Offset> log_start = std::nullopt);
+                                     std::optional<Offset> log_start = std::nullopt,
+                                     TruncatedBatches batches = TruncatedBatches::kDelete);
   // A shortage has interrupted one of these two. The log is unusable until the same call has been repeated and succeeded.
   bool truncation_unfinished() const { return truncation_ != Truncation::kNone && !fenced_; }
   // Flushes everything, writes the snapshot and the last index entries. Only reading is allowed afterwards.
@@ -342,7 +351,7 @@ class Log {
     Offset offset;
     std::string content;
   };
-  enum class Truncation { kNone, kBegun, kSegmentCut };
+  enum class Truncation { kNone, kBegun, kEndChosen, kSegmentCut };
   struct Appending;  // one append on its way through the steps below
 
   Log(io::FileSystem& files, io::Logger& logger, std::string directory, const LogOptions& options,
@@ -398,10 +407,10 @@ class Log {
 
   // truncation
   std::unexpected<Error> truncation_failed(const io::IoError& error);
-  Status cut_segment(size_t segment, Offset to, WallMs now_ms);
+  Status cut_segment(Offset to, WallMs now_ms, RemovedBatches* kept);
   Status shorten_indexes(Segment& segment);
   Status restore_active(WallMs now_ms);
-  io::IoStatus drop_segments_from(size_t first);
+  io::IoStatus drop_segments_from(size_t first, RemovedBatches* kept = nullptr);
   io::IoStatus remove_snapshots_above(Offset offset);
   Status write_epochs();
 
@@ -497,7 +506,8 @@ class LogRestart {
     std::string producer_snapshot = {};  // empty: no producers
   };
   // Blocking, detached. Like a truncation, it must be repeated while Log::truncation_unfinished().
-  static Status run(Log& log, State state, WallMs now_ms);
+  static Status run(Log& log, State state, WallMs now_ms,
+                    TruncatedBatches batches = TruncatedBatches::kDelete);
   // For the loader. `names`: the files in the log's directory.
   static Status resume(Log& log, const std::set<std::string>& names, WallMs now_ms);
   // On the lane: adds the epochs that precede the log's first one.
@@ -505,7 +515,7 @@ class LogRestart {
 
  private:
   static Status resume_at(Log& log, Offset start, WallMs now_ms);
-  static Status install(Log& log, const State& state, WallMs now_ms);
+  static Status install(Log& log, const State& state, WallMs now_ms, TruncatedBatches batches);
 };
 
 }  // namespace moldau

@@ -306,7 +306,7 @@ io::IoStatus LogLoader::finish() {
     // Records that were deleted on request are gone for good, and so are their offsets, whatever else was lost.
     warn("log start " + std::to_string(log_start.value) + " is beyond the last record, " +
          std::to_string(log.log_end_.value - 1) + ": the log restarts empty at that offset");
-    TRY(set_aside_segments(0));
+    TRY(log.drop_segments_from(0, &removed_));
     TRY(start_empty(log_start));
     log.active().growing = std::make_unique<GrowingIndexes>();
     log.log_end_ = log_start;

@@ -78,7 +78,6 @@ class LogLoader {
   io::IoResult<Offset> end_of_last_batch(const io::File& file, const DamagedRange& range);
   io::IoStatus keep_damage(size_t index, IndexBuild& indexes);
   void take_snapshot(size_t index);
-  io::IoStatus set_aside_segments(size_t first);
   io::IoStatus cut_after(size_t index, int64_t valid_bytes);
   io::IoResult<bool> hole_after(size_t index, Offset next);
   io::IoStatus remove_damage(size_t index, const ScanEnd& end);

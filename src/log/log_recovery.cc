@@ -227,7 +227,7 @@ io::IoStatus LogLoader::remove_damage(size_t index, const ScanEnd& end) {
   warn("offsets " + std::to_string(next.value) + " to " +
        std::to_string(log_->segments_[index + 1]->base.value - 1) +
        " are missing: removing the later segments");
-  return set_aside_segments(index + 1);
+  return log_->drop_segments_from(index + 1, &removed_);
 }
 
 io::IoStatus LogLoader::recover() {
@@ -388,17 +388,9 @@ io::IoResult<ScanEnd> LogLoader::recover_segment(size_t index, Offset next, Lead
   return end;
 }
 
-io::IoStatus LogLoader::set_aside_segments(size_t first) {
-  while (log_->segments_.size() > first) {
-    TRY(removed_.keep_segment(log_->active().base));
-    TRY(log_->drop_segments_from(log_->segments_.size() - 1));
-  }
-  return {};
-}
-
 io::IoStatus LogLoader::cut_after(size_t index, int64_t valid_bytes) {
   reached<"recovery truncates a damaged segment">();
-  TRY(set_aside_segments(index + 1));
+  TRY(log_->drop_segments_from(index + 1, &removed_));
   Segment& segment = *log_->segments_[index];
   TRY(removed_.keep_tail(segment.base, valid_bytes));
   TRY_ASSIGN(const auto file,

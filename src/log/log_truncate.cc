@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "log/log.h"
 #include "log/log_examiner.h"
+#include "log/removed/removed_batches.h"
 #include "log/segment.h"
 #include "log/state/checkpoint_files.h"
 #include "log/state/producer_snapshot.h"
@@ -65,9 +66,10 @@ std::string restart_file(const Log& log, Offset start, std::string_view suffix) 
 
 }  // namespace
 
-io::IoStatus Log::drop_segments_from(size_t first) {
+io::IoStatus Log::drop_segments_from(size_t first, RemovedBatches* kept) {
   while (segments_.size() > first) {
     const Segment& last = *segments_.back();
+    if (kept) TRY(kept->keep_segment(last.base));
     for (const std::string_view suffix : kSegmentSuffixes) {
       const auto removed = files_.remove(last.path(directory_, suffix));
       if (!removed && removed.error().kind != io::IoError::Kind::kNotFound) return removed;
@@ -95,7 +97,7 @@ std::unexpected<Error> Log::truncation_failed(const io::IoError& error) {
   return storage_error("truncate", error, !may_heal(error));
 }
 
-Status Log::truncate_to(Offset to, WallMs now_ms) {
+Status Log::truncate_to(Offset to, WallMs now_ms, TruncatedBatches batches) {
   const bool resumed = truncation_unfinished();
   if (!resumed) TRY(usable());
   ASSERT(!cache_ && works_outstanding_ == 0, "truncate_to() needs the log detached and idle");
@@ -106,19 +108,20 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
     return write_epochs();
   }
   witness_.note({.end = std::min(to, log_end_)});
-  if (segments_.empty() || to < segments_.front()->base) return truncate_fully_and_start_at(to, now_ms);
+  if (segments_.empty() || to < segments_.front()->base)
+    return truncate_fully_and_start_at(to, now_ms, std::nullopt, batches);
 
   ++generation_, ++layout_;
   recent_.clear();
-  if (truncation_ != Truncation::kSegmentCut) {
+  RemovedBatches removed(files_, logger_, directory_, now_ms, RemovedBy::kTruncation);
+  RemovedBatches* const kept = batches == TruncatedBatches::kKeep ? &removed : nullptr;
+  if (truncation_ < Truncation::kEndChosen) {
     truncation_ = Truncation::kBegun;
     TRY(JournaledLog::leave(*this));
-    const size_t keep = segment_floor(to);
-    if (const auto dropped = drop_segments_from(keep + 1); !dropped)
+    if (const auto dropped = drop_segments_from(segment_floor(to) + 1, kept); !dropped)
       return truncation_failed(dropped.error());
-    TRY(cut_segment(keep, to, now_ms));
-    truncation_ = Truncation::kSegmentCut;
   }
+  if (truncation_ < Truncation::kSegmentCut) TRY(cut_segment(to, now_ms, kept));
   TRY(shorten_indexes(active()));
   TRY(restore_active(now_ms));
   log_start_ = std::min(log_start_, log_end_);
@@ -140,57 +143,72 @@ Status Log::truncate_to(Offset to, WallMs now_ms) {
   return write_epochs();
 }
 
-Status Log::cut_segment(size_t index, Offset to, WallMs now_ms) {
-  Segment& segment = *segments_[index];
-  segment.revision = layout_;
-  SegmentView view = LogExaminer::view(*this, index);
-  SegmentSearch search(&files_, view, SegmentSearch::Waiting::kAllowed);
-  std::vector<AbortedTransaction> none;
-  auto at = search.locate(to);
-  // Damage must neither move the cut nor get into the shortened transaction index unnoticed.
-  if (!at || !*at || (*at)->base_offset != to || !search.collect_aborted(to, Offset(0), none)) {
-    if (const auto checked = LogExaminer(*this).check(index); !checked)
-      return truncation_failed(checked.error());
-    view.damaged = damage_.in_segment(segment.base);
-    at = search.locate(to);
-    if (!at && at.error().corrupt && at.error().error->kind == io::IoError::Kind::kNotFound)
-      at = std::nullopt;
-  }
-  if (!at) return truncation_failed(at.error().error.value_or(io::IoError{}));
-  int64_t cut = *at ? (*at)->position : segment.size;
-  const Offset end = *at ? std::min(to, (*at)->base_offset) : to;
-  // Damaged offsets below the cut stay in the log. They may be committed, and a leader without them would truncate their copies.
-  std::vector<DamagedRange>& ranges = view.damaged;
-  for (; !ranges.empty() && ranges.back().first >= end; ranges.pop_back())
-    cut = std::min(cut, ranges.back().begin_byte);
-  if (!ranges.empty() && ranges.back().end > end) {
-    ranges.back().end = end;
-    cut = ranges.back().end_byte = ranges.back().begin_byte;
+// The new end is chosen once, because a failed attempt to keep the batches may have shortened the file.
+Status Log::cut_segment(Offset to, WallMs now_ms, RemovedBatches* kept) {
+  const size_t index = segments_.size() - 1;
+  Segment& segment = active();
+  if (truncation_ == Truncation::kBegun) {
+    segment.revision = layout_;
+    SegmentView view = LogExaminer::view(*this, index);
+    SegmentSearch search(&files_, view, SegmentSearch::Waiting::kAllowed);
+    std::vector<AbortedTransaction> none;
+    auto at = search.locate(to);
+    // Damage must neither move the cut nor get into the shortened transaction index unnoticed.
+    if (!at || !*at || (*at)->base_offset != to || !search.collect_aborted(to, Offset(0), none)) {
+      if (const auto checked = LogExaminer(*this).check(index); !checked)
+        return truncation_failed(checked.error());
+      view.damaged = damage_.in_segment(segment.base);
+      at = search.locate(to);
+      if (!at && at.error().corrupt && at.error().error->kind == io::IoError::Kind::kNotFound)
+        at = std::nullopt;
+    }
+    if (!at) return truncation_failed(at.error().error.value_or(io::IoError{}));
+    int64_t cut = *at ? (*at)->position : segment.size;
+    const Offset end = *at ? std::min(to, (*at)->base_offset) : to;
+    // Damaged offsets below the cut stay in the log. They may be committed, and a leader without them would truncate their copies.
+    std::vector<DamagedRange>& ranges = view.damaged;
+    for (; !ranges.empty() && ranges.back().first >= end; ranges.pop_back())
+      cut = std::min(cut, ranges.back().begin_byte);
+    if (!ranges.empty() && ranges.back().end > end) {
+      ranges.back().end = end;
+      cut = ranges.back().end_byte = ranges.back().begin_byte;
+    }
+    log_end_ = end;
+    damage_.set_ranges(segment.base, ranges);
+    size_ -= segment.size - cut;
+    segment.size = cut;
+    truncation_ = Truncation::kEndChosen;
   }
 
-  const std::string mark = directory_ + "/" + truncation_mark(end);
+  const std::string mark = directory_ + "/" + truncation_mark(log_end_);
   const auto marked = [&]() -> io::IoStatus {
     TRY(files_.open(mark, io::OpenMode::kCreate));
     return files_.sync_dir(directory_);
   }();
   if (!marked && marked.error().kind != io::IoError::Kind::kNoSpace) return truncation_failed(marked.error());
+  const bool renames = kept && segment.size == 0;
+  if (kept) {
+    const auto moved =
+        renames ? kept->keep_segment(segment.base) : kept->keep_tail(segment.base, segment.size);
+    if (!moved) return truncation_failed(moved.error());
+  }
   auto file = files_.open(segment.path(directory_, kLogSuffix), io::OpenMode::kCreate);
   if (!file) return truncation_failed(file.error());
-  if (const auto done = (*file)->truncate(cut); !done) return storage_error("truncate", done.error(), true);
+  if (const auto done = (*file)->truncate(segment.size); !done)
+    return storage_error("truncate", done.error(), true);
   if (const auto done = (*file)->sync(); !done) return storage_error("truncate", done.error(), true);
+  if (const auto named = renames ? files_.sync_dir(directory_) : io::IoStatus(); !named)
+    return truncation_failed(named.error());
   (void)files_.remove(mark);
   names_pending_ = true;
-  log_end_ = end;
-  damage_.set_ranges(segment.base, ranges);
-  segment.hot_from = cut;
+  segment.hot_from = segment.size;
   // The sync has covered all but what still has to be written again (S4).
-  if (segment.unsynced_from >= std::min(segment.watched_from(), cut)) {
-    segment.unsynced_from = cut;
+  if (segment.unsynced_from >= segment.watched_from()) {
+    segment.unsynced_from = segment.size;
     segment.files.reset();
   }
-  size_ -= segment.size - cut;
-  segment.size = cut;
   segment.touched_ms = now_ms;
+  truncation_ = Truncation::kSegmentCut;
   return {};
 }
 
@@ -270,7 +288,8 @@ Status Log::restore_active(WallMs now_ms) {
   return {};
 }
 
-Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::optional<Offset> log_start) {
+Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::optional<Offset> log_start,
+                                        TruncatedBatches batches) {
   if (!truncation_unfinished()) TRY(usable());
   ASSERT(!cache_ && works_outstanding_ == 0, "truncate_fully_and_start_at() needs the log detached and idle");
   ++generation_, ++layout_;
@@ -286,8 +305,13 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
     if (removal.failed()) return truncation_failed(removal.outcome_.error());
     removal.remove();
   }
+  io::IoStatus done;
+  if (batches == TruncatedBatches::kKeep && log_start_ < log_end_) {  // but no segment of deleted records
+    RemovedBatches kept(files_, logger_, directory_, now_ms, RemovedBy::kTruncation);
+    done = drop_segments_from(segment_floor(log_start_), &kept);
+  }
   // With the segments gone, a repeated truncate_to() comes here too.
-  auto done = drop_segments_from(0);
+  if (done) done = drop_segments_from(0);
   if (done) done = remove_snapshots_above(Offset(-1));
   if (!done) return truncation_failed(done.error());
   auto fresh = std::make_unique<Segment>(start);
@@ -316,31 +340,31 @@ Status Log::truncate_fully_and_start_at(Offset start, WallMs now_ms, std::option
 
 // ---- LogRestart
 
-Status LogRestart::run(Log& log, State state, WallMs now_ms) {
+Status LogRestart::run(Log& log, State state, WallMs now_ms, TruncatedBatches batches) {
   ASSERT(state.log_start <= state.start, "L1");
   state.epochs.truncate_from_start(state.log_start);
   state.epochs.truncate_from_end(state.start);
-  if (log.truncation_unfinished()) return install(log, state, now_ms);
+  if (log.truncation_unfinished()) return install(log, state, now_ms, batches);
   TRY(log.usable());
   if (state.producer_snapshot.empty()) state.producer_snapshot = format_producer_snapshot(ProducerState());
   const std::string producers = restart_file(log, state.start, kRestartProducersSuffix);
   const std::string epochs = restart_file(log, state.start, kRestartEpochsSuffix);
   auto stored = log.files_.replace(producers, as_bytes(state.producer_snapshot));
   if (stored) stored = log.files_.replace(epochs, as_bytes(format_leader_epochs(state.epochs.entries())));
-  if (stored) return install(log, state, now_ms);
+  if (stored) return install(log, state, now_ms, batches);
   (void)log.files_.remove(epochs);
   (void)log.files_.remove(producers);
   return log.truncation_failed(stored.error());
 }
 
 // Renaming needs no disk space, and shows after a crash which steps are left.
-Status LogRestart::install(Log& log, const State& state, WallMs now_ms) {
+Status LogRestart::install(Log& log, const State& state, WallMs now_ms, TruncatedBatches batches) {
   io::FileSystem& files = log.files_;
   log.truncation_ = Log::Truncation::kBegun;
   log.witness_.note({.end = std::min(state.start, log.log_end_)});
   const auto has_old_log = files.exists(restart_file(log, state.start, kRestartProducersSuffix));
   if (!has_old_log) return log.truncation_failed(has_old_log.error());
-  if (*has_old_log) TRY(log.truncate_fully_and_start_at(state.start, now_ms, state.log_start));
+  if (*has_old_log) TRY(log.truncate_fully_and_start_at(state.start, now_ms, state.log_start, batches));
   log.truncation_ = Log::Truncation::kBegun;
   log.log_start_ = state.log_start;
   log.damage_.set_log_start(state.log_start);
@@ -393,7 +417,8 @@ Status LogRestart::resume_at(Log& log, Offset start, WallMs now_ms) {
   if (log.size_ > 0 && own > remote) return {};
   log.logger_.warn(
       "log", log.name() + ": completing the interrupted restart at offset " + std::to_string(start.value));
-  return install(log, state, now_ms);
+  return install(log, state, now_ms,
+                 TruncatedBatches::kKeep);  // the files do not say what the caller had chosen
 }
 
 void LogRestart::prepend_epochs(Log& log, LeaderEpochs earlier) {

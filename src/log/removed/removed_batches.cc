@@ -2,17 +2,15 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <ranges>
 
 #include "base/simulation_hooks.h"
-#include "log/removed/batch_salvage.h"
 #include "log/state/segment_names.h"
+#include "log/walk/segment_walk.h"
 
 namespace moldau {
 namespace {
 
-constexpr std::string_view kRemovedPrefix = "removed-";
 constexpr int64_t kDayMs = int64_t{24} * 3600 * 1000;
 constexpr int64_t kPartBytes = 16 << 20;
 
@@ -36,9 +34,12 @@ std::string RemovedBatches::segment_path(Offset segment) const {
   return directory_ + "/" + offset_file_name(segment, kLogSuffix);
 }
 
-std::string RemovedBatches::kept_path(Offset segment, const std::string& byte) const {
-  return fmt::format("{}/{}{}-{:020}-{}{}", directory_, kRemovedPrefix, now_ms_, segment.value, byte,
-                     kRemovedBatchesSuffix);
+io::IoResult<std::string> RemovedBatches::kept_path(Offset segment, const std::string& byte) const {
+  for (RemovedName name{now_ms_, segment, by_};; ++name.removed_ms) {
+    std::string path = directory_ + "/" + removed_file_name(name, byte);
+    TRY_ASSIGN(const bool taken, files_.exists(path));
+    if (!taken) return path;
+  }
 }
 
 io::IoStatus RemovedBatches::write(const std::string& path, Bytes content) {
@@ -48,59 +49,67 @@ io::IoStatus RemovedBatches::write(const std::string& path, Bytes content) {
   return files_.sync_dir(directory_);
 }
 
-void RemovedBatches::log_kept(int64_t bytes, const std::string& path) {
-  logger_.warn("log", fmt::format("keeping {} bytes that recovery removed from the log in {} for {} days",
-                                  bytes, path, kRemovedBatchesDays));
+void RemovedBatches::log_kept(int64_t bytes, Offset segment) {
+  logger_.warn(
+      "log", fmt::format("keeping {} bytes of segment {} that {} removed from the log in {}/removed-*{} for "
+                         "{} days; `moldau storage removed` reads them",
+                         bytes, segment.value, by_ == RemovedBy::kRecovery ? "recovery" : "a truncation",
+                         directory_, kRemovedBatchesSuffix, kRemovedBatchesDays));
+}
+
+// Returns the number of bytes that were kept.
+io::IoResult<int64_t> RemovedBatches::move_part(io::File& file, Offset segment, const SalvagedPart& part) {
+  const int64_t begin = part.front().begin;
+  TRY_ASSIGN(const std::string path, kept_path(segment, fmt::format("{:010}", begin)));
+  TRY_ASSIGN(const auto content, read_part(file, part));
+  io::IoStatus written = write(path, content);
+  if (!written && !lacks_space(written)) {
+    (void)files_.remove(path);  // the segment still has the batches
+    return std::unexpected(written.error());
+  }
+  TRY(file.truncate(begin));
+  if (!written) {
+    TRY(file.sync());  // some file systems free the blocks only now
+    written = write(path, content);
+  }
+  if (written) return std::ssize(content);
+  logger_.error("log", fmt::format("cannot keep all {} bytes that were removed from the log: {}",
+                                   content.size(), written.error().message));
+  if (lacks_space(written)) return 0;  // the log must go on, because only its retention can free the disk
+  return std::unexpected(written.error());
 }
 
 io::IoStatus RemovedBatches::keep_tail(Offset segment, int64_t from) {
-  TRY_ASSIGN(const auto file, files_.open(segment_path(segment), io::OpenMode::kReadWrite));
+  TRY_ASSIGN(const auto file, open_if_present(files_, segment_path(segment), io::OpenMode::kReadWrite));
+  if (!file) return {};
   TRY_ASSIGN(const auto parts,
              salvage_batches(*file, segment, from,
                              internal_limit("bytes of a file of removed batches", kPartBytes)));
   int64_t kept = 0;
   for (const SalvagedPart& part : parts | std::views::reverse) {
-    const int64_t begin = part.front().begin;
-    const std::string path = kept_path(segment, fmt::format("{:010}", begin));
-    TRY_ASSIGN(const auto content, read_part(*file, part));
-    io::IoStatus written = write(path, content);
-    if (!written && !lacks_space(written)) return written;
-    TRY(file->truncate(begin));
-    if (!written) {
-      TRY(file->sync());  // some file systems free the blocks only now
-      written = write(path, content);
-    }
-    if (written) {
-      kept += static_cast<int64_t>(content.size());
-    } else if (lacks_space(written)) {  // the log must load, because only its retention can free the disk
-      logger_.error("log", fmt::format("cannot keep all {} bytes that recovery removed from the log: {}",
-                                       content.size(), written.error().message));
-    } else {
-      return written;
-    }
+    TRY_ASSIGN(const int64_t bytes, move_part(*file, segment, part));
+    kept += bytes;
   }
-  if (kept > 0) log_kept(kept, kept_path(segment, "*"));
+  if (kept > 0) log_kept(kept, segment);
   return {};
 }
 
 io::IoStatus RemovedBatches::keep_segment(Offset segment) {
-  TRY_ASSIGN(const auto file, files_.open(segment_path(segment), io::OpenMode::kReadWrite));
+  TRY_ASSIGN(const auto file, open_if_present(files_, segment_path(segment), io::OpenMode::kReadWrite));
+  if (!file) return {};
   TRY_ASSIGN(const int64_t size, file->size());
   if (size == 0) return {};
   TRY(file->sync());
-  const std::string path = kept_path(segment, "whole");
+  TRY_ASSIGN(const std::string path, kept_path(segment, "whole"));
   io::IoStatus renamed = files_.rename(segment_path(segment), path);
   if (lacks_space(renamed)) return keep_tail(segment, 0);
-  if (renamed) log_kept(size, path);
+  if (renamed) log_kept(size, segment);
   return renamed;
 }
 
 void RemovedBatches::delete_if_expired(const std::string& name) {
-  if (!name.starts_with(kRemovedPrefix) || !name.ends_with(kRemovedBatchesSuffix)) return;
-  WallMs removed_ms = 0;
-  const auto parsed =
-      std::from_chars(name.data() + kRemovedPrefix.size(), name.data() + name.size(), removed_ms);
-  if (parsed.ec != std::errc{} || ms_between(removed_ms, now_ms_) < kRemovedBatchesDays * kDayMs) return;
+  const auto parsed = parse_removed_file_name(name);
+  if (!parsed || ms_between(parsed->removed_ms, now_ms_) < kRemovedBatchesDays * kDayMs) return;
   const std::string path = directory_ + "/" + name;
   if (files_.remove(path))
     logger_.info("log", fmt::format("deleted {}: it is older than {} days", path, kRemovedBatchesDays));

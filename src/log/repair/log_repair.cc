@@ -234,8 +234,9 @@ io::IoStatus LogRepair::swap_in(const DamagedRange& range, const Patch& patch, c
 io::IoStatus LogRepair::keep_aside(const DamagedRange& range) {
   TRY_ASSIGN(const auto from, open_if_present(log_.files_, path(range.segment, kLogSuffix)));
   if (!from || range.begin_byte == range.end_byte) return {};
-  const std::string kept = RemovedBatches(log_.files_, log_.logger_, log_.directory_, now_ms_)
-                               .kept_path(range.segment, fmt::format("skipped{}", range.first.value));
+  TRY_ASSIGN(const std::string kept,
+             RemovedBatches(log_.files_, log_.logger_, log_.directory_, now_ms_)
+                 .kept_path(range.segment, fmt::format("skipped{}", range.first.value)));
   TRY_ASSIGN(const auto to, log_.files_.open(kept, io::OpenMode::kTruncate));
   io::IoStatus copied = copy_file_part(*from, range.begin_byte, range.end_byte, *to, 0);
   if (!copied) (void)log_.files_.remove(kept);

@@ -21,8 +21,9 @@ uint32_t stored_sum(const BatchFrame& frame, Bytes head) {
 
 }  // namespace
 
-io::IoResult<std::shared_ptr<io::File>> open_if_present(io::FileSystem& files, const std::string& path) {
-  auto file = files.open(path, io::OpenMode::kRead);
+io::IoResult<std::shared_ptr<io::File>> open_if_present(io::FileSystem& files, const std::string& path,
+                                                        io::OpenMode mode) {
+  auto file = files.open(path, mode);
   if (file || file.error().kind != io::IoError::Kind::kNotFound) return file;
   TRY_ASSIGN(const bool has_directory, files.exists(parent_directory(path)));
   if (has_directory) return nullptr;

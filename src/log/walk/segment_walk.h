@@ -58,6 +58,7 @@ class SegmentWalk {
 };
 
 // Null if the file is missing from a directory that exists.
-io::IoResult<std::shared_ptr<io::File>> open_if_present(io::FileSystem& files, const std::string& path);
+io::IoResult<std::shared_ptr<io::File>> open_if_present(io::FileSystem& files, const std::string& path,
+                                                        io::OpenMode mode = io::OpenMode::kRead);
 
 }  // namespace moldau
