@@ -7,7 +7,6 @@
 #include <ostream>
 
 #include "base/ascii.h"
-#include "base/escape.h"
 #include "cli/commands.h"
 #include "cli/group_reset.h"
 #include "cli/record_format.h"
@@ -25,8 +24,9 @@ namespace {
 struct ConsumeOptions {
   std::vector<std::string> topics;
   std::vector<int32_t> partitions;
-  std::string from = "beginning", fields = "value", separator = "\t", isolation = "read_uncommitted";
-  std::optional<std::string> group, share_group, format_string;
+  std::string from = "beginning", isolation = "read_uncommitted";
+  std::optional<std::string> group, share_group;
+  RecordTextOptions text;
   int64_t max_messages = -1;
   bool exit_at_end = false, decode = false;
   std::string filter;
@@ -56,54 +56,6 @@ Result<StartPoint> parse_from(std::string_view text, WallMs now) {
 
 // ---- how to print
 
-constexpr const char* kFields[] = {"topic", "partition", "offset", "timestamp", "key", "headers", "value"};
-
-Result<std::vector<std::string>> parse_fields(const std::string& text) {
-  std::vector<std::string> out;
-  for (size_t at = 0; at <= text.size();) {
-    const size_t comma = std::min(text.find(',', at), text.size());
-    out.push_back(text.substr(at, comma - at));
-    at = comma + 1;
-    if (std::ranges::find(kFields, out.back()) == std::end(kFields))
-      return fail(
-          ErrorCode::kInvalidRequest,
-          fmt::format(
-              "--fields {}: must be a list of topic, partition, offset, timestamp, key, headers, value{}",
-              text, config::did_you_mean(out.back(), config::Words(std::begin(kFields), std::end(kFields)))));
-  }
-  return out;
-}
-
-// Files and pipes get the bytes unchanged. A terminal would obey the control characters in them.
-void print_bytes(Session& session, const std::optional<Bytes>& bytes) {
-  if (!bytes)
-    session.out << "null";
-  else if (session.terminal)
-    session.out << escape_controls(as_text(*bytes));
-  else
-    session.out << as_text(*bytes);
-}
-
-void print_field(Session& session, std::string_view field, const std::string& topic, int32_t partition,
-                 const RecordView& record) {
-  std::ostream& out = session.out;
-  if (field == "topic") out << topic;
-  if (field == "partition") out << partition;
-  if (field == "offset") out << record.offset.value;
-  if (field == "timestamp") out << time_text(record.timestamp);
-  if (field == "key") print_bytes(session, record.key);
-  if (field == "value") print_bytes(session, record.value);
-  if (field != "headers") return;
-  bool first = true;
-  for (const HeaderView& header : record.headers) {
-    out << (first ? "" : ",");
-    print_bytes(session, as_bytes(header.key));
-    out << '=';
-    print_bytes(session, header.value);
-    first = false;
-  }
-}
-
 bool is_registry_outage(const registry::Decoding& decoding) {
   return !decoding && decoding.error().code == ErrorCode::kBrokerNotAvailable;
 }
@@ -112,11 +64,7 @@ class RecordPrinter {
  public:
   static Result<RecordPrinter> make(Session& session, const ConsumeOptions& options) {
     RecordPrinter printer(session, options);
-    TRY_ASSIGN(printer.fields_, parse_fields(options.fields));
-    if (options.format_string) {
-      if (session.format == Format::kJson) return invalid_request("--format-string excludes --format json");
-      TRY_ASSIGN(printer.format_, RecordFormat::parse(*options.format_string, session.terminal));
-    }
+    TRY_ASSIGN(printer.text_, RecordText::parse(options.text, session.format, session.terminal));
     if (options.decode || options.schemas.is_set()) {
       TRY_ASSIGN(printer.schemas_, open_schemas(session.schemas, options.schemas));
     }
@@ -141,7 +89,7 @@ class RecordPrinter {
       session_.out << record.json(topic, partition) << '\n';
     } else {
       warn_undecoded(topic, partition, record);
-      print_text(topic, partition, record.view());
+      text_.print(session_.out, topic, partition, record.view());
     }
     return --left_ != 0;
   }
@@ -152,7 +100,6 @@ class RecordPrinter {
  private:
   RecordPrinter(Session& session, const ConsumeOptions& options)
       : session_(session),
-        separator_(options.separator),
         filter_(lower_case(options.filter)),
         left_(options.max_messages),
         commits_(options.group.has_value()) {}
@@ -166,22 +113,12 @@ class RecordPrinter {
     if (!record.value) warn("value", record.value.error());
   }
 
-  void print_text(const std::string& topic, int32_t partition, const RecordView& record) const {
-    if (format_) return format_->print(session_.out, topic, partition, record);
-    for (size_t i = 0; i < fields_.size(); ++i) {
-      if (i > 0) session_.out << separator_;
-      print_field(session_, fields_[i], topic, partition, record);
-    }
-    session_.out << '\n';
-  }
-
   Session& session_;
-  std::string separator_, filter_;
+  std::string filter_;
   int64_t left_;
   bool commits_;
   Status status_;
-  std::vector<std::string> fields_;
-  std::optional<RecordFormat> format_;
+  RecordText text_;
   OpenSchemas schemas_;
 };
 
@@ -277,16 +214,7 @@ void add_consume_action(CommandLine& line) {
   app.add_option("-n,--max-messages", options->max_messages, "stop after this many records")
       ->check(CLI::NonNegativeNumber);
   app.add_flag("-e,--exit", options->exit_at_end, "stop at the current end; default: wait for more records");
-  app.add_option("--fields", options->fields,
-                 "the fields to print: topic, partition, offset, timestamp, key, headers, value")
-      ->capture_default_str();
-  app.add_option("--separator", options->separator, "the text between fields; default: a tab");
-  app.add_option_function<std::string>(
-         "-f,--format-string", [options](const std::string& text) { options->format_string = text; },
-         "print each record like kcat -f: %t topic, %p partition, %o offset, %T timestamp, %k key, %s value, "
-         "%h headers, "
-         "%K and %S sizes, \\n newline")
-      ->excludes("--fields", "--separator");
+  add_record_text_options(app, options->text);
   app.add_option("--isolation", options->isolation, "read_committed omits open and aborted transactions")
       ->check(CLI::IsMember({"read_uncommitted", "read_committed"}))
       ->capture_default_str();

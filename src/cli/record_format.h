@@ -5,12 +5,18 @@
 //   %% \n \r \t \\ \xHH
 #pragma once
 #include <iosfwd>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/result.h"
+#include "cli/report.h"
 #include "record/record.h"
+
+namespace CLI {
+class App;
+}  // namespace CLI
 
 namespace moldau::cli {
 
@@ -31,6 +37,28 @@ class RecordFormat {
   void print_headers(std::ostream& out, const RecordView& record) const;
 
   std::vector<Piece> pieces_;
+  bool for_terminal_ = false;
+};
+
+struct RecordTextOptions {
+  std::string fields = "value", separator = "\t";
+  std::optional<std::string> format_string;
+};
+// `options` must outlive `app`.
+void add_record_text_options(CLI::App& app, RecordTextOptions& options);
+
+// Prints records as a list of fields, or by a format string.
+class RecordText {
+ public:
+  // Errors are INVALID_REQUEST.
+  static Result<RecordText> parse(const RecordTextOptions& options, Format format, bool for_terminal);
+
+  void print(std::ostream& out, std::string_view topic, int32_t partition, const RecordView& record) const;
+
+ private:
+  std::vector<std::string> fields_;
+  std::string separator_;
+  std::optional<RecordFormat> format_;
   bool for_terminal_ = false;
 };
 

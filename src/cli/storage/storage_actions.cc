@@ -89,6 +89,7 @@ void add_running_storage_actions(CommandLine& line) {
                              [scope](Session& s) { return list_damage(s, *scope); }),
                     *scope);
   add_skip_action(line);
+  add_removed_action(line);
 }
 
 }  // namespace

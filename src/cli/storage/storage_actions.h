@@ -1,4 +1,4 @@
-// The actions of `moldau storage` that talk to running nodes: scrub, damage and skip.
+// The actions of `moldau storage` that talk to running nodes (scrub, damage and skip), and `removed`, which reads files.
 #pragma once
 #include "admin/health/storage_report.h"
 #include "cli/client_command.h"
@@ -26,6 +26,7 @@ struct SkipArguments {
   bool dry_run = false, yes = false, force = false;
 };
 
+void add_removed_action(CommandLine& line);
 Status scrub_storage(Session& session, const ScrubArguments& arguments);
 Status skip_damage(Session& session, const SkipArguments& arguments);
 
