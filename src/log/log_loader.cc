@@ -327,9 +327,38 @@ io::IoStatus LogLoader::finish() {
   if (log.cleaned_to_)
     log.cleaned_to_ = std::min(*log.cleaned_to_, log.log_end_);  // what comes next is dirty
   if (log.epochs_.truncate_from_end(log.log_end_)) ++log.epochs_version_;
+  TRY(check_last_epochs());
   TRY(complete_epochs());
   if (log.epochs_.truncate_from_start(log.log_start_)) ++log.epochs_version_;
   return {};
+}
+
+// The file has no checksum, and may be an old copy. A leader would then see a divergence below the high watermark. A single batch
+// that contradicts the file may be damaged itself.
+io::IoStatus LogLoader::check_last_epochs() {
+  Log& log = *log_;
+  Offset end = log.log_end_;
+  for (int contradicting = 0; contradicting < 2; ++contradicting) {
+    if (end <= std::max(log.log_start_, log.local_start_)) return {};
+    const Offset last = end - int64_t{1};
+    const size_t index = log.segment_floor(last);
+    SegmentView view = log.view_of(index);
+    view.stem = log.segments_[index]->path(how_.directory, "");
+    SegmentSearch search(&files_, view, SegmentSearch::Waiting::kAllowed);
+    const auto at = search.locate(last);
+    if (!at && !at.error().corrupt) return std::unexpected(at.error().error.value_or(io::IoError{}));
+    if (!at || !*at) return {};
+    const auto batch = search.frame_at((*at)->position);
+    if (!batch && !batch.error().corrupt) return std::unexpected(batch.error().error.value_or(io::IoError{}));
+    if (!batch || !*batch || (*batch)->leader_epoch.value < 0) return {};
+    const LeaderEpoch epoch = (*batch)->leader_epoch;
+    if (log.epochs_.epoch_for_offset((*batch)->last_offset).value_or(epoch) == epoch) return {};
+    end = std::min(last, (*batch)->base_offset);
+  }
+  warn(std::string(kLeaderEpochFile) + " is rebuilt from the records: the last batches have other epochs");
+  log.epochs_.truncate_from_end(log.options_.tiered ? log.local_start_ : Offset(0));
+  ++log.epochs_version_;
+  return rebuild_epochs(log.segments_.size());
 }
 
 // The file may have forgotten the epochs of records that a later log start had deleted, before a crash took that back.

@@ -90,6 +90,7 @@ class LogLoader {
   io::IoStatus make_active_grow();
   io::IoStatus rebuild_epochs(size_t segments);
   io::IoStatus complete_epochs();
+  io::IoStatus check_last_epochs();
   io::IoStatus remove_stray_snapshots();
   io::IoStatus start_empty(Offset at);
   io::IoStatus finish();

@@ -292,6 +292,18 @@ TEST_F(Recovery, EpochsAreRebuilt) {
   }
 }
 
+TEST_F(Recovery, AnEpochFileThatTheLastBatchesContradictIsRebuilt) {
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(follow(make_batch({.base_offset = i, .leader_epoch = i + 2})));
+  ASSERT_TRUE(close());
+  for (const char* content : {"0\n1\n2 0\n", "0\n1\n6 0\n"}) {
+    write(std::string(kLeaderEpochFile), content);
+    ASSERT_TRUE(open(Offset(3), true));
+    EXPECT_EQ(log->leader_epochs().entries().size(), 3u) << content;
+    EXPECT_EQ(log->leader_epochs().latest()->epoch, LeaderEpoch(4)) << content;
+    ASSERT_TRUE(close());
+  }
+}
+
 TEST_F(Recovery, EpochOfASmallerNumberAfterATruncation) {
   // A follower that cut a later leader's records and took an earlier one's, and then died before the file was written.
   ASSERT_TRUE(follow(make_batch({.base_offset = 0, .leader_epoch = 3})));
