@@ -52,6 +52,8 @@ inline constexpr int16_t kMoldauVersion = 1;  // of moldau.version: can run at k
 inline constexpr int16_t kMoldauVersionWithSecurity = 2;
 inline constexpr int16_t kMoldauVersionWithTiering = 6;
 inline constexpr int16_t kMoldauVersionWithJournal = 7;
+// Replicas defend their committed records, and brokers compare their clocks.
+inline constexpr int16_t kMoldauVersionWithConflicts = 8;
 // A broker registers with it if it has a store for tiered storage. Never finalized.
 inline constexpr std::string_view kTieredStoreFeature = "moldau.tiered.store";
 

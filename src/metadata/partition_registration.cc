@@ -1,5 +1,7 @@
 #include "metadata/partition_registration.h"
 
+#include <utility>
+
 namespace moldau {
 namespace {
 
@@ -35,6 +37,8 @@ PartitionRegistration PartitionRegistration::from_record(const protocol::Partiti
   p.adding_replicas = ReplicaList(record.adding_replicas);
   if (record.eligible_leader_replicas) p.elr = ReplicaList(*record.eligible_leader_replicas);
   if (record.last_known_elr) p.last_known_elr = ReplicaList(*record.last_known_elr);
+  if (record.in_conflict) p.in_conflict = ReplicaList(*record.in_conflict);
+  if (record.may_truncate) p.may_truncate = ReplicaList(*record.may_truncate);
   p.directories = as_many(record.directories, record.replicas.size());
   p.leader = BrokerId(record.leader);
   p.leader_epoch = LeaderEpoch(record.leader_epoch);
@@ -50,7 +54,13 @@ void PartitionRegistration::apply(const protocol::PartitionChangeRecord& record)
   if (record.replicas) replicas = ReplicaList(*record.replicas);
   if (record.directories || !has_directories())
     directories = as_many(record.directories.value_or(std::vector<Uuid>()), replicas.size());
-  if (record.isr) isr = ReplicaList(*record.isr);
+  const ReplicaList former_isr = record.isr ? std::exchange(isr, ReplicaList(*record.isr)) : isr;
+  const auto stays_listed = [&](int32_t number) {
+    const BrokerId id(number);
+    return replicas.contains(id) && (former_isr.contains(id) || !isr.contains(id));
+  };
+  in_conflict = record.in_conflict ? ReplicaList(*record.in_conflict) : in_conflict.where(stays_listed);
+  may_truncate = record.may_truncate ? ReplicaList(*record.may_truncate) : may_truncate.where(stays_listed);
   if (record.removing_replicas) removing_replicas = ReplicaList(*record.removing_replicas);
   if (record.adding_replicas) adding_replicas = ReplicaList(*record.adding_replicas);
   if (record.eligible_leader_replicas) elr = ReplicaList(*record.eligible_leader_replicas);
@@ -82,6 +92,8 @@ protocol::PartitionRecord PartitionRegistration::to_record(Uuid topic_id, Partit
   record.directories = directories.to_vector();
   record.eligible_leader_replicas = if_any(elr);
   record.last_known_elr = if_any(last_known_elr);
+  record.in_conflict = if_any(in_conflict);
+  record.may_truncate = if_any(may_truncate);
   record.last_leader = last_leader.value;
   record.slack = slack;
   record.hand_over = hand_over;

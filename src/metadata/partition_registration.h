@@ -31,9 +31,12 @@ struct PartitionRegistration {
   ReplicaList elr;  // eligible leader replicas (KIP-966)
   ReplicaList
       last_known_elr;  // while nobody is eligible: the last leader; with slack: members that stopped uncleanly
+  // A replica leaves both lists when it enters the ISR.
+  ReplicaList in_conflict;   // they keep committed records that the leader lacks
+  ReplicaList may_truncate;  // an unclean election has given up the committed records that only they have
   DirectoryList directories;
   BrokerId leader = kNoBroker;
-  BrokerId last_leader = kNoBroker;  // only with slack and without a leader, and not always known then
+  BrokerId last_leader = kNoBroker;  // only without a leader, and not always known then
   LeaderEpoch leader_epoch{0};
   PartitionEpoch partition_epoch{0};
   LeaderRecoveryState recovery_state = LeaderRecoveryState::kRecovered;

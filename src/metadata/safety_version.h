@@ -1,5 +1,6 @@
-// The level of moldau.version at which nodes exchange what keeps replicas from losing or resurrecting records.
+// The levels of moldau.version at which nodes exchange what keeps replicas from losing or resurrecting records.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 
 #include "metadata/cluster_image.h"
@@ -15,10 +16,27 @@ inline bool has_safety_version(const FeatureRanges& registered) {
   return own != registered.end() && own->second.max_level >= kMoldauVersionWithSafety;
 }
 
+inline bool has_conflicts_version(const FeatureRanges& registered) {
+  const auto own = registered.find(kMoldauFeature);
+  return own != registered.end() && own->second.max_level >= kMoldauVersionWithConflicts;
+}
+
 // By the broker's last registration, also while it is down. False if it is not registered.
 inline bool has_safety_version(const ClusterImage& image, BrokerId id) {
   const BrokerRegistration* broker = image.broker(id);
   return broker && has_safety_version(broker->features);
+}
+
+// Whether the partition's replicas may rely on the controller to settle conflicts between their logs (docs/internals/conflicts.md).
+inline bool settles_conflicts(const ClusterImage& image, const PartitionRegistration& partition) {
+  bool all = image.controllers().size() > 0;
+  image.controllers().for_each([&](BrokerId, const ControllerRegistration& controller) {
+    all = all && has_conflicts_version(controller.features);
+  });
+  return all && std::ranges::all_of(partition.replicas.raw(), [&](int32_t id) {
+           const BrokerRegistration* broker = image.broker(BrokerId(id));
+           return !broker || has_conflicts_version(broker->features);
+         });
 }
 
 }  // namespace moldau

@@ -69,9 +69,10 @@ struct FetchPart {
   int32_t max_bytes = 0;
   LeaderEpoch current_leader_epoch = kNoLeaderEpoch;  // what the client believes; -1: doesn't say
   LeaderEpoch last_fetched_epoch =
-      kNoLeaderEpoch;         // of the record before `offset`; -1: doesn't say (KIP-595, KIP-320)
-  Offset log_start{-1};       // of a follower's log
-  Offset cleaned_offset{-1};  // a follower has compacted its log below it; -1: not reported
+      kNoLeaderEpoch;          // of the record before `offset`; -1: doesn't say (KIP-595, KIP-320)
+  Offset log_start{-1};        // of a follower's log
+  Offset cleaned_offset{-1};   // a follower has compacted its log below it; -1: not reported
+  Offset defended_offset{-1};  // a follower has refused to truncate below it; -1: it has not
   bool operator==(const FetchPart&) const = default;
 };
 
